@@ -315,7 +315,7 @@ void entity_actor::refuse_waiting() {
 }
 
 void entity_actor::warn(std::string_view what, std::string_view why) const {
-  if (!table_.limiter.lets(what, home().now())) return;
+  if (!table_.limiter.allows(what, home().now())) return;
   home().log().warn("entity {} {}: key={} reason={}", type().name, what, key_, why);
 }
 

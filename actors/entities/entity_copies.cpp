@@ -36,14 +36,15 @@ time_point entity_copies::turn(time_point now) {
   const std::string& name = type_->definition().name;
   for (const auto& [key, calls] : core_.take_losses()) {
     type_->lost_calls += calls;
-    if (!limiter_.lets("lost", now)) continue;
+    if (!limiter_.allows("lost", now)) continue;
     service_lane().log().warn(
         "entity {} has lost calls: key={} reason=it ran on two nodes, and the copy that gives way "
         "had {}",
         name, key, calls);
   }
   const std::uint64_t emptied = core_.copies().emptied_count();
-  if (emptied_count.exchange(emptied) != emptied && !is_leaving_ && limiter_.lets("emptied", now)) {
+  if (emptied_count.exchange(emptied) != emptied && !is_leaving_ &&
+      limiter_.allows("emptied", now)) {
     service_lane().log().warn(
         "entities {}: shards begin empty, because all their holders have failed or are cut off",
         name);

@@ -51,7 +51,7 @@ std::optional<outlet> outlet_of(const nsp_ref& nsp, std::string_view warning_abo
   if (!warning_about.empty()) {
     const auto* here = lane::current();
     found.may_warn =
-        server.limiter().lets(warning_about, here != nullptr ? here->now() : clock::now());
+        server.limiter().allows(warning_about, here != nullptr ? here->now() : clock::now());
   }
   return found;
 }

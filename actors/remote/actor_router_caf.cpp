@@ -314,7 +314,7 @@ void actor_router::refuse_to(const outgoing_frame& one, const caf::error& why) {
 }
 
 void actor_router::tell_unlinked() {
-  if (!log_limiter_.lets("link", clock::now())) return;
+  if (!log_limiter_.allows("link", clock::now())) return;
   service_->log().warn("an actor of another node cannot be linked to: monitor it");
 }
 
@@ -323,7 +323,7 @@ void actor_router::refuse(const caf::error& why, const caf::strong_actor_ptr& re
                           caf::message_id id) {
   ++refused_;
   const auto text = system_.render(why);
-  if (log_limiter_.lets(text.substr(0, 64), clock::now())) {
+  if (log_limiter_.allows(text.substr(0, 64), clock::now())) {
     service_->log().warn("a message between actors of two nodes was refused: {}", text);
   }
   answer_with(why, requester, id);

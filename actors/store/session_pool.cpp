@@ -127,7 +127,7 @@ void session_pool::note_refusal(const storage::error& refusal) {
   const bool is_up = status_.is_up;
   lock.unlock();
   shrink_to(count);
-  if (is_up && log_limiter_.lets("refused", clock::now()))
+  if (is_up && log_limiter_.allows("refused", clock::now()))
     log_.warn("a further connection has failed, so this node goes on with {}: {}", count,
               refusal.what());
 }
@@ -148,7 +148,7 @@ void session_pool::note(const storage::error& failed) {
   }
   lock.unlock();
   if (is_down) shrink_to(0);
-  if (log_limiter_.lets(text_of(failed.kind), clock::now())) log_.warn("{}", failed.what());
+  if (log_limiter_.allows(text_of(failed.kind), clock::now())) log_.warn("{}", failed.what());
 }
 
 void session_pool::probe() try {
@@ -166,7 +166,7 @@ void session_pool::probe() try {
   if (clock::now() >= checked_at_ + check_interval && !std::exchange(is_checking_, true))
     (void)connector_.run([this] { check_server(); });
   if (std::exchange(outage_, std::nullopt)) {
-    if (log_limiter_.lets("back", clock::now())) log_.info("the store answers again");
+    if (log_limiter_.allows("back", clock::now())) log_.info("the store answers again");
     clock_leads_.clear();
     limited_until_ = {};
     // A login cancels the queries that were given up.

@@ -75,7 +75,8 @@ admission endpoint::admit_admin(const handshake& asked) {
           ? login_.check_session(text("sessionId"), asked.address(), now, wall_now())
           : login_.check_password(text("username"), text("password"), asked.address(), now);
   if (verdict == login::verdict::admitted) return admit();
-  if (limiter_.lets("login", now)) log_.warn("admin ui: login refused address={}", asked.address());
+  if (limiter_.allows("login", now))
+    log_.warn("admin ui: login refused address={}", asked.address());
   return refuse(verdict == login::verdict::refused ? "invalid credentials"
                                                    : "too many attempts: wait 10 seconds");
 }

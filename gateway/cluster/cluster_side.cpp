@@ -195,7 +195,7 @@ void cluster_side::unknown_session(std::string_view sid, const logger& log) {
   if (!id || tags == nullptr) return;
   const auto tag = id->tag().value;
   const bool is_members = tags->own.contains(tag) || tags->others.contains(tag);
-  if (is_members || !log_limiter_.lets("session", clock::now())) return;
+  if (is_members || !log_limiter_.allows("session", clock::now())) return;
   log.warn(
       "a client has a session of no member (tag {}): from before a restart, or of another server "
       "behind the same load balancer?",

@@ -164,7 +164,7 @@ void shared_node::open(node::cluster_settings settings, outcome& done) {
   lanes_.set_tag(self.tag);
   if (sockets_ != nullptr) {
     lanes_.options().log.info(
-        "cluster: node {} listens on {}{}", self.name, self.at.text(),
+        "cluster: node {} listens on {}{}", self.name, self.endpoint.text(),
         sockets_->keys().empty() ? ", for this machine only: it has no secret" : "");
   }
   flush();
@@ -370,11 +370,11 @@ void shared_node::on_message(const cluster::receipt& of, cluster::message&& what
 
 void shared_node::tell_actors(const membership::notice& n) {
   switch (n.kind) {
-    case notice_kind::up: return actors_->met(n.about.id);
+    case notice_kind::up: return actors_->met(n.subject.id);
     case notice_kind::down:
     case notice_kind::left:
-    case notice_kind::replaced: return actors_->gone(n.about.id);
-    case notice_kind::renewed: return actors_->renewed(n.about.id);
+    case notice_kind::replaced: return actors_->gone(n.subject.id);
+    case notice_kind::renewed: return actors_->renewed(n.subject.id);
     case notice_kind::updated: return actors_->changed();  // it may be leaving
     default: return;
   }
@@ -385,7 +385,7 @@ void shared_node::on_notice(const membership::notice& n) {
   tell_actors(n);
   lanes_.set_tag(node_->self().tag);
   const auto now = status_after(n.kind);
-  if (now) changes_.push_back(control::public_member({n.about, *now, clock::now()}));
+  if (now) changes_.push_back(control::public_member({n.subject, *now, clock::now()}));
 }
 
 }  // namespace gossamer::detail

@@ -21,7 +21,7 @@ membership::profile timing_of(const std::string& profile) {
 
 bool is_local(const std::string& listen) {
   const auto at = net::parse_host_and_port(listen);
-  return at && at->at && net::kind_of(*at->at) == net::address_kind::loopback;
+  return at && at->endpoint && net::kind_of(*at->endpoint) == net::address_kind::loopback;
 }
 
 std::optional<setup_error> add_keys(const cluster_options& of, node::cluster_settings& to) {
@@ -90,11 +90,11 @@ net::checked<node::cluster_settings> settings_of(const cluster_options& of) {
   if (!listen) return listen.error();
   if (auto wrong = add_keys(of, made)) return std::move(*wrong);
   made.name = of.name;
-  made.listen = *listen->at;
+  made.listen = *listen->endpoint;
   if (!of.spare_listen.empty()) {
     const auto spare = net::parse_host_and_port(of.spare_listen);
     if (!spare) return spare.error();
-    made.predecessor = std::exchange(made.listen, *spare->at);
+    made.predecessor = std::exchange(made.listen, *spare->endpoint);
   }
   made.advertise = of.advertise;
   made.label = of.label;

@@ -73,7 +73,7 @@ member public_member(const node::member_view& from) {
       std::chrono::duration_cast<std::chrono::system_clock::duration>(clock::now() - from.since);
   return {from.record.name,
           from.record.id.text(),
-          from.record.at.text(),
+          from.record.endpoint.text(),
           state_of(from.state),
           std::chrono::system_clock::now() - age,
           std::string(node::version_in(from.record.metadata)),

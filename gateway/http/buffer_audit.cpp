@@ -29,7 +29,7 @@ void buffer_audit::flush() {
   // The timer's audits take at most a twentieth of the lane's time, unless they take very long.
   if (!holders_.empty())
     home_.arm(*this, std::clamp<duration>(20 * (home_.read_clock() - now), interval, seconds(1)));
-  if (!evicted.empty() && pool_->limiter.lets("buffers", now)) {
+  if (!evicted.empty() && pool_->limiter.allows("buffers", now)) {
     pool_->log.warn(
         "buffers are full: closing connections of the clients that hold most count={} "
         "buffer_bytes_max={}",

@@ -33,7 +33,7 @@ void connection_audit::on_timer(time_point) {
     pool_.largest = pool_.ledger.largest(within.account_min).value_or(connection_pool::nobody);
   home.arm(*this,
            std::clamp<duration>(20 * (home.read_clock() - began), milliseconds(50), seconds(1)));
-  if (!evicted.empty() && pool_.limiter.lets("connections", began)) {
+  if (!evicted.empty() && pool_.limiter.allows("connections", began)) {
     log_.warn(
         "connections are used up: closing those of the clients that hold most count={} capacity={}",
         evicted.size(), capacity);

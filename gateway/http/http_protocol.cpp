@@ -162,7 +162,7 @@ void http_protocol::dispatch() {
 }
 
 void http_protocol::warn_of_old_proxy() const {
-  if (!part_.limiter().lets("old proxy", part_.home().now())) return;
+  if (!part_.limiter().allows("old proxy", part_.home().now())) return;
   part_.options().log.warn(
       "websocket upgrade over HTTP/1.0 peer={}: configure the proxy for HTTP/1.1 (nginx: "
       "proxy_http_version 1.1)",
@@ -243,7 +243,7 @@ bool http_protocol::send_body(const body_source& from) {
 void http_protocol::on_piece(const std::optional<std::string>& piece) {
   if (!connection_.open()) return;
   if (!piece) {
-    if (part_.limiter().lets("download", part_.home().now()))
+    if (part_.limiter().allows("download", part_.home().now()))
       part_.options().log.warn(
           "a download is aborted, because its file has shrunk or cannot be read");
     return connection_.abort(errc::unreadable_file);

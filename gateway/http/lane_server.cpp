@@ -42,7 +42,7 @@ void lane_server::begin_proxied(connection& made, std::unique_ptr<tls_filter> tl
   to.make_next = [this, &made] { return std::make_unique<http_protocol>(made, *this); };
   to.refused = [this, &made] {
     count(refusal::malformed);
-    if (!log_limiter_.lets("proxy header", home().now())) return;
+    if (!log_limiter_.allows("proxy header", home().now())) return;
     options_.log.warn(
         "connection without a PROXY header closed peer={}: with proxy_protocol, trusted proxies "
         "must send one",

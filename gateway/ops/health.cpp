@@ -29,7 +29,7 @@ std::string health::json() const {
   if (hanging.empty()) return draining ? R"({"status":"draining"})" : R"({"status":"ok"})";
   boost::json::array lanes;
   for (const auto& one : hanging) {
-    const auto held = std::chrono::duration_cast<milliseconds>(one.held).count();
+    const auto held = std::chrono::duration_cast<milliseconds>(one.blocked_for).count();
     lanes.push_back(boost::json::object{{"lane", static_cast<unsigned>(one.index)},
                                         {"handler", repaired_utf8(one.handler)},
                                         {"held_ms", held}});

@@ -92,7 +92,7 @@ void collect_links(scrape& to, const cluster_view& now) {
                             "Connections that became no link, by reason.");
   std::array<std::uint64_t, link_errors.size()> count{};
   std::uint64_t of_system = 0;  // the log has their many reasons
-  for (const auto& [why, times] : now.links.failed) {
+  for (const auto& [why, times] : now.links.failures) {
     const auto at = static_cast<std::size_t>(why.value());
     const bool known = why.category() == links::category() && at < count.size();
     (known ? count.at(at) : of_system) += times;
@@ -174,9 +174,9 @@ void collect_peers(scrape& to, const cluster_view& now) {
 void collect_redis(scrape& to, const sources& from) {
   const auto* const now = from.bridge();
   if (now == nullptr) return;
-  to.gauge("gossamer_redis_up", "1 if this node is connected to Redis.", now->up ? 1 : 0);
+  to.gauge("gossamer_redis_up", "1 if this node is connected to Redis.", now->is_connected ? 1 : 0);
   to.gauge("gossamer_redis_on_replica", "1 if this node has found only a replica of Redis.",
-           now->up && now->on_replica ? 1 : 0);
+           now->is_connected && now->on_replica ? 1 : 0);
   const auto read = now->received.load();
   const auto left_out = now->unwanted + now->malformed + now->refused;
   to.counter("gossamer_redis_received_total", "Messages from Redis, by what became of them.")

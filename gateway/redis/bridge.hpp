@@ -48,7 +48,7 @@
 namespace gossamer::redis {
 
 struct bridge_settings {
-  url where;
+  url location;
   tls_context tls;
   bool namespace_as_socket_id = false;
   bool old_emitters = false;
@@ -68,9 +68,9 @@ class bridge final : private connection::owner, private timer {
   using receiver = std::function<void(const cluster::receipt&, cluster::message)>;
   /// Messages from Redis are lost.
   using gap_listener = std::function<void(gap_cause)>;
-  bridge(lane_group& lanes, const bridge_settings& how, std::shared_ptr<writer> by,
+  bridge(lane_group& lanes, const bridge_settings& settings, std::shared_ptr<writer> message_writer,
          const room_interest& interest, bridge_counters& counters, receiver deliver,
-         gap_listener missed);
+         gap_listener on_gap);
   bridge(const bridge&) = delete;
   bridge& operator=(const bridge&) = delete;
   ~bridge();
@@ -81,7 +81,7 @@ class bridge final : private connection::owner, private timer {
   /// Call it once a second.
   void tick();
 
-  void publish(const channel_message& what);
+  void publish(const channel_message& message);
 
   using outcome_handler = std::function<void(cluster::request_outcome)>;
   using acks_handler = std::function<void(cluster::ack_outcome)>;
@@ -91,16 +91,16 @@ class bridge final : private connection::owner, private timer {
   void end_requests();
 
   /// A part of this node's answer to another server, or a `barrier_request`.
-  void answer(cluster::message what);
-  void handled(const cluster::message_place& which);
+  void answer(cluster::message message);
+  void handled(const cluster::message_place& place);
 
  private:
   struct subscription {
     std::string nsp;  // It is empty if the subscription is not for one namespace.
-    enum class kind : std::uint8_t { events, old_events, requests, responses, barriers } of{};
+    enum class kind : std::uint8_t { events, old_events, requests, responses, barriers } traffic{};
   };
   struct incoming_request {  // by another server
-    request what;
+    request query;
     std::string nsp;
     response collected{};
     time_point until{};
@@ -130,14 +130,14 @@ class bridge final : private connection::owner, private timer {
   void hear_old_event(std::string_view channel, std::string_view payload);
   /// True if an old emitter has named a socket where the namespace belongs.
   [[nodiscard]] bool means_socket(std::string_view name) const;
-  void hear_event(const subscription& on, std::string_view channel, std::string_view payload);
-  void publish_barrier(const cluster::barrier_request& asked);
+  void hear_event(const subscription& source, std::string_view channel, std::string_view payload);
+  void publish_barrier(const cluster::barrier_request& barrier);
   void hear_barrier(const std::string& nsp, std::string_view payload);
   void hear_request(const std::string& nsp, std::string_view payload);
   /// False if it was dropped.
-  bool deliver(cluster::message what, std::size_t size);
-  void respond(const incoming_request& to, const response& what);
-  void malformed(std::string_view channel, std::string_view payload);
+  bool deliver(cluster::message message, std::size_t size);
+  void respond(const incoming_request& pending, const response& content);
+  void report_malformed(std::string_view channel, std::string_view payload);
   void forget_old_requests();
   void warn_of_replica();
   void check_format(std::string_view uid, std::string_view payload);
@@ -147,20 +147,22 @@ class bridge final : private connection::owner, private timer {
   struct pending_count {
     time_point until{};
     std::size_t size = 0;
-    count_handler then;
+    count_handler on_count;
   };
   /// How many other servers there are: 0 while Redis is away, and nothing if it does not answer in
   /// time. `size` bytes wait for it.
-  void count_others(const std::string& nsp, time_point until, std::size_t size, count_handler then);
-  void counted(std::uint64_t which, std::optional<std::size_t> count);
+  void count_others(const std::string& nsp, time_point until, std::size_t size,
+                    count_handler on_count);
+  void finish_count(std::uint64_t number, std::optional<std::size_t> count);
   [[nodiscard]] std::vector<std::string> count_command(const std::string& nsp) const;
   void count_known_servers();
   /// Makes the outcome incomplete if known servers cannot be asked.
   template <class Outcome>
-  [[nodiscard]] std::function<void(Outcome)> minding_known(std::function<void(Outcome)> done) const;
+  [[nodiscard]] std::function<void(Outcome)> marking_absent_servers(
+      std::function<void(Outcome)> done) const;
   void arm();
-  void send_request(const std::string& nsp, request what, const outgoing_request& about);
-  void finish();
+  void send_request(const std::string& nsp, request outgoing, const outgoing_request& progress);
+  void report_finished();
   void hear_response(std::string_view payload);
 
   const lane_group& lanes_;
@@ -171,24 +173,25 @@ class bridge final : private connection::owner, private timer {
   const room_interest& interest_;
   bridge_counters& counters_;
   const receiver deliver_;
-  const gap_listener missed_;
+  const gap_listener on_gap_;
   const logger log_;
   log_limiter log_limiter_;
   std::map<std::string, subscription, std::less<>> subscriptions_;  // by channel or pattern
   std::map<std::string, std::set<std::string>> channels_of_;        // by namespace
 
-  std::uint64_t last_ = 0;
-  std::map<std::uint64_t, std::size_t> held_;  // bytes of messages that lanes have not handled
-  std::size_t held_bytes_ = 0;
-  std::set<std::uint64_t> moves_;  // in `held_`: this node does not know yet who is in which room
-  std::map<cluster::request_id, incoming_request> asked_here_;
+  std::uint64_t last_number_ = 0;
+  std::map<std::uint64_t, std::size_t> unhandled_;  // bytes of messages that lanes have not handled
+  std::size_t unhandled_bytes_ = 0;
+  std::set<std::uint64_t>
+      unhandled_joins_;  // in `held_`: this node does not know yet who is in which room
+  std::map<cluster::request_id, incoming_request> incoming_requests_;
   time_point forget_at_{};
-  std::map<std::uint64_t, pending_count> counting_;
+  std::map<std::uint64_t, pending_count> pending_counts_;
   std::size_t counting_bytes_ = 0;
   std::size_t known_servers_ = 0;    // when Redis was last whole
   std::size_t present_servers_ = 0;  // at the last count; 0 while Redis is away
   time_point others_back_by_{};      // after an outage they reconnect too
-  std::map<std::string, outgoing_request, std::less<>> asked_there_;  // by the id in Redis
+  std::map<std::string, outgoing_request, std::less<>> outgoing_requests_;  // by the id in Redis
   cluster::pending_requests requests_;
   cluster::ack_gatherer acks_;
   connection connection_;  // ends first, because its end answers commands

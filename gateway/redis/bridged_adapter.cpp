@@ -13,29 +13,29 @@ constexpr duration sweep_interval = seconds(10);
 constexpr duration closing_takes = milliseconds(500);
 
 template <class Outcome>
-void add(Outcome& to, Outcome&& more) {
-  const auto append = [](auto& all, auto& others) {
-    std::move(others.begin(), others.end(), std::back_inserter(all));
+void add(Outcome& total, Outcome&& part) {
+  const auto append = [](auto& output, auto& input) {
+    std::move(input.begin(), input.end(), std::back_inserter(output));
   };
-  to.complete = to.complete && more.complete;
-  to.timed_out = to.timed_out || more.timed_out;
-  append(to.answers, more.answers);
-  append(to.missing, more.missing);
-  append(to.gone, more.gone);
-  if constexpr (requires { to.left_count; }) {
-    to.left_count += more.left_count;
-    to.dropped_count += more.dropped_count;
+  total.complete = total.complete && part.complete;
+  total.timed_out = total.timed_out || part.timed_out;
+  append(total.answers, part.answers);
+  append(total.missing, part.missing);
+  append(total.gone, part.gone);
+  if constexpr (requires { total.left_count; }) {
+    total.left_count += part.left_count;
+    total.dropped_count += part.dropped_count;
   }
 }
 
 }  // namespace
 
 bridged_adapter::bridged_adapter(lane_group& lanes, std::shared_ptr<cluster::adapter> inner,
-                                 bridge_settings how)
+                                 bridge_settings settings)
     : service_(lanes.service().shared_from_this()),
-      first_(lanes.at(std::size_t{0}).shared_from_this()),
+      first_lane_(lanes.at(std::size_t{0}).shared_from_this()),
       lanes_(lanes),
-      settings_(std::move(how)),
+      settings_(std::move(settings)),
       inner_(std::move(inner)) {}
 
 // -- life -----------------------------------------------------------------------------------------
@@ -56,11 +56,11 @@ void bridged_adapter::open(const std::function<std::shared_ptr<writer>()>& make_
   (void)service_->post([self = shared_from_this()] {
     self->bridge_ = std::make_unique<bridge>(
         self->lanes_, self->settings_, self->writer_, self->interest_, self->counters_,
-        [adapter = self.get()](const auto& of, auto what) {
-          if (adapter->translator_) return adapter->translator_(of, std::move(what));
-          adapter->deliver(of, std::move(what));
+        [adapter = self.get()](const auto& receipt, auto message) {
+          if (adapter->translator_) return adapter->translator_(receipt, std::move(message));
+          adapter->deliver(receipt, std::move(message));
         },
-        [adapter = self.get()](gap_cause why) { adapter->report(why); });
+        [adapter = self.get()](gap_cause cause) { adapter->report_gap(cause); });
     self->run();
     self->on_timer(self->service_->now());
     self->bridge_->start();
@@ -68,14 +68,14 @@ void bridged_adapter::open(const std::function<std::shared_ptr<writer>()>& make_
 }
 
 void bridged_adapter::close(time_point until) {
-  const auto on_service = [&](time_point at_most, auto what) {
+  const auto on_service = [&](time_point deadline, auto action) {
     const auto done = std::make_shared<std::promise<void>>();
-    const auto posted = service_->post([self = shared_from_this(), what, done] {
+    const auto posted = service_->post([self = shared_from_this(), action, done] {
       self->run();  // what was said last
-      what(*self);
+      action(*self);
       done->set_value();
     });
-    return posted == post_result::accepted && lanes_.await(done->get_future(), at_most);
+    return posted == post_result::accepted && lanes_.await(done->get_future(), deadline);
   };
   if (on_service(until, [](bridged_adapter& self) { self.is_open_ = false; })) {
     while (counters_.unconfirmed != 0 && clock::now() < until) lanes_.wait_a_moment();
@@ -86,29 +86,29 @@ void bridged_adapter::close(time_point until) {
   });
 }
 
-void bridged_adapter::post(command what, std::size_t bytes) {
-  const handoff pushed =
-      queue_.push(std::move(what), bytes, bytes == 0 ? queue_.unlimited : queue_bytes_max);
-  if (pushed == handoff::full) ++counters_.lost;
-  if (pushed == handoff::first) (void)service_->post([self = shared_from_this()] { self->run(); });
+void bridged_adapter::post(command action, std::size_t bytes) {
+  const handoff outcome =
+      queue_.push(std::move(action), bytes, bytes == 0 ? queue_.unlimited : queue_bytes_max);
+  if (outcome == handoff::full) ++counters_.lost;
+  if (outcome == handoff::first) (void)service_->post([self = shared_from_this()] { self->run(); });
 }
 
 void bridged_adapter::run() {
   if (is_open_ && bridge_ == nullptr) return;  // `open` calls again when it has made the bridge
-  std::vector<command> all;
-  queue_.take(all);
+  std::vector<command> commands;
+  queue_.take(commands);
   if (queue_.runs_again(false)) (void)service_->post([self = shared_from_this()] { self->run(); });
   if (bridge_ == nullptr) return;  // it does not listen yet, or no more
-  named more;
+  named new_namespaces;
   {
     const std::lock_guard lock(mutex_);
-    more.swap(new_namespaces_);
+    new_namespaces.swap(new_namespaces_);
   }
-  for (auto& [name, used] : more) {
+  for (auto& [name, lifetime] : new_namespaces) {
     bridge_->add_namespace(name);
-    namespaces_[name] = std::move(used);
+    namespaces_[name] = std::move(lifetime);
   }
-  for (const auto& one : all) one(*bridge_);
+  for (const auto& action : commands) action(*bridge_);
 }
 
 void bridged_adapter::on_timer(time_point now) {
@@ -117,9 +117,9 @@ void bridged_adapter::on_timer(time_point now) {
   bridge_->tick();
   if (now < sweep_at_) return;
   sweep_at_ = now + sweep_interval;
-  std::erase_if(namespaces_, [&](const auto& one) {
-    if (!one.second.expired()) return false;
-    bridge_->remove_namespace(one.first);
+  std::erase_if(namespaces_, [&](const auto& entry) {
+    if (!entry.second.expired()) return false;
+    bridge_->remove_namespace(entry.first);
     return true;
   });
 }
@@ -131,21 +131,21 @@ void bridged_adapter::socket_changed(std::string_view nsp, bool joined) {
 }
 
 void bridged_adapter::room_changed(std::string_view nsp, std::optional<std::string_view> room,
-                                   directory::joiner who, bool joined) {
-  if (room && who != directory::joiner::own_id) interest_.change(nsp, *room, joined);
-  if (inner_ != nullptr) inner_->room_changed(nsp, room, who, joined);
+                                   directory::joiner joiner, bool joined) {
+  if (room && joiner != directory::joiner::own_id) interest_.change(nsp, *room, joined);
+  if (inner_ != nullptr) inner_->room_changed(nsp, room, joiner, joined);
 }
 
 void bridged_adapter::when_published(published_handler done) {
   if (inner_ != nullptr) return inner_->when_published(std::move(done));
-  (void)first_->post([done = std::move(done)] { done({}); });
+  (void)first_lane_->post([done = std::move(done)] { done({}); });
 }
 
 /// Each namespace asks for it once, and keeps it.
 cluster::adapter::count bridged_adapter::sockets_elsewhere(std::string_view nsp) {
-  auto counted = inner_ == nullptr ? std::make_shared<const std::atomic<std::uint64_t>>(0)
+  auto counter = inner_ == nullptr ? std::make_shared<const std::atomic<std::uint64_t>>(0)
                                    : inner_->sockets_elsewhere(nsp);
-  const auto holder = std::make_shared<const count>(std::move(counted));
+  const auto holder = std::make_shared<const count>(std::move(counter));
   count tracked(holder, holder->get());
   {
     const std::lock_guard lock(mutex_);
@@ -170,63 +170,67 @@ bool bridged_adapter::publishes_alone() noexcept {
 
 // -- to others ------------------------------------------------------------------------------------
 
-error_code bridged_adapter::send(cluster::message what, cluster::priority how) {
-  auto text = publishes() ? writer_->text_of(what) : std::nullopt;
-  const error_code failed = inner_ == nullptr ? error_code() : inner_->send(std::move(what), how);
-  if (text && failed != cluster::errc::link_full) {  // after that error the caller may try again
+error_code bridged_adapter::send(cluster::message message, cluster::priority priority) {
+  auto text = publishes() ? writer_->text_of(message) : std::nullopt;
+  const error_code error =
+      inner_ == nullptr ? error_code() : inner_->send(std::move(message), priority);
+  if (text && error != cluster::errc::link_full) {  // after that error the caller may try again
     const auto size = text->channel.size() + text->payload.size();
-    post([text = std::move(*text)](bridge& to) { to.publish(text); }, size);
+    post([text = std::move(*text)](bridge& redis_bridge) { redis_bridge.publish(text); }, size);
   }
-  return failed;
+  return error;
 }
 
 /// Calls `done` when both have answered, with all of it. Both answer on the first lane.
 template <class Outcome>
-std::function<void(Outcome)> bridged_adapter::shared_by_two(std::function<void(Outcome)> done) {
+std::function<void(Outcome)> bridged_adapter::merging_two_outcomes(
+    std::function<void(Outcome)> done) {
   struct merged_outcome {
     std::function<void(Outcome)> done;
-    Outcome all;
-    int left = 2;
+    Outcome total;
+    int parts_missing = 2;
   };
-  return
-      [state = std::make_shared<merged_outcome>(merged_outcome{std::move(done), {}})](Outcome one) {
-        add(state->all, std::move(one));
-        if (--state->left == 0) state->done(std::move(state->all));
-      };
+  return [state =
+              std::make_shared<merged_outcome>(merged_outcome{std::move(done), {}})](Outcome part) {
+    add(state->total, std::move(part));
+    if (--state->parts_missing == 0) state->done(std::move(state->total));
+  };
 }
 
 error_code bridged_adapter::ask(cluster::message query, duration timeout, outcome_handler done) {
-  const bool by_redis = publishes();
-  if (inner_ != nullptr && !by_redis)
+  const bool uses_redis = publishes();
+  if (inner_ != nullptr && !uses_redis)
     return inner_->ask(std::move(query), timeout, std::move(done));
-  const auto each = shared_by_two<cluster::request_outcome>(std::move(done));
+  const auto on_part = merging_two_outcomes<cluster::request_outcome>(std::move(done));
   if (inner_ == nullptr) {
-    (void)first_->post([each] { each({}); });
-  } else if (const auto failed = inner_->ask(query, timeout, each)) {
-    return failed;
+    (void)first_lane_->post([on_part] { on_part({}); });
+  } else if (const auto error = inner_->ask(query, timeout, on_part)) {
+    return error;
   }
-  if (!by_redis) return (void)first_->post([each] { each({}); }), error_code();
-  post([first = first_, query = std::move(query), timeout, each](bridge& to) {
-    to.ask(query, timeout, [first, each](cluster::request_outcome found) {
-      (void)first->post([each, found = std::move(found)]() mutable { each(std::move(found)); });
+  if (!uses_redis) return (void)first_lane_->post([on_part] { on_part({}); }), error_code();
+  post([first = first_lane_, query = std::move(query), timeout, on_part](bridge& redis_bridge) {
+    redis_bridge.ask(query, timeout, [first, on_part](cluster::request_outcome outcome) {
+      (void)first->post(
+          [on_part, outcome = std::move(outcome)]() mutable { on_part(std::move(outcome)); });
     });
   });
   return {};
 }
 
 error_code bridged_adapter::ask(cluster::broadcast_ack query, acks_handler done) {
-  const bool by_redis = publishes();
-  if (inner_ != nullptr && !by_redis) return inner_->ask(std::move(query), std::move(done));
-  const auto each = shared_by_two<cluster::ack_outcome>(std::move(done));
+  const bool uses_redis = publishes();
+  if (inner_ != nullptr && !uses_redis) return inner_->ask(std::move(query), std::move(done));
+  const auto on_part = merging_two_outcomes<cluster::ack_outcome>(std::move(done));
   if (inner_ == nullptr) {
-    (void)first_->post([each] { each({}); });
-  } else if (const auto failed = inner_->ask(query, each)) {
-    return failed;
+    (void)first_lane_->post([on_part] { on_part({}); });
+  } else if (const auto error = inner_->ask(query, on_part)) {
+    return error;
   }
-  if (!by_redis) return (void)first_->post([each] { each({}); }), error_code();
-  post([first = first_, query = std::move(query), each](bridge& to) {
-    to.ask(query, [first, each](cluster::ack_outcome found) {
-      (void)first->post([each, found = std::move(found)]() mutable { each(std::move(found)); });
+  if (!uses_redis) return (void)first_lane_->post([on_part] { on_part({}); }), error_code();
+  post([first = first_lane_, query = std::move(query), on_part](bridge& redis_bridge) {
+    redis_bridge.ask(query, [first, on_part](cluster::ack_outcome outcome) {
+      (void)first->post(
+          [on_part, outcome = std::move(outcome)]() mutable { on_part(std::move(outcome)); });
     });
   });
   return {};
@@ -234,36 +238,36 @@ error_code bridged_adapter::ask(cluster::broadcast_ack query, acks_handler done)
 
 // -- from others ----------------------------------------------------------------------------------
 
-void bridged_adapter::set_receiver(receiver* to) {
+void bridged_adapter::set_receiver(receiver* target) {
   {
     const std::lock_guard lock(receiving_);
-    receiver_ = to;
+    receiver_ = target;
   }
-  if (inner_ != nullptr) inner_->set_receiver(to);
-  if (to == nullptr) post([](bridge& by) { by.end_requests(); });
+  if (inner_ != nullptr) inner_->set_receiver(target);
+  if (target == nullptr) post([](bridge& redis_bridge) { redis_bridge.end_requests(); });
 }
 
-void bridged_adapter::report(gap_cause why) {
+void bridged_adapter::report_gap(gap_cause cause) {
   const std::lock_guard lock(receiving_);
-  if (receiver_ != nullptr) receiver_->missed({why, {}});
+  if (receiver_ != nullptr) receiver_->missed({cause, {}});
 }
 
-std::string bridged_adapter::name_of(const node_id& who) const {
-  return who == bridge::others ? std::string() : inner_->name_of(who);
+std::string bridged_adapter::name_of(const node_id& member_id) const {
+  return member_id == bridge::others ? std::string() : inner_->name_of(member_id);
 }
 
 bool bridged_adapter::may_miss_messages() const {
-  return is_open_ && counters_.has_tried && !counters_.up;
+  return is_open_ && counters_.has_tried && !counters_.is_connected;
 }
 
-void bridged_adapter::deliver(const cluster::receipt& of, cluster::message what) {
+void bridged_adapter::deliver(const cluster::receipt& receipt, cluster::message message) {
   const std::lock_guard lock(receiving_);
-  if (receiver_ != nullptr) return receiver_->receive(of, std::move(what));
-  if (bridge_ != nullptr) bridge_->handled(of.place);
+  if (receiver_ != nullptr) return receiver_->receive(receipt, std::move(message));
+  if (bridge_ != nullptr) bridge_->handled(receipt.place);
 }
 
 void bridged_adapter::report_lost_event() {
-  post([this](bridge&) { report(gap_cause::refused); });
+  post([this](bridge&) { report_gap(gap_cause::refused); });
 }
 
 void bridged_adapter::resume(const cluster::receipt& receipt,
@@ -274,20 +278,22 @@ void bridged_adapter::resume(const cluster::receipt& receipt,
   });
 }
 
-void bridged_adapter::send_to(const node_id& to, cluster::message what) {
-  if (to != bridge::others) return inner_->send_to(to, std::move(what));
-  post([what = std::move(what)](bridge& by) mutable { by.answer(std::move(what)); });
+void bridged_adapter::send_to(const node_id& target, cluster::message message) {
+  if (target != bridge::others) return inner_->send_to(target, std::move(message));
+  post([message = std::move(message)](bridge& redis_bridge) mutable {
+    redis_bridge.answer(std::move(message));
+  });
 }
 
-cluster::lane_set bridged_adapter::assign(const cluster::receipt& of, cluster::lane_set to,
-                                          cluster::priority how) {
-  return of.from == bridge::others ? to : inner_->assign(of, to, how);
+cluster::lane_set bridged_adapter::assign(const cluster::receipt& receipt, cluster::lane_set lanes,
+                                          cluster::priority priority) {
+  return receipt.from == bridge::others ? lanes : inner_->assign(receipt, lanes, priority);
 }
 
-void bridged_adapter::handled(const cluster::receipt& of, cluster::lane_set by) {
-  if (of.from != bridge::others) return inner_->handled(of, by);
-  if (by != ~cluster::lane_set{0}) return;  // the end of the whole message follows
-  post([place = of.place](bridge& to) { to.handled(place); });
+void bridged_adapter::handled(const cluster::receipt& receipt, cluster::lane_set lanes) {
+  if (receipt.from != bridge::others) return inner_->handled(receipt, lanes);
+  if (lanes != ~cluster::lane_set{0}) return;  // the end of the whole message follows
+  post([place = receipt.place](bridge& redis_bridge) { redis_bridge.handled(place); });
 }
 
 }  // namespace gossamer::redis

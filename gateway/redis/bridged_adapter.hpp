@@ -33,7 +33,8 @@ class bridged_adapter final : public cluster::adapter,
   static constexpr std::size_t queue_bytes_max = std::size_t{64} << 20U;
 
   /// `inner` may be null.
-  bridged_adapter(lane_group& lanes, std::shared_ptr<cluster::adapter> inner, bridge_settings how);
+  bridged_adapter(lane_group& lanes, std::shared_ptr<cluster::adapter> inner,
+                  bridge_settings settings);
   /// Makes the bridge passive, and gives each of its messages to `translator`, on the service lane.
   /// The server gets it only through `resume`. Call it before `open`.
   void make_passive(bridge::receiver translator);
@@ -48,24 +49,24 @@ class bridged_adapter final : public cluster::adapter,
   void close(time_point until);
   [[nodiscard]] const bridge_counters& counters() const { return counters_; }
 
-  void set_receiver(receiver* to) override;
+  void set_receiver(receiver* target) override;
   void socket_changed(std::string_view nsp, bool joined) override;
   void room_changed(std::string_view nsp, std::optional<std::string_view> room,
-                    directory::joiner who, bool joined) override;
+                    directory::joiner joiner, bool joined) override;
   void when_published(published_handler done) override;
   [[nodiscard]] count sockets_elsewhere(std::string_view nsp) override;
   [[nodiscard]] count watch(std::string_view nsp, std::string_view room) override;
   [[nodiscard]] bool is_alone() const noexcept override;
   [[nodiscard]] bool publishes_alone() noexcept override;
-  [[nodiscard]] error_code send(cluster::message what, cluster::priority how) override;
+  [[nodiscard]] error_code send(cluster::message message, cluster::priority priority) override;
   [[nodiscard]] error_code ask(cluster::message query, duration timeout,
                                outcome_handler done) override;
   [[nodiscard]] error_code ask(cluster::broadcast_ack query, acks_handler done) override;
-  void send_to(const node_id& to, cluster::message what) override;
-  [[nodiscard]] cluster::lane_set assign(const cluster::receipt& of, cluster::lane_set to,
-                                         cluster::priority how) override;
-  void handled(const cluster::receipt& of, cluster::lane_set by) override;
-  [[nodiscard]] std::string name_of(const node_id& who) const override;
+  void send_to(const node_id& target, cluster::message message) override;
+  [[nodiscard]] cluster::lane_set assign(const cluster::receipt& receipt, cluster::lane_set lanes,
+                                         cluster::priority priority) override;
+  void handled(const cluster::receipt& receipt, cluster::lane_set lanes) override;
+  [[nodiscard]] std::string name_of(const node_id& member_id) const override;
   [[nodiscard]] bool may_miss_messages() const override;
   [[nodiscard]] std::optional<node_id> other_origin() const override { return bridge::others; }
 
@@ -74,18 +75,19 @@ class bridged_adapter final : public cluster::adapter,
   using named = std::map<std::string, in_use, std::less<>>;
   using command = std::function<void(bridge&)>;
   /// In order, on the service lane.
-  void post(command what, std::size_t bytes = 0);
+  void post(command action, std::size_t bytes = 0);
   void run();
   /// True if the server's messages and requests go to Redis too.
   [[nodiscard]] bool publishes() const { return is_open_ && !settings_.is_passive; }
   void on_timer(time_point now) override;
-  void report(gap_cause why);
-  void deliver(const cluster::receipt& of, cluster::message what);
+  void report_gap(gap_cause cause);
+  void deliver(const cluster::receipt& receipt, cluster::message message);
   template <class Outcome>
-  [[nodiscard]] std::function<void(Outcome)> shared_by_two(std::function<void(Outcome)> done);
+  [[nodiscard]] std::function<void(Outcome)> merging_two_outcomes(
+      std::function<void(Outcome)> done);
 
   const std::shared_ptr<lane> service_;
-  const std::shared_ptr<lane> first_;
+  const std::shared_ptr<lane> first_lane_;
   lane_group& lanes_;
   bridge_settings settings_;
   bridge::receiver translator_;

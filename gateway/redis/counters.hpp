@@ -7,7 +7,7 @@
 namespace gossamer::redis {
 
 struct bridge_counters {
-  std::atomic<bool> up{false};
+  std::atomic<bool> is_connected{false};
   std::atomic<bool> on_replica{false};
   std::atomic<bool> has_tried{false};         // the first attempt to connect has ended
   std::atomic<std::uint64_t> unconfirmed{0};  // messages on their way to Redis

@@ -32,25 +32,25 @@ enum class format : std::uint8_t { msgpack, json };
 [[nodiscard]] std::optional<format> format_named(std::string_view name);
 /// A message of the functions below in that format. Empty if it is beyond the limits of depth or
 /// binaries for JSON; do not send that.
-[[nodiscard]] std::string in_format(format wanted, std::string message);
+[[nodiscard]] std::string in_format(format target_format, std::string message);
 /// Adapters and emitters take an empty `key` for none.
 [[nodiscard]] std::string key_or_default(std::string key);
 
 struct heard_event {
   std::string uid = "emitter";
   cluster::event_image image;
-  cluster::selection to;
+  cluster::selection receivers;
 };
 /// Here and in `read_request`, the name of a room that is a number begins with `number_prefix`.
 [[nodiscard]] std::optional<heard_event> read_event(std::string_view payload,
                                                     std::string_view number_prefix = {});
 [[nodiscard]] std::string event_text(std::string_view uid, const cluster::event_image& image,
-                                     const cluster::selection& to);
+                                     const cluster::selection& receivers);
 
 /// As @socket.io/redis-emitter 5 writes it, byte for byte, but see `packed_writer::rooms`. `flags`
 /// in the order of their calls.
 [[nodiscard]] std::string emitter_text(const cluster::event_image& image,
-                                       const cluster::selection& to,
+                                       const cluster::selection& receivers,
                                        const std::vector<std::pair<std::string, bool>>& flags);
 
 enum class request_type : std::uint8_t {
@@ -71,20 +71,20 @@ struct request {
   request_type type{};
   std::string uid{};
   std::string id{};  // empty: no answer is expected
-  cluster::selection which{};
+  cluster::selection selection{};
   std::vector<std::string> rooms{};  // to join or leave
   bool close = false;
   cluster::event_image event{};
   milliseconds timeout{0};
 };
 struct heard_request {
-  std::optional<request> what;
+  std::optional<request> content;
   bool is_of_old_adapter = false;  // up to 5.x, with other numbers
 };
 [[nodiscard]] heard_request read_request(std::string_view payload,
                                          std::string_view number_prefix = {});
 /// Without a uid it is that of an emitter. Empty if its values are too deep; do not send that.
-[[nodiscard]] std::string request_text(const request& what);
+[[nodiscard]] std::string request_text(const request& message);
 
 struct response {
   std::string id{};
@@ -96,7 +96,7 @@ struct response {
   std::vector<bytes> attachments{};
 };
 [[nodiscard]] std::optional<response> read_response(std::string_view payload);
-/// `to` is the type of the request. Empty as `request_text` is.
-[[nodiscard]] std::string response_text(const response& what, request_type to);
+/// `query_type` is the type of the request. Empty as `request_text` is.
+[[nodiscard]] std::string response_text(const response& message, request_type query_type);
 
 }  // namespace gossamer::redis

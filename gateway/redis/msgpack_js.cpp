@@ -10,57 +10,57 @@ namespace {
 /// Rewrites what differs. False if the message ends early.
 class old_reader {
  public:
-  explicit old_reader(std::string_view from) : from_(from) {}
-  [[nodiscard]] std::optional<std::string> all() {
-    return value(0) && from_.empty() ? std::optional(std::move(out_)) : std::nullopt;
+  explicit old_reader(std::string_view input) : input_(input) {}
+  [[nodiscard]] std::optional<std::string> convert() {
+    return copy_value(0) && input_.empty() ? std::optional(std::move(output_)) : std::nullopt;
   }
 
  private:
   bool copy(std::size_t size) {
-    if (from_.size() < size) return false;
-    out_ += from_.substr(0, size);
-    from_.remove_prefix(size);
+    if (input_.size() < size) return false;
+    output_ += input_.substr(0, size);
+    input_.remove_prefix(size);
     return true;
   }
   /// A head with a size of so many bytes.
-  std::optional<std::size_t> size_after_head(std::size_t digits, unsigned char head) {
-    if (from_.size() < 1 + digits) return std::nullopt;
+  std::optional<std::size_t> size_after_head(std::size_t size_bytes, unsigned char head) {
+    if (input_.size() < 1 + size_bytes) return std::nullopt;
     std::size_t size = 0;
-    for (std::size_t i = 1; i <= digits; ++i)
-      size = size << 8U | static_cast<unsigned char>(from_[i]);
-    out_ += static_cast<char>(head);
-    out_ += from_.substr(1, digits);
-    from_.remove_prefix(1 + digits);
+    for (std::size_t i = 1; i <= size_bytes; ++i)
+      size = size << 8U | static_cast<unsigned char>(input_[i]);
+    output_ += static_cast<char>(head);
+    output_ += input_.substr(1, size_bytes);
+    input_.remove_prefix(1 + size_bytes);
     return size;
   }
-  bool data(std::size_t digits, unsigned char head) {
-    const auto size = size_after_head(digits, head);
+  bool copy_sized(std::size_t size_bytes, unsigned char head) {
+    const auto size = size_after_head(size_bytes, head);
     return size && copy(*size);
   }
-  bool values(std::optional<std::size_t> count, int depth) {
+  bool copy_values(std::optional<std::size_t> count, int depth) {
     for (std::size_t i = 0; count && i < *count; ++i) {
-      if (!value(depth)) return false;
+      if (!copy_value(depth)) return false;
     }
     return count.has_value();
   }
-  bool value(int depth) {
-    if (from_.empty() || depth > static_cast<int>(limits::json_depth_max)) return false;
-    const auto head = static_cast<unsigned char>(from_.front());
+  bool copy_value(int depth) {
+    if (input_.empty() || depth > static_cast<int>(limits::json_depth_max)) return false;
+    const auto head = static_cast<unsigned char>(input_.front());
     if (head <= 0x7f || head >= 0xe0) return copy(1);
-    const std::size_t small = head & 0x0fU;
-    if (head <= 0x8f) return copy(1) && values(2 * small, depth + 1);
-    if (head <= 0x9f) return copy(1) && values(small, depth + 1);
+    const std::size_t short_count = head & 0x0fU;
+    if (head <= 0x8f) return copy(1) && copy_values(2 * short_count, depth + 1);
+    if (head <= 0x9f) return copy(1) && copy_values(short_count, depth + 1);
     if (head <= 0xbf) return copy(1 + (head & 0x1fU));
     switch (head) {
-      case 0xc4: from_.remove_prefix(1), out_ += '\xc0'; return true;  // undefined
-      case 0xd8: return data(2, 0xc5);
-      case 0xd9: return data(4, 0xc6);
-      case 0xda: return data(2, head);
-      case 0xdb: return data(4, head);
-      case 0xdc: return values(size_after_head(2, head), depth + 1);
-      case 0xdd: return values(size_after_head(4, head), depth + 1);
-      case 0xde: return pairs(size_after_head(2, head), depth + 1);
-      case 0xdf: return pairs(size_after_head(4, head), depth + 1);
+      case 0xc4: input_.remove_prefix(1), output_ += '\xc0'; return true;  // undefined
+      case 0xd8: return copy_sized(2, 0xc5);
+      case 0xd9: return copy_sized(4, 0xc6);
+      case 0xda: return copy_sized(2, head);
+      case 0xdb: return copy_sized(4, head);
+      case 0xdc: return copy_values(size_after_head(2, head), depth + 1);
+      case 0xdd: return copy_values(size_after_head(4, head), depth + 1);
+      case 0xde: return copy_pairs(size_after_head(2, head), depth + 1);
+      case 0xdf: return copy_pairs(size_after_head(4, head), depth + 1);
       case 0xc0:
       case 0xc2:
       case 0xc3: return copy(1);
@@ -77,18 +77,18 @@ class old_reader {
       default: return false;
     }
   }
-  bool pairs(std::optional<std::size_t> count, int depth) {
-    return count && values(*count, depth) && values(*count, depth);
+  bool copy_pairs(std::optional<std::size_t> count, int depth) {
+    return count && copy_values(*count, depth) && copy_values(*count, depth);
   }
 
-  std::string_view from_;
-  std::string out_;
+  std::string_view input_;
+  std::string output_;
 };
 
 }  // namespace
 
 std::optional<std::string> from_msgpack_js(std::string_view message) {
-  return old_reader(message).all();
+  return old_reader(message).convert();
 }
 
 }  // namespace gossamer::redis

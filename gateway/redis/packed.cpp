@@ -21,16 +21,17 @@ namespace {
 
 using object = msgpack::object;
 
-const object& object_of(packed_value of) {
+const object& object_of(packed_value element) {
   static const object nothing;
-  return of.object() == nullptr ? nothing : *static_cast<const object*>(of.object());
+  return element.object() == nullptr ? nothing : *static_cast<const object*>(element.object());
 }
 
-std::vector<packed_value> items_of(const object& of) {
-  std::vector<packed_value> all;
-  if (of.type != msgpack::type::ARRAY) return all;
-  for (std::uint32_t i = 0; i < of.via.array.size; ++i) all.emplace_back(&of.via.array.ptr[i]);
-  return all;
+std::vector<packed_value> items_of(const object& array) {
+  std::vector<packed_value> items;
+  if (array.type != msgpack::type::ARRAY) return items;
+  for (std::uint32_t i = 0; i < array.via.array.size; ++i)
+    items.emplace_back(&array.via.array.ptr[i]);
+  return items;
 }
 
 /// Only there the form of an extension is known, see `is_array_buffer`.
@@ -40,14 +41,14 @@ bool stays_in_message(msgpack::type::object_type type, std::size_t, void*) {
 
 std::optional<msgpack::object_handle> unpack(std::string_view message) {
   // A container cannot have more items than the message has bytes.
-  const auto most = message.size();
+  const auto count_max = message.size();
   try {
     std::size_t end = 0;
-    auto read = msgpack::unpack(
-        message.data(), message.size(), end, stays_in_message, nullptr,
-        msgpack::unpack_limit(most, most, most, most, most, limits::json_depth_max));
+    auto tree = msgpack::unpack(message.data(), message.size(), end, stays_in_message, nullptr,
+                                msgpack::unpack_limit(count_max, count_max, count_max, count_max,
+                                                      count_max, limits::json_depth_max));
     if (end != message.size()) return std::nullopt;
-    return read;
+    return tree;
   } catch (const std::exception&) {  // also std::bad_alloc
     return std::nullopt;
   }
@@ -55,9 +56,9 @@ std::optional<msgpack::object_handle> unpack(std::string_view message) {
 
 // -- dates ----------------------------------------------------------------------------------------
 
-std::uint64_t big_endian(const char* at, std::size_t size) {
+std::uint64_t big_endian(const char* input, std::size_t size) {
   std::uint64_t value = 0;
-  for (std::size_t i = 0; i < size; ++i) value = value << 8U | static_cast<unsigned char>(at[i]);
+  for (std::size_t i = 0; i < size; ++i) value = value << 8U | static_cast<unsigned char>(input[i]);
   return value;
 }
 
@@ -66,27 +67,27 @@ std::uint64_t big_endian(const char* at, std::size_t size) {
 std::optional<std::int64_t> date_in(const msgpack::object_ext& ext) {
   constexpr std::int8_t timestamp = -1;
   constexpr std::int8_t lite = 13;
-  const char* const at = ext.data();
+  const char* const input = ext.data();
   if (ext.type() == lite) {
-    constexpr double most = 8.64e15;  // of JavaScript's dates
-    const auto inner = unpack({at, ext.size});
+    constexpr double date_max_ms = 8.64e15;  // of JavaScript's dates
+    const auto inner = unpack({input, ext.size});
     const auto ms =
         inner ? number_named(packed_value(&inner->get()).text().value_or("")) : std::nullopt;
-    return ms && std::abs(*ms) <= most ? std::optional(static_cast<std::int64_t>(*ms))
-                                       : std::nullopt;
+    return ms && std::abs(*ms) <= date_max_ms ? std::optional(static_cast<std::int64_t>(*ms))
+                                              : std::nullopt;
   }
   if (ext.type() != timestamp) return std::nullopt;
   constexpr std::int64_t per_second = 1000;
   constexpr std::int64_t ns_per_ms = 1'000'000;
-  if (ext.size == 4) return static_cast<std::int64_t>(big_endian(at, 4)) * per_second;
+  if (ext.size == 4) return static_cast<std::int64_t>(big_endian(input, 4)) * per_second;
   if (ext.size == 8) {
-    const auto both = big_endian(at, 8);
-    return static_cast<std::int64_t>(both & 0x3'ffff'ffffU) * per_second +
-           static_cast<std::int64_t>(both >> 34U) / ns_per_ms;
+    const auto bits = big_endian(input, 8);
+    return static_cast<std::int64_t>(bits & 0x3'ffff'ffffU) * per_second +
+           static_cast<std::int64_t>(bits >> 34U) / ns_per_ms;
   }
   if (ext.size != 12) return std::nullopt;
-  return static_cast<std::int64_t>(big_endian(at + 4, 8)) * per_second +
-         static_cast<std::int64_t>(big_endian(at, 4)) / ns_per_ms;
+  return static_cast<std::int64_t>(big_endian(input + 4, 8)) * per_second +
+         static_cast<std::int64_t>(big_endian(input, 4)) / ns_per_ms;
 }
 
 using packer = msgpack::packer<msgpack::sbuffer>;
@@ -104,72 +105,73 @@ bool is_lite_binary(const msgpack::object_ext& ext) {
   return ext.type() >= 0x11 && ext.type() <= 0x1d;
 }
 
-void pack_extension(msgpack::sbuffer& out, const msgpack::object_ext& ext) {
-  packer to(out);
+void pack_extension(msgpack::sbuffer& output, const msgpack::object_ext& ext) {
+  packer writer(output);
   if (const auto date = date_in(ext)) {
     std::string bytes;
     wire::put_fixed(bytes, static_cast<std::uint64_t>(*date), 8);
-    to.pack_ext(bytes.size(), 0);
-    return out.write(bytes.data(), bytes.size());
+    writer.pack_ext(bytes.size(), 0);
+    return output.write(bytes.data(), bytes.size());
   }
   if (is_lite_binary(ext)) {
-    to.pack_bin(ext.size);
+    writer.pack_bin(ext.size);
   } else if (is_array_buffer(ext) && ext.size <= UINT8_MAX) {  // pack_ext prefers the fixed forms
     const std::array<char, 3> head{'\xc7', static_cast<char>(ext.size), 0};
-    out.write(head.data(), head.size());
+    output.write(head.data(), head.size());
   } else {
-    to.pack_ext(ext.size, ext.type());
+    writer.pack_ext(ext.size, ext.type());
   }
-  out.write(ext.data(), ext.size);
+  output.write(ext.data(), ext.size);
 }
 
 /// Packs again what `decode_msgpack` reads, with extensions in the forms that it knows.
-void pack(msgpack::sbuffer& out, const object& from) {
-  packer to(out);
-  switch (from.type) {
+void pack(msgpack::sbuffer& output, const object& element) {
+  packer writer(output);
+  switch (element.type) {
     case msgpack::type::ARRAY:
-      to.pack_array(from.via.array.size);
-      for (std::uint32_t i = 0; i < from.via.array.size; ++i) pack(out, from.via.array.ptr[i]);
+      writer.pack_array(element.via.array.size);
+      for (std::uint32_t i = 0; i < element.via.array.size; ++i)
+        pack(output, element.via.array.ptr[i]);
       return;
     case msgpack::type::MAP:
-      to.pack_map(from.via.map.size);
-      for (std::uint32_t i = 0; i < from.via.map.size; ++i) {
-        pack(out, from.via.map.ptr[i].key);
-        pack(out, from.via.map.ptr[i].val);
+      writer.pack_map(element.via.map.size);
+      for (std::uint32_t i = 0; i < element.via.map.size; ++i) {
+        pack(output, element.via.map.ptr[i].key);
+        pack(output, element.via.map.ptr[i].val);
       }
       return;
-    case msgpack::type::EXT: return pack_extension(out, from.via.ext);
-    default: to.pack(from);
+    case msgpack::type::EXT: return pack_extension(output, element.via.ext);
+    default: writer.pack(element);
   }
 }
 
 /// `data` in a packet for the functions that know packets, whose payload is an array.
 std::string packet_with(const object& data) {
-  msgpack::sbuffer out;
-  packer to(out);
-  to.pack_map(3);
-  to.pack("type");
-  to.pack(2);
-  to.pack("data");
-  to.pack_array(1);
-  pack(out, data);
-  to.pack("nsp");
-  to.pack("/");
-  return {out.data(), out.size()};
+  msgpack::sbuffer output;
+  packer writer(output);
+  writer.pack_map(3);
+  writer.pack("type");
+  writer.pack(2);
+  writer.pack("data");
+  writer.pack_array(1);
+  pack(output, data);
+  writer.pack("nsp");
+  writer.pack("/");
+  return {output.data(), output.size()};
 }
 
 }  // namespace
 
 std::optional<std::string> packed_value::text() const {
-  const msgpack::object& of = object_of(*this);
-  switch (of.type) {
-    case msgpack::type::STR: return std::string(of.via.str.ptr, of.via.str.size);
-    case msgpack::type::POSITIVE_INTEGER: return std::to_string(of.via.u64);
-    case msgpack::type::NEGATIVE_INTEGER: return std::to_string(of.via.i64);
+  const msgpack::object& element = object_of(*this);
+  switch (element.type) {
+    case msgpack::type::STR: return std::string(element.via.str.ptr, element.via.str.size);
+    case msgpack::type::POSITIVE_INTEGER: return std::to_string(element.via.u64);
+    case msgpack::type::NEGATIVE_INTEGER: return std::to_string(element.via.i64);
     case msgpack::type::FLOAT32:
     case msgpack::type::FLOAT64: {
       std::string printed;
-      socketio::append_js_number(printed, of.via.f64);
+      socketio::append_js_number(printed, element.via.f64);
       return printed;
     }
     default: return std::nullopt;
@@ -178,7 +180,7 @@ std::optional<std::string> packed_value::text() const {
 
 struct packed::storage {
   std::string rewritten;  // the message, if it was in JSON or the old format
-  msgpack::object_handle read;
+  msgpack::object_handle tree;
 };
 
 packed::packed(std::string_view message) : storage_(std::make_unique<storage>()) {
@@ -190,18 +192,18 @@ packed::packed(std::string_view message) : storage_(std::make_unique<storage>())
     socketio::marks::clear(json);
     rewritten = packed_values(json, {});
   }
-  auto read = unpack(may_be_json ? rewritten : message);
-  if (!read) {
+  auto tree = unpack(may_be_json ? rewritten : message);
+  if (!tree) {
     rewritten = from_msgpack_js(message).value_or("");
-    read = unpack(rewritten);
+    tree = unpack(rewritten);
   }
-  if (read) storage_->read = std::move(*read);
+  if (tree) storage_->tree = std::move(*tree);
 }
 
 packed::~packed() = default;
 
 packed_value packed::top() const {
-  return storage_->read.get().is_nil() ? packed_value() : packed_value(&storage_->read.get());
+  return storage_->tree.get().is_nil() ? packed_value() : packed_value(&storage_->tree.get());
 }
 
 std::vector<packed_value> packed::items() const {
@@ -209,10 +211,10 @@ std::vector<packed_value> packed::items() const {
 }
 
 packed_value packed_map::find(std::string_view key) const {
-  const object& of = object_of(from_);
-  if (of.type != msgpack::type::MAP) return {};
-  for (std::uint32_t i = 0; i < of.via.map.size; ++i) {
-    const auto& [name, value] = of.via.map.ptr[i];
+  const object& container = object_of(map_);
+  if (container.type != msgpack::type::MAP) return {};
+  for (std::uint32_t i = 0; i < container.via.map.size; ++i) {
+    const auto& [name, value] = container.via.map.ptr[i];
     if (name.type == msgpack::type::STR &&
         key == std::string_view(name.via.str.ptr, name.via.str.size)) {
       return packed_value(&value);
@@ -230,18 +232,20 @@ std::optional<std::string> packed_map::text(std::string_view key) const {
 }
 
 std::optional<std::int64_t> packed_map::number(std::string_view key) const {
-  const object& of = object_of(find(key));
-  if (of.type == msgpack::type::POSITIVE_INTEGER) return static_cast<std::int64_t>(of.via.u64);
-  if (of.type == msgpack::type::NEGATIVE_INTEGER) return of.via.i64;
-  const bool is_float = of.type == msgpack::type::FLOAT64 || of.type == msgpack::type::FLOAT32;
-  constexpr double most = 1e15;
-  if (!is_float || !(std::abs(of.via.f64) < most)) return std::nullopt;
-  return static_cast<std::int64_t>(of.via.f64);
+  const object& element = object_of(find(key));
+  if (element.type == msgpack::type::POSITIVE_INTEGER)
+    return static_cast<std::int64_t>(element.via.u64);
+  if (element.type == msgpack::type::NEGATIVE_INTEGER) return element.via.i64;
+  const bool is_float =
+      element.type == msgpack::type::FLOAT64 || element.type == msgpack::type::FLOAT32;
+  constexpr double magnitude_max = 1e15;
+  if (!is_float || !(std::abs(element.via.f64) < magnitude_max)) return std::nullopt;
+  return static_cast<std::int64_t>(element.via.f64);
 }
 
 std::optional<bool> packed_map::flag(std::string_view key) const {
-  const object& of = object_of(find(key));
-  return of.type == msgpack::type::BOOLEAN ? std::optional(of.via.boolean) : std::nullopt;
+  const object& element = object_of(find(key));
+  return element.type == msgpack::type::BOOLEAN ? std::optional(element.via.boolean) : std::nullopt;
 }
 
 std::vector<packed_value> packed_map::items(std::string_view key) const {
@@ -250,36 +254,37 @@ std::vector<packed_value> packed_map::items(std::string_view key) const {
 
 std::vector<std::string> packed_map::texts(std::string_view key,
                                            std::string_view number_prefix) const {
-  std::vector<std::string> all;
-  const auto add = [&](const object& one) {
-    auto name = packed_value(&one).text();
-    if (name && one.type != msgpack::type::STR) name->insert(0, number_prefix);
-    all.push_back(std::move(name).value_or(std::string(no_text)));
+  std::vector<std::string> names;
+  const auto add = [&](const object& entry) {
+    auto name = packed_value(&entry).text();
+    if (name && entry.type != msgpack::type::STR) name->insert(0, number_prefix);
+    names.push_back(std::move(name).value_or(std::string(no_text)));
   };
-  const object& of = object_of(find(key));
-  if (of.type == msgpack::type::ARRAY) {
-    for (std::uint32_t i = 0; i < of.via.array.size; ++i) add(of.via.array.ptr[i]);
-  } else if (of.type == msgpack::type::MAP) {  // an array of PHP with gaps
-    for (std::uint32_t i = 0; i < of.via.map.size; ++i) add(of.via.map.ptr[i].val);
-  } else if (of.type == msgpack::type::STR && of.via.str.size != 0) {
-    add(of);
+  const object& element = object_of(find(key));
+  if (element.type == msgpack::type::ARRAY) {
+    for (std::uint32_t i = 0; i < element.via.array.size; ++i) add(element.via.array.ptr[i]);
+  } else if (element.type == msgpack::type::MAP) {  // an array of PHP with gaps
+    for (std::uint32_t i = 0; i < element.via.map.size; ++i) add(element.via.map.ptr[i].val);
+  } else if (element.type == msgpack::type::STR && element.via.str.size != 0) {
+    add(element);
   }
-  all.erase(std::unique(all.begin(), all.end()), all.end());
-  return all;
+  names.erase(std::unique(names.begin(), names.end()), names.end());
+  return names;
 }
 
 std::optional<json_values> values_in(const packed_map& map, std::string_view key) {
-  const auto found = map.find(key);
-  if (found.object() == nullptr) return std::nullopt;
-  auto read = socketio::decode_msgpack(packet_with(object_of(found)));
-  if (!read || read->json.size() < 2) return std::nullopt;
-  return json_values{read->json.substr(1, read->json.size() - 2), std::move(read->attachments)};
+  const auto field = map.find(key);
+  if (field.object() == nullptr) return std::nullopt;
+  auto packet = socketio::decode_msgpack(packet_with(object_of(field)));
+  if (!packet || packet->json.size() < 2) return std::nullopt;
+  return json_values{packet->json.substr(1, packet->json.size() - 2),
+                     std::move(packet->attachments)};
 }
 
 std::optional<std::string> json_in(const packed_map& map, std::string_view key) {
-  auto found = values_in(map, key);
-  if (!found || !found->attachments.empty()) return std::nullopt;
-  return std::move(found->json);
+  auto values = values_in(map, key);
+  if (!values || !values->attachments.empty()) return std::nullopt;
+  return std::move(values->json);
 }
 
 std::string packed_values(std::string_view json, const std::vector<bytes>& attachments) {
@@ -288,33 +293,33 @@ std::string packed_values(std::string_view json, const std::vector<bytes>& attac
   packet.attachments = attachments;
   std::string message;
   socketio::encode_msgpack(packet, message);
-  const packed all(message);
-  if (all.top().object() == nullptr) return {};
-  msgpack::sbuffer out;
-  pack(out, object_of(packed_map(all.top()).find("data")));
-  return {out.data(), out.size()};
+  const packed document(message);
+  if (document.top().object() == nullptr) return {};
+  msgpack::sbuffer output;
+  pack(output, object_of(packed_map(document.top()).find("data")));
+  return {output.data(), output.size()};
 }
 
 std::string json_of_packed(std::string_view message) {
-  const packed all(message);
-  if (all.top().object() == nullptr) return {};
-  const auto read = socketio::decode_msgpack(packet_with(object_of(all.top())));
-  if (!read) return {};
+  const packed document(message);
+  if (document.top().object() == nullptr) return {};
+  const auto packet = socketio::decode_msgpack(packet_with(object_of(document.top())));
+  if (!packet) return {};
   // Strings and marks keep all else from looking like this.
   constexpr std::string_view placeholder = R"({"_placeholder":true,"num":)";
-  std::string_view rest = std::string_view(read->json).substr(1, read->json.size() - 2);
-  std::string out;
-  for (const bytes& binary : read->attachments) {
-    const auto at = rest.find(placeholder);
-    out.append(rest.substr(0, at)).append(R"({"type":"Buffer","data":[)");
-    for (const unsigned char one : binary.view()) out.append(std::to_string(one)) += ',';
-    if (out.back() == ',') out.pop_back();
-    out += ']';
-    rest.remove_prefix(rest.find('}', at));
+  std::string_view rest = std::string_view(packet->json).substr(1, packet->json.size() - 2);
+  std::string output;
+  for (const bytes& binary : packet->attachments) {
+    const auto offset = rest.find(placeholder);
+    output.append(rest.substr(0, offset)).append(R"({"type":"Buffer","data":[)");
+    for (const unsigned char byte : binary.view()) output.append(std::to_string(byte)) += ',';
+    if (output.back() == ',') output.pop_back();
+    output += ']';
+    rest.remove_prefix(rest.find('}', offset));
   }
-  out += rest;
-  std::erase(out, '\t');  // the marks
-  return out;
+  output += rest;
+  std::erase(output, '\t');  // the marks
+  return output;
 }
 
 std::optional<double> number_named(std::string_view text) {
@@ -326,47 +331,47 @@ std::optional<double> number_named(std::string_view text) {
 }
 
 std::string first_of(std::string_view packed_array) {
-  const packed all(packed_array);
-  const auto items = all.items();
-  msgpack::sbuffer out;
-  pack(out, object_of(items.empty() ? packed_value() : items.front()));
-  return {out.data(), out.size()};
+  const packed document(packed_array);
+  const auto items = document.items();
+  msgpack::sbuffer output;
+  pack(output, object_of(items.empty() ? packed_value() : items.front()));
+  return {output.data(), output.size()};
 }
 
 void packed_writer::head(std::size_t size, unsigned small, unsigned large) {
   constexpr std::size_t small_max = 15;
   if (size <= small_max) {
-    out_ += static_cast<char>(small | size);
+    output_ += static_cast<char>(small | size);
     return;
   }
   const bool is_long = size > 0xffff;
-  out_ += static_cast<char>(large + (is_long ? 1 : 0));
+  output_ += static_cast<char>(large + (is_long ? 1 : 0));
   for (int shift = is_long ? 24 : 8; shift >= 0; shift -= 8)
-    out_ += static_cast<char>(size >> shift);
+    output_ += static_cast<char>(size >> shift);
 }
 
 void packed_writer::text(std::string_view value) {
-  msgpack::sbuffer out;
-  msgpack::pack(out, value);
-  out_.append(out.data(), out.size());
+  msgpack::sbuffer output;
+  msgpack::pack(output, value);
+  output_.append(output.data(), output.size());
 }
 
 void packed_writer::rooms(const std::vector<std::string>& names) {
-  const auto is_number = [](const auto& one) { return number_named(one).has_value(); };
+  const auto is_number = [](const auto& name) { return number_named(name).has_value(); };
   array(names.size() + static_cast<std::size_t>(std::ranges::count_if(names, is_number)));
-  for (const auto& one : names) {
-    text(one);
-    const auto value = number_named(one);
+  for (const auto& name : names) {
+    text(name);
+    const auto value = number_named(name);
     if (!value) continue;
-    out_ += '\xcb';
-    wire::put_fixed(out_, std::bit_cast<std::uint64_t>(*value), 8);
+    output_ += '\xcb';
+    wire::put_fixed(output_, std::bit_cast<std::uint64_t>(*value), 8);
   }
 }
 
 void packed_writer::number(std::int64_t value) {
-  msgpack::sbuffer out;
-  msgpack::pack(out, value);
-  out_.append(out.data(), out.size());
+  msgpack::sbuffer output;
+  msgpack::pack(output, value);
+  output_.append(output.data(), output.size());
 }
 
 }  // namespace gossamer::redis

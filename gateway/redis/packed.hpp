@@ -54,7 +54,7 @@ class packed {
 class packed_map {
  public:
   packed_map() = default;
-  explicit packed_map(packed_value from) : from_(from) {}
+  explicit packed_map(packed_value element) : map_(element) {}
   [[nodiscard]] bool has(std::string_view key) const { return find(key).object() != nullptr; }
   [[nodiscard]] bool has_map(std::string_view key) const;
   [[nodiscard]] packed_value find(std::string_view key) const;
@@ -71,7 +71,7 @@ class packed_map {
   static constexpr std::string_view no_text = "\xff";  // no client can name a room so
 
  private:
-  packed_value from_;
+  packed_value map_;
 };
 
 /// A value as handlers get it: JSON with placeholders for binaries.
@@ -103,14 +103,14 @@ class packed_writer {
   /// `join("42")` are two rooms.
   void rooms(const std::vector<std::string>& names);
   void number(std::int64_t value);
-  void flag(bool value) { out_ += static_cast<char>(value ? 0xc3 : 0xc2); }
+  void flag(bool value) { output_ += static_cast<char>(value ? 0xc3 : 0xc2); }
   /// A value that is packed already.
-  void raw(std::string_view packed) { out_ += packed; }
-  [[nodiscard]] std::string take() { return std::move(out_); }
+  void raw(std::string_view packed) { output_ += packed; }
+  [[nodiscard]] std::string take() { return std::move(output_); }
 
  private:
   void head(std::size_t size, unsigned small, unsigned large);
-  std::string out_;
+  std::string output_;
 };
 
 }  // namespace gossamer::redis

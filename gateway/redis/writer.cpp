@@ -42,36 +42,39 @@ bool fleet_uids::has(std::string_view uid) const {
 
 std::vector<std::string> fleet_uids::channel_names() const {
   const std::lock_guard lock(mutex_);
-  std::vector<std::string> all;
-  for (const auto& key : keys_) all.push_back(fleet_mac(key, "channel"));
-  return all;
+  std::vector<std::string> names;
+  for (const auto& key : keys_) names.push_back(fleet_mac(key, "channel"));
+  return names;
 }
 
-std::optional<channel_message> writer::text_of(const cluster::message& what) const {
-  const auto order = [&](const std::string& nsp, request about) {
-    about.uid = uids_.own();
-    return channel_message{request_channel(nsp), in_format(format_, request_text(about))};
+std::optional<channel_message> writer::text_of(const cluster::message& message) const {
+  const auto encode_command = [&](const std::string& nsp, request command) {
+    command.uid = uids_.own();
+    return channel_message{request_channel(nsp), in_format(format_, request_text(command))};
   };
-  if (const auto* const event = std::get_if<cluster::broadcast>(&what)) {
+  if (const auto* const event = std::get_if<cluster::broadcast>(&message)) {
     auto channel = fmt::format("{}#{}#", key_, event->image.nsp);
     if (event->to.rooms.size() == 1) channel += event->to.rooms.front() + "#";
     return channel_message{std::move(channel),
                            in_format(format_, event_text(uids_.own(), event->image, event->to))};
   }
-  if (const auto* const join = std::get_if<cluster::sockets_join>(&what)) {
-    return order(join->nsp,
-                 {.type = request_type::join, .which = join->which, .rooms = join->rooms});
+  if (const auto* const join = std::get_if<cluster::sockets_join>(&message)) {
+    return encode_command(
+        join->nsp, {.type = request_type::join, .selection = join->which, .rooms = join->rooms});
   }
-  if (const auto* const leave = std::get_if<cluster::sockets_leave>(&what)) {
-    return order(leave->nsp,
-                 {.type = request_type::leave, .which = leave->which, .rooms = leave->rooms});
+  if (const auto* const leave = std::get_if<cluster::sockets_leave>(&message)) {
+    return encode_command(
+        leave->nsp,
+        {.type = request_type::leave, .selection = leave->which, .rooms = leave->rooms});
   }
-  if (const auto* const cut = std::get_if<cluster::sockets_disconnect>(&what)) {
-    return order(cut->nsp,
-                 {.type = request_type::disconnect, .which = cut->which, .close = cut->close});
+  if (const auto* const disconnection = std::get_if<cluster::sockets_disconnect>(&message)) {
+    return encode_command(disconnection->nsp, {.type = request_type::disconnect,
+                                               .selection = disconnection->which,
+                                               .close = disconnection->close});
   }
-  if (const auto* const emit = std::get_if<cluster::server_emit>(&what)) {
-    return order(emit->image.nsp, {.type = request_type::server_emit, .event = emit->image});
+  if (const auto* const emit = std::get_if<cluster::server_emit>(&message)) {
+    return encode_command(emit->image.nsp,
+                          {.type = request_type::server_emit, .event = emit->image});
   }
   return std::nullopt;
 }
@@ -83,9 +86,9 @@ std::string writer::response_channel(std::string_view nsp) const {
   return fmt::format("{}-response#{}#", key_, nsp);
 }
 std::vector<std::string> writer::fleet_channels(std::string_view nsp) const {
-  auto all = uids_.channel_names();
-  for (auto& one : all) one = fmt::format("{}-gossamer-{}#{}#", key_, one, nsp);
-  return all;
+  auto channels = uids_.channel_names();
+  for (auto& channel : channels) channel = fmt::format("{}-gossamer-{}#{}#", key_, channel, nsp);
+  return channels;
 }
 
 }  // namespace gossamer::redis

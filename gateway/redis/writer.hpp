@@ -60,7 +60,7 @@ class writer {
   /// True if the cluster has other keys since the last call, and with them other channels.
   bool follow_keys() { return uids_.follow(keys_()); }
   /// For a message that is no request. Empty if others need not know of it.
-  [[nodiscard]] std::optional<channel_message> text_of(const cluster::message& what) const;
+  [[nodiscard]] std::optional<channel_message> text_of(const cluster::message& message) const;
 
   [[nodiscard]] std::string request_channel(std::string_view nsp) const;
   [[nodiscard]] std::string response_channel(std::string_view nsp) const;

@@ -59,12 +59,12 @@ constexpr allowed_values node_address{
     .words = "an IP address as 10.0.0.1:7946 or 0.0.0.0:7946, or empty",
     .accepts = [](std::string_view text) {
       const auto at = net::parse_host_and_port(text);
-      return text.empty() || (at && at->at);
+      return text.empty() || (at && at->endpoint);
     }};
 constexpr allowed_values advertised_address{
     .words = "auto, or an IP address with or without a port", .accepts = [](std::string_view text) {
       const auto at = net::parse_host_and_port(text);
-      return text == "auto" || (at && at->at);
+      return text == "auto" || (at && at->endpoint);
     }};
 constexpr allowed_values seeds{
     .words = "addresses and names as 10.0.0.1:7946 or node.example, srv:NAME, file:PATH, exec:PATH",

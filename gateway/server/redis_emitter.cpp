@@ -111,17 +111,17 @@ result<std::size_t> redis_emitter::emit_args(std::string_view name, const args& 
 result<std::size_t> redis_emitter::sockets_join(const room_names& rooms) const {
   return connection_->ask(
       which_->nsp,
-      {.type = redis::request_type::join, .which = which_->which, .rooms = rooms.names});
+      {.type = redis::request_type::join, .selection = which_->which, .rooms = rooms.names});
 }
 result<std::size_t> redis_emitter::sockets_leave(const room_names& rooms) const {
   return connection_->ask(
       which_->nsp,
-      {.type = redis::request_type::leave, .which = which_->which, .rooms = rooms.names});
+      {.type = redis::request_type::leave, .selection = which_->which, .rooms = rooms.names});
 }
 result<std::size_t> redis_emitter::disconnect_sockets(bool close) const {
   return connection_->ask(
       which_->nsp,
-      {.type = redis::request_type::disconnect, .which = which_->which, .close = close});
+      {.type = redis::request_type::disconnect, .selection = which_->which, .close = close});
 }
 result<std::size_t> redis_emitter::server_side_emit_args(std::string_view name,
                                                          const args& values) const {

@@ -48,7 +48,7 @@ class memory_network::endpoint final : public node::node_network {
   void complete(node::core_settings& settings) override {
     auto& own = settings.membership;
     name_ = own.name;
-    own.at = at_;
+    own.endpoint = at_;
     own.wall_microseconds = wall_microseconds();
     // Time may stand still, and a later node must have a later epoch.
     own.epoch = own.wall_microseconds + network_->last_number_;
@@ -76,14 +76,16 @@ class memory_network::endpoint final : public node::node_network {
   void describe(node::cluster_view&) const override {}
 
   void transmit(const membership::actions& orders) override {
-    for (const auto& each : orders.datagrams) send_packet(each.to, each.payload, channel::datagram);
-    for (const auto& each : orders.reliables) send_packet(each.to, each.payload, channel::link);
+    for (const auto& each : orders.datagrams)
+      send_packet(each.destination, each.payload, channel::datagram);
+    for (const auto& each : orders.reliables)
+      send_packet(each.destination, each.payload, channel::link);
   }
   void transmit(const membership::member_record& to, const cluster::batch_parts& parts) override {
     std::string batch;
     for (const bytes& part : parts) batch += part.view();
     ++network_->sent_;
-    post(to.at,
+    post(to.endpoint,
          [source = node_->self().id, target = to.id, batch = std::move(batch)](endpoint& other) {
            other.node_->core().receive_batch(other.now(), source, target, batch);
          });

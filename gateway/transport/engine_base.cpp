@@ -67,7 +67,7 @@ void engine_base::tell_refused(lane& here, const refused_request& refused) const
 }
 
 void engine_base::log_oversize(const lane& here) {
-  if (!log_limiter_.lets("oversize", here.now())) return;
+  if (!log_limiter_.allows("oversize", here.now())) return;
   options_.log.info("a client's message is refused, because it exceeds max_http_buffer_size={}",
                     options_.max_http_buffer_size);
 }

@@ -35,32 +35,32 @@ class discovery final : private timer {
   static constexpr duration file_interval = seconds(2);
 
   using changed = std::function<void(std::vector<membership::address>)>;
-  /// Calls `tell` with all seeds whenever they change, for `swim::seeds_resolved`. The first call
-  /// comes in a later turn.
-  discovery(lane& home, discovery_settings s, changed tell);
+  /// Calls `on_change` with all seeds whenever they change, for `swim::seeds_resolved`. The first
+  /// call comes in a later turn.
+  discovery(lane& home, discovery_settings settings, changed on_change);
   discovery(const discovery&) = delete;
   discovery& operator=(const discovery&) = delete;
   ~discovery() override;
 
   /// Call it with false when the node has found the first member, and with true when the last one
   /// is gone. At first the node is alone.
-  void set_alone(bool alone);
+  void set_alone(bool is_alone);
 
  private:
   void on_timer(time_point now) override;
   void check_files(time_point now);
-  void take(std::size_t source, const seed_answer& answer);
+  void on_answer(std::size_t source, const seed_answer& answer);
 
   lane& home_;
   std::vector<seed_source> sources_;
   std::string dns_servers_;
-  changed tell_;
+  changed on_change_;
   discovery_plan plan_;
   std::vector<std::unique_ptr<seed_lookup>> lookups_;  // one for each source; most are null
   std::vector<std::size_t> stamps_;                    // of the files, one for each source
   bool has_files_ = false;
-  time_point files_at_;
-  std::vector<membership::address> told_;
+  time_point check_files_at_;
+  std::vector<membership::address> reported_seeds_;
 };
 
 }  // namespace gossamer::discovery

@@ -14,23 +14,23 @@ discovery_plan::discovery_plan(std::span<const seed_source> sources, const addre
                                std::vector<address> remembered, random_source& random,
                                time_point now)
     : self_(self), remembered_(std::move(remembered)), random_(random), alone_since_(now) {
-  for (const seed_source& each : sources) {
-    source& made = sources_.emplace_back();
-    made.next = now;
-    const auto* at = std::get_if<address>(&each.what);
-    if (at == nullptr) continue;
-    made.fixed = true;
-    made.found = {*at};
+  for (const seed_source& origin : sources) {
+    source& state = sources_.emplace_back();
+    state.due_at = now;
+    const auto* fixed_address = std::get_if<address>(&origin.location);
+    if (fixed_address == nullptr) continue;
+    state.is_fixed = true;
+    state.addresses = {*fixed_address};
   }
 }
 
 std::vector<std::size_t> discovery_plan::due(time_point now) {
   std::vector<std::size_t> numbers;
   for (std::size_t i = 0; i < sources_.size(); ++i) {
-    source& s = sources_[i];
-    if (s.fixed || s.asked || s.next > now) continue;
-    s.asked = true;
-    s.next = time_point::max();
+    source& state = sources_[i];
+    if (state.is_fixed || state.is_pending || state.due_at > now) continue;
+    state.is_pending = true;
+    state.due_at = time_point::max();
     numbers.push_back(i);
   }
   return numbers;
@@ -38,68 +38,68 @@ std::vector<std::size_t> discovery_plan::due(time_point now) {
 
 discovery_plan::health_change discovery_plan::answered(std::size_t source,
                                                        const seed_answer& answer, time_point now) {
-  auto& s = sources_[source];
-  s.asked = false;
+  auto& state = sources_[source];
+  state.is_pending = false;
   // `next` is earlier if the source changed, or the last member left, while it was asked.
-  s.next = std::min(s.next, now + interval_after(s, answer));
-  if (!answer.found.empty()) s.found = answer.found;
-  const bool was_faulty = std::exchange(s.faulty, !answer.fault.empty());
-  if (was_faulty == s.faulty) return health_change::none;
-  return s.faulty ? health_change::faulty : health_change::works_again;
+  state.due_at = std::min(state.due_at, now + interval_after(state, answer));
+  if (!answer.addresses.empty()) state.addresses = answer.addresses;
+  const bool was_faulty = std::exchange(state.faulty, !answer.fault.empty());
+  if (was_faulty == state.faulty) return health_change::none;
+  return state.faulty ? health_change::faulty : health_change::works_again;
 }
 
-duration discovery_plan::interval_after(source& s, const seed_answer& answer) {
+duration discovery_plan::interval_after(source& state, const seed_answer& answer) {
   duration base = refresh;
   if (alone_) {
-    base = s.retry;
-    s.retry = std::min(2 * s.retry, retry_max);
+    base = state.retry;
+    state.retry = std::min(2 * state.retry, retry_max);
   } else if (answer.lifetime) {
     base = std::clamp<duration>(*answer.lifetime, retry_max, refresh);
   }
   return jittered(base, jitter, random_);
 }
 
-void discovery_plan::set_alone(bool alone, time_point now) {
-  if (alone == std::exchange(alone_, alone)) return;
-  if (alone) alone_since_ = now;
-  for (source& s : sources_) {
-    s.retry = retry_min;
-    if (alone) {
-      s.next = now;
-    } else if (!s.asked) {
-      s.next = now + jittered(refresh, jitter, random_);
+void discovery_plan::set_alone(bool is_alone, time_point now) {
+  if (is_alone == std::exchange(alone_, is_alone)) return;
+  if (is_alone) alone_since_ = now;
+  for (source& state : sources_) {
+    state.retry = retry_min;
+    if (is_alone) {
+      state.due_at = now;
+    } else if (!state.is_pending) {
+      state.due_at = now + jittered(refresh, jitter, random_);
     }
   }
 }
 
-void discovery_plan::add(std::set<address>& all, const address& one) const {
-  if (all.size() < seeds_max && one != self_ && can_be_seed(one)) all.insert(one);
+void discovery_plan::add(std::set<address>& addresses, const address& seed) const {
+  if (addresses.size() < seeds_max && seed != self_ && can_be_seed(seed)) addresses.insert(seed);
 }
 
 std::vector<address> discovery_plan::seeds(time_point now) const {
-  std::set<address> all;
-  bool more = true;
-  for (std::size_t i = 0; more; ++i) {  // the i-th address of each source
-    more = false;
-    for (const source& s : sources_) {
-      if (i >= s.found.size()) continue;
-      add(all, s.found[i]);
-      more = true;
+  std::set<address> addresses;
+  bool has_more = true;
+  for (std::size_t i = 0; has_more; ++i) {  // the i-th address of each source
+    has_more = false;
+    for (const source& state : sources_) {
+      if (i >= state.addresses.size()) continue;
+      add(addresses, state.addresses[i]);
+      has_more = true;
     }
   }
-  if (alone_ && (all.empty() || now >= alone_since_ + remembered_after)) {
-    for (const address& one : remembered_) add(all, one);
+  if (alone_ && (addresses.empty() || now >= alone_since_ + remembered_after)) {
+    for (const address& seed : remembered_) add(addresses, seed);
   }
-  return {all.begin(), all.end()};
+  return {addresses.begin(), addresses.end()};
 }
 
 time_point discovery_plan::wake(time_point now) const {
   time_point first = time_point::max();
-  for (const source& s : sources_) {
-    if (!s.fixed && !s.asked) first = std::min(first, s.next);
+  for (const source& state : sources_) {
+    if (!state.is_fixed && !state.is_pending) first = std::min(first, state.due_at);
   }
-  const time_point recall = alone_since_ + remembered_after;
-  if (alone_ && !remembered_.empty() && recall > now) first = std::min(first, recall);
+  const time_point recall_at = alone_since_ + remembered_after;
+  if (alone_ && !remembered_.empty() && recall_at > now) first = std::min(first, recall_at);
   return first;
 }
 

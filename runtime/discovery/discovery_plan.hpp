@@ -48,9 +48,9 @@ class discovery_plan {
                                        time_point now);
 
   /// The source has changed, so it is due now.
-  void changed(std::size_t source, time_point now) { sources_[source].next = now; }
+  void changed(std::size_t source, time_point now) { sources_[source].due_at = now; }
   /// Call it when the first member is found, and when the last one is gone.
-  void set_alone(bool alone, time_point now);
+  void set_alone(bool is_alone, time_point now);
 
   /// Sorted, without duplicates.
   [[nodiscard]] std::vector<membership::address> seeds(time_point now) const;
@@ -59,15 +59,15 @@ class discovery_plan {
 
  private:
   struct source {
-    bool fixed = false;  // an address
-    bool asked = false;
+    bool is_fixed = false;  // an address
+    bool is_pending = false;
     bool faulty = false;
-    time_point next;
+    time_point due_at;
     duration retry = retry_min;
-    std::vector<membership::address> found;  // the last good answer
+    std::vector<membership::address> addresses;  // the last good answer
   };
-  [[nodiscard]] duration interval_after(source& s, const seed_answer& answer);
-  void add(std::set<membership::address>& all, const membership::address& one) const;
+  [[nodiscard]] duration interval_after(source& state, const seed_answer& answer);
+  void add(std::set<membership::address>& addresses, const membership::address& seed) const;
 
   std::vector<source> sources_;
   membership::address self_;

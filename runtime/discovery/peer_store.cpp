@@ -37,33 +37,33 @@ std::optional<std::uint64_t> number_field(std::string_view& text, std::string_vi
 }  // namespace
 
 std::string remembered_peers::text() const {
-  std::string out = fmt::format("{}\nepoch {}\n", heading, epoch);
-  for (const address& peer : peers) out += fmt::format("peer {}\n", peer.text());
-  return out + fmt::format("end {}\n", peers.size());
+  std::string output = fmt::format("{}\nepoch {}\n", heading, epoch);
+  for (const address& peer : peers) output += fmt::format("peer {}\n", peer.text());
+  return output + fmt::format("end {}\n", peers.size());
 }
 
 std::optional<remembered_peers> remembered_peers::parse(std::string_view text) {
-  remembered_peers read;
+  remembered_peers stored;
   if (!text.starts_with(heading)) return std::nullopt;
   text.remove_prefix(std::min(heading.size() + 1, text.size()));
   const auto epoch = number_field(text, "epoch");
   if (!epoch) return std::nullopt;
-  read.epoch = *epoch;
+  stored.epoch = *epoch;
   while (const auto peer = field(text, "peer")) {
-    const auto at = parse_address(*peer);
-    if (!at || read.peers.size() == seeds_max) return std::nullopt;
-    read.peers.push_back(*at);
+    const auto endpoint = parse_address(*peer);
+    if (!endpoint || stored.peers.size() == seeds_max) return std::nullopt;
+    stored.peers.push_back(*endpoint);
   }
-  if (number_field(text, "end") != read.peers.size()) return std::nullopt;
-  return read;
+  if (number_field(text, "end") != stored.peers.size()) return std::nullopt;
+  return stored;
 }
 
 peer_store::peer_store(lane& home, const std::string& folder)
     : home_(home), path_(folder + "/peers") {
   const auto content = read_small_file(path_, file_bytes_max);
   if (content) {
-    if (auto read = remembered_peers::parse(*content)) {
-      latest_ = written_ = std::move(*read);
+    if (auto stored = remembered_peers::parse(*content)) {
+      latest_ = written_ = std::move(*stored);
     } else {
       home.log().warn("peers not read file={} reason=it is damaged", path_);
     }
@@ -91,23 +91,24 @@ void peer_store::keep(std::uint64_t epoch, std::vector<address> living) {
 }
 
 void peer_store::on_timer(time_point now) {
-  const bool busy = writing_.valid() && writing_.wait_for(seconds(0)) != std::future_status::ready;
-  if (!busy && latest_ == written_ && !failing_) return;
+  const bool is_writing =
+      writing_.valid() && writing_.wait_for(seconds(0)) != std::future_status::ready;
+  if (!is_writing && latest_ == written_ && !failing_) return;
   // The next look finds out whether the write has failed.
   home_.arm(*this, write_at_ = now + write_interval);
-  if (busy) return;  // the disk is slow
-  writing_ = std::async(std::launch::async, [this, what = latest_] { write(what); });
+  if (is_writing) return;  // the disk is slow
+  writing_ = std::async(std::launch::async, [this, content = latest_] { write(content); });
   written_ = latest_;
 }
 
-void peer_store::write(const remembered_peers& what) {
-  const auto done = replace_file(path_, what.text());
-  const bool was_failing = failing_.exchange(!done);
+void peer_store::write(const remembered_peers& content) {
+  const auto outcome = replace_file(path_, content.text());
+  const bool was_failing = failing_.exchange(!outcome);
   if (was_failing == failing_) return;
-  if (done) {
+  if (outcome) {
     home_.log().info("peers are written again file={}", path_);
   } else {
-    home_.log().warn("peers not written file={} reason={}", path_, done.error().message());
+    home_.log().warn("peers not written file={} reason={}", path_, outcome.error().message());
   }
 }
 

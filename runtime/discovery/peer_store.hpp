@@ -61,7 +61,7 @@ class peer_store final : private timer {
 
  private:
   void on_timer(time_point now) override;
-  void write(const remembered_peers& what);
+  void write(const remembered_peers& content);
 
   lane& home_;
   std::string path_;

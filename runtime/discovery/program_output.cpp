@@ -98,9 +98,9 @@ bool program_output::stream::read_some() {
   const auto size = ::read(fd_, buffer.data(), buffer.size());
   if (size < 0) return errno == EINTR;
   if (size == 0) close();
-  const auto room = bytes_kept_ - text.size();
-  overflow = overflow || static_cast<std::size_t>(size) > room;
-  text.append(buffer.data(), std::min(static_cast<std::size_t>(size), room));
+  const auto free_bytes = bytes_kept_ - text.size();
+  overflow = overflow || static_cast<std::size_t>(size) > free_bytes;
+  text.append(buffer.data(), std::min(static_cast<std::size_t>(size), free_bytes));
   return size != 0;
 }
 
@@ -111,8 +111,8 @@ program_output::program_output(lane& home, const std::vector<std::string>& argum
       output_(home, bytes_max),
       errors_(home, error_bytes_max) {
   home.check();
-  if (const int failed = start(arguments); failed != 0) {
-    outcome_.fault = fmt::format("cannot run it: {}", std::strerror(failed));
+  if (const int error = start(arguments); error != 0) {
+    outcome_.fault = fmt::format("cannot run it: {}", std::strerror(error));
   }
   home.arm(*this, look_interval);
 }
@@ -125,31 +125,31 @@ program_output::~program_output() {
 int program_output::start(const std::vector<std::string>& arguments) {
   std::vector<char*> argv;
   argv.reserve(arguments.size() + 1);
-  for (const auto& each : arguments) argv.push_back(const_cast<char*>(each.c_str()));
+  for (const auto& argument : arguments) argv.push_back(const_cast<char*>(argument.c_str()));
   argv.push_back(nullptr);
   const unique_fd output(output_.open());
   const unique_fd errors(output ? errors_.open() : -1);
   if (!errors) return errno;
-  const spawn_settings how(output.get(), errors.get());
-  const int failed =
-      ::posix_spawn(&leader_, argv[0], &how.files, &how.attributes, argv.data(), environ);
-  if (failed != 0) leader_ = -1;
-  return failed;
+  const spawn_settings settings(output.get(), errors.get());
+  const int error =
+      ::posix_spawn(&leader_, argv[0], &settings.files, &settings.attributes, argv.data(), environ);
+  if (error != 0) leader_ = -1;
+  return error;
 }
 
 /// Leaves the process as a zombie, so that `end_group` can kill its group.
 bool program_output::has_ended() {
-  siginfo_t about{};
-  if (::waitid(P_PID, static_cast<id_t>(leader_), &about, WEXITED | WNOHANG | WNOWAIT) != 0) {
+  siginfo_t info{};
+  if (::waitid(P_PID, static_cast<id_t>(leader_), &info, WEXITED | WNOHANG | WNOWAIT) != 0) {
     // The embedding program ignores SIGCHLD or waits for all children, so the status is unknown.
     leader_ = -1;
     return true;
   }
-  if (about.si_pid == 0) return false;
-  if (about.si_code != CLD_EXITED) {
-    outcome_.fault = fmt::format("signal {} ended it", about.si_status);
-  } else if (about.si_status != 0) {
-    outcome_.fault = fmt::format("it ended with status {}", about.si_status);
+  if (info.si_pid == 0) return false;
+  if (info.si_code != CLD_EXITED) {
+    outcome_.fault = fmt::format("signal {} ended it", info.si_status);
+  } else if (info.si_status != 0) {
+    outcome_.fault = fmt::format("it ended with status {}", info.si_status);
   }
   return true;
 }

@@ -46,17 +46,17 @@ class resolver_cares::watched_socket final : public pollable {
 
 namespace {
 
-address address_of(const sockaddr& from, std::uint16_t port) {
-  if (from.sa_family == AF_INET) {
+address address_of(const sockaddr& source, std::uint16_t port) {
+  if (source.sa_family == AF_INET) {
     sockaddr_in v4{};
-    std::memcpy(&v4, &from, sizeof v4);
+    std::memcpy(&v4, &source, sizeof v4);
     return address::v4(ntohl(v4.sin_addr.s_addr), port);
   }
   sockaddr_in6 v6{};
-  std::memcpy(&v6, &from, sizeof v6);
-  address made{{}, port};
-  std::copy(std::begin(v6.sin6_addr.s6_addr), std::end(v6.sin6_addr.s6_addr), made.ip.begin());
-  return made;
+  std::memcpy(&v6, &source, sizeof v6);
+  address endpoint{{}, port};
+  std::copy(std::begin(v6.sin6_addr.s6_addr), std::end(v6.sin6_addr.s6_addr), endpoint.ip.begin());
+  return endpoint;
 }
 
 }  // namespace
@@ -78,33 +78,34 @@ struct resolver_cares::callbacks {
   }
 
   static void addresses(void* context, int status, int, ares_addrinfo* reply) noexcept {
-    const auto& q = *static_cast<const query*>(context);
+    const auto& lookup = *static_cast<const query*>(context);
     const std::unique_ptr<ares_addrinfo, decltype(&ares_freeaddrinfo)> owned(reply,
                                                                              &ares_freeaddrinfo);
-    seed_answer& answer = q.requester->answer_;
-    for (const auto* each = reply == nullptr ? nullptr : reply->nodes; each != nullptr;
-         each = each->ai_next) {
-      if (answer.found.size() == seeds_max) break;
-      answer.found.push_back(address_of(*each->ai_addr, q.name.port));
-      const seconds ttl(each->ai_ttl);
+    seed_answer& answer = lookup.requester->answer_;
+    for (const auto* record = reply == nullptr ? nullptr : reply->nodes; record != nullptr;
+         record = record->ai_next) {
+      if (answer.addresses.size() == seeds_max) break;
+      answer.addresses.push_back(address_of(*record->ai_addr, lookup.name.port));
+      const seconds ttl(record->ai_ttl);
       answer.lifetime = std::min(answer.lifetime.value_or(ttl), ttl);
     }
-    q.requester->answered(status, q.name);
+    lookup.requester->on_answer(status, lookup.name);
   }
 
   static void services(void* context, int status, int, unsigned char* reply, int size) noexcept {
-    const auto& q = *static_cast<const query*>(context);
+    const auto& lookup = *static_cast<const query*>(context);
     ares_srv_reply* first = nullptr;
     if (status == ARES_SUCCESS) status = ares_parse_srv_reply(reply, size, &first);
-    for (const auto* each = first; each != nullptr; each = each->next) {
-      const std::string_view host = each->host;
+    for (const auto* record = first; record != nullptr; record = record->next) {
+      const std::string_view host = record->host;
       // RFC 2782: the target `.` means that there is no such service.
-      if (host.empty() || host == "." || each->port == 0) continue;
+      if (host.empty() || host == "." || record->port == 0) continue;
       // Without a dot at the end, the search domains would be tried first.
-      q.requester->add({std::string(host) + (host.ends_with('.') ? "" : "."), each->port, false});
+      lookup.requester->add(
+          {std::string(host) + (host.ends_with('.') ? "" : "."), record->port, false});
     }
     ares_free_data(first);
-    q.requester->answered(status, q.name);
+    lookup.requester->on_answer(status, lookup.name);
   }
 };
 
@@ -130,17 +131,17 @@ resolver_cares::~resolver_cares() = default;
 int resolver_cares::open_channel(const std::string& servers) {
   static const int library = ares_library_init(ARES_LIB_INIT_ALL);
   if (library != ARES_SUCCESS) return library;
-  ares_options how{};
-  how.timeout = static_cast<int>(timeout.count());
-  how.tries = tries;
-  how.sock_state_cb = &callbacks::socket_changed;
-  how.sock_state_cb_data = this;
-  ares_channeldata* made = nullptr;
-  const int status =
-      ares_init_options(&made, &how, ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_SOCK_STATE_CB);
-  channel_.reset(made);
+  ares_options options{};
+  options.timeout = static_cast<int>(timeout.count());
+  options.tries = tries;
+  options.sock_state_cb = &callbacks::socket_changed;
+  options.sock_state_cb_data = this;
+  ares_channeldata* channel = nullptr;
+  const int status = ares_init_options(
+      &channel, &options, ARES_OPT_TIMEOUTMS | ARES_OPT_TRIES | ARES_OPT_SOCK_STATE_CB);
+  channel_.reset(channel);
   if (status != ARES_SUCCESS || servers.empty()) return status;
-  return ares_set_servers_ports_csv(made, servers.c_str());
+  return ares_set_servers_ports_csv(channel, servers.c_str());
 }
 
 void resolver_cares::add(dns_name name) {
@@ -153,39 +154,40 @@ void resolver_cares::process(int readable, int writable) {
 }
 
 void resolver_cares::proceed() {
-  while (open_ < queries_max && asked_ < queries_.size()) ask(queries_[asked_++]);
-  if (open_ == 0) return home_.arm(*this, home_.now());
+  while (pending_count_ < queries_max && started_count_ < queries_.size())
+    ask(queries_[started_count_++]);
+  if (pending_count_ == 0) return home_.arm(*this, home_.now());
   timeval buffer{};
   const timeval* wait = ares_timeout(channel_.get(), nullptr, &buffer);
-  const auto when = wait == nullptr ? deadline_
-                                    : home_.now() + seconds(wait->tv_sec) +
-                                          std::chrono::microseconds(wait->tv_usec);
-  home_.arm(*this, std::min(when, deadline_));
+  const auto wake_at = wait == nullptr ? deadline_
+                                       : home_.now() + seconds(wait->tv_sec) +
+                                             std::chrono::microseconds(wait->tv_usec);
+  home_.arm(*this, std::min(wake_at, deadline_));
 }
 
-void resolver_cares::ask(query& q) {
-  ++open_;
-  const char* name = q.name.text.c_str();
-  if (q.name.is_service) {
-    return ares_search(channel_.get(), name, ns_c_in, ns_t_srv, &callbacks::services, &q);
+void resolver_cares::ask(query& lookup) {
+  ++pending_count_;
+  const char* name = lookup.name.text.c_str();
+  if (lookup.name.is_service) {
+    return ares_search(channel_.get(), name, ns_c_in, ns_t_srv, &callbacks::services, &lookup);
   }
   // With this flag but without the variable, c-ares 1.34 reads no hosts file at all.
   const int other_hosts = std::getenv("CARES_HOSTS") == nullptr ? 0 : ARES_AI_ENVHOSTS;
-  const ares_addrinfo_hints wanted{ARES_AI_NOSORT | other_hosts, AF_UNSPEC, SOCK_DGRAM, 0};
-  ares_getaddrinfo(channel_.get(), name, nullptr, &wanted, &callbacks::addresses, &q);
+  const ares_addrinfo_hints hints{ARES_AI_NOSORT | other_hosts, AF_UNSPEC, SOCK_DGRAM, 0};
+  ares_getaddrinfo(channel_.get(), name, nullptr, &hints, &callbacks::addresses, &lookup);
 }
 
-void resolver_cares::answered(int status, const dns_name& name) {
-  --open_;
+void resolver_cares::on_answer(int status, const dns_name& name) {
+  --pending_count_;
   if (status == ARES_SUCCESS || !answer_.fault.empty()) return;
-  const char* why = status == ARES_EDESTRUCTION ? "No answer in time" : ares_strerror(status);
-  answer_.fault = fmt::format("{}: {}", excerpt(name.text), why);
+  const char* reason = status == ARES_EDESTRUCTION ? "No answer in time" : ares_strerror(status);
+  answer_.fault = fmt::format("{}: {}", excerpt(name.text), reason);
 }
 
 void resolver_cares::on_timer(time_point now) {
-  if (open_ != 0 && now < deadline_) return process(ARES_SOCKET_BAD, ARES_SOCKET_BAD);
+  if (pending_count_ != 0 && now < deadline_) return process(ARES_SOCKET_BAD, ARES_SOCKET_BAD);
   channel_.reset();  // calls back for the names that are still open
-  if (asked_ < queries_.size() && answer_.fault.empty()) {
+  if (started_count_ < queries_.size() && answer_.fault.empty()) {
     answer_.fault = "There was no time for all names";
   }
   const finished done = std::move(done_);

@@ -57,8 +57,8 @@ class resolver_cares final : private timer {
 
   [[nodiscard]] int open_channel(const std::string& servers);
   void process(int readable, int writable);
-  void ask(query& q);
-  void answered(int status, const dns_name& name);
+  void ask(query& lookup);
+  void on_answer(int status, const dns_name& name);
   void add(dns_name name);
   void proceed();
   void on_timer(time_point now) override;
@@ -68,8 +68,8 @@ class resolver_cares final : private timer {
   time_point deadline_;
   seed_answer answer_;
   std::deque<query> queries_;  // c-ares has pointers to them
-  std::size_t asked_ = 0;
-  std::size_t open_ = 0;
+  std::size_t started_count_ = 0;
+  std::size_t pending_count_ = 0;
   std::map<int, std::unique_ptr<watched_socket>> sockets_;
   std::unique_ptr<ares_channeldata, closer> channel_;  // its end uses the other members
 };

@@ -18,16 +18,16 @@ seed_list read_seed_file(const std::string& path) {
 
 }  // namespace
 
-seed_lookup::seed_lookup(lane& home, const seed_source& where, std::string servers, finished done)
+seed_lookup::seed_lookup(lane& home, const seed_source& source, std::string servers, finished done)
     : home_(home), servers_(std::move(servers)), done_(std::move(done)) {
-  if (const auto* program = std::get_if<seed_program>(&where.what)) {
+  if (const auto* program = std::get_if<seed_program>(&source.location)) {
     program_.emplace(home, program->arguments, [this](auto result) { take_output(result); });
-  } else if (const auto* file = std::get_if<seed_file>(&where.what)) {
+  } else if (const auto* file = std::get_if<seed_file>(&source.location)) {
     resolve(read_seed_file(file->path));
-  } else if (const auto* name = std::get_if<dns_name>(&where.what)) {
+  } else if (const auto* name = std::get_if<dns_name>(&source.location)) {
     resolve({.names = {*name}});
   } else {
-    resolve({.addresses = {std::get<membership::address>(where.what)}});
+    resolve({.addresses = {std::get<membership::address>(source.location)}});
   }
 }
 
@@ -42,11 +42,11 @@ void seed_lookup::take_output(const program_output::outcome& result) {
 }
 
 void seed_lookup::resolve(seed_list seeds) {
-  auto add_known = [this, known = std::move(seeds.addresses),
+  auto add_known = [this, addresses = std::move(seeds.addresses),
                     fault = std::move(seeds.fault)](seed_answer answer) {
-    answer.found.insert(answer.found.end(), known.begin(), known.end());
+    answer.addresses.insert(answer.addresses.end(), addresses.begin(), addresses.end());
     if (!fault.empty()) answer.fault = fault;
-    if (answer.found.empty() && answer.fault.empty()) answer.fault = "it has no addresses";
+    if (answer.addresses.empty() && answer.fault.empty()) answer.fault = "it has no addresses";
     const finished done = std::move(done_);
     done(std::move(answer));  // may destroy this object
   };

@@ -25,7 +25,7 @@ class seed_lookup {
   using finished = std::function<void(seed_answer)>;
   /// Calls `done` once, in a later turn. `done` may destroy the object.
   /// `servers`: see resolver_cares.
-  seed_lookup(lane& home, const seed_source& where, std::string servers, finished done);
+  seed_lookup(lane& home, const seed_source& source, std::string servers, finished done);
   seed_lookup(const seed_lookup&) = delete;
   seed_lookup& operator=(const seed_lookup&) = delete;
 

@@ -59,10 +59,10 @@ std::uint16_t port_of(const std::optional<std::string_view>& text) {
   return net::number_in<std::uint16_t>(*text).value_or(0);
 }
 
-std::optional<address> address_of(const host_text& where, std::uint16_t port) {
-  const auto v4 = where.bracketed ? std::nullopt : net::ipv4_in(where.host, port);
-  const bool may_be_v6 = where.bracketed || !where.port;
-  return v4 || !may_be_v6 ? v4 : net::ipv6_in(where.host, port);
+std::optional<address> address_of(const host_text& parts, std::uint16_t port) {
+  const auto v4 = parts.bracketed ? std::nullopt : net::ipv4_in(parts.host, port);
+  const bool may_be_v6 = parts.bracketed || !parts.port;
+  return v4 || !may_be_v6 ? v4 : net::ipv6_in(parts.host, port);
 }
 
 /// Names may have underscores: services have them, and so do containers.
@@ -92,31 +92,31 @@ checked<entry> parse_entry(std::string_view text) {
     if (!is_name(text)) return std::string_view("this is not the name of a service");
     return entry(dns_name{std::string(text), 0, true});
   }
-  const host_text where = split(text);
-  const std::uint16_t port = port_of(where.port);
+  const host_text parts = split(text);
+  const std::uint16_t port = port_of(parts.port);
   if (port == 0) return std::string_view("the port must be from 1 to 65535");
-  if (const auto found = address_of(where, port)) {
-    if (!can_be_seed(*found)) return std::string_view("no node can have this address");
-    return entry(*found);
+  if (const auto endpoint = address_of(parts, port)) {
+    if (!can_be_seed(*endpoint)) return std::string_view("no node can have this address");
+    return entry(*endpoint);
   }
-  if (where.bracketed || !is_name(where.host)) {
+  if (parts.bracketed || !is_name(parts.host)) {
     return std::string_view("this is neither an address nor a name");
   }
-  return entry(dns_name{where.host, port, false});
+  return entry(dns_name{parts.host, port, false});
 }
 
-std::string refusal_of(std::string_view text, std::string_view why, bool in_list) {
-  return fmt::format("'{}': {}; allowed are {}{}", excerpt(text), why, allowed_in_lists,
+std::string refusal_of(std::string_view text, std::string_view problem, bool in_list) {
+  return fmt::format("'{}': {}; allowed are {}{}", excerpt(text), problem, allowed_in_lists,
                      in_list ? "" : allowed_outside);
 }
 
 std::vector<std::string> words_of(std::string_view text) {
   constexpr std::string_view blanks = " \t\r\v\f";
   std::vector<std::string> words;
-  for (auto at = text.find_first_not_of(blanks); at != std::string_view::npos;) {
-    const auto end = std::min(text.find_first_of(blanks, at), text.size());
-    words.emplace_back(text.substr(at, end - at));
-    at = text.find_first_not_of(blanks, end);
+  for (auto start = text.find_first_not_of(blanks); start != std::string_view::npos;) {
+    const auto end = std::min(text.find_first_of(blanks, start), text.size());
+    words.emplace_back(text.substr(start, end - start));
+    start = text.find_first_not_of(blanks, end);
   }
   return words;
 }
@@ -136,78 +136,79 @@ checked<seed_program> parse_program(std::string_view text) {
 }  // namespace
 
 std::optional<address> parse_address(std::string_view text) {
-  const host_text where = split(text);
-  const std::uint16_t port = port_of(where.port);
-  return port == 0 ? std::nullopt : address_of(where, port);
+  const host_text parts = split(text);
+  const std::uint16_t port = port_of(parts.port);
+  return port == 0 ? std::nullopt : address_of(parts, port);
 }
 
-bool can_be_seed(const address& a) {
-  if (a.port == 0) return false;
-  if (a.is_v4()) return a.ip[12] != 0 && a.ip[12] < 224;  // not multicast, reserved or broadcast
+bool can_be_seed(const address& endpoint) {
+  if (endpoint.port == 0) return false;
+  if (endpoint.is_v4())
+    return endpoint.ip[12] != 0 && endpoint.ip[12] < 224;  // not multicast, reserved or broadcast
   const bool unspecified =
-      std::all_of(a.ip.begin(), a.ip.end(), [](auto byte) { return byte == 0; });
-  return !unspecified && a.ip[0] != 0xff;
+      std::all_of(endpoint.ip.begin(), endpoint.ip.end(), [](auto byte) { return byte == 0; });
+  return !unspecified && endpoint.ip[0] != 0xff;
 }
 
 std::string excerpt(std::string_view text) {
-  std::string out(text.substr(0, shown_bytes_max));
+  std::string output(text.substr(0, shown_bytes_max));
   std::replace_if(
-      out.begin(), out.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
-  if (text.size() > shown_bytes_max) out += "...";
-  return out;
+      output.begin(), output.end(), [](char c) { return c < ' ' || c > '~'; }, '?');
+  if (text.size() > shown_bytes_max) output += "...";
+  return output;
 }
 
 boost::system::result<seed_source, bad_seed_source> parse_seed_source(std::string_view text) {
   text = trimmed(text);
-  const auto refused = [&](std::string_view why) {
-    return bad_seed_source{refusal_of(text, why, false)};
+  const auto refuse = [&](std::string_view problem) {
+    return bad_seed_source{refusal_of(text, problem, false)};
   };
   std::string_view rest = text;
   if (text.starts_with(file_prefix)) {
     rest.remove_prefix(file_prefix.size());
-    if (!rest.starts_with('/')) return refused("the file must be given with its whole path");
+    if (!rest.starts_with('/')) return refuse("the file must be given with its whole path");
     return seed_source{std::string(text), seed_file{std::string(rest)}};
   }
   if (text.starts_with(program_prefix)) {
     rest.remove_prefix(program_prefix.size());
     auto program = parse_program(rest);
-    if (!program) return refused(program.error());
+    if (!program) return refuse(program.error());
     return seed_source{std::string(text), std::move(*program)};
   }
   auto parsed = parse_entry(text);
-  if (!parsed) return refused(parsed.error());
-  seed_source made{std::string(text), {}};
-  std::visit([&](auto& one) { made.what = std::move(one); }, *parsed);
-  return made;
+  if (!parsed) return refuse(parsed.error());
+  seed_source source{std::string(text), {}};
+  std::visit([&](auto& location) { source.location = std::move(location); }, *parsed);
+  return source;
 }
 
-seed_list read_seeds(std::string_view saved) {
-  const std::string plain = plain_text(saved);
+seed_list read_seeds(std::string_view content) {
+  const std::string plain = plain_text(content);
   std::string_view text = plain;
-  seed_list all;
+  seed_list seeds;
   for (std::size_t line_number = 1; !text.empty(); ++line_number) {
     const auto end = std::min(text.find('\n'), text.size());
     const std::string_view line = text.substr(0, std::min(text.find('#'), end));
     text.remove_prefix(std::min(end + 1, text.size()));
     for (const std::string& word : words_of(line)) {
-      if (all.addresses.size() + all.names.size() == seeds_max) {
-        all.fault = fmt::format("only the first {} entries count", seeds_max);
-        return all;
+      if (seeds.addresses.size() + seeds.names.size() == seeds_max) {
+        seeds.fault = fmt::format("only the first {} entries count", seeds_max);
+        return seeds;
       }
       auto parsed = parse_entry(word);
       if (!parsed) {
-        if (all.fault.empty()) {
-          all.fault =
+        if (seeds.fault.empty()) {
+          seeds.fault =
               fmt::format("line {}: {}", line_number, refusal_of(word, parsed.error(), true));
         }
-      } else if (auto* at = std::get_if<address>(&*parsed)) {
-        all.addresses.push_back(*at);
+      } else if (auto* endpoint = std::get_if<address>(&*parsed)) {
+        seeds.addresses.push_back(*endpoint);
       } else {
-        all.names.push_back(std::move(std::get<dns_name>(*parsed)));
+        seeds.names.push_back(std::move(std::get<dns_name>(*parsed)));
       }
     }
   }
-  return all;
+  return seeds;
 }
 
 }  // namespace gossamer::discovery

@@ -48,7 +48,7 @@ struct seed_program {
 
 struct seed_source {
   std::string text;  // as the operator wrote it
-  std::variant<membership::address, dns_name, seed_file, seed_program> what;
+  std::variant<membership::address, dns_name, seed_file, seed_program> location;
 };
 
 /// Why a source is refused, as a sentence for the operator.
@@ -64,11 +64,11 @@ struct seed_list {
   std::vector<dns_name> names{};
   std::string fault{};  // why an entry was ignored; empty if none was
 };
-[[nodiscard]] seed_list read_seeds(std::string_view saved);
+[[nodiscard]] seed_list read_seeds(std::string_view content);
 
 /// What one look at a source has found. It may have addresses and a fault.
 struct seed_answer {
-  std::vector<membership::address> found{};
+  std::vector<membership::address> addresses{};
   std::string fault{};                // why something was not found; empty if everything was
   std::optional<seconds> lifetime{};  // the shortest TTL of the DNS records
 };
@@ -76,7 +76,7 @@ struct seed_answer {
 /// Reads `10.0.0.1`, `10.0.0.1:7946`, `::1`, `[::1]` or `[::1]:7946`. Empty for other texts.
 [[nodiscard]] std::optional<membership::address> parse_address(std::string_view text);
 /// False for addresses that no node can have, such as 0.0.0.0, multicast addresses and port 0.
-[[nodiscard]] bool can_be_seed(const membership::address& a);
+[[nodiscard]] bool can_be_seed(const membership::address& endpoint);
 /// Text from outside, for a log line: its first 200 bytes, with `?` for bytes that are not
 /// printable ASCII.
 [[nodiscard]] std::string excerpt(std::string_view text);

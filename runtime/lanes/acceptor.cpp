@@ -15,15 +15,16 @@ namespace {
 constexpr milliseconds rest_first{100};
 constexpr milliseconds rest_longest{3'200};
 // The time that other processes with the same listening socket get to accept a connection.
-constexpr milliseconds others_take{1};
+constexpr milliseconds wait_for_others{1};
 // If others have left so many connections in a row, this process does not wait for them for a
 // while.
-constexpr int left_to_this_max = 3;
+constexpr int vain_waits_max = 3;
 constexpr duration alone_for = seconds(1);
 
 }  // namespace
 
-acceptor::acceptor(lane& home, owner& to, const logger& log) : home_(home), owner_(to), log_(log) {}
+acceptor::acceptor(lane& home, owner& handler, const logger& log)
+    : home_(home), owner_(handler), log_(log) {}
 
 acceptor::~acceptor() {
   close();
@@ -70,45 +71,47 @@ void acceptor::on_ready(std::uint32_t) {
     alone_until_ = now;
     has_waited_ = true;
     unwatch();
-    return home_.arm(*this, now + others_take + (ticks - 1) * timer_wheel::tick);
+    return home_.arm(*this, now + wait_for_others + (ticks - 1) * timer_wheel::tick);
   }
-  const int most = has_waited ? allowance_ : batch_max;
+  const int count_max = has_waited ? allowance_ : batch_max;
   int accepted = 0;
-  bool more = true;
-  while (more && accepted < most && watched_) {
-    more = accept_one();
-    accepted += more ? 1 : 0;
-    if (!has_waited && more && owner_.ticks_for_others() > ignored_ticks) return;
+  bool has_more = true;
+  while (has_more && accepted < count_max && watched_) {
+    has_more = accept_one();
+    accepted += has_more ? 1 : 0;
+    if (!has_waited && has_more && owner_.ticks_for_others() > ignored_ticks) return;
   }
-  if (has_waited) judge_others(accepted, more, now);
+  if (has_waited) adapt_after_wait(accepted, has_more, now);
 }
 
 // Others had time to accept. If connections still wait, they are slow, or there are none.
-void acceptor::judge_others(int accepted, bool more, time_point now) {
-  allowance_ = more ? std::min(2 * allowance_, batch_max) : allowance_first;
-  left_to_this_ = accepted == 0 ? 0 : left_to_this_ + 1;
-  if (left_to_this_ < left_to_this_max) return;
-  left_to_this_ = 0;
+void acceptor::adapt_after_wait(int accepted, bool has_more, time_point now) {
+  allowance_ = has_more ? std::min(2 * allowance_, batch_max) : allowance_first;
+  vain_waits_ = accepted == 0 ? 0 : vain_waits_ + 1;
+  if (vain_waits_ < vain_waits_max) return;
+  vain_waits_ = 0;
   alone_until_ = now + alone_for;
 }
 
 bool acceptor::accept_one() {
-  socket_address from;
-  from.size = sizeof from.storage;
-  unique_fd accepted(::accept4(fd_.get(), from.get(), &from.size, SOCK_NONBLOCK | SOCK_CLOEXEC));
+  socket_address source;
+  source.size = sizeof source.storage;
+  unique_fd accepted(
+      ::accept4(fd_.get(), source.get(), &source.size, SOCK_NONBLOCK | SOCK_CLOEXEC));
   if (!accepted) {
-    const bool out_of_something =
+    const bool is_exhausted =
         errno == EMFILE || errno == ENFILE || errno == ENOBUFS || errno == ENOMEM;
-    if (out_of_something) rest(errno);
+    if (is_exhausted) rest(errno);
     // Other errors concern one client, which has already left.
-    return !out_of_something && errno != EAGAIN && errno != EWOULDBLOCK;
+    return !is_exhausted && errno != EAGAIN && errno != EWOULDBLOCK;
   }
   rest_ = milliseconds(0);
-  if (from.family() != AF_UNIX) {
-    const int on = 1;
-    static_cast<void>(::setsockopt(accepted.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on));
+  if (source.family() != AF_UNIX) {
+    const int enabled = 1;
+    static_cast<void>(
+        ::setsockopt(accepted.get(), IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof enabled));
   }
-  owner_.on_accepted(std::move(accepted), from);
+  owner_.on_accepted(std::move(accepted), source);
   return true;
 }
 
@@ -116,8 +119,8 @@ void acceptor::rest(int error) {
   rest_ = std::min(rest_longest, rest_ == milliseconds(0) ? rest_first : rest_ * 2);
   owner_.on_exhausted();
   const auto now = home_.now();
-  if (logged_ == time_point{} || now - logged_ >= seconds(1)) {
-    logged_ = now;
+  if (logged_at_ == time_point{} || now - logged_at_ >= seconds(1)) {
+    logged_at_ = now;
     log_.warn("accept paused reason={} pause_ms={}", std::strerror(error), rest_.count());
   }
   unwatch();

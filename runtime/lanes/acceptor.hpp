@@ -26,7 +26,7 @@ class acceptor final : private pollable, private timer {
    public:
     /// A new connection: non-blocking, and with TCP_NODELAY if it is TCP. This may pause or close
     /// the acceptor, but not destroy it.
-    virtual void on_accepted(unique_fd connection, const socket_address& from) = 0;
+    virtual void on_accepted(unique_fd connection, const socket_address& source) = 0;
     /// Fds or memory are exhausted, and the acceptor rests.
     virtual void on_exhausted() = 0;
     /// Not 0 if another process with the same socket should accept the next connection. If none has
@@ -38,7 +38,7 @@ class acceptor final : private pollable, private timer {
   };
 
   /// The arguments must outlive the acceptor.
-  acceptor(lane& home, owner& to, const logger& log);
+  acceptor(lane& home, owner& handler, const logger& log);
   acceptor(const acceptor&) = delete;
   acceptor& operator=(const acceptor&) = delete;
   ~acceptor();
@@ -54,7 +54,7 @@ class acceptor final : private pollable, private timer {
   void on_ready(std::uint32_t events) override;
   void on_timer(time_point now) override;
   [[nodiscard]] bool accept_one();
-  void judge_others(int accepted, bool more, time_point now);
+  void adapt_after_wait(int accepted, bool has_more, time_point now);
   void rest(int error);
   [[nodiscard]] result<void> watch();
   void unwatch();
@@ -69,10 +69,10 @@ class acceptor final : private pollable, private timer {
   unsigned ticks_ = 0;       // of the last wait for others
   static constexpr int allowance_first = 4;
   int allowance_ = allowance_first;  // connections to accept after that
-  int left_to_this_ = 0;             // times in a row
+  int vain_waits_ = 0;               // times in a row
   time_point alone_until_ = time_point::min();
   milliseconds rest_{0};
-  time_point logged_{};
+  time_point logged_at_{};
 };
 
 }  // namespace gossamer

@@ -31,10 +31,10 @@ struct actor_runtime::system_and_config {
 };
 
 actor_runtime::actor_runtime(lane_options options,
-                             const std::function<void(caf::actor_system_config&)>& more)
+                             const std::function<void(caf::actor_system_config&)>& customize)
     : owned_(std::make_unique<system_and_config>()) {
   configure(owned_->config, std::move(options));
-  if (more) more(owned_->config);
+  if (customize) customize(owned_->config);
   owned_->system = std::make_unique<caf::actor_system>(owned_->config);
   system_ = owned_->system.get();
   // Otherwise ~actor_system waits for this thread to end, unless it runs on this thread.
@@ -67,10 +67,10 @@ void actor_runtime::ask_lean_to_exit() {
   }
 }
 
-void actor_runtime::ask_others_to_exit(actor_ids& asked) {
-  for (const auto& each : lane_scheduler::of(*system_)->census().alive()) {
-    if (asked.insert(each->id()).second) {
-      caf::anon_send_exit(each, caf::exit_reason::user_shutdown);
+void actor_runtime::ask_others_to_exit(actor_ids& notified_ids) {
+  for (const auto& actor : lane_scheduler::of(*system_)->census().alive()) {
+    if (notified_ids.insert(actor->id()).second) {
+      caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
     }
   }
 }
@@ -79,22 +79,22 @@ void actor_runtime::ask_others_to_exit(actor_ids& asked) {
 // may have spawned others.
 actors_stopped actor_runtime::await_actors(time_point deadline) {
   auto* scheduler = lane_scheduler::of(*system_);
-  actor_ids asked;
+  actor_ids notified_ids;
   while (system_->registry().running() != 0 && clock::now() < deadline) {
-    ask_others_to_exit(asked);
+    ask_others_to_exit(notified_ids);
     scheduler->lanes().wait_a_moment();
   }
-  actors_stopped left;
-  left.actors_alive = system_->registry().running();
-  if (left.actors_alive == 0) return left;
-  left.lean_alive = scheduler->census().lean_alive.load();
-  for (const auto& each : scheduler->census().alive()) {
-    left.names_alive.emplace_back(static_cast<caf::local_actor*>(each->get())->name());
+  actors_stopped report;
+  report.actors_alive = system_->registry().running();
+  if (report.actors_alive == 0) return report;
+  report.lean_alive = scheduler->census().lean_alive.load();
+  for (const auto& actor : scheduler->census().alive()) {
+    report.names_alive.emplace_back(static_cast<caf::local_actor*>(actor->get())->name());
   }
   scheduler->lanes().options().log.error(
-      "actors still alive at the deadline: all={} lean={} others=[{}]", left.actors_alive,
-      left.lean_alive, fmt::join(left.names_alive, ","));
-  return left;
+      "actors still alive at the deadline: all={} lean={} others=[{}]", report.actors_alive,
+      report.lean_alive, fmt::join(report.names_alive, ","));
+  return report;
 }
 
 actors_stopped actor_runtime::stop(milliseconds deadline,
@@ -104,14 +104,14 @@ actors_stopped actor_runtime::stop(milliseconds deadline,
   const auto end = clock::now() + deadline;
   ask_lean_to_exit();
   auto report = await_actors(end);
-  const auto left = std::chrono::duration_cast<milliseconds>(end - clock::now());
-  report.lanes = lane_scheduler::of(*system_)->stop_lanes(std::max(left, milliseconds(100)));
-  const bool unused = report.lanes.clean() && (!after_lanes || after_lanes());
+  const auto time_left = std::chrono::duration_cast<milliseconds>(end - clock::now());
+  report.lanes = lane_scheduler::of(*system_)->stop_lanes(std::max(time_left, milliseconds(100)));
+  const bool are_lanes_unused = report.lanes.clean() && (!after_lanes || after_lanes());
   system_->await_actors_before_shutdown(report.actors_alive == 0);
   if (owned_ == nullptr) return report;
-  const bool usable = unused && report.actors_alive == 0;
-  report.system_left = !usable || !destroy_owned(std::max(end, clock::now() + seconds(1)));
-  if (!usable) leave_for_ever(std::move(owned_));  // it is still in use
+  const bool may_destroy = are_lanes_unused && report.actors_alive == 0;
+  report.system_left = !may_destroy || !destroy_owned(std::max(end, clock::now() + seconds(1)));
+  if (!may_destroy) leave_for_ever(std::move(owned_));  // it is still in use
   return report;
 }
 

@@ -40,9 +40,9 @@ struct actors_stopped {
 
 class actor_runtime {
  public:
-  /// Makes and owns a system. `more` may change its configuration, e.g. load modules.
+  /// Makes and owns a system. `customize` may change its configuration, e.g. load modules.
   explicit actor_runtime(lane_options options,
-                         const std::function<void(caf::actor_system_config&)>& more = {});
+                         const std::function<void(caf::actor_system_config&)>& customize = {});
   /// Uses a system that outlives this object.
   /// Errors: throws boost::system::system_error (lanes::errc::system_not_configured) if `configure`
   /// was not called for it. The message names the missing call.
@@ -76,7 +76,7 @@ class actor_runtime {
   struct system_and_config;
   using actor_ids = std::unordered_set<std::uint64_t>;
   void ask_lean_to_exit();
-  void ask_others_to_exit(actor_ids& asked);
+  void ask_others_to_exit(actor_ids& notified_ids);
   [[nodiscard]] bool destroy_owned(time_point deadline);
   [[nodiscard]] actors_stopped await_actors(time_point deadline);
 

@@ -17,9 +17,9 @@ namespace gossamer {
 namespace {
 
 lane& lane_in(const caf::actor_config& config) {
-  lane* found = lane_of(config.host);
-  GOSSAMER_CHECK(found != nullptr);  // spawn it with spawn_on
-  return *found;
+  lane* home = lane_of(config.host);
+  GOSSAMER_CHECK(home != nullptr);  // spawn it with spawn_on
+  return *home;
 }
 
 actor_census& census_of(caf::actor_system& system) {
@@ -40,25 +40,26 @@ bool is_of_the_system(const caf::mailbox_element& message) {
 /// error.
 class message_delivery final : public delivery {
  public:
-  message_delivery(lean_actor& to, caf::mailbox_element_ptr what)
-      : to_(to.ctrl()), what_(std::move(what)) {
-    cost_bytes = sizeof(*this) + sizeof(caf::mailbox_element) + 64 + to.bytes_of(what_->content());
+  message_delivery(lean_actor& target, caf::mailbox_element_ptr message)
+      : target_(target.ctrl()), message_(std::move(message)) {
+    cost_bytes =
+        sizeof(*this) + sizeof(caf::mailbox_element) + 64 + target.bytes_of(message_->content());
   }
   ~message_delivery() override {
-    if (what_ == nullptr) return;
+    if (message_ == nullptr) return;
     const caf::detail::sync_request_bouncer bounce{caf::exit_reason::unreachable};
-    bounce(*what_);
+    bounce(*message_);
   }
   void run(lane&) noexcept override {
-    auto& actor = static_cast<lean_actor&>(*to_->get());
+    auto& actor = static_cast<lean_actor&>(*target_->get());
     if (actor.terminated()) return;
-    actor.receive(*what_);
-    what_.reset();
+    actor.receive(*message_);
+    message_.reset();
   }
 
  private:
-  caf::strong_actor_ptr to_;
-  caf::mailbox_element_ptr what_;
+  caf::strong_actor_ptr target_;
+  caf::mailbox_element_ptr message_;
 };
 
 std::size_t text_bytes_of(const caf::type_erased_tuple& content) noexcept {
@@ -82,8 +83,9 @@ void lean_actor::launch(caf::execution_unit*, bool, bool hide) {
     begin();
     return;
   }
-  const caf::strong_actor_ptr keep(ctrl());
-  const auto posted = home_->post([keep] { static_cast<lean_actor&>(*keep->get()).begin(); });
+  const caf::strong_actor_ptr self_handle(ctrl());
+  const auto posted =
+      home_->post([self_handle] { static_cast<lean_actor&>(*self_handle->get()).begin(); });
   if (posted != post_result::accepted) finish(caf::exit_reason::user_shutdown);
 }
 
@@ -91,10 +93,12 @@ void lean_actor::begin() noexcept {
   if (!terminated()) static_cast<lane_unit&>(unit(*home_)).add(*this);
 }
 
-void lean_actor::enqueue(caf::mailbox_element_ptr what, caf::execution_unit*) {
-  if (home_->is_current() && take_at_once(*what)) return;
-  const auto kind = is_of_the_system(*what) ? post_kind::control : post_kind_of(what->content());
-  static_cast<void>(home_->post(std::make_unique<message_delivery>(*this, std::move(what)), kind));
+void lean_actor::enqueue(caf::mailbox_element_ptr message, caf::execution_unit*) {
+  if (home_->is_current() && take_at_once(*message)) return;
+  const auto kind =
+      is_of_the_system(*message) ? post_kind::control : post_kind_of(message->content());
+  static_cast<void>(
+      home_->post(std::make_unique<message_delivery>(*this, std::move(message)), kind));
 }
 
 std::size_t lean_actor::bytes_of(const caf::type_erased_tuple& content) const noexcept {
@@ -105,8 +109,8 @@ void lean_actor::receive(caf::mailbox_element& message) noexcept {
   context(&unit(*home_));
   current_element_ = &message;
   // If the handler throws, the sender of a request must still get an answer.
-  const bool fine = home_->core().guarded([&] { dispatch(message); });
-  if (!fine && message.mid.is_request() && !message.mid.is_answered()) {
+  const bool has_succeeded = home_->core().guarded([&] { dispatch(message); });
+  if (!has_succeeded && message.mid.is_request() && !message.mid.is_answered()) {
     home_->core().guarded(
         [&] { reply(message, caf::make_message(caf::make_error(caf::sec::runtime_error))); });
   }
@@ -124,11 +128,11 @@ void lean_actor::dispatch(caf::mailbox_element& message) {
   }
 }
 
-void lean_actor::reply(caf::mailbox_element& to, caf::message answer) {
-  if (!to.mid.is_request() || to.mid.is_answered() || to.sender == nullptr) return;
-  const auto id = to.mid.response_id();
-  to.mid.mark_as_answered();
-  to.sender->enqueue(caf::strong_actor_ptr(ctrl()), id, std::move(answer), context());
+void lean_actor::reply(caf::mailbox_element& request, caf::message answer) {
+  if (!request.mid.is_request() || request.mid.is_answered() || request.sender == nullptr) return;
+  const auto id = request.mid.response_id();
+  request.mid.mark_as_answered();
+  request.sender->enqueue(caf::strong_actor_ptr(ctrl()), id, std::move(answer), context());
 }
 
 void lean_actor::drop_unknown(caf::mailbox_element& message) {
@@ -142,7 +146,7 @@ void lean_actor::terminate(caf::error reason) {
 }
 
 void lean_actor::finish(caf::error reason) {
-  const caf::strong_actor_ptr keep(ctrl(), false);  // takes over the reference of launch()
+  const caf::strong_actor_ptr self_handle(ctrl(), false);  // takes over the reference of launch()
   setf(is_shutting_down_flag);
   unlink();
   home_->core().guarded([&] { on_exit(); });

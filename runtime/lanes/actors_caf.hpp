@@ -52,7 +52,7 @@ class lean_actor : public caf::local_actor, private detail::intrusive_hook {
 
   using caf::local_actor::enqueue;
   /// Any thread.
-  void enqueue(caf::mailbox_element_ptr what, caf::execution_unit* from) final;
+  void enqueue(caf::mailbox_element_ptr message, caf::execution_unit* sender_unit) final;
   /// Any thread.
   void launch(caf::execution_unit* unit, bool lazy, bool hide) final;
   [[nodiscard]] const char* name() const override { return "lean_actor"; }
@@ -81,7 +81,7 @@ class lean_actor : public caf::local_actor, private detail::intrusive_hook {
   /// sec::unexpected_message.
   void drop_unknown(caf::mailbox_element& message);
   /// Answers a request, once. Does nothing for other messages.
-  void reply(caf::mailbox_element& to, caf::message answer);
+  void reply(caf::mailbox_element& request, caf::message answer);
 
  private:
   friend class lane_unit;
@@ -98,12 +98,12 @@ class lean_actor : public caf::local_actor, private detail::intrusive_hook {
 /// Spawns an actor on a lane. Any thread. (Spawning directly with CAF makes the
 /// calling thread hold the system's logger, and ~actor_system waits until such a thread ends.)
 template <class T, caf::spawn_options Options = caf::no_spawn_options, class... Args>
-caf::actor spawn_on(lane& where, Args&&... args) {
-  caf::actor_config config{&unit(where)};
-  auto& system = unit(where).system();
-  auto made = system.template spawn_class<T, Options>(config, std::forward<Args>(args)...);
+caf::actor spawn_on(lane& home, Args&&... args) {
+  caf::actor_config config{&unit(home)};
+  auto& system = unit(home).system();
+  auto actor = system.template spawn_class<T, Options>(config, std::forward<Args>(args)...);
   caf::logger::set_current_actor_system(nullptr);
-  return made;
+  return actor;
 }
 
 }  // namespace gossamer

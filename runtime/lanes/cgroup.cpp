@@ -20,26 +20,26 @@ bool lists(const std::string& list, const std::string& item) {
 /// The positive numbers at the beginning of a file. `max` and -1 mean no limit.
 std::vector<double> numbers_in(const std::string& path) {
   std::ifstream file(path);
-  std::vector<double> all;
-  for (double one = 0; file >> one && one > 0;) all.push_back(one);
-  return all;
+  std::vector<double> numbers;
+  for (double number = 0; file >> number && number > 0;) numbers.push_back(number);
+  return numbers;
 }
 
 template <class T>
-void lower(std::optional<T>& limit, T to) {
-  limit = std::min(limit.value_or(to), to);
+void lower(std::optional<T>& limit, T bound) {
+  limit = std::min(limit.value_or(bound), bound);
 }
 
-void read_group(const std::string& folder, cgroup_limits& to) {
+void read_group(const std::string& folder, cgroup_limits& limits) {
   auto quota = numbers_in(folder + "/cpu.max");
   if (quota.empty()) quota = numbers_in(folder + "/cpu.cfs_quota_us");
   if (quota.size() == 1) {
     for (const double period : numbers_in(folder + "/cpu.cfs_period_us")) quota.push_back(period);
   }
-  if (quota.size() == 2) lower(to.cpus, quota[0] / quota[1]);
+  if (quota.size() == 2) lower(limits.cpus, quota[0] / quota[1]);
   for (const char* name : {"/memory.max", "/memory.high", "/memory.limit_in_bytes"}) {
     for (const double bytes : numbers_in(folder + name)) {
-      if (bytes < memory_unlimited) lower(to.memory_bytes, static_cast<std::uint64_t>(bytes));
+      if (bytes < memory_unlimited) lower(limits.memory_bytes, static_cast<std::uint64_t>(bytes));
     }
   }
 }
@@ -47,24 +47,24 @@ void read_group(const std::string& folder, cgroup_limits& to) {
 /// Reads the group at `path` of a hierarchy, and its ancestors as far as they are mounted.
 /// `controller` is empty for version 2.
 void read_hierarchy(const std::string& root, const std::string& controller, const std::string& path,
-                    cgroup_limits& to) {
+                    cgroup_limits& limits) {
   std::ifstream mounts(root + "/proc/self/mountinfo");
   for (std::string line; std::getline(mounts, line);) {
     // ID PARENT DEVICE ROOT FOLDER ... - TYPE SOURCE OPTIONS
     std::istringstream words(line);
-    const std::vector<std::string> all(std::istream_iterator<std::string>(words), {});
-    if (all.size() < 10) continue;
-    const auto& type = all[all.size() - 3];
+    const std::vector<std::string> fields(std::istream_iterator<std::string>(words), {});
+    if (fields.size() < 10) continue;
+    const auto& type = fields[fields.size() - 3];
     if (controller.empty() ? type != "cgroup2"
-                           : type != "cgroup" || !lists(all.back(), controller)) {
+                           : type != "cgroup" || !lists(fields.back(), controller)) {
       continue;
     }
-    const std::string mounted = all[3] == "/" ? "" : all[3];
-    if (!(path + "/").starts_with(mounted + "/")) continue;
-    const std::string folder = root + all[4];
-    for (auto below = path.substr(mounted.size());; below.resize(below.rfind('/'))) {
-      read_group(folder + below, to);
-      if (below.empty()) return;
+    const std::string mount_root = fields[3] == "/" ? "" : fields[3];
+    if (!(path + "/").starts_with(mount_root + "/")) continue;
+    const std::string folder = root + fields[4];
+    for (auto subpath = path.substr(mount_root.size());; subpath.resize(subpath.rfind('/'))) {
+      read_group(folder + subpath, limits);
+      if (subpath.empty()) return;
     }
   }
 }
@@ -78,17 +78,17 @@ std::size_t cgroup_limits::lanes_for(std::size_t cores) const {
 }
 
 cgroup_limits read_cgroup_limits(const std::string& pid, const std::string& root) {
-  cgroup_limits found;
+  cgroup_limits limits;
   std::ifstream groups(root + "/proc/" + pid + "/cgroup");
   for (std::string id, controllers, path; std::getline(groups, id, ':') &&
                                           std::getline(groups, controllers, ':') &&
                                           std::getline(groups, path);) {
-    if (controllers.empty()) read_hierarchy(root, "", path, found);
-    for (const char* wanted : {"cpu", "memory"}) {
-      if (lists(controllers, wanted)) read_hierarchy(root, wanted, path, found);
+    if (controllers.empty()) read_hierarchy(root, "", path, limits);
+    for (const char* controller : {"cpu", "memory"}) {
+      if (lists(controllers, controller)) read_hierarchy(root, controller, path, limits);
     }
   }
-  return found;
+  return limits;
 }
 
 }  // namespace gossamer

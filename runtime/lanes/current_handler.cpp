@@ -15,8 +15,8 @@ handler_name::handler_name(std::string_view name) noexcept
 void current_handler::set(const handler_name& name) noexcept {
   const auto version = version_.load(std::memory_order_relaxed);
   version_.store(version + 1, std::memory_order_relaxed);
-  const std::size_t used = (std::size_t{name.size_} + 7) / 8;
-  for (std::size_t i = 0; i < used; ++i) {
+  const std::size_t word_count = (std::size_t{name.size_} + 7) / 8;
+  for (std::size_t i = 0; i < word_count; ++i) {
     words_[i].store(name.words_[i], std::memory_order_release);
   }
   size_.store(name.size_, std::memory_order_release);
@@ -24,20 +24,20 @@ void current_handler::set(const handler_name& name) noexcept {
 }
 
 current_handler::view current_handler::read() const noexcept {
-  view seen;
+  view snapshot;
   for (int tries = 0; tries < 100; ++tries) {
     const auto before = version_.load(std::memory_order_acquire);
-    seen.name.size_ = size_.load(std::memory_order_acquire);
+    snapshot.name.size_ = size_.load(std::memory_order_acquire);
     for (std::size_t i = 0; i < words_.size(); ++i) {
-      seen.name.words_[i] = words_[i].load(std::memory_order_acquire);
+      snapshot.name.words_[i] = words_[i].load(std::memory_order_acquire);
     }
     if (before % 2 == 0 && version_.load(std::memory_order_acquire) == before) break;
-    seen.name.size_ = 0;  // changed during the read: no name is better than a mixed one
+    snapshot.name.size_ = 0;  // changed during the read: no name is better than a mixed one
   }
   const auto since = busy_since_.load();
-  seen.busy = since != 0;
-  seen.since = time_point(duration(since));
-  return seen;
+  snapshot.busy = since != 0;
+  snapshot.since = time_point(duration(since));
+  return snapshot;
 }
 
 }  // namespace gossamer

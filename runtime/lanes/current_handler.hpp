@@ -51,10 +51,10 @@ class current_handler {
   [[nodiscard]] bool busy() const noexcept {
     return busy_since_.load(std::memory_order_relaxed) != 0;
   }
-  /// True if the lane's current turn or handler began before `then`. Any thread.
-  [[nodiscard]] bool busy_since_before(time_point then) const noexcept {
+  /// True if the lane's current turn or handler began before `time`. Any thread.
+  [[nodiscard]] bool busy_since_before(time_point time) const noexcept {
     const auto since = busy_since_.load(std::memory_order_relaxed);
-    return since != 0 && since < then.time_since_epoch().count();
+    return since != 0 && since < time.time_since_epoch().count();
   }
   /// Any thread.
   [[nodiscard]] view read() const noexcept;

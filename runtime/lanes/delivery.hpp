@@ -40,7 +40,7 @@ class delivery {
   virtual ~delivery() = default;
 
   /// Executes the delivery, which must handle its own exceptions.
-  virtual void run(lane& here) noexcept = 0;
+  virtual void run(lane& current_lane) noexcept = 0;
 
   /// The bytes that the delivery counts in the queue. The queue adds nothing, so include
   /// sizeof(*this).

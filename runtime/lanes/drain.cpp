@@ -35,10 +35,11 @@ struct round {
 
 class marker final : public delivery {
  public:
-  marker(std::shared_ptr<round> of, std::uint64_t number) : round_(std::move(of)), number_(number) {
+  marker(std::shared_ptr<round> shared_round, std::uint64_t number)
+      : round_(std::move(shared_round)), number_(number) {
     cost_bytes = 0;
   }
-  void run(lane& here) noexcept override { round_->reached(here.core(), number_); }
+  void run(lane& current_lane) noexcept override { round_->reached(current_lane.core(), number_); }
 
  private:
   std::shared_ptr<round> round_;
@@ -50,8 +51,8 @@ std::shared_ptr<round> run_round(std::span<const std::shared_ptr<lane>> lanes, s
                                  time_point deadline, const std::function<void()>& drive) {
   auto current = std::make_shared<round>();
   current->missing = lanes.size();
-  for (const auto& each : lanes) {
-    auto& core = each->core();
+  for (const auto& each_lane : lanes) {
+    auto& core = each_lane->core();
     std::unique_ptr<delivery> entry = std::make_unique<marker>(current, number);
     const auto pushed = core.box.push(entry, post_kind::control, inbox::sender::lane);
     if (pushed.wake) core.poke();
@@ -73,10 +74,10 @@ bool drain_lanes(std::span<const std::shared_ptr<lane>> lanes, time_point deadli
                  const std::function<void()>& drive) {
   std::uint64_t previous = ~std::uint64_t{0};
   for (std::uint64_t number = 0;; ++number) {
-    const auto seen = run_round(lanes, number, deadline, drive);
-    if (seen == nullptr) return false;
-    if (!seen->jobs_left && seen->work_done == previous) return true;
-    previous = seen->work_done;
+    const auto totals = run_round(lanes, number, deadline, drive);
+    if (totals == nullptr) return false;
+    if (!totals->jobs_left && totals->work_done == previous) return true;
+    previous = totals->work_done;
   }
 }
 

@@ -26,8 +26,8 @@ const boost::system::error_category& error_category() noexcept {
   return instance;
 }
 
-error_code make_error_code(errc e) noexcept {
-  return {static_cast<int>(e), error_category()};
+error_code make_error_code(errc error) noexcept {
+  return {static_cast<int>(error), error_category()};
 }
 
 }  // namespace gossamer::lanes

@@ -14,7 +14,7 @@ enum class errc {
 };
 
 [[nodiscard]] const boost::system::error_category& error_category() noexcept;
-[[nodiscard]] error_code make_error_code(errc e) noexcept;
+[[nodiscard]] error_code make_error_code(errc error) noexcept;
 
 }  // namespace gossamer::lanes
 

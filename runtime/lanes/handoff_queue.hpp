@@ -36,11 +36,11 @@ class handoff_queue {
     return std::exchange(scheduled_, true) ? handoff::queued : handoff::first;
   }
 
-  /// Replaces the items of `into` by all that wait. Runs on: the consumer.
-  void take(std::vector<Item>& into) {
-    into.clear();
+  /// Replaces the items of `output` by all that wait. Runs on: the consumer.
+  void take(std::vector<Item>& output) {
+    output.clear();
     const std::lock_guard lock(mutex_);
-    into.swap(waiting_);
+    output.swap(waiting_);
     bytes_ = 0;
   }
 

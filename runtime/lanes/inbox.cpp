@@ -29,16 +29,16 @@ delivery_list::~delivery_list() {
 }
 
 std::unique_ptr<delivery> delivery_list::pop_front() noexcept {
-  delivery* taken = first_;
-  if (taken == nullptr) return nullptr;
-  first_ = std::exchange(taken->next_, nullptr);
+  delivery* front = first_;
+  if (front == nullptr) return nullptr;
+  first_ = std::exchange(front->next_, nullptr);
   if (first_ == nullptr) last_ = nullptr;
-  return std::unique_ptr<delivery>(taken);
+  return std::unique_ptr<delivery>(front);
 }
 
-void delivery_list::push_front(std::unique_ptr<delivery> what) noexcept {
-  what->next_ = first_;
-  first_ = what.release();
+void delivery_list::push_front(std::unique_ptr<delivery> entry) noexcept {
+  entry->next_ = first_;
+  first_ = entry.release();
   if (last_ == nullptr) last_ = first_;
 }
 
@@ -53,36 +53,37 @@ inbox::~inbox() {
   const delivery_list dropped = close();
 }
 
-// `queued` is the size without the new delivery. So an empty queue accepts a delivery of any size.
-inbox::admission inbox::admission_at(std::size_t queued, post_kind kind,
-                                     sender from) const noexcept {
-  if (queued < bytes_max_) return admission::yes;
+// `queued_bytes` is the size without the new delivery. So an empty queue accepts a delivery of any
+// size.
+inbox::admission inbox::admission_at(std::size_t queued_bytes, post_kind kind,
+                                     sender origin) const noexcept {
+  if (queued_bytes < bytes_max_) return admission::yes;
   if (kind == post_kind::control) {
-    return from == sender::lane ? admission::congested : admission::yes;
+    return origin == sender::lane ? admission::congested : admission::yes;
   }
-  if (kind == post_kind::volatile_data || from == sender::other) return admission::no;
-  return queued < 4 * bytes_max_ ? admission::congested : admission::no;
+  if (kind == post_kind::volatile_data || origin == sender::other) return admission::no;
+  return queued_bytes < 4 * bytes_max_ ? admission::congested : admission::no;
 }
 
 // Counts only accepted deliveries. If it counted bytes and subtracted them again, the consumer
 // might miss the moment when the queue is half empty, and would not wake the waiting lanes.
-inbox::admission inbox::admit(std::size_t cost_bytes, post_kind kind, sender from) noexcept {
-  std::size_t queued = bytes_.load();
+inbox::admission inbox::admit(std::size_t cost_bytes, post_kind kind, sender origin) noexcept {
+  std::size_t queued_bytes = bytes_.load();
   for (;;) {
-    const auto decided = admission_at(queued, kind, from);
-    if (decided == admission::no) return decided;
-    if (bytes_.compare_exchange_weak(queued, queued + cost_bytes)) return decided;
+    const auto decision = admission_at(queued_bytes, kind, origin);
+    if (decision == admission::no) return decision;
+    if (bytes_.compare_exchange_weak(queued_bytes, queued_bytes + cost_bytes)) return decision;
   }
 }
 
-inbox::push_result inbox::push(std::unique_ptr<delivery>& what, post_kind kind,
-                               sender from) noexcept {
-  if (from == sender::lane) return enqueue(what, kind, from);
+inbox::push_result inbox::push(std::unique_ptr<delivery>& incoming, post_kind kind,
+                               sender origin) noexcept {
+  if (origin == sender::lane) return enqueue(incoming, kind, origin);
   // The first check keeps senders that never pause from holding up `close_gate`.
   if (gate_closed_) return {post_result::closed};
   ++in_gate_count_;
   const push_result pushed =
-      gate_closed_ ? push_result{post_result::closed} : enqueue(what, kind, from);
+      gate_closed_ ? push_result{post_result::closed} : enqueue(incoming, kind, origin);
   --in_gate_count_;
   return pushed;
 }
@@ -92,15 +93,15 @@ void inbox::close_gate() noexcept {
   while (in_gate_count_ != 0) std::this_thread::yield();
 }
 
-inbox::push_result inbox::enqueue(std::unique_ptr<delivery>& what, post_kind kind,
-                                  sender from) noexcept {
-  const std::size_t cost = what->cost_bytes;
-  const auto admitted = admit(cost, kind, from);
-  if (admitted == admission::no) {
-    refused_[static_cast<std::size_t>(kind)].fetch_add(1, std::memory_order_relaxed);
+inbox::push_result inbox::enqueue(std::unique_ptr<delivery>& incoming, post_kind kind,
+                                  sender origin) noexcept {
+  const std::size_t cost = incoming->cost_bytes;
+  const auto decision = admit(cost, kind, origin);
+  if (decision == admission::no) {
+    refused_counts_[static_cast<std::size_t>(kind)].fetch_add(1, std::memory_order_relaxed);
     return {post_result::full};
   }
-  delivery* entry = what.get();
+  delivery* entry = incoming.get();
   entry->kind_ = kind;
   delivery* head = head_.load(std::memory_order_relaxed);
   do {
@@ -110,8 +111,8 @@ inbox::push_result inbox::enqueue(std::unique_ptr<delivery>& what, post_kind kin
     }
     entry->next_ = is_entry(head) ? head : nullptr;
   } while (!head_.compare_exchange_weak(head, entry));
-  static_cast<void>(what.release());  // it may already have run and been destroyed
-  return {post_result::accepted, head == asleep, admitted == admission::congested};
+  static_cast<void>(incoming.release());  // it may already have run and been destroyed
+  return {post_result::accepted, head == asleep, decision == admission::congested};
 }
 
 bool inbox::interrupt() noexcept {
@@ -119,7 +120,7 @@ bool inbox::interrupt() noexcept {
   return head_.compare_exchange_strong(expected, awake);
 }
 
-delivery_list inbox::turned_round(delivery* head) noexcept {
+delivery_list inbox::reversed(delivery* head) noexcept {
   delivery_list ordered;
   while (is_entry(head)) {
     delivery* entry = head;
@@ -132,7 +133,7 @@ delivery_list inbox::turned_round(delivery* head) noexcept {
 delivery_list inbox::take() noexcept {
   // A load costs less than an exchange, and the queue is often empty.
   if (head_.load(std::memory_order_relaxed) == awake) return {};
-  return turned_round(head_.exchange(awake));
+  return reversed(head_.exchange(awake));
 }
 
 bool inbox::release(std::size_t cost_bytes) noexcept {
@@ -145,13 +146,13 @@ bool inbox::try_sleep() noexcept {
 }
 
 delivery_list inbox::close() noexcept {
-  return turned_round(head_.exchange(closed));
+  return reversed(head_.exchange(closed));
 }
 
 inbox::counts inbox::refused() const noexcept {
-  counts all{};
-  for (std::size_t i = 0; i < post_kinds; ++i) all[i] = refused_[i].load();
-  return all;
+  counts totals{};
+  for (std::size_t i = 0; i < post_kinds; ++i) totals[i] = refused_counts_[i].load();
+  return totals;
 }
 
 }  // namespace gossamer

@@ -36,9 +36,9 @@ class delivery_list {
 
   [[nodiscard]] bool empty() const noexcept { return first_ == nullptr; }
   [[nodiscard]] std::unique_ptr<delivery> pop_front() noexcept;
-  void push_front(std::unique_ptr<delivery> what) noexcept;
+  void push_front(std::unique_ptr<delivery> entry) noexcept;
   void append(delivery_list other) noexcept;
-  [[nodiscard]] static post_kind kind_of(const delivery& what) noexcept { return what.kind_; }
+  [[nodiscard]] static post_kind kind_of(const delivery& entry) noexcept { return entry.kind_; }
 
  private:
   delivery* first_ = nullptr;
@@ -60,9 +60,9 @@ class inbox {
   inbox& operator=(const inbox&) = delete;
   ~inbox();
 
-  /// Any thread. Takes `what` only if the result is `accepted`.
-  [[nodiscard]] push_result push(std::unique_ptr<delivery>& what, post_kind kind,
-                                 sender from) noexcept;
+  /// Any thread. Takes `incoming` only if the result is `accepted`.
+  [[nodiscard]] push_result push(std::unique_ptr<delivery>& incoming, post_kind kind,
+                                 sender origin) noexcept;
   /// Any thread. True if the consumer sleeps and the caller must wake it.
   [[nodiscard]] bool interrupt() noexcept;
   /// Any thread. From now on senders that are not lanes are refused.
@@ -87,17 +87,17 @@ class inbox {
 
  private:
   enum class admission : std::uint8_t { yes, congested, no };
-  [[nodiscard]] admission admission_at(std::size_t queued, post_kind kind,
-                                       sender from) const noexcept;
-  [[nodiscard]] push_result enqueue(std::unique_ptr<delivery>& what, post_kind kind,
-                                    sender from) noexcept;
-  [[nodiscard]] admission admit(std::size_t cost_bytes, post_kind kind, sender from) noexcept;
-  [[nodiscard]] static delivery_list turned_round(delivery* head) noexcept;
+  [[nodiscard]] admission admission_at(std::size_t queued_bytes, post_kind kind,
+                                       sender origin) const noexcept;
+  [[nodiscard]] push_result enqueue(std::unique_ptr<delivery>& incoming, post_kind kind,
+                                    sender origin) noexcept;
+  [[nodiscard]] admission admit(std::size_t cost_bytes, post_kind kind, sender origin) noexcept;
+  [[nodiscard]] static delivery_list reversed(delivery* head) noexcept;
 
   const std::size_t bytes_max_;
   std::atomic<bool> gate_closed_{false};
   std::atomic<std::uint32_t> in_gate_count_{0};  // senders between the gate and the queue
-  std::array<std::atomic<std::uint64_t>, post_kinds> refused_{};
+  std::array<std::atomic<std::uint64_t>, post_kinds> refused_counts_{};
   alignas(64) std::atomic<delivery*> head_{nullptr};
   std::atomic<std::size_t> bytes_{0};
 };

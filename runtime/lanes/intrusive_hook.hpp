@@ -29,11 +29,11 @@ class intrusive_list {
   }
 
   [[nodiscard]] bool empty() const noexcept { return head_.next == &head_; }
-  void push_back(intrusive_hook& what) noexcept {
-    what.previous = head_.previous;
-    what.next = &head_;
-    head_.previous->next = &what;
-    head_.previous = &what;
+  void push_back(intrusive_hook& hook) noexcept {
+    hook.previous = head_.previous;
+    hook.next = &head_;
+    head_.previous->next = &hook;
+    head_.previous = &hook;
   }
   /// The first member, now unlinked, or nullptr.
   intrusive_hook* pop_front() noexcept {

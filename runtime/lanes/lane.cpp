@@ -12,21 +12,21 @@ thread_local lane* current_lane = nullptr;
 
 // Makes the calling thread the lane's thread in this scope.
 struct current_scope {
-  explicit current_scope(lane* here) : before(std::exchange(current_lane, here)) {}
+  explicit current_scope(lane* home) : previous_lane(std::exchange(current_lane, home)) {}
   current_scope(const current_scope&) = delete;
   current_scope& operator=(const current_scope&) = delete;
-  ~current_scope() { current_lane = before; }
-  lane* before;
+  ~current_scope() { current_lane = previous_lane; }
+  lane* previous_lane;
 };
 
 // Releases its object when it is destroyed. The lane destroys it, even if it never ran.
 class disposal final : public delivery {
  public:
-  explicit disposal(std::shared_ptr<void> what) : what_(std::move(what)) { cost_bytes = 0; }
-  void run(lane&) noexcept override { what_.reset(); }
+  explicit disposal(std::shared_ptr<void> object) : object_(std::move(object)) { cost_bytes = 0; }
+  void run(lane&) noexcept override { object_.reset(); }
 
  private:
-  std::shared_ptr<void> what_;
+  std::shared_ptr<void> object_;
 };
 
 }  // namespace
@@ -44,22 +44,22 @@ lane* lane::current() noexcept {
 }
 
 const lane_group* lane::current_group() noexcept {
-  const lane* here = current_lane;
-  return here == nullptr || here->is_service_ ? nullptr : here->group_;
+  const lane* calling_lane = current_lane;
+  return calling_lane == nullptr || calling_lane->is_service_ ? nullptr : calling_lane->group_;
 }
 
 void lane::run() {
-  const current_scope here(this);
+  const current_scope scope(this);
   core_->run();
 }
 
 bool lane::turn_once() {
-  const current_scope here(this);
+  const current_scope scope(this);
   return core_->turn_once();
 }
 
 void lane::end_turns() {
-  const current_scope here(this);
+  const current_scope scope(this);
   core_->drop_rest();
 }
 
@@ -85,22 +85,22 @@ void lane::refresh() const noexcept {
   clock_stale_ = false;
 }
 
-post_result lane::post(std::unique_ptr<delivery> what, post_kind kind) {
-  lane* from = current_lane;
+post_result lane::post(std::unique_ptr<delivery> entry, post_kind kind) {
+  lane* calling_lane = current_lane;
   // The service lane has no clients, so it cannot slow down by not reading from them.
-  const bool feeds = from != nullptr && !from->is_service();
+  const bool can_pause = calling_lane != nullptr && !calling_lane->is_service();
   const auto pushed =
-      core_->box.push(what, kind, feeds ? inbox::sender::lane : inbox::sender::other);
+      core_->box.push(entry, kind, can_pause ? inbox::sender::lane : inbox::sender::other);
   if (pushed.wake && !wake_batch::takes(*this, group_)) core_->poke();
   if (!pushed.wake && is_service_) wake_now();
-  if (pushed.congested) core_->feeders.pause(*from);
+  if (pushed.congested) core_->feeders.pause(*calling_lane);
   return pushed.result;
 }
 
-post_result lane::post_asleep(std::unique_ptr<delivery> what) {
+post_result lane::post_asleep(std::unique_ptr<delivery> entry) {
   if (group_ == nullptr || current_group() != group_)
-    return post(std::move(what), post_kind::control);
-  const auto pushed = core_->box.push(what, post_kind::control, inbox::sender::lane);
+    return post(std::move(entry), post_kind::control);
+  const auto pushed = core_->box.push(entry, post_kind::control, inbox::sender::lane);
   if (pushed.wake) core_->lacks_wake = true;
   wake_after_turn();
   if (pushed.congested) core_->feeders.pause(*current_lane);
@@ -118,8 +118,8 @@ void lane::wake_after_turn() noexcept {
   if (++caller.service_posts == lane_core::service_posts_per_wake) caller.wake_service();
 }
 
-void lane::dispose(std::shared_ptr<void> what) {
-  std::unique_ptr<delivery> entry = std::make_unique<disposal>(std::move(what));
+void lane::dispose(std::shared_ptr<void> object) {
+  std::unique_ptr<delivery> entry = std::make_unique<disposal>(std::move(object));
   // The delivery is pushed as if from a lane, because the gate refuses other senders during a stop.
   const auto pushed = core_->box.push(entry, post_kind::control, inbox::sender::lane);
   pushed.wake ? core_->poke() : wake_now();
@@ -138,14 +138,14 @@ bool lane::congested() const noexcept {
   return core_->box.congested();
 }
 
-void lane::arm(timer& t, time_point when) {
+void lane::arm(timer& alarm, time_point deadline) {
   check();
-  core_->wheel.arm(t, when);
+  core_->wheel.arm(alarm, deadline);
 }
 
-void lane::call_at(time_point when, std::function<void()> f) {
+void lane::call_at(time_point deadline, std::function<void()> action) {
   check();
-  core_->exact_calls.emplace(when, std::move(f));
+  core_->exact_calls.emplace(deadline, std::move(action));
 }
 
 duration lane::jittered(duration base, double fraction) {
@@ -156,33 +156,33 @@ random_source& lane::random() noexcept {
   return *core_->random;
 }
 
-result<void> lane::watch(int fd, pollable& who, std::uint32_t events) {
+result<void> lane::watch(int fd, pollable& handler, std::uint32_t events) {
   check();
-  return core_->fds.add(fd, who, events);
+  return core_->fds.add(fd, handler, events);
 }
 
-result<void> lane::modify(int fd, pollable& who, std::uint32_t events) {
+result<void> lane::modify(int fd, pollable& handler, std::uint32_t events) {
   check();
-  return core_->fds.modify(fd, who, events);
+  return core_->fds.modify(fd, handler, events);
 }
 
-void lane::forget(int fd, pollable& who) noexcept {
+void lane::forget(int fd, pollable& handler) noexcept {
   core_->fds.remove(fd);
   // The kernel may already have reported the fd for this turn.
   for (auto& event : core_->batch) {
-    if (event.data.ptr == &who) event.data.ptr = nullptr;
+    if (event.data.ptr == &handler) event.data.ptr = nullptr;
   }
-  if (core_->reporting == &who) core_->reporting = nullptr;
+  if (core_->reporting == &handler) core_->reporting = nullptr;
 }
 
 std::span<char> lane::read_buffer() noexcept {
   return core_->read_buffer;
 }
 
-void lane::mark_dirty(flushable& what) {
+void lane::mark_dirty(flushable& output) {
   check();
-  if (what.flush_marked()) return;
-  core_->dirty.push_back(what);
+  if (output.flush_marked()) return;
+  core_->dirty.push_back(output);
   ++core_->marked_count;
 }
 
@@ -202,22 +202,22 @@ void lane::report_exception() noexcept {
 
 lane_stats lane::stats() const {
   const auto& core = *core_;
-  lane_stats now;
-  now.turns = core.turns.get();
-  now.wakes = core.wakes.load();
-  for (std::size_t i = 0; i < post_kinds; ++i) now.accepted[i] = core.accepted[i].get();
-  now.refused = core.box.refused();
-  now.delivered = core.delivered.get();
-  now.queue_bytes = core.box.bytes();
-  now.pauses = core.pauses.get();
-  now.timers_fired = core.timers_fired.get();
-  now.flushes = core.flushes.get();
-  now.exceptions = core.exceptions.load();
-  now.slow_turns = core.slow_turns.get();
-  now.longest_turn = duration(core.longest_turn.load());
-  now.connections = connections();
-  now.paused = core.paused_now.load();
-  return now;
+  lane_stats snapshot;
+  snapshot.turns = core.turns.get();
+  snapshot.wakes = core.wakes.load();
+  for (std::size_t i = 0; i < post_kinds; ++i) snapshot.accepted[i] = core.accepted[i].get();
+  snapshot.refused = core.box.refused();
+  snapshot.delivered = core.delivered.get();
+  snapshot.queue_bytes = core.box.bytes();
+  snapshot.pauses = core.pauses.get();
+  snapshot.timers_fired = core.timers_fired.get();
+  snapshot.flushes = core.flushes.get();
+  snapshot.exceptions = core.exceptions.load();
+  snapshot.slow_turns = core.slow_turns.get();
+  snapshot.longest_turn = duration(core.longest_turn.load());
+  snapshot.connections = connections();
+  snapshot.paused = core.paused_now.load();
+  return snapshot;
 }
 
 }  // namespace gossamer

@@ -79,16 +79,16 @@ class lane : public std::enable_shared_from_this<lane> {
 
   /// Any thread. Deliveries of one thread keep their order, whatever their kind. A batch costs one
   /// wake-up. A delivery that is not accepted is destroyed before this returns.
-  [[nodiscard]] post_result post(std::unique_ptr<delivery> what, post_kind kind);
-  /// Any thread. Calls `f` on the lane, as f() or f(lane&).
+  [[nodiscard]] post_result post(std::unique_ptr<delivery> entry, post_kind kind);
+  /// Any thread. Calls `action` on the lane, as f() or f(lane&).
   template <lane_function F>
-  post_result post(F&& f, std::size_t cost_bytes = 64, post_kind kind = post_kind::control);
+  post_result post(F&& action, std::size_t cost_bytes = 64, post_kind kind = post_kind::control);
 
   /// For the service lane; any thread. As `post`, but a lane of the same group wakes the service
   /// lane only at the end of its turn, so that one wake-up serves all that the turn posts. If a
   /// handler holds that lane, the delivery runs when anything else wakes the service lane.
   template <lane_function F>
-  post_result post_after_turn(F&& f);
+  post_result post_after_turn(F&& action);
   /// For the service lane; any thread. Wakes it if a `post_after_turn` has not done so yet: now, or
   /// at the end of the calling lane's turn.
   void wake_now() noexcept;
@@ -104,7 +104,7 @@ class lane : public std::enable_shared_from_this<lane> {
   [[nodiscard]] bool congested() const noexcept;
   /// Destroys an object that only this lane may destroy. If the lane has ended, the object is
   /// destroyed with the lane. Always accepted. Any thread.
-  void dispose(std::shared_ptr<void> what);
+  void dispose(std::shared_ptr<void> object);
 
   // -- time -------------------------------------------------------------------------------------
 
@@ -118,12 +118,12 @@ class lane : public std::enable_shared_from_this<lane> {
   /// Microseconds since 1970, or the virtual time of a test. Any thread.
   [[nodiscard]] std::uint64_t read_wall_clock() const noexcept;
   /// Arms or moves a timer of this lane. It never fires early, and at most one tick (10 ms) late.
-  void arm(timer& t, time_point when);
-  void arm(timer& t, duration from_now) { arm(t, now() + from_now); }
-  /// Calls `f` once at that time, without the rounding of `arm`. Each call costs a system call, and
-  /// only few should be pending.
-  void call_at(time_point when, std::function<void()> f);
-  static void cancel(timer& t) noexcept { t.cancel(); }
+  void arm(timer& alarm, time_point deadline);
+  void arm(timer& alarm, duration from_now) { arm(alarm, now() + from_now); }
+  /// Calls `action` once at that time, without the rounding of `arm`. Each call costs a system
+  /// call, and only few should be pending.
+  void call_at(time_point deadline, std::function<void()> action);
+  static void cancel(timer& alarm) noexcept { alarm.cancel(); }
   /// `base`, changed by a random part of up to `fraction` in either direction.
   [[nodiscard]] duration jittered(duration base, double fraction);
   /// A source of unpredictable numbers. Use it only on this lane.
@@ -131,19 +131,19 @@ class lane : public std::enable_shared_from_this<lane> {
 
   // -- file descriptors -------------------------------------------------------------------------
 
-  /// Reports `events` (EPOLLIN...) of `fd` to `who`, level-triggered. While a full queue of another
-  /// lane pauses this lane, it does not poll the fd.
-  [[nodiscard]] result<void> watch(int fd, pollable& who, std::uint32_t events);
-  [[nodiscard]] result<void> modify(int fd, pollable& who, std::uint32_t events);
-  /// Ends the calls to `who`, even for events that were already taken from the kernel. Call it
+  /// Reports `events` (EPOLLIN...) of `fd` to `handler`, level-triggered. While a full queue of
+  /// another lane pauses this lane, it does not poll the fd.
+  [[nodiscard]] result<void> watch(int fd, pollable& handler, std::uint32_t events);
+  [[nodiscard]] result<void> modify(int fd, pollable& handler, std::uint32_t events);
+  /// Ends the calls to `handler`, even for events that were already taken from the kernel. Call it
   /// before you close the fd.
-  void forget(int fd, pollable& who) noexcept;
+  void forget(int fd, pollable& handler) noexcept;
   /// A buffer of 64 KiB that connections may read into. Its content is valid only until the current
   /// call returns.
   [[nodiscard]] std::span<char> read_buffer() noexcept;
 
-  /// Calls `what.flush()` once, at the end of this turn. Marking it again costs nothing.
-  void mark_dirty(flushable& what);
+  /// Calls `output.flush()` once, at the end of this turn. Marking it again costs nothing.
+  void mark_dirty(flushable& output);
   /// How many flushes `mark_dirty` has caused since the lane began.
   [[nodiscard]] std::uint64_t marked_count() const;
 
@@ -176,7 +176,7 @@ class lane : public std::enable_shared_from_this<lane> {
   friend class lane_group;
   template <class F>
   class function_delivery;
-  post_result post_asleep(std::unique_ptr<delivery> what);
+  post_result post_asleep(std::unique_ptr<delivery> entry);
   void run();        // the thread's body
   bool turn_once();  // for a lane without a thread: true if there was work, or is some
   void end_turns();  // the last call for a lane without a thread
@@ -195,7 +195,7 @@ class lane : public std::enable_shared_from_this<lane> {
 /// Runs on: the lane.
 class handler_scope {
  public:
-  handler_scope(lane& where, std::string_view name) noexcept : lane_(where) { where.enter(name); }
+  handler_scope(lane& home, std::string_view name) noexcept : lane_(home) { home.enter(name); }
   handler_scope(const handler_scope&) = delete;
   handler_scope& operator=(const handler_scope&) = delete;
   ~handler_scope() { lane_.leave(); }
@@ -208,7 +208,7 @@ class handler_scope {
 class connection_slot {
  public:
   connection_slot() = default;
-  explicit connection_slot(lane& where) noexcept : lane_(&where) { where.add_connection(); }
+  explicit connection_slot(lane& home) noexcept : lane_(&home) { home.add_connection(); }
   connection_slot(connection_slot&& other) noexcept : lane_(std::exchange(other.lane_, nullptr)) {}
   connection_slot& operator=(connection_slot other) noexcept {
     std::swap(lane_, other.lane_);
@@ -226,33 +226,33 @@ class connection_slot {
 template <class F>
 class lane::function_delivery final : public delivery {
  public:
-  explicit function_delivery(F f) : f_(std::move(f)) {}
-  void run(lane& here) noexcept override {
+  explicit function_delivery(F action) : action_(std::move(action)) {}
+  void run(lane& current_lane) noexcept override {
     try {
       if constexpr (std::invocable<F&, lane&>) {
-        f_(here);
+        action_(current_lane);
       } else {
-        f_();
+        action_();
       }
     } catch (...) {
-      here.report_exception();
+      current_lane.report_exception();
     }
   }
 
  private:
-  F f_;
+  F action_;
 };
 
 template <lane_function F>
-post_result lane::post(F&& f, std::size_t cost_bytes, post_kind kind) {
-  auto made = std::make_unique<function_delivery<std::decay_t<F>>>(std::forward<F>(f));
-  made->cost_bytes = cost_bytes;
-  return post(std::unique_ptr<delivery>(std::move(made)), kind);
+post_result lane::post(F&& action, std::size_t cost_bytes, post_kind kind) {
+  auto entry = std::make_unique<function_delivery<std::decay_t<F>>>(std::forward<F>(action));
+  entry->cost_bytes = cost_bytes;
+  return post(std::unique_ptr<delivery>(std::move(entry)), kind);
 }
 
 template <lane_function F>
-post_result lane::post_after_turn(F&& f) {
-  return post_asleep(std::make_unique<function_delivery<std::decay_t<F>>>(std::forward<F>(f)));
+post_result lane::post_after_turn(F&& action) {
+  return post_asleep(std::make_unique<function_delivery<std::decay_t<F>>>(std::forward<F>(action)));
 }
 
 }  // namespace gossamer

@@ -9,15 +9,15 @@ namespace gossamer {
 
 /// Calls `call`. If it throws, the exception is logged with `name` and counted, and this returns
 /// false.
-/// Runs on: `here`.
+/// Runs on: `current_lane`.
 template <class Call>
-bool call_user(lane& here, std::string_view name, Call&& call) {
-  const handler_scope named(here, name);
+bool call_user(lane& current_lane, std::string_view name, Call&& call) {
+  const handler_scope scope(current_lane, name);
   try {
     call();
     return true;
   } catch (...) {
-    here.report_exception();
+    current_lane.report_exception();
     return false;
   }
 }

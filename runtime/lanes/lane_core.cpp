@@ -4,14 +4,14 @@ namespace gossamer {
 
 namespace {
 
-std::unique_ptr<random_source> random_of(const lane& which, const lane_options& options) {
+std::unique_ptr<random_source> random_of(const lane& home, const lane_options& options) {
   if (!options.seed) return std::make_unique<kernel_random>();
-  return std::make_unique<seeded_random>(*options.seed + static_cast<std::uint8_t>(which.index()));
+  return std::make_unique<seeded_random>(*options.seed + static_cast<std::uint8_t>(home.index()));
 }
 
-std::string label_of(const lane& which) {
-  if (which.is_service()) return "service lane";
-  return fmt::format("lane {}", static_cast<unsigned>(which.index()));
+std::string label_of(const lane& home) {
+  if (home.is_service()) return "service lane";
+  return fmt::format("lane {}", static_cast<unsigned>(home.index()));
 }
 
 }  // namespace
@@ -39,11 +39,11 @@ void lane_core::request_exit() noexcept {
 
 void lane_core::run() {
   while (!exit_requested.load()) {
-    look(!is_busy() && !exit_requested.load());
+    poll_fds(!is_busy() && !exit_requested.load());
     turn();
   }
   drop_rest();
-  mark.set_idle();
+  activity.set_idle();
 }
 
 // For a lane without a thread: does what the thread would do after a wake-up. False if there was no
@@ -53,19 +53,19 @@ bool lane_core::turn_once() {
     return delivered.get() + jobs_run.get() + timers_fired.get() + flushes.get();
   };
   const auto before = work_done();
-  look(false);
+  poll_fds(false);
   turn();
-  const bool more = is_busy();
-  mark.set_idle();
-  return more || !seen.events.empty() || work_done() != before;
+  const bool has_more = is_busy();
+  activity.set_idle();
+  return has_more || !last_poll.events.empty() || work_done() != before;
 }
 
 void lane_core::drop_rest() noexcept {
   backlog.append(box.close());
   box_closed.store(true);
   std::size_t dropped = 0;
-  while (const auto each = backlog.pop_front()) {
-    if (each->cost_bytes != 0) ++dropped;  // markers of drain_lanes cost nothing
+  while (const auto entry = backlog.pop_front()) {
+    if (entry->cost_bytes != 0) ++dropped;  // markers of drain_lanes cost nothing
   }
   dropped_at_exit.store(dropped);
   until_reading.clear();
@@ -74,9 +74,9 @@ void lane_core::drop_rest() noexcept {
   feeders.resume();
 }
 
-void lane_core::keep(std::unique_ptr<delivery> what) {
-  const std::lock_guard lock(kept_mutex);
-  kept.push_back(std::move(what));
+void lane_core::keep(std::unique_ptr<delivery> entry) {
+  const std::lock_guard lock(late_mutex);
+  late_deliveries.push_back(std::move(entry));
 }
 
 // If it says no, the next post wakes the lane.
@@ -93,7 +93,7 @@ std::optional<time_point> lane_core::next_due() noexcept {
 
 bool lane_core::has_work() noexcept {
   if (!backlog.empty() || !dirty.empty()) return true;
-  if (silence.wanted() && paused_on == 0) return true;
+  if (silence.has_waiting() && paused_on == 0) return true;
   const auto due = next_due();
   if (!due) return false;
   if (*due <= self.now()) return true;
@@ -106,22 +106,22 @@ bool lane_core::has_work() noexcept {
   return false;
 }
 
-void lane_core::look(bool waits) noexcept {
-  if (waits) mark.set_idle();
+void lane_core::poll_fds(bool waits) noexcept {
+  if (waits) activity.set_idle();
   take_resumes();  // first, so that the lane reads once before a delivery can pause it again
   listens = paused_on == 0;
   if (listens) silence.look_begins();
   if (waits) offer_to_wake();
-  seen = fds.poll(!listens, event_room, waits);
+  last_poll = fds.poll(!listens, event_buffer, waits);
   if (waits) wake_others();
   if (lacks_wake.load(std::memory_order_relaxed)) lacks_wake = false;
-  batch = seen.events;
+  batch = last_poll.events;
   self.clock_stale_ = true;
 }
 
 void lane_core::turn() {
   const auto began = self.now();
-  mark.set_busy_since(began);
+  activity.set_busy_since(began);
   // Deliveries first: what was posted before a client sent something is then done before that is
   // read. So a handler that was just added gets the client's next event.
   run_deliveries();
@@ -140,15 +140,16 @@ void lane_core::report_fds() {
   while (!batch.empty()) {
     const epoll_event event = batch.front();
     batch = batch.subspan(1);
-    auto* who = static_cast<pollable*>(event.data.ptr);
-    if (who == nullptr) continue;  // forgotten in this turn
-    reporting = who;
-    const bool fine = guarded([&] { who->on_ready(event.events); });
+    auto* handler = static_cast<pollable*>(event.data.ptr);
+    if (handler == nullptr) continue;  // forgotten in this turn
+    reporting = handler;
+    const bool has_succeeded = guarded([&] { handler->on_ready(event.events); });
     // `reporting` is null if the pollable has forgotten its fd, and perhaps destroyed itself.
-    if (!fine && reporting == who) who->on_failed();
+    if (!has_succeeded && reporting == handler) handler->on_failed();
   }
   reporting = nullptr;
-  if (listens) silence.look_ends(seen.events.size(), seen.all, self.connections());
+  if (listens)
+    silence.look_ends(last_poll.events.size(), last_poll.is_complete, self.connections());
 }
 
 void lane_core::run_deliveries() {
@@ -175,12 +176,12 @@ void lane_core::run_deliveries() {
 
 void lane_core::run_timers() {
   self.refresh();
-  if (silence.wanted()) answer_who_asked();
+  if (silence.has_waiting()) run_silence_timers();
   while (!exact_calls.empty() && exact_calls.begin()->first <= self.now()) {
     timers_fired.add();
     guarded(exact_calls.extract(exact_calls.begin()).mapped());
   }
-  for (std::size_t n = 0; n < timers_per_turn; ++n) {
+  for (std::size_t i = 0; i < timers_per_turn; ++i) {
     timer* due = wheel.pop_expired(self.now());
     if (due == nullptr) return;
     timers_fired.add();
@@ -189,8 +190,8 @@ void lane_core::run_timers() {
 }
 
 // Calls the timers that had to wait until the lane had listened.
-void lane_core::answer_who_asked() {
-  for (std::size_t n = 0; n < timers_per_turn; ++n) {
+void lane_core::run_silence_timers() {
+  for (std::size_t i = 0; i < timers_per_turn; ++i) {
     timer* due = silence.next_answer();
     if (due == nullptr) return;
     guarded([&] { due->on_timer(self.now()); });
@@ -211,13 +212,13 @@ void lane_core::run_flushes() {
 
 void lane_core::finish_turn(time_point began) {
   self.refresh();
-  const auto held = self.now() - began;
+  const auto elapsed = self.now() - began;
   turns.add();
-  times.add(held);
-  if (held.count() > longest_turn.load(std::memory_order_relaxed)) {
-    longest_turn.store(held.count(), std::memory_order_relaxed);
+  times.add(elapsed);
+  if (elapsed.count() > longest_turn.load(std::memory_order_relaxed)) {
+    longest_turn.store(elapsed.count(), std::memory_order_relaxed);
   }
-  if (held >= slow_handler) report_slow(held, last_name);
+  if (elapsed >= slow_handler) report_slow(elapsed, last_name);
   slow_reported = false;
   last_name = {};
 }

@@ -44,21 +44,21 @@ struct lane_core {
   void run();
   void request_exit() noexcept;  // any thread
   void drop_rest() noexcept;
-  void keep(std::unique_ptr<delivery> what);  // any thread
+  void keep(std::unique_ptr<delivery> entry);  // any thread
   [[nodiscard]] bool turn_once();
   void turn();
   [[nodiscard]] bool is_busy() noexcept;
-  void look(bool waits) noexcept;
+  void poll_fds(bool waits) noexcept;
   void report_fds();
   void run_deliveries();
   void run_timers();
-  void answer_who_asked();
+  void run_silence_timers();
   void run_flushes();
   void finish_turn(time_point began);
   [[nodiscard]] bool has_work() noexcept;
   [[nodiscard]] std::optional<time_point> next_due() noexcept;
   template <class F>
-  bool guarded(F&& f) noexcept;
+  bool guarded(F&& action) noexcept;
 
   // -- any thread
   [[nodiscard]] time_point read_clock() const noexcept { return time_on(virtual_time.get()); }
@@ -78,7 +78,7 @@ struct lane_core {
   void enter(std::string_view name) noexcept;
   void leave() noexcept;
   void report_exception() noexcept;
-  void report_slow(duration held, const handler_name& name) noexcept;
+  void report_slow(duration elapsed, const handler_name& name) noexcept;
 
   lane& self;
   const std::shared_ptr<const manual_clock> virtual_time;  // null: the steady clock
@@ -88,10 +88,10 @@ struct lane_core {
   std::atomic<bool> exit_requested{false};
 
   poller fds;
-  std::array<epoll_event, 2 * events_per_turn> event_room{};
-  poller::ready_events seen;     // by the last look
-  bool listens = true;           // that look was not paused
-  std::span<epoll_event> batch;  // what of it has not been reported yet
+  std::array<epoll_event, 2 * events_per_turn> event_buffer{};
+  poller::ready_events last_poll;  // by the last look
+  bool listens = true;             // that look was not paused
+  std::span<epoll_event> batch;    // what of it has not been reported yet
 
   inbox box;
   delivery_list backlog;
@@ -123,10 +123,10 @@ struct lane_core {
   std::size_t service_posts = 0;
   std::shared_ptr<lane> service;
   std::atomic<bool> box_closed{false};
-  std::mutex kept_mutex;
-  std::vector<std::unique_ptr<delivery>> kept;  // posted after the lane had ended
+  std::mutex late_mutex;
+  std::vector<std::unique_ptr<delivery>> late_deliveries;  // posted after the lane had ended
 
-  current_handler mark;
+  current_handler activity;
   struct frame {
     handler_name name;
     time_point since;
@@ -148,11 +148,11 @@ struct lane_core {
   std::atomic<bool> paused_now{false};
 };
 
-/// Calls `f`, and reports an exception. True if there was none.
+/// Calls `action`, and reports an exception. True if there was none.
 template <class F>
-bool lane_core::guarded(F&& f) noexcept {
+bool lane_core::guarded(F&& action) noexcept {
   try {
-    std::forward<F>(f)();
+    std::forward<F>(action)();
     return true;
   } catch (...) {
     report_exception();

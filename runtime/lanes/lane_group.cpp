@@ -26,19 +26,19 @@ constexpr milliseconds exit_grace{500};
 std::vector<int> usable_cpus() {
   cpu_set_t set;
   CPU_ZERO(&set);
-  std::vector<int> found;
-  if (::sched_getaffinity(0, sizeof set, &set) != 0) return found;
+  std::vector<int> cpus;
+  if (::sched_getaffinity(0, sizeof set, &set) != 0) return cpus;
   for (int cpu = 0; cpu < CPU_SETSIZE; ++cpu) {
-    if (CPU_ISSET(cpu, &set)) found.push_back(cpu);
+    if (CPU_ISSET(cpu, &set)) cpus.push_back(cpu);
   }
-  return found;
+  return cpus;
 }
 
 std::size_t lane_count(const lane_options& options) {
   if (options.drive == lane_drive::polled) return 1;  // so that one descriptor covers everything
-  const std::size_t wanted =
+  const std::size_t count =
       options.lanes != 0 ? options.lanes : read_cgroup_limits().lanes_for(usable_cpus().size());
-  return std::min(wanted, lane_count_max);
+  return std::min(count, lane_count_max);
 }
 
 /// Returns the error number, or 0.
@@ -88,38 +88,38 @@ lane_group::~lane_group() {
   try {
     if (!stopped_) stop(seconds(1));
   } catch (...) {  // no memory for the report, but the lanes must still end
-    for (auto& each : lanes_) each->core().request_exit();
+    for (auto& each_lane : lanes_) each_lane->core().request_exit();
   }
   for (auto& thread : threads_->running) {
     if (thread.joinable()) thread.join();
   }
 }
 
-void lane_group::start(const run_around& around) {
+void lane_group::start(const run_around& wrapper) {
   GOSSAMER_CHECK(!threads_->started && !stopped_);
   threads_->started = true;
   threads_->ended.assign(lanes_.size(), false);
   for (std::size_t i = 0; i < lanes_.size(); ++i) {
-    auto& made = threads_->running.emplace_back();
-    if (!drives(*lanes_[i])) made = std::thread([this, i, around] { run_thread(i, around); });
+    auto& thread = threads_->running.emplace_back();
+    if (!drives(*lanes_[i])) thread = std::thread([this, i, wrapper] { run_thread(i, wrapper); });
   }
   if (options_.drive != lane_drive::stepped) watchdog_->start();
 }
 
-void lane_group::run_thread(std::size_t index, const run_around& around) {
-  lane& which = *lanes_[index];
-  const std::string name = which.is_service() ? "gossamer-svc" : fmt::format("gossamer-{}", index);
+void lane_group::run_thread(std::size_t index, const run_around& wrapper) {
+  lane& home = *lanes_[index];
+  const std::string name = home.is_service() ? "gossamer-svc" : fmt::format("gossamer-{}", index);
   ::pthread_setname_np(::pthread_self(), name.c_str());
-  if (options_.pin_cpus && !which.is_service()) {
+  if (options_.pin_cpus && !home.is_service()) {
     const auto cpus = usable_cpus();
-    if (const int failed = cpus.empty() ? EPERM : pin_to(cpus[index % cpus.size()])) {
+    if (const int error = cpus.empty() ? EPERM : pin_to(cpus[index % cpus.size()])) {
       options_.log.warn("pin_cpus has no effect lane={} reason={}", index,
-                        std::system_category().message(failed));
+                        std::system_category().message(error));
     }
   }
-  const std::function<void()> run = [&which] { which.run(); };
-  if (around) {
-    around(which, run);
+  const std::function<void()> run = [&home] { home.run(); };
+  if (wrapper) {
+    wrapper(home, run);
   } else {
     run();
   }
@@ -131,14 +131,14 @@ lanes_stopped lane_group::stop(milliseconds deadline) {
   stopped_ = true;
   if (!threads_->started) {
     // Queued deliveries hold actors, and these hold the lane, so drop them.
-    for (auto& each : lanes_) each->core().drop_rest();
+    for (auto& each_lane : lanes_) each_lane->core().drop_rest();
     return {};
   }
   const auto end = clock::now() + deadline;
   // Only lanes may post from now on. So the work is finite, unless lanes feed each other for ever.
-  for (auto& each : lanes_) each->core().box.close_gate();
+  for (auto& each_lane : lanes_) each_lane->core().box.close_gate();
   drain_lanes(lanes_, end, driven() ? [this] { wait_a_moment(); } : std::function<void()>());
-  for (auto& each : lanes_) each->core().request_exit();
+  for (auto& each_lane : lanes_) each_lane->core().request_exit();
   const auto latest = std::max(end, clock::now() + exit_grace);
   end_driven(latest);
   threads_->wait_until(latest);
@@ -154,20 +154,21 @@ lanes_stopped lane_group::collect_stopped() {
       report.dropped += core.dropped_at_exit.load();
       continue;
     }
-    const auto seen = core.mark.read();
-    const auto held = seen.busy ? clock::now() - seen.since : duration{};
+    const auto snapshot = core.activity.read();
+    const auto blocked_for = snapshot.busy ? clock::now() - snapshot.since : duration{};
     options_.log.error("{} did not stop: handler '{}' has blocked it for {} ms", core.label,
-                       seen.name.text(), std::chrono::duration_cast<milliseconds>(held).count());
-    report.stuck.push_back({lanes_[i]->index(), std::string(seen.name.text()), held});
+                       snapshot.name.text(),
+                       std::chrono::duration_cast<milliseconds>(blocked_for).count());
+    report.stuck.push_back({lanes_[i]->index(), std::string(snapshot.name.text()), blocked_for});
   }
   return report;
 }
 
 // -- lanes without threads ------------------------------------------------------------------------
 
-bool lane_group::drives(const lane& which) const {
+bool lane_group::drives(const lane& candidate) const {
   return options_.drive == lane_drive::stepped ||
-         (options_.drive == lane_drive::polled && !which.is_service());
+         (options_.drive == lane_drive::polled && !candidate.is_service());
 }
 
 bool lane_group::poll(duration budget) {
@@ -180,8 +181,8 @@ bool lane_group::drive(duration budget) {
   const auto began = clock::now();
   while (!driven_ended_) {
     bool busy = waiter_ != nullptr && waiter_->run_due() != 0;
-    for (auto& each : lanes_) {
-      if (drives(*each)) busy = each->turn_once() || busy;
+    for (auto& each_lane : lanes_) {
+      if (drives(*each_lane)) busy = each_lane->turn_once() || busy;
     }
     if (!busy) return false;
     if (clock::now() - began >= budget) return true;
@@ -203,26 +204,27 @@ void lane_group::wait_a_moment() {
   std::this_thread::sleep_for(milliseconds(1));
 }
 
-void lane_group::wait_until(time_point when) {
-  if (!driven()) return std::this_thread::sleep_until(when);
-  while (clock::now() < when) wait_a_moment();
+void lane_group::wait_until(time_point deadline) {
+  if (!driven()) return std::this_thread::sleep_until(deadline);
+  while (clock::now() < deadline) wait_a_moment();
 }
 
-bool lane_group::on_each(std::function<void(lane&)> what, time_point until) {
-  auto shared = std::make_shared<const std::function<void(lane&)>>(std::move(what));
-  std::vector<std::future<void>> ran;
-  for (auto& each : lanes_) {
+bool lane_group::on_each(std::function<void(lane&)> action, time_point until) {
+  auto shared = std::make_shared<const std::function<void(lane&)>>(std::move(action));
+  std::vector<std::future<void>> futures;
+  for (auto& each_lane : lanes_) {
     const auto done = std::make_shared<std::promise<void>>();
-    ran.push_back(done->get_future());
-    const auto posted = each->post([shared, done](lane& here) mutable {
-      (*shared)(here);
+    futures.push_back(done->get_future());
+    const auto posted = each_lane->post([shared, done](lane& current_lane) mutable {
+      (*shared)(current_lane);
       shared.reset();  // so that its content is not destroyed here after the caller has continued
       done->set_value();
     });
     if (posted != post_result::accepted) return false;
   }
   shared.reset();
-  return std::all_of(ran.begin(), ran.end(), [&](const auto& one) { return await(one, until); });
+  return std::all_of(futures.begin(), futures.end(),
+                     [&](const auto& future) { return await(future, until); });
 }
 
 bool lane_group::let_pass(time_point until) {
@@ -234,9 +236,9 @@ bool lane_group::let_pass(time_point until) {
 std::optional<time_point> lane_group::next_due() {
   const std::lock_guard lock(driving_);
   auto first = waiter_ == nullptr ? std::nullopt : waiter_->next_due();
-  for (auto& each : lanes_) {
-    if (!drives(*each)) continue;
-    const auto due = each->core().next_due();
+  for (auto& each_lane : lanes_) {
+    if (!drives(*each_lane)) continue;
+    const auto due = each_lane->core().next_due();
     if (due && (!first || *due < *first)) first = due;
   }
   return first;
@@ -260,11 +262,11 @@ void lane_group::end_driven(time_point until) {
 
 connection_slot lane_group::place_connection() noexcept {
   const auto now = clock::now();
-  const auto rank = [&](lane& of) {
-    const auto& mark = of.core().mark;
+  const auto rank = [&](lane& candidate) {
+    const auto& mark = candidate.core().activity;
     const bool is_late = mark.busy_since_before(now - options_.slow_handler);
     const bool hangs = mark.busy_since_before(now - 10 * options_.slow_handler);
-    return std::tuple(hangs, is_late, of.connections());
+    return std::tuple(hangs, is_late, candidate.connections());
   };
   lane* best = lanes_.front().get();
   auto best_rank = rank(*best);

@@ -31,7 +31,7 @@ class time_waiter;
 struct stuck_lane {
   lane_index index{};
   std::string handler;
-  duration held{};
+  duration blocked_for{};
 };
 
 struct lanes_stopped {
@@ -53,7 +53,7 @@ class lane_group {
   /// Starts the threads. If `around` is given, each thread calls it with a function that runs the
   /// lane, so that it can do something before and after.
   using run_around = std::function<void(lane&, const std::function<void()>& run)>;
-  void start(const run_around& around = {});
+  void start(const run_around& wrapper = {});
 
   /// Lets every lane finish what is queued, and then ends its thread. Meanwhile lanes may still
   /// post deliveries; others are refused as `closed`. If a lane is stuck in a handler at the
@@ -74,15 +74,15 @@ class lane_group {
   /// For code that waits for lanes: runs driven lanes for a millisecond, or sleeps that long.
   void wait_a_moment();
   /// As `wait_a_moment`, but waits until this time.
-  void wait_until(time_point when);
+  void wait_until(time_point deadline);
   /// Waits for a future that a lane fulfils, and runs driven lanes meanwhile. False if it takes too
   /// long.
   template <class T>
-  bool await(const std::future<T>& what, time_point until);
-  /// Runs `what(lane&)` on each lane, including the service lane, after everything that is now in
+  bool await(const std::future<T>& future, time_point until);
+  /// Runs `action(lane&)` on each lane, including the service lane, after everything that is now in
   /// its queue. True when all lanes have run it; false at the deadline, and some may then run it
   /// later.
-  bool on_each(std::function<void(lane&)> what, time_point until);
+  bool on_each(std::function<void(lane&)> action, time_point until);
   /// Returns when each lane has run everything that was in its queue, twice in a row. False at the
   /// deadline.
   bool let_pass(time_point until);
@@ -116,9 +116,9 @@ class lane_group {
  private:
   class watchdog;
   struct threads;
-  void run_thread(std::size_t index, const run_around& around);
+  void run_thread(std::size_t index, const run_around& wrapper);
   lanes_stopped collect_stopped();
-  [[nodiscard]] bool drives(const lane& which) const;
+  [[nodiscard]] bool drives(const lane& candidate) const;
   [[nodiscard]] bool drive(duration budget);  // with `driving_` locked
   void end_driven(time_point until);
 
@@ -135,9 +135,9 @@ class lane_group {
 };
 
 template <class T>
-bool lane_group::await(const std::future<T>& what, time_point until) {
-  if (!driven()) return what.wait_until(until) == std::future_status::ready;
-  while (what.wait_for(seconds(0)) != std::future_status::ready) {
+bool lane_group::await(const std::future<T>& future, time_point until) {
+  if (!driven()) return future.wait_until(until) == std::future_status::ready;
+  while (future.wait_for(seconds(0)) != std::future_status::ready) {
     if (clock::now() >= until) return false;
     wait_a_moment();
   }

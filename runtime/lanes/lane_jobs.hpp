@@ -12,7 +12,7 @@ class lane_jobs {
  public:
   /// Runs a limited number of jobs, and returns how many.
   /// Runs on: the lane.
-  virtual std::size_t run_slice(lane& here) = 0;
+  virtual std::size_t run_slice(lane& current_lane) = 0;
   /// True if there are jobs to run. After adding a job from another thread, call `lane_core::wake`.
   /// Runs on: the lane, right before it sleeps.
   [[nodiscard]] virtual bool pending() const = 0;

@@ -11,13 +11,13 @@ namespace gossamer {
 bool paused_lanes::pause(lane& feeder) noexcept {
   {
     const std::lock_guard lock(mutex_);
-    const auto is_feeder = [&](const auto& one) { return one.get() == &feeder; };
+    const auto is_feeder = [&](const auto& waiter) { return waiter.get() == &feeder; };
     if (std::any_of(waiting_.begin(), waiting_.end(), is_feeder)) return false;
     waiting_.push_back(feeder.shared_from_this());
-    any_.store(true);
+    has_waiting_.store(true);
     if (is_relieved_()) {
       waiting_.pop_back();
-      any_.store(!waiting_.empty());
+      has_waiting_.store(!waiting_.empty());
       return false;
     }
   }
@@ -31,13 +31,13 @@ bool paused_lanes::pause(lane& feeder) noexcept {
 // Other lanes may have filled the queue again. Then this wakes no lane, because each would add
 // another burst to a full queue. When that load is released, this is called again.
 void paused_lanes::resume() noexcept {
-  if (!any_.load()) return;
+  if (!has_waiting_.load()) return;
   const std::lock_guard lock(mutex_);
   if (is_relieved_()) wake_all();
 }
 
 void paused_lanes::release() noexcept {
-  if (!any_.load()) return;
+  if (!has_waiting_.load()) return;
   const std::lock_guard lock(mutex_);
   wake_all();
 }
@@ -48,15 +48,15 @@ void paused_lanes::wake_all() noexcept {
     feeder->core().wake();
   }
   waiting_.clear();
-  any_.store(false);
+  has_waiting_.store(false);
 }
 
 bool is_paused(lane& home) noexcept {
   return home.core().paused_on != 0;
 }
 
-void when_reading(lane& home, std::function<void()> what) {
-  home.core().until_reading.push_back(std::move(what));
+void when_reading(lane& home, std::function<void()> action) {
+  home.core().until_reading.push_back(std::move(action));
 }
 
 void lane_core::release_bytes(std::size_t cost_bytes) noexcept {
@@ -68,7 +68,7 @@ void lane_core::take_resumes() noexcept {
   paused_on -= resumes.exchange(0);
   if (paused_on != 0) return;
   paused_now.store(false);
-  for (auto& what : std::exchange(until_reading, {})) (void)self.post(std::move(what));
+  for (auto& action : std::exchange(until_reading, {})) (void)self.post(std::move(action));
 }
 
 }  // namespace gossamer

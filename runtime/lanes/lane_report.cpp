@@ -4,23 +4,24 @@
 
 namespace gossamer {
 
-const turn_times& turns_of(lane& of) {
-  return of.core().times;
+const turn_times& turns_of(lane& target_lane) {
+  return target_lane.core().times;
 }
 
-slow_handlers::list slow_handlers_of(lane& of) {
-  return of.core().slow_names.all();
+slow_handlers::list slow_handlers_of(lane& target_lane) {
+  return target_lane.core().slow_names.all();
 }
 
-std::vector<stuck_lane> hanging_lanes(lane_group& of, duration at_least) {
-  std::vector<stuck_lane> found;
+std::vector<stuck_lane> hanging_lanes(lane_group& lanes, duration threshold) {
+  std::vector<stuck_lane> stuck_lanes;
   const auto now = clock::now();
-  for (std::size_t i = 0; i < of.size(); ++i) {
-    const auto seen = of.at(i).core().mark.read();
-    if (!seen.busy || now - seen.since < at_least) continue;
-    found.push_back({of.at(i).index(), std::string(seen.name.text()), now - seen.since});
+  for (std::size_t i = 0; i < lanes.size(); ++i) {
+    const auto snapshot = lanes.at(i).core().activity.read();
+    if (!snapshot.busy || now - snapshot.since < threshold) continue;
+    stuck_lanes.push_back(
+        {lanes.at(i).index(), std::string(snapshot.name.text()), now - snapshot.since});
   }
-  return found;
+  return stuck_lanes;
 }
 
 }  // namespace gossamer

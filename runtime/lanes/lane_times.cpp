@@ -5,8 +5,8 @@ namespace gossamer {
 void slow_handlers::add(std::string_view name) {
   const std::lock_guard lock(mutex_);
   if (!name.empty()) {
-    for (auto& [known, count] : counts_) {
-      if (known != name) continue;
+    for (auto& [counted_name, count] : counts_) {
+      if (counted_name != name) continue;
       ++count;
       return;
     }

@@ -24,8 +24,8 @@ class turn_times {
   [[nodiscard]] static constexpr duration upper_bound(std::size_t bucket) {
     return std::chrono::microseconds(std::int64_t{64} << (2 * bucket));
   }
-  [[nodiscard]] static constexpr std::size_t bucket_of(duration took) {
-    const auto ns = took.count();
+  [[nodiscard]] static constexpr std::size_t bucket_of(duration elapsed) {
+    const auto ns = elapsed.count();
     if (ns <= 0) return 0;
     const auto above = static_cast<std::uint64_t>(ns - 1) / 64'000;
     const auto bucket = static_cast<std::size_t>(std::bit_width(above) + 1) / 2;
@@ -33,9 +33,9 @@ class turn_times {
   }
 
   /// Runs on: the lane.
-  void add(duration took) noexcept {
-    counts_[bucket_of(took)].add();
-    if (took.count() > 0) sum_ns_.add(static_cast<std::uint64_t>(took.count()));
+  void add(duration elapsed) noexcept {
+    counts_[bucket_of(elapsed)].add();
+    if (elapsed.count() > 0) sum_ns_.add(static_cast<std::uint64_t>(elapsed.count()));
   }
   [[nodiscard]] std::uint64_t count(std::size_t bucket) const { return counts_[bucket].get(); }
   [[nodiscard]] duration sum() const { return duration(sum_ns_.get()); }

@@ -9,8 +9,8 @@ namespace {
 
 thread_local wake_batch* current_batch = nullptr;
 
-std::uint64_t bit_of(const lane& which) {
-  return std::uint64_t{1} << static_cast<unsigned>(which.index());
+std::uint64_t bit_of(const lane& target_lane) {
+  return std::uint64_t{1} << static_cast<unsigned>(target_lane.index());
 }
 
 std::size_t lowest_of(std::uint64_t bits) {
@@ -22,11 +22,11 @@ std::size_t lowest_of(std::uint64_t bits) {
 wake_batch::wake_batch(const lane_group& lanes) noexcept
     : group_(lanes), outer_(std::exchange(current_batch, this)) {}
 
-bool wake_batch::takes(lane& asleep, const lane_group* its_group) noexcept {
+bool wake_batch::takes(lane& sleeper, const lane_group* group) noexcept {
   wake_batch* const batch = current_batch;
-  if (batch == nullptr || its_group != &batch->group_ || asleep.is_service()) return false;
-  batch->asleep_ |= bit_of(asleep);
-  batch->lanes_[static_cast<std::size_t>(asleep.index())] = &asleep;
+  if (batch == nullptr || group != &batch->group_ || sleeper.is_service()) return false;
+  batch->asleep_ |= bit_of(sleeper);
+  batch->lanes_[static_cast<std::size_t>(sleeper.index())] = &sleeper;
   return true;
 }
 
@@ -40,8 +40,8 @@ wake_batch::~wake_batch() {
       const std::size_t index = lowest_of(others);
       next.core().siblings[index].store(lanes_[index], std::memory_order_relaxed);
     }
-    std::uint64_t sleeps = bit_of(next);
-    const bool takes_over = next.core().wakes_owed.compare_exchange_strong(sleeps, rest);
+    std::uint64_t sleeping_state = bit_of(next);
+    const bool takes_over = next.core().wakes_owed.compare_exchange_strong(sleeping_state, rest);
     next.core().poke();
     if (takes_over) return;
   }

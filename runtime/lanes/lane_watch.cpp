@@ -9,8 +9,8 @@ namespace gossamer {
 
 namespace {
 
-long long in_ms(duration d) {
-  return std::chrono::duration_cast<milliseconds>(d).count();
+long long in_ms(duration elapsed) {
+  return std::chrono::duration_cast<milliseconds>(elapsed).count();
 }
 
 // Two readings for each event are a twentieth of its cost. The kernel's coarse clock is cheaper,
@@ -23,11 +23,11 @@ time_point handler_clock(duration limit) noexcept {
 }
 
 // The text of the current exception.
-std::string what_failed() {
+std::string current_exception_text() {
   try {
     throw;
-  } catch (const std::exception& e) {
-    return e.what();
+  } catch (const std::exception& exception) {
+    return exception.what();
   } catch (...) {
     return "not a std::exception";
   }
@@ -39,8 +39,8 @@ void lane_core::enter(std::string_view name) noexcept {
   if (depth < nesting_max) {
     auto& top = frames[depth];
     top = {handler_name(name), handler_clock(slow_handler)};
-    mark.set(top.name);
-    if (!mark.busy()) mark.set_busy_since(top.since);  // outside of a turn
+    activity.set(top.name);
+    if (!activity.busy()) activity.set_busy_since(top.since);  // outside of a turn
   }
   ++depth;
 }
@@ -53,23 +53,23 @@ void lane_core::leave() noexcept {
   // An exception unwinds the innermost handler first. Keep its name for report_exception.
   if (failed_name.empty() && std::uncaught_exceptions() != 0) failed_name = top.name;
   if (handler_clock(slow_handler) - top.since >= slow_handler / 2) {
-    const auto held = clock::now() - top.since;
-    if (held >= slow_handler) report_slow(held, top.name);
+    const auto elapsed = clock::now() - top.since;
+    if (elapsed >= slow_handler) report_slow(elapsed, top.name);
   }
-  mark.set(depth == 0 ? handler_name{} : frames[depth - 1].name);
+  activity.set(depth == 0 ? handler_name{} : frames[depth - 1].name);
 }
 
 // Reports once per turn: the innermost slow handler, or else the turn as a whole.
-void lane_core::report_slow(duration held, const handler_name& name) noexcept {
+void lane_core::report_slow(duration elapsed, const handler_name& name) noexcept {
   if (slow_reported) return;
   slow_reported = true;
   slow_turns.add();
   try {
     slow_names.add(name.text());
     if (name.empty()) {
-      log.warn("{} was blocked for {} ms, outside named handlers", label, in_ms(held));
+      log.warn("{} was blocked for {} ms, outside named handlers", label, in_ms(elapsed));
     } else {
-      log.warn("handler '{}' blocked {} for {} ms", name.text(), label, in_ms(held));
+      log.warn("handler '{}' blocked {} for {} ms", name.text(), label, in_ms(elapsed));
     }
   } catch (...) {  // no memory for a log line: the counter has it
   }
@@ -83,8 +83,8 @@ void lane_core::report_exception() noexcept {
     if (name.empty() && depth != 0 && depth <= nesting_max) name = frames[depth - 1].name;
   }
   try {
-    const std::string_view shown = name.empty() ? std::string_view("unnamed") : name.text();
-    log.error("handler '{}' on {} threw: {}", shown, label, what_failed());
+    const std::string_view log_name = name.empty() ? std::string_view("unnamed") : name.text();
+    log.error("handler '{}' on {} threw: {}", log_name, label, current_exception_text());
   } catch (...) {  // no memory for a log line: the counter has it
   }
 }

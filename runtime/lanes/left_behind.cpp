@@ -6,14 +6,14 @@
 
 namespace gossamer {
 
-void leave_for_ever(std::shared_ptr<const void> what) {
+void leave_for_ever(std::shared_ptr<const void> object) {
   struct kept_objects {
     std::mutex mutex;
-    std::vector<std::shared_ptr<const void>> all;
+    std::vector<std::shared_ptr<const void>> objects;
   };
-  static auto& kept = *new kept_objects;
-  const std::lock_guard lock(kept.mutex);
-  kept.all.push_back(std::move(what));
+  static auto& registry = *new kept_objects;
+  const std::lock_guard lock(registry.mutex);
+  registry.objects.push_back(std::move(object));
 }
 
 }  // namespace gossamer

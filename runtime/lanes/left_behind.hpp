@@ -8,7 +8,7 @@
 
 namespace gossamer {
 
-/// Keeps `what` until the process has ended. Any thread.
-void leave_for_ever(std::shared_ptr<const void> what);
+/// Keeps `object` until the process has ended. Any thread.
+void leave_for_ever(std::shared_ptr<const void> object);
 
 }  // namespace gossamer

@@ -20,25 +20,25 @@ class log_limiter {
 
   /// True if there was no line about this subject in the last minute. The subject then counts as
   /// logged.
-  [[nodiscard]] bool lets(std::string_view about, time_point now) {
+  [[nodiscard]] bool allows(std::string_view subject, time_point now) {
     const std::lock_guard lock(mutex_);
-    const auto is_old = [now](const auto& one) { return now - one.second >= minutes(1); };
-    const auto found = told_.find(std::string(about));
-    if (found != told_.end()) {
-      if (!is_old(*found)) return false;
-      found->second = now;
+    const auto is_old = [now](const auto& line) { return now - line.second >= minutes(1); };
+    const auto entry = logged_at_.find(std::string(subject));
+    if (entry != logged_at_.end()) {
+      if (!is_old(*entry)) return false;
+      entry->second = now;
       return true;
     }
-    if (told_.size() >= names_max) std::erase_if(told_, is_old);
-    if (told_.size() >= names_max) return false;
-    told_.emplace(about, now);
+    if (logged_at_.size() >= names_max) std::erase_if(logged_at_, is_old);
+    if (logged_at_.size() >= names_max) return false;
+    logged_at_.emplace(subject, now);
     return true;
   }
 
  private:
   using minutes = std::chrono::minutes;
   std::mutex mutex_;
-  std::unordered_map<std::string, time_point> told_;
+  std::unordered_map<std::string, time_point> logged_at_;
 };
 
 }  // namespace gossamer

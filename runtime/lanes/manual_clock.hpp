@@ -16,10 +16,11 @@ class manual_clock {
       : now_(start.time_since_epoch().count()) {}
   [[nodiscard]] time_point now() const noexcept { return time_point(duration(now_.load())); }
   /// Never moves the time back.
-  void advance_to(time_point when) noexcept {
-    const auto wanted = when.time_since_epoch().count();
-    auto seen = now_.load();
-    while (seen < wanted && !now_.compare_exchange_weak(seen, wanted)) {
+  void advance_to(time_point time) noexcept {
+    const auto target_ticks = time.time_since_epoch().count();
+    auto current_ticks = now_.load();
+    while (current_ticks < target_ticks &&
+           !now_.compare_exchange_weak(current_ticks, target_ticks)) {
     }
   }
 

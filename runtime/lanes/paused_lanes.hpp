@@ -33,15 +33,15 @@ class paused_lanes {
   const std::function<bool()> is_relieved_;
   std::mutex mutex_;
   std::vector<std::shared_ptr<lane>> waiting_;  // their group may have ended
-  std::atomic<bool> any_{false};
+  std::atomic<bool> has_waiting_{false};
 };
 
 /// True while the lane does not read. Input of clients that reaches it by other paths must wait
 /// too.
 /// Runs on: the lane.
 [[nodiscard]] bool is_paused(lane& home) noexcept;
-/// Posts `what` to the paused lane when it reads again; never, if it ends before. Runs on: the
+/// Posts `action` to the paused lane when it reads again; never, if it ends before. Runs on: the
 /// lane.
-void when_reading(lane& home, std::function<void()> what);
+void when_reading(lane& home, std::function<void()> action);
 
 }  // namespace gossamer

@@ -14,34 +14,35 @@ namespace gossamer {
 
 namespace {
 
-int opened(int fd, const char* what) {
-  if (fd < 0) throw std::system_error(errno, std::system_category(), what);
+int checked_fd(int fd, const char* description) {
+  if (fd < 0) throw std::system_error(errno, std::system_category(), description);
   return fd;
 }
 
-result<void> change(int set, int operation, int fd, void* who, std::uint32_t events) noexcept {
+result<void> change(int set, int operation, int fd, void* handler, std::uint32_t events) noexcept {
   epoll_event event{};
   event.events = events;
-  event.data.ptr = who;
+  event.data.ptr = handler;
   if (::epoll_ctl(set, operation, fd, &event) == 0) return {};
   return error_code(errno, boost::system::system_category());
 }
 
-std::size_t look(int set, std::span<epoll_event> room, bool waits) noexcept {
-  const int found = ::epoll_wait(set, room.data(), static_cast<int>(room.size()), waits ? -1 : 0);
-  return found <= 0 ? 0 : static_cast<std::size_t>(found);
+std::size_t wait_for_events(int set, std::span<epoll_event> buffer, bool waits) noexcept {
+  const int count =
+      ::epoll_wait(set, buffer.data(), static_cast<int>(buffer.size()), waits ? -1 : 0);
+  return count <= 0 ? 0 : static_cast<std::size_t>(count);
 }
 
 }  // namespace
 
 poller::poller() {
   try {
-    clients_ = opened(::epoll_create1(EPOLL_CLOEXEC), "a lane's epoll fd");
-    control_ = opened(::epoll_create1(EPOLL_CLOEXEC), "a lane's epoll fd");
-    writers_ = opened(::epoll_create1(EPOLL_CLOEXEC), "a lane's epoll fd");
-    wake_ = opened(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK), "a lane's event fd");
-    timer_ =
-        opened(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK), "a lane's timer fd");
+    clients_ = checked_fd(::epoll_create1(EPOLL_CLOEXEC), "a lane's epoll fd");
+    control_ = checked_fd(::epoll_create1(EPOLL_CLOEXEC), "a lane's epoll fd");
+    writers_ = checked_fd(::epoll_create1(EPOLL_CLOEXEC), "a lane's epoll fd");
+    wake_ = checked_fd(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK), "a lane's event fd");
+    timer_ = checked_fd(::timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC | TFD_NONBLOCK),
+                        "a lane's timer fd");
     for (const int set : {clients_, control_}) {
       add_control(set, wake_, EPOLLIN | EPOLLET, nullptr);
       add_control(set, timer_, EPOLLIN | EPOLLET, nullptr);
@@ -69,12 +70,12 @@ void poller::add_control(int set, int fd, std::uint32_t events, void* data) cons
   }
 }
 
-result<void> poller::add(int fd, pollable& who, std::uint32_t events) {
-  return change(clients_, EPOLL_CTL_ADD, fd, &who, events);
+result<void> poller::add(int fd, pollable& handler, std::uint32_t events) {
+  return change(clients_, EPOLL_CTL_ADD, fd, &handler, events);
 }
 
-result<void> poller::modify(int fd, pollable& who, std::uint32_t events) {
-  return change(clients_, EPOLL_CTL_MOD, fd, &who, events);
+result<void> poller::modify(int fd, pollable& handler, std::uint32_t events) {
+  return change(clients_, EPOLL_CTL_MOD, fd, &handler, events);
 }
 
 void poller::remove(int fd) noexcept {
@@ -82,43 +83,44 @@ void poller::remove(int fd) noexcept {
   static_cast<void>(change(clients_, EPOLL_CTL_DEL, fd, nullptr, 0));
 }
 
-result<void> poller::watch_writable(int fd, pollable& who, bool wanted) noexcept {
-  return change(writers_, wanted ? EPOLL_CTL_ADD : EPOLL_CTL_DEL, fd, &who, EPOLLOUT);
+result<void> poller::watch_writable(int fd, pollable& handler, bool is_wanted) noexcept {
+  return change(writers_, is_wanted ? EPOLL_CTL_ADD : EPOLL_CTL_DEL, fd, &handler, EPOLLOUT);
 }
 
-poller::ready_events poller::poll(bool paused, std::span<epoll_event> room, bool waits) noexcept {
-  const std::size_t half = room.size() / 2;
-  const std::size_t ready = look(paused ? control_ : clients_, room.first(half), waits);
-  std::size_t kept = 0;
+poller::ready_events poller::poll(bool paused, std::span<epoll_event> buffer, bool waits) noexcept {
+  const std::size_t half = buffer.size() / 2;
+  const std::size_t ready =
+      wait_for_events(paused ? control_ : clients_, buffer.first(half), waits);
+  std::size_t count = 0;
   bool writable = false;
-  for (const epoll_event& event : room.first(ready)) {
+  for (const epoll_event& event : buffer.first(ready)) {
     if (event.data.ptr == this) {
       writable = true;
     } else if (event.data.ptr != nullptr) {  // not the wake fd or the timer fd
-      room[kept++] = event;
+      buffer[count++] = event;
     }
   }
-  if (!writable) return {room.first(kept), ready < half};
-  const auto rest = room.subspan(kept);
-  const std::size_t writers = look(writers_, rest, false);
+  if (!writable) return {buffer.first(count), ready < half};
+  const auto rest = buffer.subspan(count);
+  const std::size_t writers = wait_for_events(writers_, rest, false);
   // Writers only learn that they can write. The end of a connection is reported to readers, or
   // found by the write.
   for (epoll_event& event : rest.first(writers)) event.events = EPOLLOUT;
-  return {room.first(kept + writers), ready < half && writers < rest.size()};
+  return {buffer.first(count + writers), ready < half && writers < rest.size()};
 }
 
 void poller::wake() noexcept {
-  const std::uint64_t one = 1;
-  const auto written = ::write(wake_, &one, sizeof one);
+  const std::uint64_t increment = 1;
+  const auto written = ::write(wake_, &increment, sizeof increment);
   // The counter is never read. The write cannot fail before the counter is full, after 2^64
   // wake-ups.
-  GOSSAMER_CHECK(written == sizeof one);
+  GOSSAMER_CHECK(written == sizeof increment);
 }
 
-void poller::wake_at(time_point when) noexcept {
+void poller::wake_at(time_point deadline) noexcept {
   // The time is at least 1 ns, because 0 would disarm the timer.
   const auto since_boot = std::max<std::int64_t>(
-      1, std::chrono::duration_cast<std::chrono::nanoseconds>(when.time_since_epoch()).count());
+      1, std::chrono::duration_cast<std::chrono::nanoseconds>(deadline.time_since_epoch()).count());
   itimerspec spec{};
   spec.it_value.tv_sec = since_boot / 1'000'000'000;
   spec.it_value.tv_nsec = since_boot % 1'000'000'000;

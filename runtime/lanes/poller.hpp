@@ -32,26 +32,26 @@ class poller {
   poller& operator=(const poller&) = delete;
   ~poller();
 
-  [[nodiscard]] result<void> add(int fd, pollable& who, std::uint32_t events);
-  [[nodiscard]] result<void> modify(int fd, pollable& who, std::uint32_t events);
+  [[nodiscard]] result<void> add(int fd, pollable& handler, std::uint32_t events);
+  [[nodiscard]] result<void> modify(int fd, pollable& handler, std::uint32_t events);
   void remove(int fd) noexcept;
 
-  /// Reports EPOLLOUT of an fd, even while paused, until it is called with `wanted` false or the fd
-  /// is closed.
-  [[nodiscard]] result<void> watch_writable(int fd, pollable& who, bool wanted) noexcept;
+  /// Reports EPOLLOUT of an fd, even while paused, until it is called with `is_wanted` false or the
+  /// fd is closed.
+  [[nodiscard]] result<void> watch_writable(int fd, pollable& handler, bool is_wanted) noexcept;
 
   struct ready_events {
     std::span<epoll_event> events;  // the data pointer is the pollable
-    bool all;                       // nothing else was ready
+    bool is_complete;               // nothing else was ready
   };
-  /// Returns what is ready now; with `waits`, once anything is, or after `wake`. Half of `room` is
-  /// for fds that became writable.
-  [[nodiscard]] ready_events poll(bool paused, std::span<epoll_event> room, bool waits) noexcept;
+  /// Returns what is ready now; with `waits`, once anything is, or after `wake`. Half of `buffer`
+  /// is for fds that became writable.
+  [[nodiscard]] ready_events poll(bool paused, std::span<epoll_event> buffer, bool waits) noexcept;
 
   /// Wakes the lane: makes the fd ready that it waits for. Any thread.
   void wake() noexcept;
   /// Wakes the lane at that time. Replaces an earlier time.
-  void wake_at(time_point when) noexcept;
+  void wake_at(time_point deadline) noexcept;
 
   [[nodiscard]] int clients_fd() const noexcept { return clients_; }
 

@@ -40,11 +40,11 @@ class read_share {
     const time_point began = home.read_clock();
     const std::uint64_t marked = home.marked_count();
     handle();
-    const duration took = std::max<duration>(home.read_clock() - began, duration(1));
+    const duration elapsed = std::max<duration>(home.read_clock() - began, duration(1));
     const auto writes = static_cast<duration::rep>(home.marked_count() - marked);
     const duration allowed = time_max + writes * time_per_write;
     const auto fitting_bytes =
-        static_cast<std::size_t>(static_cast<duration::rep>(handled_bytes) * allowed / took);
+        static_cast<std::size_t>(static_cast<duration::rep>(handled_bytes) * allowed / elapsed);
     if (halvings_ != 0) --halvings_;
     while (size_bytes() > std::max(fitting_bytes, bytes_min)) ++halvings_;
   }

@@ -25,15 +25,15 @@ constexpr seconds last_deadline{5};
 
 }  // namespace
 
-caf::execution_unit& unit(lane& where) noexcept {
-  auto* owner = static_cast<lane_unit*>(where.core().jobs_owner);
+caf::execution_unit& unit(lane& home) noexcept {
+  auto* owner = static_cast<lane_unit*>(home.core().jobs_owner);
   GOSSAMER_CHECK(owner != nullptr);
   return *owner;
 }
 
 lane* lane_of(caf::execution_unit* unit) noexcept {
-  auto* ours = dynamic_cast<lane_unit*>(unit);
-  return ours == nullptr ? nullptr : &ours->home();
+  auto* own_unit = dynamic_cast<lane_unit*>(unit);
+  return own_unit == nullptr ? nullptr : &own_unit->home();
 }
 
 // -- lane_unit ------------------------------------------------------------------------------------
@@ -65,30 +65,30 @@ void lane_unit::exec_later(caf::resumable* job) {
 void lane_unit::take_inbound() {
   {
     const std::lock_guard lock(mutex_);
-    taken_.swap(inbound_);
+    inbound_batch_.swap(inbound_);
   }
-  local_.insert(local_.end(), taken_.begin(), taken_.end());
-  taken_.clear();
+  local_.insert(local_.end(), inbound_batch_.begin(), inbound_batch_.end());
+  inbound_batch_.clear();
 }
 
 std::size_t lane_unit::run_slice(lane&) {
   take_inbound();
-  std::size_t done = 0;
-  for (; done < jobs_per_turn && !local_.empty(); ++done) {
+  std::size_t job_count = 0;
+  for (; job_count < jobs_per_turn && !local_.empty(); ++job_count) {
     auto* job = local_.front();
     local_.pop_front();
     run_job(job);
   }
-  return done;
+  return job_count;
 }
 
 void lane_unit::note_new(caf::resumable* job) {
   if (job->subtype() != caf::resumable::scheduled_actor) return;
-  auto& who = *static_cast<caf::scheduled_actor*>(job);
+  auto& actor = *static_cast<caf::scheduled_actor*>(job);
   // CAF does not count hidden actors, so a stop does not wait for them.
-  const bool hidden = !who.getf(caf::abstract_actor::is_registered_flag);
-  if (hidden || who.getf(caf::abstract_actor::is_initialized_flag)) return;
-  lane_scheduler::of(system())->census().joined(who.address());
+  const bool hidden = !actor.getf(caf::abstract_actor::is_registered_flag);
+  if (hidden || actor.getf(caf::abstract_actor::is_initialized_flag)) return;
+  lane_scheduler::of(system())->census().joined(actor.address());
 }
 
 void lane_unit::run_job(caf::resumable* job) {
@@ -121,55 +121,55 @@ void lane_unit::close() {
   }
 }
 
-void lane_unit::add(lean_actor& who) noexcept {
-  lean_actors_.push_back(who);
+void lane_unit::add(lean_actor& actor) noexcept {
+  lean_actors_.push_back(actor);
 }
 
 void lane_unit::exit_all(const caf::error& reason) {
-  detail::intrusive_list asked;  // an actor that ends removes itself
-  asked.splice(lean_actors_);
-  while (auto* hook = asked.pop_front()) {
-    auto& who = static_cast<lean_actor&>(*hook);
+  detail::intrusive_list remaining;  // an actor that ends removes itself
+  remaining.splice(lean_actors_);
+  while (auto* hook = remaining.pop_front()) {
+    auto& actor = static_cast<lean_actor&>(*hook);
     // Handling the exit message may drop the last reference to the actor.
-    const caf::strong_actor_ptr keep(who.ctrl());
-    lean_actors_.push_back(who);
-    home_.core().guarded([&] { who.on_exit_message(reason); });
+    const caf::strong_actor_ptr handle(actor.ctrl());
+    lean_actors_.push_back(actor);
+    home_.core().guarded([&] { actor.on_exit_message(reason); });
   }
 }
 
 // -- actor_census ---------------------------------------------------------------------------------
 
-void actor_census::joined(caf::actor_addr who) {
+void actor_census::joined(caf::actor_addr actor) {
   const std::lock_guard lock(mutex_);
-  if (known_.size() >= look_again_at_) forget_ended();
-  const auto id = who.id();
-  known_.emplace(id, std::move(who));
+  if (actors_.size() >= sweep_at_size_) forget_ended();
+  const auto id = actor.id();
+  actors_.emplace(id, std::move(actor));
 }
 
 // An address keeps the memory of its actor. So this keeps at most as many ended actors as living
 // ones.
 void actor_census::forget_ended() {
-  std::erase_if(known_, [](const auto& one) {
-    const auto strong = caf::actor_cast<caf::strong_actor_ptr>(one.second);
+  std::erase_if(actors_, [](const auto& entry) {
+    const auto strong = caf::actor_cast<caf::strong_actor_ptr>(entry.second);
     return strong == nullptr || strong->get()->getf(caf::abstract_actor::is_cleaned_up_flag);
   });
-  look_again_at_ = std::max<std::size_t>(64, 2 * known_.size());
+  sweep_at_size_ = std::max<std::size_t>(64, 2 * actors_.size());
 }
 
-void actor_census::left(const caf::actor_addr& who) {
+void actor_census::left(const caf::actor_addr& actor) {
   const std::lock_guard lock(mutex_);
-  known_.erase(who.id());
+  actors_.erase(actor.id());
 }
 
 std::vector<caf::strong_actor_ptr> actor_census::alive() const {
-  std::vector<caf::strong_actor_ptr> found;
+  std::vector<caf::strong_actor_ptr> actors;
   const std::lock_guard lock(mutex_);
-  for (const auto& [id, address] : known_) {
+  for (const auto& [id, address] : actors_) {
     auto strong = caf::actor_cast<caf::strong_actor_ptr>(address);
     if (strong == nullptr || strong->get()->getf(caf::abstract_actor::is_cleaned_up_flag)) continue;
-    found.push_back(std::move(strong));
+    actors.push_back(std::move(strong));
   }
-  return found;
+  return actors;
 }
 
 // -- lane_scheduler -------------------------------------------------------------------------------
@@ -186,7 +186,7 @@ lane_scheduler::~lane_scheduler() {
   if (!report_.clean()) leave_for_ever(std::move(ends_));
   if (report_.stuck.empty()) return;
   static_cast<void>(lanes_.release());
-  for (auto& each : units_) static_cast<void>(each.release());
+  for (auto& each_unit : units_) static_cast<void>(each_unit.release());
 }
 
 lane_scheduler* lane_scheduler::of(caf::actor_system& system) noexcept {
@@ -224,18 +224,18 @@ lanes_stopped lane_scheduler::stop_lanes(milliseconds deadline) {
   lanes_stopped_ = true;
   report_ = lanes_->stop(deadline);
   if (report_.stuck.empty()) {
-    for (auto& each : units_) each->close();
+    for (auto& each_unit : units_) each_unit->close();
   }
   if (report_.clean()) run_ends();
   return report_;
 }
 
-void lane_scheduler::at_end(std::function<void()> what) {
+void lane_scheduler::at_end(std::function<void()> action) {
   {
     const std::lock_guard lock(ends_mutex_);
-    if (!ended_) return ends_->push_back(std::move(what));
+    if (!ended_) return ends_->push_back(std::move(action));
   }
-  what();
+  action();
 }
 
 void lane_scheduler::run_ends() {
@@ -246,7 +246,7 @@ void lane_scheduler::run_ends() {
     due.swap(*ends_);
   }
   // Destroys each function right after its call, so that nothing refers to the lanes any more.
-  for (auto& each : due) std::exchange(each, nullptr)();
+  for (auto& action : due) std::exchange(action, nullptr)();
 }
 
 void lane_scheduler::stop() {
@@ -263,9 +263,9 @@ caf::actor_clock& lane_scheduler::clock() noexcept {
 }
 
 void lane_scheduler::enqueue(caf::resumable* job) {
-  lane* here = lane::current();
-  if (here != nullptr && lane::current_group() == lanes_.get()) {
-    units_[static_cast<std::size_t>(here->index())]->exec_later(job);
+  lane* current_lane = lane::current();
+  if (current_lane != nullptr && lane::current_group() == lanes_.get()) {
+    units_[static_cast<std::size_t>(current_lane->index())]->exec_later(job);
     return;
   }
   const auto next = next_worker_.fetch_add(1, std::memory_order_relaxed) % lanes_->size();

@@ -41,14 +41,14 @@ class lane_unit final : public caf::execution_unit, public lane_jobs {
   /// Any thread, unlike in CAF. After `close` this ends the job's actor instead.
   void exec_later(caf::resumable* job) override;
 
-  std::size_t run_slice(lane& here) override;
+  std::size_t run_slice(lane& current_lane) override;
   [[nodiscard]] bool pending() const override;
   /// Ends the actors that still have jobs. The lane must have stopped.
   void close();
 
   /// Notes a lean actor when it is launched; it is removed when it ends.
   /// Runs on: the lane.
-  void add(lean_actor& who) noexcept;
+  void add(lean_actor& actor) noexcept;
   /// Calls on_exit_message(reason) of all lean actors.
   /// Runs on: the lane.
   void exit_all(const caf::error& reason);
@@ -62,7 +62,7 @@ class lane_unit final : public caf::execution_unit, public lane_jobs {
   std::deque<caf::resumable*> local_;
   mutable std::mutex mutex_;
   std::vector<caf::resumable*> inbound_;
-  std::vector<caf::resumable*> taken_;
+  std::vector<caf::resumable*> inbound_batch_;
   bool closed_ = false;
   detail::intrusive_list lean_actors_;
 };
@@ -72,9 +72,9 @@ class lane_unit final : public caf::execution_unit, public lane_jobs {
 /// which their lane knows, nor detached and blocking actors, which no lane sees. Any thread.
 class actor_census {
  public:
-  void joined(caf::actor_addr who);
+  void joined(caf::actor_addr actor);
   /// Calling this is optional, because actors that have ended are forgotten later anyway.
-  void left(const caf::actor_addr& who);
+  void left(const caf::actor_addr& actor);
   /// The living actors, with handles that keep them alive.
   [[nodiscard]] std::vector<caf::strong_actor_ptr> alive() const;
 
@@ -85,8 +85,8 @@ class actor_census {
   void forget_ended();
 
   mutable std::mutex mutex_;
-  std::unordered_map<caf::actor_id, caf::actor_addr> known_;
-  std::size_t look_again_at_ = 64;  // entries
+  std::unordered_map<caf::actor_id, caf::actor_addr> actors_;
+  std::size_t sweep_at_size_ = 64;  // entries
 };
 
 class stepped_clock;
@@ -104,9 +104,9 @@ class lane_scheduler final : public caf::scheduler::abstract_coordinator {
   [[nodiscard]] actor_census& census() noexcept { return census_; }
   /// Ends the lanes. A second call returns the report of the first.
   lanes_stopped stop_lanes(milliseconds deadline);
-  /// Calls `what` when no lane runs any more, and before the lanes are destroyed; at once if they
+  /// Calls `action` when no lane runs any more, and before the lanes are destroyed; at once if they
   /// have already ended, and never if a lane did not finish its work. Any thread.
-  void at_end(std::function<void()> what);
+  void at_end(std::function<void()> action);
 
   void init(caf::actor_system_config& config) override;
   void start() override;

@@ -4,19 +4,19 @@
 
 namespace gossamer {
 
-bool has_listened(lane& home, timer& asking) {
+bool has_listened(lane& home, timer& alarm) {
   home.check();
-  return home.core().silence.ask(asking);
+  return home.core().silence.ask(alarm);
 }
 
-bool is_listening(lane& which) noexcept {
-  auto& core = which.core();
+bool is_listening(lane& target_lane) noexcept {
+  auto& core = target_lane.core();
   return !core.paused_now.load() &&
-         !core.mark.busy_since_before(core.read_clock() - lane_core::held_long);
+         !core.activity.busy_since_before(core.read_clock() - lane_core::held_long);
 }
 
-result<void> watch_writable(lane& home, int fd, pollable& who, bool wanted) {
-  return home.core().fds.watch_writable(fd, who, wanted);
+result<void> watch_writable(lane& home, int fd, pollable& handler, bool is_wanted) {
+  return home.core().fds.watch_writable(fd, handler, is_wanted);
 }
 
 }  // namespace gossamer

@@ -23,14 +23,14 @@ class timer;
 /// If it returns false, the lane first reports all fds that are ready now; a paused lane does so
 /// when it reads again. Then it calls the same timer once more, and this returns true. Arming the
 /// timer in the meantime cancels that call.
-[[nodiscard]] bool has_listened(lane& home, timer& asking);
+[[nodiscard]] bool has_listened(lane& home, timer& alarm);
 
 /// False while the lane is paused, or if a handler has blocked it for 50 ms. Input for sessions of
 /// other lanes may then wait there. Any thread.
-[[nodiscard]] bool is_listening(lane& which) noexcept;
+[[nodiscard]] bool is_listening(lane& target_lane) noexcept;
 
-/// Reports EPOLLOUT of a watched fd to `who`, even while the lane is paused. Call it with false
+/// Reports EPOLLOUT of a watched fd to `handler`, even while the lane is paused. Call it with false
 /// before you forget the fd.
-[[nodiscard]] result<void> watch_writable(lane& home, int fd, pollable& who, bool wanted);
+[[nodiscard]] result<void> watch_writable(lane& home, int fd, pollable& handler, bool is_wanted);
 
 }  // namespace gossamer

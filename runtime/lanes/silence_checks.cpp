@@ -2,35 +2,35 @@
 
 namespace gossamer {
 
-bool silence_checks::ask(timer& asking) {
-  if (answering_ == &asking) return true;
-  asking_.arm(asking, time_point{});
-  wanted_ = true;
+bool silence_checks::ask(timer& alarm) {
+  if (answering_ == &alarm) return true;
+  asking_.arm(alarm, time_point{});
+  has_waiting_ = true;
   return false;
 }
 
-void silence_checks::move(timer_wheel& from, timer_wheel& to) {
-  while (timer* each = from.pop_expired(time_point{})) to.arm(*each, time_point{});
+void silence_checks::move(timer_wheel& source, timer_wheel& destination) {
+  while (timer* alarm = source.pop_expired(time_point{})) destination.arm(*alarm, time_point{});
 }
 
 // A timer that asks during a look waits for the next look. The same holds for timers that ask while
 // earlier ones are still being answered.
 void silence_checks::look_begins() {
-  if (!wanted_ || looking_ || heard_by_.next_due()) return;
-  move(asking_, heard_by_);
+  if (!has_waiting_ || looking_ || in_look_.next_due()) return;
+  move(asking_, in_look_);
   looking_ = true;
   reported_ = 0;
 }
 
-void silence_checks::look_ends(std::size_t reported, bool all, std::size_t clients) {
+void silence_checks::look_ends(std::size_t reported, bool is_complete, std::size_t clients) {
   reported_ += reported;
-  if (all || reported_ > clients) looking_ = false;
+  if (is_complete || reported_ > clients) looking_ = false;
 }
 
 timer* silence_checks::next_answer() {
-  if (!wanted_ || looking_) return nullptr;
-  answering_ = heard_by_.pop_expired(time_point{});
-  if (answering_ == nullptr) wanted_ = asking_.next_due().has_value();
+  if (!has_waiting_ || looking_) return nullptr;
+  answering_ = in_look_.pop_expired(time_point{});
+  if (answering_ == nullptr) has_waiting_ = asking_.next_due().has_value();
   return answering_;
 }
 

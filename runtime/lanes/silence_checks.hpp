@@ -18,30 +18,30 @@ namespace gossamer {
 
 class silence_checks {
  public:
-  /// True if `asking` is now being called because the lane has listened. If not, it will be.
-  [[nodiscard]] bool ask(timer& asking);
+  /// True if `alarm` is now being called because the lane has listened. If not, it will be.
+  [[nodiscard]] bool ask(timer& alarm);
 
   /// Call these before and after reporting the events of one turn, but not while the lane is
   /// paused. `all`: there were no more events.
   void look_begins();
-  void look_ends(std::size_t reported, bool all, std::size_t clients);
+  void look_ends(std::size_t reported, bool is_complete, std::size_t clients);
   /// True if a timer still waits for its answer.
-  [[nodiscard]] bool wanted() const { return wanted_; }
+  [[nodiscard]] bool has_waiting() const { return has_waiting_; }
 
   /// The next timer to be called because the lane has listened, or null.
   [[nodiscard]] timer* next_answer();
   void answered() { answering_ = nullptr; }
 
  private:
-  static void move(timer_wheel& from, timer_wheel& to);
+  static void move(timer_wheel& source, timer_wheel& destination);
 
   // All timers in these wheels are due. The wheels serve as lists from which a timer can be
   // cancelled.
   timer_wheel asking_{time_point{}};
-  timer_wheel heard_by_{time_point{}};
+  timer_wheel in_look_{time_point{}};
   timer* answering_ = nullptr;
   std::size_t reported_ = 0;
-  bool wanted_ = false;
+  bool has_waiting_ = false;
   bool looking_ = false;
 };
 

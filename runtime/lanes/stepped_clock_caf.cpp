@@ -15,22 +15,22 @@ std::size_t stepped_clock::run_due() {
   return trigger_expired_timeouts();
 }
 
-void stepped_clock::set_ordinary_timeout(time_point t, caf::abstract_actor* self,
+void stepped_clock::set_ordinary_timeout(time_point deadline, caf::abstract_actor* self,
                                          caf::atom_value type, std::uint64_t id) {
   const std::lock_guard lock(mutex_);
-  super::set_ordinary_timeout(t, self, type, id);
+  super::set_ordinary_timeout(deadline, self, type, id);
 }
 
-void stepped_clock::set_multi_timeout(time_point t, caf::abstract_actor* self, caf::atom_value type,
-                                      std::uint64_t id) {
+void stepped_clock::set_multi_timeout(time_point deadline, caf::abstract_actor* self,
+                                      caf::atom_value type, std::uint64_t id) {
   const std::lock_guard lock(mutex_);
-  super::set_multi_timeout(t, self, type, id);
+  super::set_multi_timeout(deadline, self, type, id);
 }
 
-void stepped_clock::set_request_timeout(time_point t, caf::abstract_actor* self,
+void stepped_clock::set_request_timeout(time_point deadline, caf::abstract_actor* self,
                                         caf::message_id id) {
   const std::lock_guard lock(mutex_);
-  super::set_request_timeout(t, self, id);
+  super::set_request_timeout(deadline, self, id);
 }
 
 void stepped_clock::cancel_ordinary_timeout(caf::abstract_actor* self, caf::atom_value type) {
@@ -48,16 +48,16 @@ void stepped_clock::cancel_timeouts(caf::abstract_actor* self) {
   super::cancel_timeouts(self);
 }
 
-void stepped_clock::schedule_message(time_point t, caf::strong_actor_ptr receiver,
+void stepped_clock::schedule_message(time_point deadline, caf::strong_actor_ptr receiver,
                                      caf::mailbox_element_ptr content) {
   const std::lock_guard lock(mutex_);
-  super::schedule_message(t, std::move(receiver), std::move(content));
+  super::schedule_message(deadline, std::move(receiver), std::move(content));
 }
 
-void stepped_clock::schedule_message(time_point t, caf::group target, caf::strong_actor_ptr sender,
-                                     caf::message content) {
+void stepped_clock::schedule_message(time_point deadline, caf::group target,
+                                     caf::strong_actor_ptr sender, caf::message content) {
   const std::lock_guard lock(mutex_);
-  super::schedule_message(t, std::move(target), std::move(sender), std::move(content));
+  super::schedule_message(deadline, std::move(target), std::move(sender), std::move(content));
 }
 
 void stepped_clock::cancel_all() {

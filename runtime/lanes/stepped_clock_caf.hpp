@@ -21,17 +21,18 @@ class stepped_clock final : public caf::detail::simple_actor_clock, public time_
   std::size_t run_due() override;
 
   [[nodiscard]] time_point now() const noexcept override { return time_->now(); }
-  void set_ordinary_timeout(time_point t, caf::abstract_actor* self, caf::atom_value type,
+  void set_ordinary_timeout(time_point deadline, caf::abstract_actor* self, caf::atom_value type,
                             std::uint64_t id) override;
-  void set_multi_timeout(time_point t, caf::abstract_actor* self, caf::atom_value type,
+  void set_multi_timeout(time_point deadline, caf::abstract_actor* self, caf::atom_value type,
                          std::uint64_t id) override;
-  void set_request_timeout(time_point t, caf::abstract_actor* self, caf::message_id id) override;
+  void set_request_timeout(time_point deadline, caf::abstract_actor* self,
+                           caf::message_id id) override;
   void cancel_ordinary_timeout(caf::abstract_actor* self, caf::atom_value type) override;
   void cancel_request_timeout(caf::abstract_actor* self, caf::message_id id) override;
   void cancel_timeouts(caf::abstract_actor* self) override;
-  void schedule_message(time_point t, caf::strong_actor_ptr receiver,
+  void schedule_message(time_point deadline, caf::strong_actor_ptr receiver,
                         caf::mailbox_element_ptr content) override;
-  void schedule_message(time_point t, caf::group target, caf::strong_actor_ptr sender,
+  void schedule_message(time_point deadline, caf::group target, caf::strong_actor_ptr sender,
                         caf::message content) override;
   void cancel_all() override;
 

@@ -9,33 +9,34 @@ namespace gossamer {
 
 timer_wheel::timer_wheel(time_point start) : start_(start) {}
 
-std::uint64_t timer_wheel::tick_of(time_point when) const noexcept {
-  if (when <= start_) return 0;
+std::uint64_t timer_wheel::tick_of(time_point time) const noexcept {
+  if (time <= start_) return 0;
   // In this order the calculation cannot overflow, even for time_point::max().
-  const auto whole = static_cast<std::uint64_t>((when - start_) / tick);
-  return std::min(whole, tick_max);
+  const auto ticks = static_cast<std::uint64_t>((time - start_) / tick);
+  return std::min(ticks, tick_max);
 }
 
 time_point timer_wheel::time_of(std::uint64_t ticks) const noexcept {
   return start_ + static_cast<milliseconds::rep>(ticks) * tick;
 }
 
-void timer_wheel::arm(timer& t, time_point when) noexcept {
-  t.cancel();
-  t.tick_ = tick_of(when);
-  if (t.tick_ < tick_max && time_of(t.tick_) < when) ++t.tick_;  // round up: never early
-  place(t);
+void timer_wheel::arm(timer& alarm, time_point deadline) noexcept {
+  alarm.cancel();
+  alarm.tick_ = tick_of(deadline);
+  if (alarm.tick_ < tick_max && time_of(alarm.tick_) < deadline)
+    ++alarm.tick_;  // round up: never early
+  place(alarm);
 }
 
-void timer_wheel::place(timer& t) noexcept {
-  if (t.tick_ <= current_) {
-    expired_.push_back(t);
+void timer_wheel::place(timer& alarm) noexcept {
+  if (alarm.tick_ <= current_) {
+    expired_.push_back(alarm);
     return;
   }
-  const auto highest_bit = static_cast<unsigned>(std::bit_width(t.tick_ ^ current_)) - 1;
+  const auto highest_bit = static_cast<unsigned>(std::bit_width(alarm.tick_ ^ current_)) - 1;
   const unsigned level = highest_bit / level_bits;
-  const unsigned slot = (t.tick_ >> (level * level_bits)) % slots;
-  lists_[level][slot].push_back(t);
+  const unsigned slot = (alarm.tick_ >> (level * level_bits)) % slots;
+  lists_[level][slot].push_back(alarm);
   occupied_[level] |= std::uint64_t{1} << slot;
 }
 
@@ -57,12 +58,12 @@ std::optional<timer_wheel::next_slot> timer_wheel::first_occupied() noexcept {
   return std::nullopt;
 }
 
-// Makes `at` the current tick; its timers expire or move to lower levels.
-void timer_wheel::enter(const next_slot& at) noexcept {
-  current_ = at.tick;
-  occupied_[at.level] &= ~(std::uint64_t{1} << at.slot);
+// Makes `next` the current tick; its timers expire or move to lower levels.
+void timer_wheel::enter(const next_slot& next) noexcept {
+  current_ = next.tick;
+  occupied_[next.level] &= ~(std::uint64_t{1} << next.slot);
   detail::intrusive_list moved;
-  moved.splice(lists_[at.level][at.slot]);
+  moved.splice(lists_[next.level][next.slot]);
   while (auto* hook = moved.pop_front()) place(static_cast<timer&>(*hook));
 }
 

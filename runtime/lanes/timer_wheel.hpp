@@ -58,9 +58,9 @@ class timer_wheel {
   /// Cancels all armed timers.
   ~timer_wheel() = default;
 
-  /// Arms `t` for `when`, or up to one tick later. A time in the past means the next call of
-  /// `pop_expired`. An armed timer is moved.
-  void arm(timer& t, time_point when) noexcept;
+  /// Arms `alarm` for `deadline`, or up to one tick later. A time in the past means the next call
+  /// of `pop_expired`. An armed timer is moved.
+  void arm(timer& alarm, time_point deadline) noexcept;
 
   /// Returns the next timer that is due at `now`, already disarmed, or nullptr. Timers come in the
   /// order of their ticks. Call it until it returns nullptr, or continue in the next turn.
@@ -81,11 +81,11 @@ class timer_wheel {
     unsigned slot;
     std::uint64_t tick;
   };
-  [[nodiscard]] std::uint64_t tick_of(time_point when) const noexcept;
+  [[nodiscard]] std::uint64_t tick_of(time_point time) const noexcept;
   [[nodiscard]] time_point time_of(std::uint64_t ticks) const noexcept;
   [[nodiscard]] std::optional<next_slot> first_occupied() noexcept;
-  void place(timer& t) noexcept;
-  void enter(const next_slot& at) noexcept;
+  void place(timer& alarm) noexcept;
+  void enter(const next_slot& next) noexcept;
 
   time_point start_;
   std::uint64_t current_ = 0;  // every armed timer outside `expired_` is due after this tick

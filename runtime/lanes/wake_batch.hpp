@@ -23,7 +23,7 @@ class wake_batch {
   ~wake_batch();
 
   /// True if a batch of this thread will wake the lane, so that `lane::post` need not.
-  [[nodiscard]] static bool takes(lane& asleep, const lane_group* its_group) noexcept;
+  [[nodiscard]] static bool takes(lane& sleeper, const lane_group* group) noexcept;
 
  private:
   const lane_group& group_;

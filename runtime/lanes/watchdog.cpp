@@ -9,31 +9,33 @@ namespace gossamer {
 lane_group::watchdog::watchdog(lane_group& group)
     : group_(group),
       period_(std::clamp<duration>(5 * group.options().slow_handler, milliseconds(50), seconds(1))),
-      seen_(group.size()) {}
+      observations_(group.size()) {}
 
 void lane_group::watchdog::start() {
-  static_cast<void>(group_.service().post([this](lane& here) { here.arm(*this, period_); }));
+  static_cast<void>(
+      group_.service().post([this](lane& current_lane) { current_lane.arm(*this, period_); }));
 }
 
 void lane_group::watchdog::on_timer(time_point now) {
-  for (std::size_t i = 0; i < group_.size(); ++i) look_at(group_.at(i), seen_[i], now);
+  for (std::size_t i = 0; i < group_.size(); ++i) look_at(group_.at(i), observations_[i], now);
   group_.service().arm(*this, period_);
 }
 
-void lane_group::watchdog::look_at(lane& which, observation& last, time_point now) {
-  const auto mark = which.core().mark.read();
-  if (!mark.busy) return;
+void lane_group::watchdog::look_at(lane& target_lane, observation& last, time_point now) {
+  const auto snapshot = target_lane.core().activity.read();
+  if (!snapshot.busy) return;
   // A new turn or handler: begin again with the shortest time.
-  if (mark.since != last.since) last = {mark.since, group_.options().slow_handler};
-  const auto held = now - mark.since;
-  if (held < last.report_at) return;
-  last.report_at = 2 * held;
-  const auto ms = std::chrono::duration_cast<milliseconds>(held).count();
-  const auto& label = which.core().label;
-  if (mark.name.empty()) {
-    which.log().warn("{} is still blocked after {} ms, outside named handlers", label, ms);
+  if (snapshot.since != last.since) last = {snapshot.since, group_.options().slow_handler};
+  const auto blocked_for = now - snapshot.since;
+  if (blocked_for < last.report_at) return;
+  last.report_at = 2 * blocked_for;
+  const auto ms = std::chrono::duration_cast<milliseconds>(blocked_for).count();
+  const auto& label = target_lane.core().label;
+  if (snapshot.name.empty()) {
+    target_lane.log().warn("{} is still blocked after {} ms, outside named handlers", label, ms);
   } else {
-    which.log().warn("handler '{}' still blocks {} after {} ms", mark.name.text(), label, ms);
+    target_lane.log().warn("handler '{}' still blocks {} after {} ms", snapshot.name.text(), label,
+                           ms);
   }
 }
 

@@ -21,11 +21,11 @@ class lane_group::watchdog final : public timer {
     time_point since{};
     duration report_at{};
   };
-  void look_at(lane& which, observation& last, time_point now);
+  void look_at(lane& target_lane, observation& last, time_point now);
 
   lane_group& group_;
   const duration period_;
-  std::vector<observation> seen_;
+  std::vector<observation> observations_;
 };
 
 }  // namespace gossamer

@@ -8,8 +8,8 @@ namespace gossamer::links {
 
 namespace {
 
-std::string_view text_of(errc e) {
-  switch (e) {
+std::string_view text_of(errc error) {
+  switch (error) {
     case errc::not_a_link: return "speaks no gossamer link";
     case errc::malformed: return "sent a malformed handshake";
     case errc::wrong_version: return "speaks another version of the handshake";

@@ -8,37 +8,38 @@
 namespace gossamer::links {
 namespace {
 
-std::string described(link_refusal why, std::string_view details) {
-  const std::string_view reason = text_of(why);
-  return details.empty() ? std::string(reason) : fmt::format("{} ({})", reason, details);
+std::string described(link_refusal reason, std::string_view details) {
+  const std::string_view summary = text_of(reason);
+  return details.empty() ? std::string(summary) : fmt::format("{} ({})", summary, details);
 }
 
 /// What the acceptor can decide without its owner.
-std::optional<link_refusal> objection(const peer_info& own, const peer_info& peer) {
+std::optional<link_refusal> objection(const peer_info& own_info, const peer_info& peer) {
   // Also the answer to somebody who connects a node with itself.
-  if (own.id == peer.id) return link_refusal::same_node;
-  if (!cluster::common_version(own.versions, peer.versions)) return link_refusal::versions;
+  if (own_info.id == peer.id) return link_refusal::same_node;
+  if (!cluster::common_version(own_info.versions, peer.versions)) return link_refusal::versions;
   return {};
 }
 
 }  // namespace
 
 result<void> handshake::take_peer(peer_info peer) {
-  const auto why = objection(own_, peer);
+  const auto reason = objection(own_info_, peer);
   peer_ = std::move(peer);
   if (end_ == link_end::dialler) return {};
   phase_ = handshake_phase::deciding;
-  if (!why) return {};
-  refuse(*why);
+  if (!reason) return {};
+  refuse(*reason);
   return errc::refused;
 }
 
 result<void> handshake::take_verdict(std::string_view body) {
-  const auto v = decode_verdict(body);
-  if (!v) return fail(errc::malformed);
-  if (v->refused) {
-    refusal_ = v->refused;
-    return fail(errc::refused, "refused this node: " + described(*v->refused, v->text));
+  const auto decision = decode_verdict(body);
+  if (!decision) return fail(errc::malformed);
+  if (decision->refusal) {
+    refusal_ = decision->refusal;
+    return fail(errc::refused,
+                "refused this node: " + described(*decision->refusal, decision->text));
   }
   phase_ = handshake_phase::open;
   return {};
@@ -50,17 +51,17 @@ void handshake::accept() {
   phase_ = handshake_phase::open;
 }
 
-void handshake::refuse(link_refusal why, std::string_view text) {
+void handshake::refuse(link_refusal reason, std::string_view text) {
   GOSSAMER_CHECK(phase_ == handshake_phase::deciding);
-  send_verdict({why, std::string(text)});
-  refusal_ = why;
-  (void)fail(errc::refused, "refused: " + described(why, text));
+  send_verdict({reason, std::string(text)});
+  refusal_ = reason;
+  (void)fail(errc::refused, "refused: " + described(reason, text));
 }
 
-errc handshake::fail(errc why, std::string text) {
+errc handshake::fail(errc error, std::string text) {
   phase_ = handshake_phase::failed;
-  why_ = text.empty() ? make_error_code(why).message() : std::move(text);
-  return why;
+  failure_text_ = text.empty() ? make_error_code(error).message() : std::move(text);
+  return error;
 }
 
 }  // namespace gossamer::links

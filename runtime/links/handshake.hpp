@@ -61,7 +61,7 @@ class handshake {
   [[nodiscard]] virtual result<void> receive(std::string_view bytes) = 0;
   void accept();
   /// `text` has details for the logs of both nodes. The phase is then `failed`.
-  void refuse(link_refusal why, std::string_view text = {});
+  void refuse(link_refusal reason, std::string_view text = {});
   /// Only in the phase `open`.
   [[nodiscard]] virtual link_security release() = 0;
 
@@ -69,27 +69,27 @@ class handshake {
   /// Known from the phase `deciding` on, and then authentic.
   [[nodiscard]] const std::optional<peer_info>& peer() const { return peer_; }
   /// Why the handshake failed, e.g. `refused: secret differs (its keys 3f2a91c0, ours 77b0c4d2)`.
-  [[nodiscard]] const std::string& why() const { return why_; }
+  [[nodiscard]] const std::string& failure_text() const { return failure_text_; }
   /// The acceptor's reason, at both ends, if the error is `errc::refused`.
   [[nodiscard]] std::optional<link_refusal> refusal() const { return refusal_; }
 
  protected:
-  handshake(link_end end, peer_info own) : end_(end), own_(std::move(own)) {}
+  handshake(link_end end, peer_info own_info) : end_(end), own_info_(std::move(own_info)) {}
 
-  virtual void send_verdict(const verdict& v) = 0;
+  virtual void send_verdict(const verdict& decision) = 0;
   /// An acceptor then decides, unless the link is impossible.
   [[nodiscard]] result<void> take_peer(peer_info peer);
   [[nodiscard]] result<void> take_verdict(std::string_view body);
-  [[nodiscard]] errc fail(errc why, std::string text = {});
+  [[nodiscard]] errc fail(errc error, std::string text = {});
   [[nodiscard]] link_end end() const { return end_; }
-  [[nodiscard]] const peer_info& own() const { return own_; }
+  [[nodiscard]] const peer_info& own_info() const { return own_info_; }
 
  private:
   link_end end_;
-  peer_info own_;
+  peer_info own_info_;
   handshake_phase phase_ = handshake_phase::talking;
   std::optional<peer_info> peer_;
-  std::string why_;
+  std::string failure_text_;
   std::optional<link_refusal> refusal_;
 };
 

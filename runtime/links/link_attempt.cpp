@@ -12,9 +12,9 @@
 
 namespace gossamer::links {
 
-link_attempt::link_attempt(lane& home, owner& to, identity self)
+link_attempt::link_attempt(lane& home, owner& handler, identity self)
     : home_(home),
-      owner_(to),
+      owner_(handler),
       self_(std::move(self)),
       uses_tls_(self_.info.versions.newest >= cluster::version_resuming) {}
 
@@ -22,9 +22,9 @@ link_attempt::~link_attempt() {
   unwatch();
 }
 
-void link_attempt::dial(const membership::address& peer, const membership::address& own) {
+void link_attempt::dial(const membership::address& peer, const membership::address& own_address) {
   address_ = peer;
-  own_ = own;
+  own_address_ = own_address;
   connect();
 }
 
@@ -35,7 +35,7 @@ void link_attempt::connect() {
   has_heard_ = false;
   dialer_.emplace(home_, static_cast<net::link_dialer::owner&>(*this));
   home_.arm(*this, handshake::timeout);
-  if (const auto begun = dialer_->dial(address_, own_); !begun) fail(begun.error());
+  if (const auto begun = dialer_->dial(address_, own_address_); !begun) fail(begun.error());
 }
 
 void link_attempt::on_dialled(net::link_dialer&, result<unique_fd> connection) {
@@ -43,8 +43,8 @@ void link_attempt::on_dialled(net::link_dialer&, result<unique_fd> connection) {
   begin(std::move(*connection));
 }
 
-void link_attempt::take(unique_fd accepted, const membership::address& from) {
-  address_ = from;
+void link_attempt::take(unique_fd accepted, const membership::address& source) {
+  address_ = source;
   end_ = link_end::acceptor;
   begin(std::move(accepted));
 }
@@ -63,8 +63,8 @@ void link_attempt::begin(unique_fd connection) {
 bool link_attempt::choose_handshake() {
   if (end_ == link_end::acceptor) {
     char first = 0;
-    const ssize_t got = ::recv(fd_.get(), &first, 1, MSG_PEEK);
-    if (got < 0 && (errno == EAGAIN || errno == EINTR)) return false;
+    const ssize_t read_bytes = ::recv(fd_.get(), &first, 1, MSG_PEEK);
+    if (read_bytes < 0 && (errno == EAGAIN || errno == EINTR)) return false;
     if (first == link_handshake::first_byte) uses_tls_ = false;
   }
   if (uses_tls_) {
@@ -99,16 +99,17 @@ bool link_attempt::send() {
 void link_attempt::on_ready(std::uint32_t) {
   if (handshake_ == nullptr && !choose_handshake()) return;
   std::array<char, 1024> buffer{};
-  while (const std::size_t wanted = std::min(handshake_->wanted(), buffer.size())) {
-    const ssize_t got = ::recv(fd_.get(), buffer.data(), wanted, 0);
-    if (got < 0 && (errno == EAGAIN || errno == EINTR)) return;
-    if (got < 0) return on_closed(last_error());
-    if (got == 0) return on_closed(errc::not_a_link, "closed the connection during the handshake");
+  while (const std::size_t wanted_bytes = std::min(handshake_->wanted(), buffer.size())) {
+    const ssize_t read_bytes = ::recv(fd_.get(), buffer.data(), wanted_bytes, 0);
+    if (read_bytes < 0 && (errno == EAGAIN || errno == EINTR)) return;
+    if (read_bytes < 0) return on_closed(last_error());
+    if (read_bytes == 0)
+      return on_closed(errc::not_a_link, "closed the connection during the handshake");
     has_heard_ = true;
-    const auto taken = handshake_->receive({buffer.data(), static_cast<std::size_t>(got)});
-    const bool answered = send();  // also after an error, to tell the peer
-    if (!taken) return on_refused(taken.error());
-    if (!answered) return fail(last_error());
+    const auto outcome = handshake_->receive({buffer.data(), static_cast<std::size_t>(read_bytes)});
+    const bool has_answered = send();  // also after an error, to tell the peer
+    if (!outcome) return on_refused(outcome.error());
+    if (!has_answered) return fail(last_error());
   }
   // From now on the lane must not report the bytes of the next layer.
   unwatch();
@@ -116,9 +117,9 @@ void link_attempt::on_ready(std::uint32_t) {
   owner_.on_greeted(*this);
 }
 
-void link_attempt::on_closed(error_code code, std::string_view why) {
+void link_attempt::on_closed(error_code code, std::string_view reason) {
   if (end_ == link_end::acceptor || !uses_tls_ || has_heard_) {
-    return why.empty() ? fail(code) : fail(code, why);
+    return reason.empty() ? fail(code) : fail(code, reason);
   }
   if (!self_.allows_legacy) {
     return fail(errc::legacy_off,
@@ -133,7 +134,7 @@ void link_attempt::on_refused(error_code code) {
                                code == errc::secret_differs &&
                                ++key_index_ < self_.keys.keys().size();
   if (has_another_key) return connect();
-  fail(code, handshake_->why());
+  fail(code, handshake_->failure_text());
 }
 
 void link_attempt::on_timer(time_point) {
@@ -145,10 +146,10 @@ void link_attempt::fail(error_code code) {
   fail(code, (is_system ? "cannot be reached: " : "") + code.message());
 }
 
-void link_attempt::fail(error_code code, std::string_view why) {
+void link_attempt::fail(error_code code, std::string_view reason) {
   unwatch();
   cancel();
-  const std::string text(why);  // may be in this object, which the owner destroys
+  const std::string text(reason);  // may be in this object, which the owner destroys
   owner_.on_failed(*this, code, text);
 }
 
@@ -157,8 +158,8 @@ bool link_attempt::accept() {
   return send();
 }
 
-void link_attempt::refuse(link_refusal why, std::string_view text) {
-  handshake_->refuse(why, text);
+void link_attempt::refuse(link_refusal reason, std::string_view text) {
+  handshake_->refuse(reason, text);
   static_cast<void>(send());
 }
 

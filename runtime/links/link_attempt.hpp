@@ -32,10 +32,10 @@ class link_attempt final : private pollable, private timer, private net::link_di
    public:
     /// The peer is known and authentic. An acceptor now calls `accept` or `refuse`, or waits. A
     /// dialler has been accepted, and may take the link with `release`.
-    virtual void on_greeted(link_attempt& which) = 0;
-    /// The last call: there is no link. `why` completes the log line `peer ADDRESS WHY`. The
+    virtual void on_greeted(link_attempt& attempt) = 0;
+    /// The last call: there is no link. `reason` completes the log line `peer ADDRESS WHY`. The
     /// attempt may be destroyed.
-    virtual void on_failed(link_attempt& which, error_code code, std::string_view why) = 0;
+    virtual void on_failed(link_attempt& attempt, error_code code, std::string_view reason) = 0;
 
    protected:
     ~owner() = default;
@@ -47,14 +47,14 @@ class link_attempt final : private pollable, private timer, private net::link_di
   };
 
   /// The arguments must outlive it, except `self`.
-  link_attempt(lane& home, owner& to, identity self);
+  link_attempt(lane& home, owner& handler, identity self);
   ~link_attempt();
   link_attempt(const link_attempt&) = delete;
   link_attempt& operator=(const link_attempt&) = delete;
 
   /// Call one of these, once. `on_failed` may come before they return.
-  void dial(const membership::address& peer, const membership::address& own);
-  void take(unique_fd accepted, const membership::address& from);
+  void dial(const membership::address& peer, const membership::address& own_address);
+  void take(unique_fd accepted, const membership::address& source);
 
   /// The owner hears nothing more. It may call this in any of its functions, and destroys the
   /// attempt later.
@@ -68,7 +68,7 @@ class link_attempt final : private pollable, private timer, private net::link_di
 
   /// Only after on_greeted. False if the peer has gone; then nothing else is called.
   [[nodiscard]] bool accept();
-  void refuse(link_refusal why, std::string_view text = {});
+  void refuse(link_refusal reason, std::string_view text = {});
 
   struct secured_connection {
     unique_fd connection;
@@ -78,24 +78,24 @@ class link_attempt final : private pollable, private timer, private net::link_di
   [[nodiscard]] secured_connection release();
 
  private:
-  void on_dialled(net::link_dialer& which, result<unique_fd> connection) override;
+  void on_dialled(net::link_dialer& dialer, result<unique_fd> connection) override;
   void on_ready(std::uint32_t events) override;
   void on_timer(time_point now) override;
   void begin(unique_fd connection);
   void connect();
   [[nodiscard]] bool choose_handshake();
-  void on_closed(error_code code, std::string_view why = {});
+  void on_closed(error_code code, std::string_view reason = {});
   void on_refused(error_code code);
   void unwatch();
   [[nodiscard]] bool send();
-  void fail(error_code code, std::string_view why);
+  void fail(error_code code, std::string_view reason);
   void fail(error_code code);
 
   lane& home_;
   owner& owner_;
   identity self_;
   membership::address address_;
-  membership::address own_;
+  membership::address own_address_;
   bool uses_tls_;
   std::size_t key_index_ = 0;
   bool has_heard_ = false;

@@ -31,10 +31,10 @@ struct link_traffic {
 class carrier_events {
  public:
   /// The other end can be reached now. No frame arrives before this.
-  virtual void on_open(link_number which) = 0;
-  virtual void on_frame(link_number which, std::string_view frame) = 0;
+  virtual void on_open(link_number link_id) = 0;
+  virtual void on_frame(link_number link_id, std::string_view frame) = 0;
   /// The last call for this link. From now on `open` accepts another link to the same process.
-  virtual void on_closed(link_number which) = 0;
+  virtual void on_closed(link_number link_id) = 0;
 
  protected:
   ~carrier_events() = default;
@@ -51,15 +51,15 @@ class link_carrier {
   /// Takes over the descriptor of a connection to the process `peer`, its `transport`. There must
   /// be no other link to that process. `on_open` or `on_closed` follows. Without `tls` the stream
   /// is plain.
-  virtual void open(link_number which, int fd, std::shared_ptr<tls_stream> tls, link_end own,
+  virtual void open(link_number link_id, int fd, std::shared_ptr<tls_stream> tls, link_end own_end,
                     std::string_view peer) = 0;
   /// Does nothing if the link is not open.
-  virtual void send(link_number which, std::string frame) = 0;
+  virtual void send(link_number link_id, std::string frame) = 0;
   /// Closes the link at once: what waits in it is lost. `on_closed` follows.
-  virtual void close(link_number which) = 0;
+  virtual void close(link_number link_id) = 0;
   /// What this node has sent to the link and the kernel has not taken yet.
-  [[nodiscard]] virtual std::size_t unsent_bytes(link_number which) const = 0;
-  [[nodiscard]] virtual link_traffic traffic(link_number which) const = 0;
+  [[nodiscard]] virtual std::size_t unsent_bytes(link_number link_id) const = 0;
+  [[nodiscard]] virtual link_traffic traffic(link_number link_id) const = 0;
 };
 
 /// Makes the carrier of a node, which reports to the given object.

@@ -12,9 +12,9 @@ constexpr std::uint8_t lanes_turn_bit = 1;
 constexpr std::uint8_t packet_type = 1;
 constexpr std::uint8_t batch_type = 2;
 
-void begin_part(std::string& out, std::uint8_t type, std::size_t content_bytes) {
-  wire::put_u8(out, type);
-  wire::put_fixed(out, content_bytes, 4);
+void begin_part(std::string& output, std::uint8_t type, std::size_t content_bytes) {
+  wire::put_u8(output, type);
+  wire::put_fixed(output, content_bytes, 4);
 }
 
 }  // namespace
@@ -24,13 +24,14 @@ void frame_writer::add_packet(std::string_view membership_packet) {
   frame_ += membership_packet;
 }
 
-void frame_writer::add_batch(const node_id& from, const node_id& to, std::span<const bytes> batch) {
+void frame_writer::add_batch(const node_id& sender, const node_id& target,
+                             std::span<const bytes> batch) {
   std::size_t size = 32;
   for (const bytes& part : batch) size += part.size();
   frame_.reserve(frame_.size() + 5 + size);
   begin_part(frame_, batch_type, size);
-  wire::put_node_id(frame_, from);
-  wire::put_node_id(frame_, to);
+  wire::put_node_id(frame_, sender);
+  wire::put_node_id(frame_, target);
   for (const bytes& part : batch) frame_ += part.view();
 }
 
@@ -40,27 +41,27 @@ std::string frame_writer::take(bool lanes_turn) {
 }
 
 result<link_frame> read_frame(std::string_view bytes) {
-  wire::reader in(bytes);
-  link_frame out;
-  out.lanes_turn = (in.u8() & lanes_turn_bit) != 0;
-  while (!in.failed() && in.left() != 0) {
-    const std::uint8_t type = in.u8();
-    const std::string_view content = in.take(in.fixed(4));
+  wire::reader reader(bytes);
+  link_frame frame;
+  frame.lanes_turn = (reader.u8() & lanes_turn_bit) != 0;
+  while (!reader.failed() && reader.left() != 0) {
+    const std::uint8_t type = reader.u8();
+    const std::string_view content = reader.take(reader.fixed(4));
     wire::reader fields(content);
     frame_part part;
     if (type == batch_type) {
       part.is_batch = true;
-      part.from = fields.take_node_id();
-      part.to = fields.take_node_id();
+      part.sender = fields.take_node_id();
+      part.target = fields.take_node_id();
       if (fields.failed()) return errc::malformed;
     } else if (type != packet_type) {
       continue;  // of a later version
     }
     part.content = fields.take(fields.left());
-    out.parts.push_back(part);
+    frame.parts.push_back(part);
   }
-  if (in.failed()) return errc::malformed;
-  return out;
+  if (reader.failed()) return errc::malformed;
+  return frame;
 }
 
 }  // namespace gossamer::links

@@ -20,9 +20,9 @@ namespace gossamer::links {
 class frame_writer {
  public:
   void add_packet(std::string_view membership_packet);
-  /// `from` and `to` name the boots that the batch is for. A process may get a new id while a link
-  /// lasts.
-  void add_batch(const node_id& from, const node_id& to, std::span<const bytes> batch);
+  /// `sender` and `target` name the boots that the batch is for. A process may get a new id while a
+  /// link lasts.
+  void add_batch(const node_id& sender, const node_id& target, std::span<const bytes> batch);
   [[nodiscard]] std::size_t size_bytes() const { return frame_.size() - 1; }
   /// Returns the frame, and begins another. `lanes_turn`: all lanes of this node have turned
   /// lately, so it can serve clients.
@@ -34,8 +34,8 @@ class frame_writer {
 
 struct frame_part {
   bool is_batch = false;
-  node_id from;  // from and to: only of a batch
-  node_id to;
+  node_id sender;  // from and to: only of a batch
+  node_id target;
   std::string_view content;
 };
 

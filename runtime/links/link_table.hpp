@@ -46,29 +46,29 @@ class link_table {
   static constexpr duration sound_after = milliseconds(500);
   static constexpr duration stranger_time = seconds(30);
 
-  link_table(const membership::address& own, std::string transport)
-      : own_(own), transport_(std::move(transport)) {}
+  link_table(const membership::address& own_address, std::string transport)
+      : own_address_(own_address), transport_(std::move(transport)) {}
 
   /// Members always have a link. Without one, the table dials again and again. The link of a node
   /// that is no longer a member is closed.
-  void set_member(const membership::address& at, bool is_member, time_point now);
+  void set_member(const membership::address& endpoint, bool is_member, time_point now);
   /// Something waits for this address. The table dials once, unless it is a member.
-  void want(const membership::address& at, time_point now);
+  void want(const membership::address& endpoint, time_point now);
   /// A dial that `take` ordered has ended without a link: no connection, or no handshake.
-  void failed(const membership::address& at, time_point now);
+  void failed(const membership::address& endpoint, time_point now);
 
   struct judgement {
     enum class kind : std::uint8_t { open, wait, refuse };
-    kind what = kind::refuse;
-    link_number number{};                    // open: the number of the new link
-    link_refusal why = link_refusal::other;  // refuse
+    kind action = kind::refuse;
+    link_number number{};                       // open: the number of the new link
+    link_refusal reason = link_refusal::other;  // refuse
   };
   /// A handshake has shown who the peer is. `dialled` is the address that this node dialled, if it
   /// did. `wait`: another link must close first, so ask again after the next `closed`. If this
   /// refuses a peer that was dialled, also call `failed`.
   [[nodiscard]] judgement judge(const peer_info& peer, std::optional<membership::address> dialled,
                                 time_point now);
-  void closed(link_number which, time_point now);
+  void closed(link_number link_id, time_point now);
 
   struct link_commands {
     std::vector<membership::address> dial;
@@ -80,7 +80,7 @@ class link_table {
   [[nodiscard]] time_point wake() const;
 
   /// The link to the node at this address.
-  [[nodiscard]] std::optional<link_number> find(const membership::address& at) const;
+  [[nodiscard]] std::optional<link_number> find(const membership::address& endpoint) const;
 
  private:
   struct link {
@@ -92,7 +92,7 @@ class link_table {
   };
   struct entry {
     bool is_member = false;
-    bool wanted = false;
+    bool is_wanted = false;
     bool dialling = false;
     unsigned failures = 0;  // in a row
     time_point dial_at = time_point::min();
@@ -100,13 +100,13 @@ class link_table {
     std::optional<membership::address> advertised;  // if this is another address of that node
   };
 
-  [[nodiscard]] judgement take_in(const peer_info& peer, entry& e, time_point now);
-  void close(entry& e);
-  void postpone(entry& e, time_point now);
-  [[nodiscard]] bool needs_link(const entry& e) const;
-  [[nodiscard]] time_point due(const entry& e) const;
+  [[nodiscard]] judgement add_link(const peer_info& peer, entry& peer_state, time_point now);
+  void close(entry& peer_state);
+  void postpone(entry& peer_state, time_point now);
+  [[nodiscard]] bool needs_link(const entry& peer_state) const;
+  [[nodiscard]] time_point due(const entry& peer_state) const;
 
-  membership::address own_;
+  membership::address own_address_;
   std::string transport_;
   std::map<membership::address, entry> entries_;
   link_commands commands_;

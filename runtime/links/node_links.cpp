@@ -17,36 +17,36 @@ constexpr std::uint64_t congestion_bytes = 64U << 10U;
 
 }  // namespace
 
-node_links::node_links(lane& home, link_events& owner, const address& own,
+node_links::node_links(lane& home, link_events& owner, const address& own_address,
                        const carrier_factory& make_carrier, identity_source self)
     : home_(home),
       owner_(owner),
-      own_(own),
+      own_address_(own_address),
       self_(std::move(self)),
       carrier_(make_carrier(*this)),
-      table_(own, carrier_->transport()) {}
+      table_(own_address, carrier_->transport()) {}
 
 node_links::~node_links() = default;
 
-result<address> node_links::listen(const address& at) {
-  auto opened = net::link_listener::open(home_, at, *this);
+result<address> node_links::listen(const address& endpoint) {
+  auto opened = net::link_listener::open(home_, endpoint, *this);
   if (!opened) return opened.error();
   listener_ = std::move(*opened);
   return listener_->local();
 }
 
-void node_links::listen_when_free(const address& at, std::function<bool()> may) {
-  second_attempts_.emplace(home_, [this, at, may = std::move(may)] {
-    if (!may()) return false;
-    auto opened = net::link_listener::open(home_, at, *this);
+void node_links::listen_when_free(const address& endpoint, std::function<bool()> may_listen) {
+  second_attempts_.emplace(home_, [this, endpoint, may_listen = std::move(may_listen)] {
+    if (!may_listen()) return false;
+    auto opened = net::link_listener::open(home_, endpoint, *this);
     if (opened) second_listener_ = std::move(*opened);
     return second_listener_ != nullptr;
   });
 }
 
-void node_links::set_member(const address& at, bool is_member) {
-  table_.set_member(at, is_member, home_.now());
-  if (!is_member) waiting_.erase(at);
+void node_links::set_member(const address& endpoint, bool is_member) {
+  table_.set_member(endpoint, is_member, home_.now());
+  if (!is_member) waiting_.erase(endpoint);
   home_.mark_dirty(*this);
 }
 
@@ -55,38 +55,38 @@ void node_links::cut(bool is_cut) {
   if (is_cut) {
     waiting_.clear();
     while (!attempts_.empty()) end(attempts_.begin());
-    for (const auto& [number, one] : links_) carrier_->close(number);
+    for (const auto& [number, each_link] : links_) carrier_->close(number);
   }
   home_.mark_dirty(*this);
 }
 
 // -- sending --------------------------------------------------------------------------------------
 
-void node_links::close(const address& at) {
-  if (const auto number = table_.find(at)) carrier_->close(*number);
+void node_links::close(const address& endpoint) {
+  if (const auto number = table_.find(endpoint)) carrier_->close(*number);
 }
 
-node_links::link_map::iterator node_links::open_link(const address& at) {
-  const auto number = table_.find(at);
-  const auto found = number ? links_.find(*number) : links_.end();
-  return found != links_.end() && found->second.open ? found : links_.end();
+node_links::link_map::iterator node_links::open_link(const address& endpoint) {
+  const auto number = table_.find(endpoint);
+  const auto link_entry = number ? links_.find(*number) : links_.end();
+  return link_entry != links_.end() && link_entry->second.open ? link_entry : links_.end();
 }
 
-bool node_links::time_out(const address& at) {
-  const auto found = open_link(at);
-  if (found == links_.end()) return false;
+bool node_links::time_out(const address& endpoint) {
+  const auto link_entry = open_link(endpoint);
+  if (link_entry == links_.end()) return false;
   ++counters_.timed_out;
-  carrier_->close(found->first);
+  carrier_->close(link_entry->first);
   return true;
 }
 
 void node_links::close_revoked() {
   const link_keys keys = self_().keys;
   std::vector<link_number> revoked;
-  for (const auto& [number, one] : links_) {
-    if (keys.find(one.key) == nullptr) revoked.push_back(number);
+  for (const auto& [number, each_link] : links_) {
+    if (keys.find(each_link.key) == nullptr) revoked.push_back(number);
   }
-  for (const link_number each : revoked) carrier_->close(each);
+  for (const link_number link_id : revoked) carrier_->close(link_id);
   // Their handshakes have the former keys.
   while (!attempts_.empty()) {
     const link_attempt& first = *attempts_.front();
@@ -95,35 +95,35 @@ void node_links::close_revoked() {
   }
 }
 
-void node_links::send_packet(const address& to, std::string_view packet) {
+void node_links::send_packet(const address& destination, std::string_view packet) {
   if (cut_) return;
-  outbox& out = waiting_[to];
-  if (out.packets.size() == packets_waiting_max && !table_.find(to)) {
+  outbox& pending = waiting_[destination];
+  if (pending.packets.size() == packets_waiting_max && !table_.find(destination)) {
     ++counters_.packets_dropped;
     return;
   }
-  out.packets.emplace_back(packet);
+  pending.packets.emplace_back(packet);
   home_.mark_dirty(*this);
 }
 
-void node_links::send_batch(const address& at, const node_id& from, const node_id& to,
+void node_links::send_batch(const address& endpoint, const node_id& sender, const node_id& target,
                             std::span<const bytes> batch) {
-  if (cut_ || open_link(at) == links_.end()) return;
-  auto& frames = waiting_[at].batches;
+  if (cut_ || open_link(endpoint) == links_.end()) return;
+  auto& frames = waiting_[endpoint].batches;
   if (frames.empty() || frames.back().size_bytes() >= frame_bytes_wanted) frames.emplace_back();
-  frames.back().add_batch(from, to, batch);
+  frames.back().add_batch(sender, target, batch);
   home_.mark_dirty(*this);
 }
 
 void node_links::flush() {
   ended_.clear();
-  for (auto at = waiting_.begin(); at != waiting_.end();) {
-    if (const auto found = open_link(at->first); found != links_.end()) {
-      send(found->first, found->second, at->second);
-      at = waiting_.erase(at);
+  for (auto entry = waiting_.begin(); entry != waiting_.end();) {
+    if (const auto link_entry = open_link(entry->first); link_entry != links_.end()) {
+      send(link_entry->first, link_entry->second, entry->second);
+      entry = waiting_.erase(entry);
     } else {
-      table_.want(at->first, home_.now());
-      ++at;
+      table_.want(entry->first, home_.now());
+      ++entry;
     }
   }
   execute(table_.take(home_.now()));
@@ -135,31 +135,32 @@ void node_links::flush() {
 }
 
 void node_links::look_at_traffic() {
-  for (auto& [number, one] : links_) {
-    const link_traffic now = carrier_->traffic(number);
-    const bool incoming = now.received != std::exchange(one.traffic.received, now.received);
-    const std::uint64_t before = std::exchange(one.traffic.delivered, now.delivered);
-    const bool outgoing = now.delivered >= before + more_than_heartbeats;
+  for (auto& [number, each_link] : links_) {
+    const link_traffic totals = carrier_->traffic(number);
+    const bool incoming =
+        totals.received != std::exchange(each_link.traffic.received, totals.received);
+    const std::uint64_t before = std::exchange(each_link.traffic.delivered, totals.delivered);
+    const bool outgoing = totals.delivered >= before + more_than_heartbeats;
     // On a congested path, TCP's acknowledgements wait behind this node's data, and the peer can
     // send nothing new without them. A paused peer has no backlog, or takes nothing of it.
-    const bool is_congested = outgoing && now.undelivered >= congestion_bytes;
-    if (one.open && (incoming || outgoing))
-      owner_.on_transfer(one.at, incoming || is_congested, outgoing);
+    const bool is_congested = outgoing && totals.undelivered >= congestion_bytes;
+    if (each_link.open && (incoming || outgoing))
+      owner_.on_transfer(each_link.endpoint, incoming || is_congested, outgoing);
   }
 }
 
 time_point node_links::close_silent(time_point now) {
   time_point next = time_point::max();
   std::vector<link_number> silent;
-  for (auto& [number, each] : links_) {
-    if (each.open) continue;
-    if (now >= each.open_by) {
+  for (auto& [number, each_link] : links_) {
+    if (each_link.open) continue;
+    if (now >= each_link.open_by) {
       silent.push_back(number);
-      each.open_by = now + handshake::timeout;  // if the carrier does not end it
+      each_link.open_by = now + handshake::timeout;  // if the carrier does not end it
     }
-    next = std::min(next, each.open_by);
+    next = std::min(next, each_link.open_by);
   }
-  for (const link_number each : silent) carrier_->close(each);
+  for (const link_number link_id : silent) carrier_->close(link_id);
   return next;
 }
 
@@ -171,25 +172,27 @@ void node_links::on_timer(time_point now) {
   home_.mark_dirty(*this);
 }
 
-void node_links::send(link_number number, link& to, outbox& what) {
-  if (what.batches.empty()) what.batches.emplace_back();
-  for (const std::string& packet : what.packets) what.batches.front().add_packet(packet);
-  for (frame_writer& each : what.batches) {
-    std::string frame = each.take(lanes_turn_);
-    if (to.legacy != nullptr) to.legacy->sealer.seal(std::exchange(frame, {}), frame);
+void node_links::send(link_number number, link& target_link, outbox& pending) {
+  if (pending.batches.empty()) pending.batches.emplace_back();
+  for (const std::string& packet : pending.packets) pending.batches.front().add_packet(packet);
+  for (frame_writer& writer : pending.batches) {
+    std::string frame = writer.take(lanes_turn_);
+    if (target_link.legacy != nullptr)
+      target_link.legacy->sealer.seal(std::exchange(frame, {}), frame);
     carrier_->send(number, std::move(frame));
   }
 }
 
-void node_links::execute(const link_table::link_commands& what) {
-  for (const link_number each : what.close) carrier_->close(each);
-  for (const address& each : what.give_up) {
-    const auto at = std::find_if(attempts_.begin(), attempts_.end(), [&](const auto& one) {
-      return one->end() == link_end::dialler && one->address() == each;
-    });
-    if (at != attempts_.end()) end(at);
+void node_links::execute(const link_table::link_commands& commands) {
+  for (const link_number link_id : commands.close) carrier_->close(link_id);
+  for (const address& endpoint : commands.give_up) {
+    const auto position =
+        std::find_if(attempts_.begin(), attempts_.end(), [&](const auto& candidate) {
+          return candidate->end() == link_end::dialler && candidate->address() == endpoint;
+        });
+    if (position != attempts_.end()) end(position);
   }
-  for (const address& each : what.dial) dial(each);
+  for (const address& endpoint : commands.dial) dial(endpoint);
 }
 
 // -- connections ----------------------------------------------------------------------------------
@@ -198,176 +201,176 @@ std::unique_ptr<link_attempt> node_links::begin_attempt() {
   return std::make_unique<link_attempt>(home_, static_cast<link_attempt::owner&>(*this), self_());
 }
 
-void node_links::dial(const address& to) {
-  if (cut_) return table_.failed(to, home_.now());
+void node_links::dial(const address& destination) {
+  if (cut_) return table_.failed(destination, home_.now());
   ++counters_.dialled;
   attempts_.push_back(begin_attempt());
-  attempts_.back()->dial(to, own_);
+  attempts_.back()->dial(destination, own_address_);
 }
 
-void node_links::on_incoming(unique_fd connection, const address& from) {
+void node_links::on_incoming(unique_fd connection, const address& source) {
   if (cut_) return;
   ++counters_.accepted;
   evict();
   attempts_.push_back(begin_attempt());
-  attempts_.back()->take(std::move(connection), from);
+  attempts_.back()->take(std::move(connection), source);
 }
 
 /// A flood of strangers must not keep members out, and members finish their handshake soon.
 void node_links::evict() {
   if (attempts_.size() < attempts_max) return;
-  const auto oldest = std::find_if(attempts_.begin(), attempts_.end(), [](const auto& one) {
-    return one->end() == link_end::acceptor && !one->greeted();
+  const auto oldest = std::find_if(attempts_.begin(), attempts_.end(), [](const auto& candidate) {
+    return candidate->end() == link_end::acceptor && !candidate->greeted();
   });
   if (oldest == attempts_.end()) return;
   ++counters_.crowded_out;
   end(oldest);
 }
 
-node_links::attempt_list::iterator node_links::find(const link_attempt& which) {
+node_links::attempt_list::iterator node_links::find(const link_attempt& attempt) {
   return std::find_if(attempts_.begin(), attempts_.end(),
-                      [&](const auto& one) { return one.get() == &which; });
+                      [&](const auto& candidate) { return candidate.get() == &attempt; });
 }
 
-void node_links::end(attempt_list::iterator at) {
-  (*at)->abandon();
-  ended_.splice(ended_.end(), attempts_, at);  // it may be calling
+void node_links::end(attempt_list::iterator position) {
+  (*position)->abandon();
+  ended_.splice(ended_.end(), attempts_, position);  // it may be calling
   home_.mark_dirty(*this);
 }
 
-void node_links::on_failed(link_attempt& which, error_code code, std::string_view why) {
-  ++counters_.failed[code];
+void node_links::on_failed(link_attempt& attempt, error_code code, std::string_view reason) {
+  ++counters_.failures[code];
   // A node may find its own address among its seeds, and two nodes may dial each other at once.
-  const auto says = [&](link_refusal one) {
-    return why.find(text_of(one)) != std::string_view::npos;
+  const auto mentions = [&](link_refusal refusal) {
+    return reason.find(text_of(refusal)) != std::string_view::npos;
   };
-  const bool is_usual =
-      code == errc::other_key || says(link_refusal::same_node) || says(link_refusal::duplicate);
+  const bool is_usual = code == errc::other_key || mentions(link_refusal::same_node) ||
+                        mentions(link_refusal::duplicate);
   auto level = is_usual ? log_level::debug : log_level::info;
   // Such a node never becomes a member, so no other warning follows.
   const bool is_misconfigured =
       code == errc::legacy_off || code == errc::secret_differs || code == errc::other_cluster;
-  if (is_misconfigured && log_limiter_.lets(code.message(), home_.now())) level = log_level::warn;
-  home_.log().write(level, "peer {} {}", which.address().text(), why);
-  if (which.end() == link_end::dialler) {
-    drop_packets(which.address());
-    table_.failed(which.address(), home_.now());
-    if (code == boost::system::errc::connection_refused) owner_.on_refused(which.address());
+  if (is_misconfigured && log_limiter_.allows(code.message(), home_.now())) level = log_level::warn;
+  home_.log().write(level, "peer {} {}", attempt.address().text(), reason);
+  if (attempt.end() == link_end::dialler) {
+    drop_packets(attempt.address());
+    table_.failed(attempt.address(), home_.now());
+    if (code == boost::system::errc::connection_refused) owner_.on_refused(attempt.address());
   }
-  end(find(which));
+  end(find(attempt));
 }
 
 /// Membership sends its packets again.
-void node_links::drop_packets(const address& at) {
-  if (open_link(at) != links_.end()) return;  // the peer has dialled
-  const auto dropped = waiting_.extract(at);
+void node_links::drop_packets(const address& endpoint) {
+  if (open_link(endpoint) != links_.end()) return;  // the peer has dialled
+  const auto dropped = waiting_.extract(endpoint);
   if (!dropped.empty()) counters_.packets_dropped += dropped.mapped().packets.size();
 }
 
-void node_links::on_greeted(link_attempt& which) {
-  judge(find(which));
+void node_links::on_greeted(link_attempt& attempt) {
+  judge(find(attempt));
 }
 
-void node_links::judge(attempt_list::iterator at) {
-  link_attempt& one = **at;
-  const bool dialled = one.end() == link_end::dialler;
-  const auto found =
-      table_.judge(one.peer(), dialled ? std::optional(one.address()) : std::nullopt, home_.now());
+void node_links::judge(attempt_list::iterator position) {
+  link_attempt& attempt = **position;
+  const bool dialled = attempt.end() == link_end::dialler;
+  const auto decision = table_.judge(
+      attempt.peer(), dialled ? std::optional(attempt.address()) : std::nullopt, home_.now());
   home_.mark_dirty(*this);
-  switch (found.what) {
-    case link_table::judgement::kind::open: return open(at, found.number);
+  switch (decision.action) {
+    case link_table::judgement::kind::open: return open(position, decision.number);
     case link_table::judgement::kind::wait: return;  // on_closed asks again
-    case link_table::judgement::kind::refuse: return refuse(at, found.why);
+    case link_table::judgement::kind::refuse: return refuse(position, decision.reason);
   }
 }
 
-void node_links::refuse(attempt_list::iterator at, link_refusal why) {
-  link_attempt& one = **at;
-  if (one.end() == link_end::dialler) return on_failed(one, errc::refused, text_of(why));
-  one.refuse(why);
-  ++counters_.failed[errc::refused];
-  end(at);
+void node_links::refuse(attempt_list::iterator position, link_refusal reason) {
+  link_attempt& attempt = **position;
+  if (attempt.end() == link_end::dialler) return on_failed(attempt, errc::refused, text_of(reason));
+  attempt.refuse(reason);
+  ++counters_.failures[errc::refused];
+  end(position);
 }
 
-void node_links::open(attempt_list::iterator at, link_number number) {
-  link_attempt& one = **at;
-  const peer_info& peer = one.peer();
-  if (one.end() == link_end::acceptor && !one.accept()) {
+void node_links::open(attempt_list::iterator position, link_number number) {
+  link_attempt& attempt = **position;
+  const peer_info& peer = attempt.peer();
+  if (attempt.end() == link_end::acceptor && !attempt.accept()) {
     table_.closed(number, home_.now());
-    return end(at);
+    return end(position);
   }
-  auto opened = one.release();
+  auto opened = attempt.release();
   link_security& security = opened.security;
-  links_.emplace(number, link{peer.at, peer.name, security.key, std::move(security.legacy),
+  links_.emplace(number, link{peer.endpoint, peer.name, security.key, std::move(security.legacy),
                               home_.now() + handshake::timeout});
-  carrier_->open(number, opened.connection.release(), std::move(security.tls), one.end(),
+  carrier_->open(number, opened.connection.release(), std::move(security.tls), attempt.end(),
                  peer.transport);
-  end(at);
+  end(position);
 }
 
 // -- the carrier ----------------------------------------------------------------------------------
 
-void node_links::on_open(link_number which) {
-  link& opened = links_.at(which);
+void node_links::on_open(link_number link_id) {
+  link& opened = links_.at(link_id);
   opened.open = true;
   ++counters_.opened;
-  home_.log().debug("link open peer={} at={}", opened.name, opened.at.text());
-  owner_.on_opened(opened.at);
+  home_.log().debug("link open peer={} at={}", opened.name, opened.endpoint.text());
+  owner_.on_opened(opened.endpoint);
   home_.mark_dirty(*this);
 }
 
-void node_links::on_frame(link_number which, std::string_view frame) {
-  const auto found = links_.find(which);
-  if (found == links_.end()) return;
-  const address from = found->second.at;
+void node_links::on_frame(link_number link_id, std::string_view frame) {
+  const auto link_entry = links_.find(link_id);
+  if (link_entry == links_.end()) return;
+  const address source = link_entry->second.endpoint;
   result<std::string> unsealed{std::string()};
-  if (const auto& legacy = found->second.legacy) {
+  if (const auto& legacy = link_entry->second.legacy) {
     unsealed = legacy->opener.open(frame);
     if (unsealed) frame = *unsealed;
   }
-  const auto read = unsealed ? read_frame(frame) : result<link_frame>(unsealed.error());
-  if (!read) {
+  const auto decoded = unsealed ? read_frame(frame) : result<link_frame>(unsealed.error());
+  if (!decoded) {
     ++counters_.bad_frames;
-    home_.log().warn("peer {} sent a message that is {}", from.text(), read.error().message());
-    return carrier_->close(which);
+    home_.log().warn("peer {} sent a message that is {}", source.text(), decoded.error().message());
+    return carrier_->close(link_id);
   }
-  if (read->lanes_turn) owner_.on_alive(from);
-  for (const frame_part& part : read->parts) {
+  if (decoded->lanes_turn) owner_.on_alive(source);
+  for (const frame_part& part : decoded->parts) {
     if (part.is_batch) {
-      owner_.on_batch(part.from, part.to, part.content);
+      owner_.on_batch(part.sender, part.target, part.content);
     } else {
-      owner_.on_packet(from, part.content);
+      owner_.on_packet(source, part.content);
     }
   }
 }
 
-void node_links::on_closed(link_number which) {
-  const auto found = links_.extract(which);
-  if (found.empty()) return;
-  const link& ended = found.mapped();
+void node_links::on_closed(link_number link_id) {
+  const auto link_entry = links_.extract(link_id);
+  if (link_entry.empty()) return;
+  const link& ended = link_entry.mapped();
   ++counters_.broken;
-  home_.log().debug("link closed peer={} at={}", ended.name, ended.at.text());
-  table_.closed(which, home_.now());
-  waiting_.erase(ended.at);
-  owner_.on_broken(ended.at);
+  home_.log().debug("link closed peer={} at={}", ended.name, ended.endpoint.text());
+  table_.closed(link_id, home_.now());
+  waiting_.erase(ended.endpoint);
+  owner_.on_broken(ended.endpoint);
   // Some attempts may have waited for this.
   std::vector<link_attempt*> greeted;
-  for (const auto& each : attempts_) {
-    if (each->greeted()) greeted.push_back(each.get());
+  for (const auto& attempt : attempts_) {
+    if (attempt->greeted()) greeted.push_back(attempt.get());
   }
-  for (link_attempt* const each : greeted) {
-    if (const auto at = find(*each); at != attempts_.end()) judge(at);
+  for (link_attempt* const attempt : greeted) {
+    if (const auto position = find(*attempt); position != attempts_.end()) judge(position);
   }
   home_.mark_dirty(*this);
 }
 
 std::vector<link_view> node_links::view() const {
-  std::vector<link_view> all;
-  for (const auto& [number, one] : links_) {
-    all.push_back({one.at, one.name, one.open, carrier_->unsent_bytes(number),
-                   one.legacy != nullptr, one.key});
+  std::vector<link_view> views;
+  for (const auto& [number, each_link] : links_) {
+    views.push_back({each_link.endpoint, each_link.name, each_link.open,
+                     carrier_->unsent_bytes(number), each_link.legacy != nullptr, each_link.key});
   }
-  return all;
+  return views;
 }
 
 }  // namespace gossamer::links

@@ -40,18 +40,18 @@ namespace gossamer::links {
 /// What the owner of the links learns. It may call everything except the destructor.
 class link_events {
  public:
-  /// `from` is the address that the sender advertises.
-  virtual void on_packet(const membership::address& from, std::string_view packet) = 0;
-  virtual void on_batch(const node_id& from, const node_id& to, std::string_view batch) = 0;
+  /// `source` is the address that the sender advertises.
+  virtual void on_packet(const membership::address& source, std::string_view packet) = 0;
+  virtual void on_batch(const node_id& sender, const node_id& target, std::string_view batch) = 0;
   /// Something arrived, and all lanes of that node had turned lately.
-  virtual void on_alive(const membership::address& from) = 0;
-  virtual void on_opened(const membership::address& at) = 0;
-  virtual void on_broken(const membership::address& at) = 0;
+  virtual void on_alive(const membership::address& source) = 0;
+  virtual void on_opened(const membership::address& endpoint) = 0;
+  virtual void on_broken(const membership::address& endpoint) = 0;
   /// The machine has refused a connection, so no process listens there.
-  virtual void on_refused(const membership::address& at) = 0;
+  virtual void on_refused(const membership::address& endpoint) = 0;
   /// `incoming`: bytes have arrived lately, or congestion explains why none have. `outgoing`: the
   /// peer's machine has taken more than heartbeats.
-  virtual void on_transfer(const membership::address& at, bool incoming, bool outgoing) = 0;
+  virtual void on_transfer(const membership::address& endpoint, bool incoming, bool outgoing) = 0;
 
  protected:
   ~link_events() = default;
@@ -66,12 +66,12 @@ struct link_counters {
   std::uint64_t crowded_out = 0;  // unfinished handshakes that a new one replaced
   std::uint64_t packets_dropped = 0;
   std::uint64_t bad_frames = 0;
-  std::map<error_code, std::uint64_t> failed;  // handshakes by reason
+  std::map<error_code, std::uint64_t> failures;  // handshakes by reason
 };
 
 /// One link, for people.
 struct link_view {
-  membership::address at;
+  membership::address endpoint;
   std::string name;
   bool open = false;
   std::size_t unsent_bytes = 0;
@@ -93,20 +93,20 @@ class node_links final : private net::link_listener::owner,
   /// The peer info and the keys of this node now, for a new handshake.
   using identity_source = std::function<link_attempt::identity()>;
 
-  node_links(lane& home, link_events& owner, const membership::address& own,
+  node_links(lane& home, link_events& owner, const membership::address& own_address,
              const carrier_factory& make_carrier, identity_source self);
   ~node_links() override;
 
   /// Accepts links at this address. Returns the bound address.
-  [[nodiscard]] result<membership::address> listen(const membership::address& at);
-  /// Also accepts at this address, once `may` is true and no other process does.
-  void listen_when_free(const membership::address& at, std::function<bool()> may);
+  [[nodiscard]] result<membership::address> listen(const membership::address& endpoint);
+  /// Also accepts at this address, once `may_listen` is true and no other process does.
+  void listen_when_free(const membership::address& endpoint, std::function<bool()> may_listen);
 
-  void set_member(const membership::address& at, bool is_member);
+  void set_member(const membership::address& endpoint, bool is_member);
   /// Opens a link if there is none.
-  void send_packet(const membership::address& to, std::string_view packet);
+  void send_packet(const membership::address& destination, std::string_view packet);
   /// Does nothing without an open link.
-  void send_batch(const membership::address& at, const node_id& from, const node_id& to,
+  void send_batch(const membership::address& endpoint, const node_id& sender, const node_id& target,
                   std::span<const bytes> batch);
   /// Whether all lanes of this node have turned lately.
   void set_lanes_turn(bool turn) { lanes_turn_ = turn; }
@@ -114,9 +114,9 @@ class node_links final : private net::link_listener::owner,
   void cut(bool is_cut);
 
   /// Closes the link to this node, e.g. because its messages are wrong. A member gets another one.
-  void close(const membership::address& at);
+  void close(const membership::address& endpoint);
   /// The same for a link on which nothing arrives. False if there is no open one.
-  bool time_out(const membership::address& at);
+  bool time_out(const membership::address& endpoint);
   /// Closes the links that were opened with a key that this node no longer has.
   void close_revoked();
 
@@ -126,7 +126,7 @@ class node_links final : private net::link_listener::owner,
 
  private:
   struct link {
-    membership::address at;
+    membership::address endpoint;
     std::string name;
     link_key_id key{};
     std::shared_ptr<legacy_ciphers> legacy;  // null with TLS
@@ -141,34 +141,34 @@ class node_links final : private net::link_listener::owner,
   using link_map = std::map<link_number, link>;
   using attempt_list = std::list<std::unique_ptr<link_attempt>>;
 
-  void on_incoming(unique_fd connection, const membership::address& from) override;
-  void on_greeted(link_attempt& which) override;
-  void on_failed(link_attempt& which, error_code code, std::string_view why) override;
-  void on_open(link_number which) override;
-  void on_frame(link_number which, std::string_view frame) override;
-  void on_closed(link_number which) override;
+  void on_incoming(unique_fd connection, const membership::address& source) override;
+  void on_greeted(link_attempt& attempt) override;
+  void on_failed(link_attempt& attempt, error_code code, std::string_view reason) override;
+  void on_open(link_number link_id) override;
+  void on_frame(link_number link_id, std::string_view frame) override;
+  void on_closed(link_number link_id) override;
   void flush() override;
   void on_timer(time_point now) override;
 
-  [[nodiscard]] attempt_list::iterator find(const link_attempt& which);
-  void judge(attempt_list::iterator at);
-  void open(attempt_list::iterator at, link_number number);
-  void refuse(attempt_list::iterator at, link_refusal why);
-  void end(attempt_list::iterator at);
+  [[nodiscard]] attempt_list::iterator find(const link_attempt& attempt);
+  void judge(attempt_list::iterator position);
+  void open(attempt_list::iterator position, link_number number);
+  void refuse(attempt_list::iterator position, link_refusal reason);
+  void end(attempt_list::iterator position);
   void evict();
-  [[nodiscard]] link_map::iterator open_link(const membership::address& at);
+  [[nodiscard]] link_map::iterator open_link(const membership::address& endpoint);
   void look_at_traffic();
   /// Closes links whose other end has said nothing in time. Returns when to call it next.
   [[nodiscard]] time_point close_silent(time_point now);
-  void execute(const link_table::link_commands& what);
+  void execute(const link_table::link_commands& commands);
   [[nodiscard]] std::unique_ptr<link_attempt> begin_attempt();
-  void dial(const membership::address& to);
-  void send(link_number number, link& to, outbox& what);
-  void drop_packets(const membership::address& at);
+  void dial(const membership::address& destination);
+  void send(link_number number, link& target_link, outbox& pending);
+  void drop_packets(const membership::address& endpoint);
 
   lane& home_;
   link_events& owner_;
-  const membership::address own_;
+  const membership::address own_address_;
   const identity_source self_;
   std::unique_ptr<link_carrier> carrier_;
   link_table table_;

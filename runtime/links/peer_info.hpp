@@ -27,7 +27,7 @@ struct peer_info {
   node_id id;
   std::uint64_t epoch = 0;  // boot epoch
   std::string name;
-  membership::address at;  // where others reach the node
+  membership::address endpoint;  // where others reach the node
   cluster::known_versions versions;
   std::uint64_t window_bytes = 0;  // what the node accepts before it gives new credit
   std::uint64_t clock = 0;         // wall time in microseconds when the handshake began

@@ -15,9 +15,9 @@ constexpr std::size_t size_field_bytes = 2;
 
 }  // namespace
 
-tls_handshake::tls_handshake(link_end end, peer_info own, const link_keys& keys,
+tls_handshake::tls_handshake(link_end end, peer_info own_info, const link_keys& keys,
                              std::size_t key_index)
-    : handshake(end, std::move(own)),
+    : handshake(end, std::move(own_info)),
       own_keys_(keys.ids()),
       tls_(std::make_shared<tls_stream>(end, keys, key_index)) {
   std::string_view nothing;
@@ -25,9 +25,9 @@ tls_handshake::tls_handshake(link_end end, peer_info own, const link_keys& keys,
 }
 
 std::string tls_handshake::take_output() {
-  std::string all(output_.begin(), output_.end());
+  std::string output(output_.begin(), output_.end());
   output_.clear();
-  return all + tls_->take_output();
+  return output + tls_->take_output();
 }
 
 std::size_t tls_handshake::wanted() const {
@@ -42,10 +42,10 @@ result<void> tls_handshake::receive(std::string_view bytes) {
   }
   if ((input_bytes_ += bytes.size()) > input_bytes_max) return fail(errc::malformed);
   if (!tls_->is_secure()) {
-    const auto done = tls_->handshake(bytes);
-    if (!done) return fail_in_tls(done.error());
+    const auto outcome = tls_->handshake(bytes);
+    if (!outcome) return fail_in_tls(outcome.error());
     if (!tls_->is_secure()) return {};
-    if (end() == link_end::dialler) send(encode(own()));
+    if (end() == link_end::dialler) send(encode(own_info()));
   }
   return read_messages(bytes);
 }
@@ -58,14 +58,14 @@ result<void> tls_handshake::read_messages(std::string_view& bytes) {
     if (size > message_bytes_max) return fail(errc::malformed);
     const std::size_t missing = size_field_bytes + size - message_.size();
     if (missing == 0) {
-      const auto taken = take(std::exchange(message_, {}).substr(size_field_bytes));
-      if (!taken) return taken;
+      const auto outcome = take(std::exchange(message_, {}).substr(size_field_bytes));
+      if (!outcome) return outcome;
       continue;
     }
-    const auto got = tls_->read(bytes, std::span(buffer).first(missing));
-    if (!got) return fail_in_tls(got.error());
-    if (*got == 0) break;
-    message_.append(buffer.data(), *got);
+    const auto plain_bytes = tls_->read(bytes, std::span(buffer).first(missing));
+    if (!plain_bytes) return fail_in_tls(plain_bytes.error());
+    if (*plain_bytes == 0) break;
+    message_.append(buffer.data(), *plain_bytes);
   }
   return {};
 }
@@ -77,29 +77,30 @@ result<void> tls_handshake::take(std::string_view body) {
   return take_peer(std::move(*info));
 }
 
-errc tls_handshake::fail_in_tls(error_code why) {
-  const auto code = static_cast<errc>(why.value());
+errc tls_handshake::fail_in_tls(error_code error) {
+  const auto code = static_cast<errc>(error.value());
   if (code != errc::secret_differs) return fail(code);
   if (end() == link_end::dialler) {
     return fail(code, fmt::format("refused: secret differs (ours {})", text_of(own_keys_)));
   }
-  const auto& theirs = tls_->offered();
-  if (std::ranges::find_first_of(theirs, own_keys_) != theirs.end()) return fail(errc::other_key);
-  return fail(code, fmt::format("refused: secret differs (its keys {}, ours {})", text_of(theirs),
-                                text_of(own_keys_)));
+  const auto& peer_keys = tls_->offered();
+  if (std::ranges::find_first_of(peer_keys, own_keys_) != peer_keys.end())
+    return fail(errc::other_key);
+  return fail(code, fmt::format("refused: secret differs (its keys {}, ours {})",
+                                text_of(peer_keys), text_of(own_keys_)));
 }
 
 void tls_handshake::send(std::string_view body) {
-  std::string whole;
-  wire::put_fixed(whole, body.size(), size_field_bytes);
-  whole += body;
+  std::string message;
+  wire::put_fixed(message, body.size(), size_field_bytes);
+  message += body;
   // After a failure the peer gets no verdict, and gives up.
-  (void)tls_->write(whole, output_);
+  (void)tls_->write(message, output_);
 }
 
-void tls_handshake::send_verdict(const verdict& v) {
-  send(encode(own()));
-  send(encode(v));
+void tls_handshake::send_verdict(const verdict& decision) {
+  send(encode(own_info()));
+  send(encode(decision));
 }
 
 link_security tls_handshake::release() {

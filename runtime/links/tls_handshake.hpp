@@ -23,7 +23,7 @@ class tls_handshake final : public handshake {
 
   /// A dialler uses the key number `key_index`. After `errc::secret_differs` it may try the next
   /// one on a new connection.
-  tls_handshake(link_end end, peer_info own, const link_keys& keys, std::size_t key_index = 0);
+  tls_handshake(link_end end, peer_info own_info, const link_keys& keys, std::size_t key_index = 0);
 
   [[nodiscard]] std::string take_output() override;
   [[nodiscard]] std::size_t wanted() const override;
@@ -31,11 +31,11 @@ class tls_handshake final : public handshake {
   [[nodiscard]] link_security release() override;
 
  private:
-  void send_verdict(const verdict& v) override;
+  void send_verdict(const verdict& decision) override;
   void send(std::string_view body);
   [[nodiscard]] result<void> read_messages(std::string_view& bytes);
   [[nodiscard]] result<void> take(std::string_view body);
-  [[nodiscard]] errc fail_in_tls(error_code why);
+  [[nodiscard]] errc fail_in_tls(error_code error);
 
   const std::vector<link_key_id> own_keys_;
   std::shared_ptr<tls_stream> tls_;

@@ -22,17 +22,17 @@ enum class link_refusal : std::uint8_t {
   duplicate = 5,  // the two nodes have another link
   replaced = 6,   // a later boot has taken the dialler's place
 };
-[[nodiscard]] std::string_view text_of(link_refusal why);
+[[nodiscard]] std::string_view text_of(link_refusal reason);
 
 /// The acceptor's decision.
 struct verdict {
   static constexpr std::size_t text_bytes_max = 200;
 
-  std::optional<link_refusal> refused;
+  std::optional<link_refusal> refusal;
   std::string text;  // details for the log
 };
 /// Cuts the text at its limit.
-[[nodiscard]] std::string encode(const verdict& v);
+[[nodiscard]] std::string encode(const verdict& decision);
 [[nodiscard]] result<verdict> decode_verdict(std::string_view body);
 
 /// Text of a peer for a log line: control characters become `?`.

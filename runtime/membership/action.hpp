@@ -41,23 +41,23 @@ enum class notice_kind : std::uint8_t {
 
 struct notice {
   notice_kind kind;
-  member_record about;
+  member_record subject;
   /// Only if refused: the reason, and if that is the clock, how far the other node's clock is ahead
   /// of this one's (negative: behind).
-  refusal why = refusal::other;
+  refusal reason = refusal::other;
   seconds clock_ahead{};
 };
 
 /// The packet of one datagram. The driver puts it into an envelope.
 struct send_datagram {
-  address to;
+  address destination;
   std::string payload;
 };
 
 /// A message for the link to `to`. The driver opens the link if there is none. If that takes too
 /// long, the message is lost.
 struct send_reliable {
-  address to;
+  address destination;
   std::string payload;
 };
 

@@ -22,7 +22,7 @@ struct address {
 };
 
 struct address_hash {
-  std::size_t operator()(const address& a) const noexcept;
+  std::size_t operator()(const address& endpoint) const noexcept;
 };
 
 }  // namespace gossamer::membership

@@ -30,10 +30,10 @@ inline constexpr seconds sync_age_max = std::chrono::hours(24 * 30);
 inline constexpr milliseconds relay_timeout_max{30'000};
 
 /// The type byte of a message, as `docs/internals/wire/gossip.md` lists them.
-[[nodiscard]] std::uint8_t type_of(const message& m);
+[[nodiscard]] std::uint8_t type_of(const message& content);
 
 /// One message with its type and length.
-[[nodiscard]] std::string encode(const message& m);
+[[nodiscard]] std::string encode(const message& content);
 
 /// Returns the version byte of a packet. Append encoded messages to it.
 [[nodiscard]] std::string begin_packet(std::uint8_t version);

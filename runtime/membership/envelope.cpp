@@ -33,10 +33,10 @@ envelope::envelope(std::string_view label, encryption mode, key_ring keys, aead&
       random_(random) {}
 
 std::string envelope::header(std::uint8_t format) const {
-  std::string out(1, magic);
-  wire::put_u8(out, format);
-  wire::put_fixed(out, label_hash_, 4);
-  return out;
+  std::string output(1, magic);
+  wire::put_u8(output, format);
+  wire::put_fixed(output, label_hash_, 4);
+  return output;
 }
 
 std::string envelope::seal(std::string_view payload) {
@@ -45,23 +45,23 @@ std::string envelope::seal(std::string_view payload) {
   }
   aead_nonce nonce{};
   for (std::size_t i = 0; i < nonce.size(); i += 8) {
-    const std::uint64_t drawn = random_.next();
-    for (unsigned b = 0; b < 8; ++b) nonce[i + b] = static_cast<std::uint8_t>(drawn >> (8U * b));
+    const std::uint64_t bits = random_.next();
+    for (unsigned b = 0; b < 8; ++b) nonce[i + b] = static_cast<std::uint8_t>(bits >> (8U * b));
   }
-  std::string out = header(format_sealed);
+  std::string output = header(format_sealed);
   // The label is authenticated but not part of the datagram.
-  const std::string sealed = cipher_.seal(keys_.primary(), nonce, out + label_, payload);
-  out.append(reinterpret_cast<const char*>(nonce.data()), nonce.size());
-  return out.append(sealed);
+  const std::string sealed = cipher_.seal(keys_.primary(), nonce, output + label_, payload);
+  output.append(reinterpret_cast<const char*>(nonce.data()), nonce.size());
+  return output.append(sealed);
 }
 
 result<std::string> envelope::open(std::string_view datagram) {
   if (datagram.size() > datagram_bytes_max) return errc::too_large;
   if (datagram.size() < header_bytes || datagram[0] != magic) return errc::not_an_envelope;
-  wire::reader in(datagram.substr(1));
-  const std::uint8_t format = in.u8();
+  wire::reader reader(datagram.substr(1));
+  const std::uint8_t format = reader.u8();
   if (format != format_plain && format != format_sealed) return errc::not_an_envelope;
-  if (in.fixed(4) != label_hash_) return errc::other_cluster;
+  if (reader.fixed(4) != label_hash_) return errc::other_cluster;
   if (format == format_sealed) return open_sealed(datagram);
   if (mode() == encryption::required) return errc::not_encrypted;
   return std::string(datagram.substr(header_bytes));
@@ -70,8 +70,8 @@ result<std::string> envelope::open(std::string_view datagram) {
 result<std::string> envelope::open_sealed(std::string_view datagram) {
   if (datagram.size() < overhead_bytes) return errc::not_an_envelope;
   aead_nonce nonce{};
-  const std::string_view shown = datagram.substr(header_bytes, nonce.size());
-  std::copy(shown.begin(), shown.end(), nonce.begin());
+  const std::string_view nonce_bytes = datagram.substr(header_bytes, nonce.size());
+  std::copy(nonce_bytes.begin(), nonce_bytes.end(), nonce.begin());
   const std::string associated = std::string(datagram.substr(0, header_bytes)) + label_;
   const std::string_view sealed = datagram.substr(header_bytes + nonce.size());
   for (const aead_key& key : keys_.keys()) {

@@ -17,12 +17,12 @@ class local_health {
 
   [[nodiscard]] std::size_t score() const { return score_; }
   void improve() { score_ -= score_ == 0 ? 0 : 1; }
-  void worsen(std::size_t by) { score_ = std::min(worst_, score_ + by); }
+  void worsen(std::size_t steps) { score_ = std::min(worst_, score_ + steps); }
   /// Call it after a pause, when this node knows nothing about the others.
   void set_worst() { score_ = worst_; }
 
-  [[nodiscard]] duration scaled(duration d) const {
-    return d * static_cast<duration::rep>(score_ + 1);
+  [[nodiscard]] duration scaled(duration interval) const {
+    return interval * static_cast<duration::rep>(score_ + 1);
   }
 
  private:

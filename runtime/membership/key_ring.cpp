@@ -19,17 +19,17 @@ result<void> key_ring::add(const aead_key& key) {
 }
 
 result<void> key_ring::use(const aead_key& key) {
-  const auto found = std::find(keys_.begin(), keys_.end(), key);
-  if (found == keys_.end()) return errc::unknown_key;
-  std::rotate(keys_.begin(), found, found + 1);
+  const auto position = std::find(keys_.begin(), keys_.end(), key);
+  if (position == keys_.end()) return errc::unknown_key;
+  std::rotate(keys_.begin(), position, position + 1);
   return {};
 }
 
 result<void> key_ring::remove(const aead_key& key) {
-  const auto found = std::find(keys_.begin(), keys_.end(), key);
-  if (found == keys_.end()) return errc::unknown_key;
-  if (found == keys_.begin()) return errc::key_in_use;
-  keys_.erase(found);
+  const auto position = std::find(keys_.begin(), keys_.end(), key);
+  if (position == keys_.end()) return errc::unknown_key;
+  if (position == keys_.begin()) return errc::key_in_use;
+  keys_.erase(position);
   return {};
 }
 

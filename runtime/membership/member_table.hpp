@@ -45,27 +45,27 @@ class member_table {
   [[nodiscard]] member* find(const node_id& id);
   [[nodiscard]] const member* find(const node_id& id) const;
   /// The latest boot that claimed this address.
-  [[nodiscard]] member* holder(const address& at);
-  [[nodiscard]] const member* holder(const address& at) const;
+  [[nodiscard]] member* holder(const address& endpoint);
+  [[nodiscard]] const member* holder(const address& endpoint) const;
 
   /// Adds a living member. Returns nullptr if the table is full. The id must be unknown.
   member* insert(const member_record& record, time_point now);
   /// Replaces the record of a known member by a newer one.
-  void update(member& m, const member_record& record);
-  void set_state(member& m, status state, time_point now);
+  void update(member& peer, const member_record& record);
+  void set_state(member& peer, status state, time_point now);
   /// Forgets members that are dead or have left: all older than `age_max`, and the oldest beyond
   /// `count_max`.
   void forget(time_point now, duration age_max, std::size_t count_max);
 
   [[nodiscard]] std::span<member* const> live() const { return live_; }
-  [[nodiscard]] std::size_t gone_count() const { return gone_.size(); }
+  [[nodiscard]] std::size_t gone_count() const { return gone_ids_.size(); }
   /// Dead or left, the oldest first.
-  [[nodiscard]] const std::deque<node_id>& gone() const { return gone_; }
+  [[nodiscard]] const std::deque<node_id>& gone() const { return gone_ids_; }
 
-  /// Returns up to `count` different living members that `wanted` accepts. It shuffles instead of
-  /// sampling, so it always finds an eligible member.
+  /// Returns up to `count` different living members that `is_eligible` accepts. It shuffles instead
+  /// of sampling, so it always finds an eligible member.
   [[nodiscard]] std::vector<member*> pick(random_source& random, std::size_t count,
-                                          const std::function<bool(const member&)>& wanted);
+                                          const std::function<bool(const member&)>& is_eligible);
 
   /// Equal on two nodes whose tables have the same living members with the same incarnations. A
   /// table does not contain its own node: add that by `digest_of`.
@@ -73,13 +73,13 @@ class member_table {
   [[nodiscard]] static std::uint64_t digest_of(const member_record& record);
 
  private:
-  void enter_live(member& m);
-  void leave_live(member& m);
+  void enter_live(member& peer);
+  void leave_live(member& peer);
 
   boost::unordered_flat_map<node_id, std::unique_ptr<member>, node_id_hash> members_;
   std::unordered_map<address, member*, address_hash> holders_;
   std::vector<member*> live_;
-  std::deque<node_id> gone_;
+  std::deque<node_id> gone_ids_;
   std::uint64_t digest_ = 0;
 };
 

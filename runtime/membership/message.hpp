@@ -26,7 +26,7 @@ struct ping {
 struct ping_request {
   std::uint32_t sequence = 0;
   node_id target;
-  address target_at;
+  address target_address;
   node_id source;
   milliseconds timeout{};
   bool operator==(const ping_request&) const = default;
@@ -53,7 +53,7 @@ struct alive {
 struct suspect {
   node_id subject;
   std::uint64_t incarnation = 0;
-  node_id from;
+  node_id accuser;
   bool operator==(const suspect&) const = default;
 };
 
@@ -61,7 +61,7 @@ struct suspect {
 struct dead {
   node_id subject;
   std::uint64_t incarnation = 0;
-  node_id from;
+  node_id accuser;
   bool operator==(const dead&) const = default;
 };
 
@@ -84,7 +84,7 @@ struct sync_entry {
 /// The whole view of a node. `answer` asks the receiver for its own view.
 struct sync_state {
   node_id source;
-  bool answer = false;
+  bool wants_answer = false;
   std::vector<sync_entry> entries;
   bool operator==(const sync_state&) const = default;
 };
@@ -99,7 +99,7 @@ struct sync_same {
 struct sync_refused {
   member_record source;
   std::uint64_t clock = 0;  // of the sender
-  refusal why = refusal::other;
+  refusal reason = refusal::other;
   bool operator==(const sync_refused&) const = default;
 };
 

@@ -7,9 +7,10 @@ namespace gossamer::membership {
 
 void probe_order::add(const node_id& id, random_source& random) {
   // After the current position, so that it is still probed in this round.
-  const auto at = position_ + static_cast<std::size_t>(random.below(round_.size() - position_ + 1));
+  const auto index =
+      position_ + static_cast<std::size_t>(random.below(round_.size() - position_ + 1));
   round_.push_back(id);
-  std::swap(round_[at], round_.back());
+  std::swap(round_[index], round_.back());
 }
 
 void probe_order::remove(const node_id& id) {

@@ -7,8 +7,8 @@ namespace gossamer::membership {
 
 namespace {
 
-duration scaled(duration d, double factor) {
-  return std::chrono::duration_cast<duration>(d * factor);
+duration scaled(duration interval, double factor) {
+  return std::chrono::duration_cast<duration>(interval * factor);
 }
 
 }  // namespace
@@ -18,46 +18,46 @@ profile default_profile() {
 }
 
 profile fast_profile() {
-  profile p;
-  p.probe_interval = milliseconds(500);
-  p.probe_timeout = milliseconds(200);
-  p.gossip_interval = milliseconds(100);
-  p.sync_interval = seconds(5);
-  p.heal_interval = seconds(5);
-  p.join_retry = milliseconds(500);
-  return p;
+  profile timing;
+  timing.probe_interval = milliseconds(500);
+  timing.probe_timeout = milliseconds(200);
+  timing.gossip_interval = milliseconds(100);
+  timing.sync_interval = seconds(5);
+  timing.heal_interval = seconds(5);
+  timing.join_retry = milliseconds(500);
+  return timing;
 }
 
 profile wan_profile() {
-  profile p;
-  p.probe_interval = seconds(5);
-  p.probe_timeout = seconds(2);
-  p.suspicion_multiplier = 6;
-  p.gossip_interval = milliseconds(500);
-  p.gossip_fanout = 4;
-  p.gossip_to_dead = seconds(60);
-  p.sync_interval = seconds(30);
-  p.heal_interval = seconds(30);
-  p.join_retry = seconds(3);
-  p.leave_linger = seconds(3);
-  return p;
+  profile timing;
+  timing.probe_interval = seconds(5);
+  timing.probe_timeout = seconds(2);
+  timing.suspicion_multiplier = 6;
+  timing.gossip_interval = milliseconds(500);
+  timing.gossip_fanout = 4;
+  timing.gossip_to_dead = seconds(60);
+  timing.sync_interval = seconds(30);
+  timing.heal_interval = seconds(30);
+  timing.join_retry = seconds(3);
+  timing.leave_linger = seconds(3);
+  return timing;
 }
 
-std::size_t retransmits(const profile& p, std::size_t nodes) {
+std::size_t retransmits(const profile& timing, std::size_t nodes) {
   const double digits = std::ceil(std::log10(static_cast<double>(nodes) + 1));
-  return p.retransmit_multiplier * static_cast<std::size_t>(std::max(1.0, digits));
+  return timing.retransmit_multiplier * static_cast<std::size_t>(std::max(1.0, digits));
 }
 
 std::size_t expected_confirmations(std::size_t nodes) {
   return nodes < 3 ? 0 : std::min<std::size_t>(2, nodes - 2);
 }
 
-suspicion_bounds suspicion_times(const profile& p, std::size_t nodes) {
+suspicion_bounds suspicion_times(const profile& timing, std::size_t nodes) {
   const double size = std::log10(static_cast<double>(std::max<std::size_t>(1, nodes)));
-  const double scale = std::min(std::max(1.0, size), p.suspicion_scale_max);
+  const double scale = std::min(std::max(1.0, size), timing.suspicion_scale_max);
   const duration min =
-      scaled(p.probe_interval, static_cast<double>(p.suspicion_multiplier) * scale);
-  return {min, min * static_cast<duration::rep>(p.suspicion_max_multiplier)};
+      scaled(timing.probe_interval, static_cast<double>(timing.suspicion_multiplier) * scale);
+  return {min, min * static_cast<duration::rep>(timing.suspicion_max_multiplier)};
 }
 
 duration suspicion_timeout(suspicion_bounds bounds, std::size_t confirmations,
@@ -68,10 +68,10 @@ duration suspicion_timeout(suspicion_bounds bounds, std::size_t confirmations,
   return std::max(bounds.min, bounds.max - scaled(bounds.max - bounds.min, share));
 }
 
-duration sync_interval(const profile& p, std::size_t nodes) {
-  if (nodes <= 32) return p.sync_interval;
+duration sync_interval(const profile& timing, std::size_t nodes) {
+  if (nodes <= 32) return timing.sync_interval;
   const double steps = std::ceil(std::log2(static_cast<double>(nodes)) - 5);
-  return p.sync_interval * (static_cast<duration::rep>(steps) + 1);
+  return timing.sync_interval * (static_cast<duration::rep>(steps) + 1);
 }
 
 }  // namespace gossamer::membership

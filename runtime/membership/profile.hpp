@@ -53,7 +53,7 @@ struct profile {
 [[nodiscard]] profile wan_profile();
 
 /// How often a rumour is sent in a cluster of `nodes`, including this one.
-[[nodiscard]] std::size_t retransmits(const profile& p, std::size_t nodes);
+[[nodiscard]] std::size_t retransmits(const profile& timing, std::size_t nodes);
 
 /// How many independent confirmations shorten a suspicion to its minimum: min(2, N - 2).
 [[nodiscard]] std::size_t expected_confirmations(std::size_t nodes);
@@ -62,13 +62,13 @@ struct suspicion_bounds {
   duration min{};
   duration max{};
 };
-[[nodiscard]] suspicion_bounds suspicion_times(const profile& p, std::size_t nodes);
+[[nodiscard]] suspicion_bounds suspicion_times(const profile& timing, std::size_t nodes);
 
 /// The length of a suspicion, from its start, with `confirmations` of the `expected` ones.
 [[nodiscard]] duration suspicion_timeout(suspicion_bounds bounds, std::size_t confirmations,
                                          std::size_t expected);
 
 /// Longer in large clusters, because a sync is larger there.
-[[nodiscard]] duration sync_interval(const profile& p, std::size_t nodes);
+[[nodiscard]] duration sync_interval(const profile& timing, std::size_t nodes);
 
 }  // namespace gossamer::membership

@@ -5,9 +5,9 @@
 
 namespace gossamer::membership {
 
-bool member_record::has_tag(node_tag wanted) const {
-  return tag == wanted ||
-         std::find(former_tags.begin(), former_tags.end(), wanted) != former_tags.end();
+bool member_record::has_tag(node_tag candidate) const {
+  return tag == candidate ||
+         std::find(former_tags.begin(), former_tags.end(), candidate) != former_tags.end();
 }
 
 bool booted_after(const member_record& a, const member_record& b) {
@@ -19,8 +19,8 @@ std::uint64_t next_epoch(std::uint64_t persisted, std::uint64_t wall_microsecond
   return persisted > latest ? wall_microseconds : std::max(persisted + 1, wall_microseconds);
 }
 
-std::string_view text_of(status s) {
-  switch (s) {
+std::string_view text_of(status state) {
+  switch (state) {
     case status::alive: return "alive";
     case status::suspect: return "suspect";
     case status::dead: return "dead";
@@ -29,8 +29,8 @@ std::string_view text_of(status s) {
   return "unknown";
 }
 
-std::string_view text_of(refusal why) {
-  switch (why) {
+std::string_view text_of(refusal reason) {
+  switch (reason) {
     case refusal::other: return "other";
     case refusal::clock: return "clock";
     case refusal::epoch: return "epoch";
@@ -40,13 +40,13 @@ std::string_view text_of(refusal why) {
   return "unknown";
 }
 
-bool overrides(status claim, std::uint64_t claim_incarnation, status known,
+bool overrides(status claim, std::uint64_t claim_incarnation, status known_state,
                std::uint64_t known_incarnation) {
-  if (known == status::left) return false;
+  if (known_state == status::left) return false;
   if (claim == status::left) return true;
   if (claim == status::alive) return claim_incarnation > known_incarnation;
-  if (known == status::dead) return false;
-  if (claim == known) return claim_incarnation > known_incarnation;
+  if (known_state == status::dead) return false;
+  if (claim == known_state) return claim_incarnation > known_incarnation;
   if (claim == status::suspect || claim == status::dead) {
     return claim_incarnation >= known_incarnation;
   }

@@ -51,7 +51,7 @@ struct member_record {
   std::uint64_t epoch = 0;
   std::uint64_t incarnation = 0;
   std::string name;
-  address at;
+  address endpoint;
   node_tag tag;
   /// Earlier tags of this boot. The node still serves ids with them.
   boost::container::static_vector<node_tag, former_tags_max> former_tags;
@@ -63,7 +63,7 @@ struct member_record {
 
   bool operator==(const member_record&) const = default;
   /// True if the node may have made an id with this tag.
-  [[nodiscard]] bool has_tag(node_tag wanted) const;
+  [[nodiscard]] bool has_tag(node_tag candidate) const;
 };
 
 /// True if `a` booted after `b`. This is a total order: by epoch, then by id.
@@ -78,7 +78,7 @@ inline constexpr std::chrono::microseconds epoch_ahead_max = std::chrono::years(
 
 /// The state of a member as another node sees it. `left` is final for an id; `dead` is not.
 enum class status : std::uint8_t { alive, suspect, dead, left };
-[[nodiscard]] std::string_view text_of(status s);
+[[nodiscard]] std::string_view text_of(status state);
 
 /// Why a node does not accept another one as a member.
 enum class refusal : std::uint8_t {
@@ -88,14 +88,14 @@ enum class refusal : std::uint8_t {
   versions,  // there is no protocol version that both can read
   full,      // the node has as many members as its limit allows
 };
-[[nodiscard]] std::string_view text_of(refusal why);
+[[nodiscard]] std::string_view text_of(refusal reason);
 
 /// SWIM's precedence rules: true if a claim replaces the known state.
 ///
 /// Left replaces every other state and is never replaced. Alive needs a higher incarnation. Suspect
 /// and dead need an equal or higher one, but a higher one to replace the same state. Suspect never
 /// replaces dead.
-[[nodiscard]] bool overrides(status claim, std::uint64_t claim_incarnation, status known,
+[[nodiscard]] bool overrides(status claim, std::uint64_t claim_incarnation, status known_state,
                              std::uint64_t known_incarnation);
 
 struct node_id_hash {

@@ -10,16 +10,16 @@ void rumours::replace(const node_id& subject, std::string encoded) {
   add({subject, {}}, std::move(encoded));
 }
 
-void rumours::accuse(const node_id& subject, const node_id& from, std::string encoded) {
+void rumours::accuse(const node_id& subject, const node_id& accuser, std::string encoded) {
   // An older "alive" would contradict the accusation.
   if (const auto rumour = items_.find({subject, {}}); rumour != items_.end()) erase(rumour);
-  if (const auto old = items_.find({subject, from}); old != items_.end()) erase(old);
-  add({subject, from}, std::move(encoded));
+  if (const auto old = items_.find({subject, accuser}); old != items_.end()) erase(old);
+  add({subject, accuser}, std::move(encoded));
 }
 
 void rumours::forget(const node_id& subject) {
-  auto at = items_.lower_bound({subject, {}});
-  while (at != items_.end() && at->first.subject == subject) erase(at++);
+  auto entry = items_.lower_bound({subject, {}});
+  while (entry != items_.end() && entry->first.subject == subject) erase(entry++);
 }
 
 void rumours::add(const key& name, std::string encoded) {
@@ -31,35 +31,35 @@ void rumours::add(const key& name, std::string encoded) {
   order_.emplace(placed->second.order, placed);
 }
 
-void rumours::erase(items::iterator at) {
-  order_.erase(at->second.order);
-  items_.erase(at);
+void rumours::erase(items::iterator entry) {
+  order_.erase(entry->second.order);
+  items_.erase(entry);
 }
 
-std::size_t rumours::take(std::string& out, std::size_t size_max, std::size_t count_max,
+std::size_t rumours::take(std::string& output, std::size_t size_max, std::size_t count_max,
                           std::size_t limit) {
-  std::vector<items::iterator> taken;
+  std::vector<items::iterator> sent_entries;
   std::size_t misses = 0;
-  for (const auto& [order, at] : order_) {
-    if (taken.size() == count_max || out.size() >= size_max) break;
-    if (out.size() + at->second.encoded.size() > size_max) {
+  for (const auto& [order, entry] : order_) {
+    if (sent_entries.size() == count_max || output.size() >= size_max) break;
+    if (output.size() + entry->second.encoded.size() > size_max) {
       if (++misses == misses_max) break;  // only a few bytes are free
       continue;
     }
-    out += at->second.encoded;
-    taken.push_back(at);
+    output += entry->second.encoded;
+    sent_entries.push_back(entry);
   }
   // Only now, because changing the order would disturb the loop above.
-  for (const auto at : taken) {
-    auto place = order_.extract(at->second.order);
-    if (++at->second.order.sent >= limit) {
-      items_.erase(at);
+  for (const auto entry : sent_entries) {
+    auto place = order_.extract(entry->second.order);
+    if (++entry->second.order.sent >= limit) {
+      items_.erase(entry);
     } else {
-      place.key() = at->second.order;
+      place.key() = entry->second.order;
       order_.insert(std::move(place));
     }
   }
-  return taken.size();
+  return sent_entries.size();
 }
 
 }  // namespace gossamer::membership

@@ -21,13 +21,13 @@ class rumours {
 
   /// Adds an update about `subject`, which replaces all older rumours about it.
   void replace(const node_id& subject, std::string encoded);
-  /// Adds an accusation by `from`, which replaces only an older one by the same member.
-  void accuse(const node_id& subject, const node_id& from, std::string encoded);
+  /// Adds an accusation by `accuser`, which replaces only an older one by the same member.
+  void accuse(const node_id& subject, const node_id& accuser, std::string encoded);
   void forget(const node_id& subject);
 
-  /// Appends rumours to `out`, up to `size_max` bytes and `count_max` rumours. Each counts as sent
-  /// once more, and is dropped after `limit` times. Returns the number of appended rumours.
-  std::size_t take(std::string& out, std::size_t size_max, std::size_t count_max,
+  /// Appends rumours to `output`, up to `size_max` bytes and `count_max` rumours. Each counts as
+  /// sent once more, and is dropped after `limit` times. Returns the number of appended rumours.
+  std::size_t take(std::string& output, std::size_t size_max, std::size_t count_max,
                    std::size_t limit);
 
   [[nodiscard]] bool empty() const { return items_.empty(); }
@@ -38,7 +38,7 @@ class rumours {
   static constexpr std::size_t misses_max = 8;
   struct key {
     node_id subject;
-    node_id from;  // zero for an update
+    node_id accuser;  // zero for an update
     auto operator<=>(const key&) const = default;
   };
   struct rank {  // sent least often first, then the newest
@@ -53,7 +53,7 @@ class rumours {
   using items = std::map<key, item>;
 
   void add(const key& name, std::string encoded);
-  void erase(items::iterator at);
+  void erase(items::iterator entry);
 
   items items_;
   std::map<rank, items::iterator> order_;

@@ -13,10 +13,10 @@ suspicion::suspicion(const node_id& originator, time_point now, suspicion_bounds
   accusers_.push_back(originator);
 }
 
-bool suspicion::confirm(const node_id& from) {
+bool suspicion::confirm(const node_id& accuser) {
   if (accusers_.size() > expected_) return false;
-  if (std::find(accusers_.begin(), accusers_.end(), from) != accusers_.end()) return false;
-  accusers_.push_back(from);
+  if (std::find(accusers_.begin(), accusers_.end(), accuser) != accusers_.end()) return false;
+  accusers_.push_back(accuser);
   return true;
 }
 

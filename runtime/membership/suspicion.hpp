@@ -22,7 +22,7 @@ class suspicion {
             std::size_t expected);
 
   /// True if this is a new accuser, and its accusation shortens the suspicion.
-  [[nodiscard]] bool confirm(const node_id& from);
+  [[nodiscard]] bool confirm(const node_id& accuser);
   [[nodiscard]] time_point deadline() const;
   [[nodiscard]] time_point started() const { return started_; }
   /// Moves the deadline to `until` or later, whatever the confirmations.

@@ -21,8 +21,8 @@ duration swim::drawn_phase(duration interval) {
       static_cast<duration::rep>(random_.below(static_cast<std::uint64_t>(interval.count()) + 1)));
 }
 
-swim::swim(settings s, random_source& random, time_point now)
-    : settings_(std::move(s)),
+swim::swim(settings config, random_source& random, time_point now)
+    : settings_(std::move(config)),
       random_(random),
       wall_microseconds_(settings_.wall_microseconds),
       wall_read_at_(now),
@@ -35,7 +35,7 @@ swim::swim(settings s, random_source& random, time_point now)
   self_.epoch = settings_.epoch;
   self_.name = settings_.name.substr(0, name_bytes_max);
   if (self_.name.empty()) self_.name = self_.id.text();
-  self_.at = settings_.at;
+  self_.endpoint = settings_.endpoint;
   self_.tag = settings_.tag.value_or(
       node_tag{static_cast<std::uint32_t>(random.below(node_tag_max + 1ULL))});
   self_.versions = settings_.versions;
@@ -43,23 +43,23 @@ swim::swim(settings s, random_source& random, time_point now)
 }
 
 actions swim::start(time_point now) {
-  const profile& p = settings_.timing;
+  const profile& timing = settings_.timing;
   running_ = true;
   wake_ = never;
   // Random phases, so that nodes that start together do not send together.
-  probe_at_ = now + drawn_phase(p.probe_interval);
-  sync_at_ = now + drawn_phase(p.sync_interval);
-  heal_at_ = now + drawn_phase(p.heal_interval);
+  probe_at_ = now + drawn_phase(timing.probe_interval);
+  sync_at_ = now + drawn_phase(timing.sync_interval);
+  heal_at_ = now + drawn_phase(timing.heal_interval);
   if (settings_.hold_time > duration::zero()) absent_at_ = now + absent_interval;
   join_at_ = now;
   run_join(now);
-  return finish(now);
+  return take_actions(now);
 }
 
 actions swim::tick(time_point now, std::uint64_t wall_microseconds) {
   read_clock(now, wall_microseconds);
-  if (!running_) return name_wait_ ? await_name(now) : finish(now);
-  judge_pause(now);
+  if (!running_) return name_wait_ ? await_name(now) : take_actions(now);
+  detect_pause(now);
   wake_ = never;
   run_leave(now);
   // Before the probes: members whose time is over must not be probed again.
@@ -70,44 +70,45 @@ actions swim::tick(time_point now, std::uint64_t wall_microseconds) {
   run_sync(now);
   run_heal(now);
   probe_absent(now);
-  return finish(now);
+  return take_actions(now);
 }
 
-actions swim::receive(time_point now, const address& from, std::string_view payload, channel via) {
-  if (!running_ && !name_wait_) return finish(now);
-  const std::size_t max = via == channel::datagram ? datagram_payload_max : link_payload_max;
+actions swim::receive(time_point now, const address& source, std::string_view payload,
+                      channel transport) {
+  if (!running_ && !name_wait_) return take_actions(now);
+  const std::size_t max = transport == channel::datagram ? datagram_payload_max : link_payload_max;
   const auto decoded = decode(payload, self_.versions, max);
   if (!decoded) {
     ++(decoded.error() == errc::wrong_version ? counters_.wrong_version : counters_.malformed);
-    return finish(now);
+    return take_actions(now);
   }
   counters_.skipped_messages += decoded->skipped_count;
-  const arrival in{from, via, decoded->version};
-  for (const message& m : decoded->messages) handle(m, in, now);
-  return finish(now);
+  const arrival origin{source, transport, decoded->version};
+  for (const message& content : decoded->messages) handle(content, origin, now);
+  return take_actions(now);
 }
 
-void swim::handle(const message& m, const arrival& in, time_point now) {
-  if (!running_) return hear_name_holder(m);
+void swim::handle(const message& content, const arrival& origin, time_point now) {
+  if (!running_) return hear_name_holder(content);
   const bool whole_view =
-      std::holds_alternative<sync_offer>(m) || std::holds_alternative<sync_state>(m) ||
-      std::holds_alternative<sync_same>(m) || std::holds_alternative<sync_refused>(m);
-  if (whole_view && in.via == channel::datagram) {
+      std::holds_alternative<sync_offer>(content) || std::holds_alternative<sync_state>(content) ||
+      std::holds_alternative<sync_same>(content) || std::holds_alternative<sync_refused>(content);
+  if (whole_view && origin.transport == channel::datagram) {
     ++counters_.misplaced;
     return;
   }
-  std::visit([&](const auto& known) { on(known, in, now); }, m);
+  std::visit([&](const auto& alternative) { on(alternative, origin, now); }, content);
 }
 
-actions swim::finish(time_point now) {
+actions swim::take_actions(time_point now) {
   if (running_ && !rumours_.empty()) run_gossip(now);
   if (running_) shorten_probe(now);
   // An overdue tick stays overdue until it is called, so that a pause can be noticed. But if
   // something becomes due earlier than planned, such as a confirmed suspicion, `wake_` is now and
   // not in the past.
   if (wake_ >= now) wake_ = std::max(next_wake(), now);
-  out_.wake = wake_;
-  return std::exchange(out_, {});
+  actions_.wake = wake_;
+  return std::exchange(actions_, {});
 }
 
 time_point swim::next_wake() const {
@@ -118,8 +119,8 @@ time_point swim::next_wake() const {
     wake = std::min(wake, probe_->indirect_at);
   }
   if (!expiries_.empty()) wake = std::min(wake, expiries_.begin()->first);
-  for (const auto& [sequence, r] : relays_) {
-    wake = std::min(wake, r.nacked ? r.forget_at : r.nack_at);
+  for (const auto& [sequence, pending] : relays_) {
+    wake = std::min(wake, pending.nacked ? pending.forget_at : pending.nack_at);
   }
   return wake;
 }
@@ -128,11 +129,11 @@ time_point swim::pause_deadline() const {
   return wake_ == never || !running_ ? never : wake_ + 2 * settings_.timing.probe_interval;
 }
 
-void swim::judge_pause(time_point now) {
+void swim::detect_pause(time_point now) {
   if (now <= pause_deadline()) return;
   ++counters_.pauses;
   distrust_view(now);
-  tell(notice_kind::paused, self_);
+  notify(notice_kind::paused, self_);
 }
 
 /// This node was cut off. So missing answers and refutations say nothing about the other members.
@@ -144,82 +145,82 @@ void swim::distrust_view(time_point now) {
   const time_point until = now + health_.scaled(settings_.timing.probe_interval);
   const auto deadlines = std::exchange(expiries_, {});
   for (const auto& [deadline, id] : deadlines) {
-    member* m = table_.find(id);
-    m->suspected->defer(until);
-    expiries_.emplace(m->suspected->deadline(), id);
+    member* peer = table_.find(id);
+    peer->suspected->defer(until);
+    expiries_.emplace(peer->suspected->deadline(), id);
   }
 }
 
 actions swim::link_heard(time_point now, const node_id& id) {
-  member* m = table_.find(id);
-  if (!running_ || m == nullptr) return finish(now);
-  m->link_heard_at = now;
-  m->refuses = false;
-  std::erase(broken_, id);
-  if (m->state == status::suspect) {
+  member* peer = table_.find(id);
+  if (!running_ || peer == nullptr) return take_actions(now);
+  peer->link_heard_at = now;
+  peer->refuses = false;
+  std::erase(broken_links_, id);
+  if (peer->state == status::suspect) {
     ++counters_.vetoes;
     // The bytes refute the suspicion, so stop spreading it.
     rumours_.forget(id);
-    change_state(*m, status::alive, now);
-    tell(notice_kind::recovered, m->record);
+    change_state(*peer, status::alive, now);
+    notify(notice_kind::recovered, peer->record);
   }
-  return finish(now);
+  return take_actions(now);
 }
 
 actions swim::seeds_resolved(time_point now, std::vector<address> seeds) {
   settings_.seeds = std::move(seeds);
   if (running_ && !joined_) join_at_ = now;
-  return finish(now);
+  return take_actions(now);
 }
 
 std::vector<node_id> swim::with_tag(node_tag tag) const {
-  std::vector<node_id> found;
-  if (self_.has_tag(tag)) found.push_back(self_.id);
-  for (const member* m : table_.live()) {
-    if (m->record.has_tag(tag)) found.push_back(m->record.id);
+  std::vector<node_id> nodes;
+  if (self_.has_tag(tag)) nodes.push_back(self_.id);
+  for (const member* peer : table_.live()) {
+    if (peer->record.has_tag(tag)) nodes.push_back(peer->record.id);
   }
-  return found;
+  return nodes;
 }
 
 std::uint64_t swim::digest() const {
   return table_.digest() ^ member_table::digest_of(self_);
 }
 
-void swim::reply(const arrival& in, const std::string& encoded) {
-  if (in.via == channel::link) {
-    out_.reliables.push_back({in.from, begin_packet(in.version) + encoded});
+void swim::reply(const arrival& origin, const std::string& encoded) {
+  if (origin.transport == channel::link) {
+    actions_.reliables.push_back({origin.source, begin_packet(origin.version) + encoded});
   } else {
-    post(in.from, packet_with_rumours(in.version, encoded));
+    post(origin.source, packet_with_rumours(origin.version, encoded));
   }
 }
 
-void swim::post(const address& to, std::string payload) {
-  out_.datagrams.push_back({to, std::move(payload)});
+void swim::post(const address& destination, std::string payload) {
+  actions_.datagrams.push_back({destination, std::move(payload)});
 }
 
-void swim::post_reliable(const address& to, std::uint8_t version, const message& m) {
-  out_.reliables.push_back({to, begin_packet(version) + encode(m)});
+void swim::post_reliable(const address& destination, std::uint8_t version, const message& content) {
+  actions_.reliables.push_back({destination, begin_packet(version) + encode(content)});
 }
 
-void swim::tell(notice_kind kind, const member_record& about) {
-  out_.notices.push_back({kind, about, {}, {}});
+void swim::notify(notice_kind kind, const member_record& subject) {
+  actions_.notices.push_back({kind, subject, {}, {}});
 }
 
 /// For notices that unknown nodes can provoke: reports each kind and reason at most every 10 s.
-void swim::tell_rarely(notice n, time_point now) {
-  const auto [told, first] = told_at_.try_emplace({n.kind, n.why}, now);
-  if (!first && now - told->second < seconds(10)) return;
-  told->second = now;
-  out_.notices.push_back(std::move(n));
+void swim::notify_rarely(notice report, time_point now) {
+  const auto [entry, first] = notified_at_.try_emplace({report.kind, report.reason}, now);
+  if (!first && now - entry->second < seconds(10)) return;
+  entry->second = now;
+  actions_.notices.push_back(std::move(report));
 }
 
-std::uint8_t swim::version_for(const member& m) const {
-  return self_.versions.version_for(m.record.versions);
+std::uint8_t swim::version_for(const member& peer) const {
+  return self_.versions.version_for(peer.record.versions);
 }
 
 /// The version for a node that may read any: each of this node's in turn, because the other node
 /// ignores those that it does not know.
-std::uint8_t swim::next_guess() {
+std::uint8_t swim::guess_version() {
   const int count = self_.versions.max - self_.versions.min + 1;
   return static_cast<std::uint8_t>(self_.versions.min + guesses_++ % count);
 }

@@ -45,7 +45,7 @@ namespace gossamer::membership {
 
 struct settings {
   std::string name;
-  address at;
+  address endpoint;
   /// `epoch` comes from `next_epoch`, and `wall_microseconds` is the wall time of that call.
   std::uint64_t epoch = 0;
   std::uint64_t wall_microseconds = 0;
@@ -78,14 +78,14 @@ class swim {
 
   /// `random` must outlive the object. It also determines the node's id, so a real node must use
   /// the kernel's.
-  swim(settings s, random_source& random, time_point now);
+  swim(settings config, random_source& random, time_point now);
 
   [[nodiscard]] actions start(time_point now);
   /// `wall_microseconds` is the wall time of now. A clock that was wrong at boot may be right now.
   [[nodiscard]] actions tick(time_point now, std::uint64_t wall_microseconds);
-  /// `payload` is a datagram from `from`, or a message on the link to the node at `from`.
-  [[nodiscard]] actions receive(time_point now, const address& from, std::string_view payload,
-                                channel via);
+  /// `payload` is a datagram from `source`, or a message on the link to the node at `source`.
+  [[nodiscard]] actions receive(time_point now, const address& source, std::string_view payload,
+                                channel transport);
   /// Call it when bytes arrive on the link from `id`, which shows that it is alive.
   [[nodiscard]] actions link_heard(time_point now, const node_id& id);
   /// Call it when the link to `id` breaks. The next probe goes to that member, at once if possible,
@@ -101,7 +101,7 @@ class swim {
   /// Nothing listens at this address. If it is a member's, probes of that member neither change
   /// this node's health nor depend on it. If it is a seed, a node that has not joined tries the
   /// next one at once, so that dead seeds do not make it serve alone.
-  [[nodiscard]] actions connection_refused(time_point now, const address& at);
+  [[nodiscard]] actions connection_refused(time_point now, const address& endpoint);
 
   /// If no `tick` comes until this time, this node was paused.
   [[nodiscard]] time_point pause_deadline() const;
@@ -125,7 +125,9 @@ class swim {
   [[nodiscard]] std::span<member* const> live() const { return table_.live(); }
   [[nodiscard]] const member* find(const node_id& id) const { return table_.find(id); }
   /// The latest boot that claimed this address, in any state.
-  [[nodiscard]] const member* holder(const address& at) const { return table_.holder(at); }
+  [[nodiscard]] const member* holder(const address& endpoint) const {
+    return table_.holder(endpoint);
+  }
   /// Members that have left or died lately.
   [[nodiscard]] const std::deque<node_id>& gone() const { return table_.gone(); }
   /// The living members that may have made an id with this tag, including this node.
@@ -162,25 +164,25 @@ class swim {
     bool nacked = false;
   };
   struct arrival {  // the origin of the current message
-    address from;
-    channel via = channel::datagram;
+    address source;
+    channel transport = channel::datagram;
     std::uint8_t version = 1;
   };
 
   // swim.cpp: entries, timers, output
-  [[nodiscard]] actions finish(time_point now);
+  [[nodiscard]] actions take_actions(time_point now);
   [[nodiscard]] time_point next_wake() const;
   [[nodiscard]] duration drawn_phase(duration interval);
-  void judge_pause(time_point now);
+  void detect_pause(time_point now);
   void distrust_view(time_point now);
-  void handle(const message& m, const arrival& in, time_point now);
-  void reply(const arrival& in, const std::string& encoded);
-  void post(const address& to, std::string payload);
-  void post_reliable(const address& to, std::uint8_t version, const message& m);
-  void tell(notice_kind kind, const member_record& about);
-  void tell_rarely(notice n, time_point now);
-  [[nodiscard]] std::uint8_t version_for(const member& m) const;
-  [[nodiscard]] std::uint8_t next_guess();
+  void handle(const message& content, const arrival& origin, time_point now);
+  void reply(const arrival& origin, const std::string& encoded);
+  void post(const address& destination, std::string payload);
+  void post_reliable(const address& destination, std::uint8_t version, const message& content);
+  void notify(notice_kind kind, const member_record& subject);
+  void notify_rarely(notice report, time_point now);
+  [[nodiscard]] std::uint8_t version_for(const member& peer) const;
+  [[nodiscard]] std::uint8_t guess_version();
   [[nodiscard]] std::string packet_with_rumours(std::uint8_t version, std::string_view first);
   void spread_self();
 
@@ -190,11 +192,11 @@ class swim {
   [[nodiscard]] std::chrono::microseconds clock_ahead(std::uint64_t wall_microseconds,
                                                       time_point now) const;
   [[nodiscard]] static bool differs_too_much(std::chrono::microseconds ahead);
-  [[nodiscard]] std::optional<refusal> fault_of(const member_record& r, time_point now) const;
-  [[nodiscard]] std::optional<refusal> objection(const sync_offer& m, time_point now) const;
-  void refuse(const member_record& r, refusal why, time_point now,
+  [[nodiscard]] std::optional<refusal> fault_of(const member_record& record, time_point now) const;
+  [[nodiscard]] std::optional<refusal> objection(const sync_offer& offer, time_point now) const;
+  void refuse(const member_record& record, refusal reason, time_point now,
               std::chrono::microseconds clock_ahead = {});
-  void on(const sync_refused& m, const arrival& in, time_point now);
+  void on(const sync_refused& incoming, const arrival& origin, time_point now);
 
   // swim_probe.cpp: failure detection
   void run_probe(time_point now);
@@ -204,61 +206,61 @@ class swim {
   [[nodiscard]] std::optional<node_id> next_target();
   void ask_relays();
   void run_relays(time_point now);
-  void send_ping(const member& m, std::uint32_t sequence);
+  void send_ping(const member& peer, std::uint32_t sequence);
   void check_twin();
   void yield_name(time_point now);
   void forget_members(time_point now);
   [[nodiscard]] actions await_name(time_point now);
-  void hear_name_holder(const message& m);
-  void on(const ping& m, const arrival& in, time_point now);
-  void on(const ping_request& m, const arrival& in, time_point now);
-  void on(const ack& m, const arrival& in, time_point now);
-  void on(const nack& m, const arrival& in, time_point now);
-  void answer_stranger(const ping& m, const arrival& in, time_point now);
+  void hear_name_holder(const message& incoming);
+  void on(const ping& incoming, const arrival& origin, time_point now);
+  void on(const ping_request& incoming, const arrival& origin, time_point now);
+  void on(const ack& incoming, const arrival& origin, time_point now);
+  void on(const nack& incoming, const arrival& origin, time_point now);
+  void answer_stranger(const ping& incoming, const arrival& origin, time_point now);
 
   // swim_rules.cpp: what this node believes about others
-  void on(const alive& m, const arrival& in, time_point now);
-  void on(const suspect& m, const arrival& in, time_point now);
-  void on(const dead& m, const arrival& in, time_point now);
-  [[nodiscard]] bool acceptable(const member_record& r, time_point now);
-  void hear_alive(const member_record& r, const arrival& in, time_point now);
-  void meet(const member_record& r, const arrival& in, time_point now);
-  void retire(member& m, time_point now);
-  void renew_member(member& m, const member_record& r, time_point now);
-  void accuse(member& m, std::uint64_t incarnation, const node_id& from, time_point now);
-  void correct(const member& gone, std::uint64_t incarnation, const arrival& in);
+  void on(const alive& incoming, const arrival& origin, time_point now);
+  void on(const suspect& incoming, const arrival& origin, time_point now);
+  void on(const dead& incoming, const arrival& origin, time_point now);
+  [[nodiscard]] bool acceptable(const member_record& record, time_point now);
+  void hear_alive(const member_record& record, const arrival& origin, time_point now);
+  void add_member(const member_record& record, const arrival& origin, time_point now);
+  void retire(member& peer, time_point now);
+  void renew_member(member& peer, const member_record& record, time_point now);
+  void accuse(member& peer, std::uint64_t incarnation, const node_id& accuser, time_point now);
+  void report_gone(const member& peer, std::uint64_t incarnation, const arrival& origin);
   void run_suspicions(time_point now);
-  void declare(member& m, status state, const node_id& from, time_point now);
-  void change_state(member& m, status state, time_point now);
-  [[nodiscard]] bool vetoed(const member& m, time_point now) const;
-  [[nodiscard]] bool absurd_jump(std::uint64_t claimed, std::uint64_t known);
+  void declare(member& peer, status state, const node_id& accuser, time_point now);
+  void change_state(member& peer, status state, time_point now);
+  [[nodiscard]] bool has_live_link(const member& peer, time_point now) const;
+  [[nodiscard]] bool absurd_jump(std::uint64_t claimed, std::uint64_t current);
 
   // swim_self.cpp: what others believe about this node
   /// True if this node refuted the accusation.
-  bool accused(std::uint64_t incarnation, const arrival& in);
+  bool refute(std::uint64_t incarnation, const arrival& origin);
   void raise_incarnation(std::uint64_t above);
-  void contest_address(const member_record& r, time_point now);
+  void contest_address(const member_record& record, time_point now);
   void renew_self(time_point now);
-  void settle_labels(const member& m, time_point now);
+  void resolve_tag_and_name(const member& peer, time_point now);
   void change_tag();
   void begin_leave(time_point now);
   void run_leave(time_point now);
 
   // swim_sync.cpp: whole views
   void run_sync(time_point now);
-  void unsettle(time_point now);
+  void speed_up_syncs(time_point now);
   void run_heal(time_point now);
   void probe_absent(time_point now);
-  void learn_of_dead(const sync_entry& e, time_point now);
+  void learn_of_dead(const sync_entry& entry, time_point now);
   void run_join(time_point now);
   void run_gossip(time_point now);
-  void offer_to(const address& to, std::uint8_t version, time_point now);
+  void offer_to(const address& destination, std::uint8_t version, time_point now);
   void offer_to_random_seed(time_point now);
-  [[nodiscard]] sync_state whole_view(bool answer, time_point now) const;
-  void on(const sync_offer& m, const arrival& in, time_point now);
-  void on(const sync_state& m, const arrival& in, time_point now);
-  void on(const sync_same& m, const arrival& in, time_point now);
-  void merge(const sync_entry& e, const node_id& source, const arrival& in, time_point now);
+  [[nodiscard]] sync_state whole_view(bool wants_answer, time_point now) const;
+  void on(const sync_offer& offer, const arrival& origin, time_point now);
+  void on(const sync_state& view, const arrival& origin, time_point now);
+  void on(const sync_same& incoming, const arrival& origin, time_point now);
+  void merge(const sync_entry& entry, const node_id& sender, const arrival& origin, time_point now);
   void set_joined();
   [[nodiscard]] bool may_answer_offer(time_point now);
 
@@ -272,11 +274,12 @@ class swim {
   local_health health_;
   probe_order order_;
   counters counters_;
-  actions out_;
+  actions actions_;
 
   std::optional<probe> probe_;
-  std::vector<node_id> broken_;  // living members whose link broke, and that were not probed since
-  bool out_of_turn_ = false;     // the last probe was for a broken link
+  std::vector<node_id>
+      broken_links_;          // living members whose link broke, and that were not probed since
+  bool out_of_turn_ = false;  // the last probe was for a broken link
   std::map<std::uint32_t, relay> relays_;
   std::set<std::pair<time_point, node_id>> expiries_;  // of suspicions
   std::uint32_t sequence_ = 0;
@@ -291,7 +294,7 @@ class swim {
   std::uint32_t twin_sequence_ = 0;
   struct name_wait {
     node_id holder;
-    address at;
+    address endpoint;
     std::uint8_t version = 0;
     std::vector<address> members{};  // some of before
     std::size_t unanswered = 0;      // pings in a row
@@ -305,14 +308,14 @@ class swim {
   std::optional<time_point> renewed_at_;
   std::uint64_t contested_epoch_ = 0;  // of the latest boot that others know at this address
   std::optional<time_point> stranger_at_;
-  std::map<std::pair<notice_kind, refusal>, time_point> told_at_;
+  std::map<std::pair<notice_kind, refusal>, time_point> notified_at_;
 
   time_point wake_ = never;
   time_point probe_at_ = never;
   time_point gossip_at_ = never;
   time_point last_gossip_;
   time_point sync_at_ = never;
-  time_point unsettled_until_;
+  time_point fast_syncs_until_;
   time_point heal_at_ = never;
   time_point absent_at_ = never;
   std::size_t absent_probes_ = 0;

@@ -34,9 +34,9 @@ bool swim::differs_too_much(microseconds ahead) {
 }
 
 /// Why this node cannot accept a record, whoever passes it on.
-std::optional<refusal> swim::fault_of(const member_record& r, time_point now) const {
-  if (!self_.versions.overlaps(r.versions)) return refusal::versions;
-  if (r.epoch > wall_at(now) + static_cast<std::uint64_t>(epoch_ahead_max.count())) {
+std::optional<refusal> swim::fault_of(const member_record& record, time_point now) const {
+  if (!self_.versions.overlaps(record.versions)) return refusal::versions;
+  if (record.epoch > wall_at(now) + static_cast<std::uint64_t>(epoch_ahead_max.count())) {
     return refusal::epoch;
   }
   return std::nullopt;
@@ -45,32 +45,34 @@ std::optional<refusal> swim::fault_of(const member_record& r, time_point now) co
 /// Why this node does not accept the sender of an offer. Only strangers are judged by their clock,
 /// because a membership does not end when a clock steps. Both nodes get the same result, so neither
 /// becomes a member of the other.
-std::optional<refusal> swim::objection(const sync_offer& m, time_point now) const {
-  if (table_.find(m.source.id) != nullptr) return std::nullopt;
-  if (differs_too_much(clock_ahead(m.clock, now))) return refusal::clock;
+std::optional<refusal> swim::objection(const sync_offer& offer, time_point now) const {
+  if (table_.find(offer.source.id) != nullptr) return std::nullopt;
+  if (differs_too_much(clock_ahead(offer.clock, now))) return refusal::clock;
   if (table_.live().size() >= member_table::members_max) return refusal::full;
-  return fault_of(m.source, now);
+  return fault_of(offer.source, now);
 }
 
-/// Counts and reports that this node does not accept `r`.
-void swim::refuse(const member_record& r, refusal why, time_point now, microseconds clock_ahead) {
-  switch (why) {
+/// Counts and reports that this node does not accept `record`.
+void swim::refuse(const member_record& record, refusal reason, time_point now,
+                  microseconds clock_ahead) {
+  switch (reason) {
     case refusal::clock: ++counters_.wrong_clock; break;
     case refusal::epoch: ++counters_.absurd_epoch; break;
     case refusal::versions: ++counters_.incompatible; break;
     case refusal::full: ++counters_.table_full; break;
     case refusal::other: break;
   }
-  tell_rarely({notice_kind::refused, r, why, std::chrono::duration_cast<seconds>(clock_ahead)},
-              now);
+  notify_rarely(
+      {notice_kind::refused, record, reason, std::chrono::duration_cast<seconds>(clock_ahead)},
+      now);
 }
 
 /// Another node does not accept this one. There is nothing to do but to report it: this node offers
 /// syncs until one is accepted.
-void swim::on(const sync_refused& m, const arrival&, time_point now) {
+void swim::on(const sync_refused& incoming, const arrival&, time_point now) {
   ++counters_.refused_by_others;
-  const auto ahead = std::chrono::duration_cast<seconds>(clock_ahead(m.clock, now));
-  tell_rarely({notice_kind::refused_by, m.source, m.why, ahead}, now);
+  const auto ahead = std::chrono::duration_cast<seconds>(clock_ahead(incoming.clock, now));
+  notify_rarely({notice_kind::refused_by, incoming.source, incoming.reason, ahead}, now);
 }
 
 }  // namespace gossamer::membership

@@ -24,12 +24,13 @@ void swim::end_probe(time_point now) {
   probe_.reset();
   if (ended.acked) return;
   ++counters_.probes_failed;
-  member* m = table_.find(ended.target);
+  member* peer = table_.find(ended.target);
   // If the target's machine refused a connection, or all relays sent a nack, this node can hear
   // others, and the target is to blame.
-  if (m == nullptr || !m->refuses) health_.worsen(ended.relays == 0 ? 1 : ended.nacks_missing);
-  if (m == nullptr || !m->is_live()) return;
-  accuse(*m, m->record.incarnation, self_.id, now);
+  if (peer == nullptr || !peer->refuses)
+    health_.worsen(ended.relays == 0 ? 1 : ended.nacks_missing);
+  if (peer == nullptr || !peer->is_live()) return;
+  accuse(*peer, peer->record.incarnation, self_.id, now);
 }
 
 void swim::begin_probe(time_point now) {
@@ -50,127 +51,131 @@ void swim::begin_probe(time_point now) {
 /// target that refuses connections, and members with a broken link need not wait after an ack.
 void swim::shorten_probe(time_point now) {
   if (!probe_ || health_.score() == 0) return;
-  const profile& p = settings_.timing;
+  const profile& timing = settings_.timing;
   if (probe_->acked) {
-    if (!broken_.empty()) probe_at_ = std::min(probe_at_, probe_->sent_at + p.probe_interval);
+    if (!broken_links_.empty())
+      probe_at_ = std::min(probe_at_, probe_->sent_at + timing.probe_interval);
     return;
   }
   const member* const target = table_.find(probe_->target);
   if (target == nullptr || !target->refuses) return;
   // The relays keep their time, because the target may refuse only this node.
   probe_->indirect_at =
-      std::min(probe_->indirect_at, std::max(now, probe_->sent_at + p.probe_timeout));
-  probe_at_ = std::min(probe_at_, probe_->indirect_at + (p.probe_interval - p.probe_timeout));
+      std::min(probe_->indirect_at, std::max(now, probe_->sent_at + timing.probe_timeout));
+  probe_at_ =
+      std::min(probe_at_, probe_->indirect_at + (timing.probe_interval - timing.probe_timeout));
 }
 
 /// Members with a broken link come first, but only every second time. So a link that breaks again
 /// and again does not take all probes.
 std::optional<node_id> swim::next_target() {
-  out_of_turn_ = !out_of_turn_ && !broken_.empty();
+  out_of_turn_ = !out_of_turn_ && !broken_links_.empty();
   if (!out_of_turn_) return order_.next(random_);
-  const node_id id = broken_.front();
-  broken_.erase(broken_.begin());
+  const node_id id = broken_links_.front();
+  broken_links_.erase(broken_links_.begin());
   return id;
 }
 
 actions swim::link_broken(time_point now, const node_id& id) {
-  member* m = table_.find(id);
-  if (!running_ || leaving_ || m == nullptr || !m->is_live()) return finish(now);
-  m->link_heard_at.reset();  // these bytes came before the break
-  if (std::find(broken_.begin(), broken_.end(), id) == broken_.end()) broken_.push_back(id);
+  member* peer = table_.find(id);
+  if (!running_ || leaving_ || peer == nullptr || !peer->is_live()) return take_actions(now);
+  peer->link_heard_at.reset();  // these bytes came before the break
+  if (std::find(broken_links_.begin(), broken_links_.end(), id) == broken_links_.end())
+    broken_links_.push_back(id);
   const bool waits = probe_ && !probe_->acked;
   if (!waits && !out_of_turn_) probe_at_ = now;
-  return finish(now);
+  return take_actions(now);
 }
 
 /// A ping to a suspect carries the suspicion, so that the suspect can refute it.
-void swim::send_ping(const member& m, std::uint32_t sequence) {
-  std::string first = encode(ping{sequence, m.record.id, self_.id});
-  if (m.state == status::suspect) {
-    first += encode(suspect{m.record.id, m.record.incarnation, self_.id});
+void swim::send_ping(const member& peer, std::uint32_t sequence) {
+  std::string first = encode(ping{sequence, peer.record.id, self_.id});
+  if (peer.state == status::suspect) {
+    first += encode(suspect{peer.record.id, peer.record.incarnation, self_.id});
   }
-  post(m.record.at, packet_with_rumours(version_for(m), first));
+  post(peer.record.endpoint, packet_with_rumours(version_for(peer), first));
 }
 
 void swim::ask_relays() {
   probe_->indirect_sent = true;
   const member* target = table_.find(probe_->target);
   if (target == nullptr || !target->is_live()) return;
-  const auto usable = [&](const member& m) {
-    return m.state == status::alive && m.record.id != probe_->target && !m.record.leaving &&
-           !m.refuses;
+  const auto usable = [&](const member& peer) {
+    return peer.state == status::alive && peer.record.id != probe_->target &&
+           !peer.record.leaving && !peer.refuses;
   };
-  const profile& p = settings_.timing;
-  const auto timeout =
-      std::chrono::duration_cast<milliseconds>(health_.scaled(p.probe_timeout) * p.relay_share);
-  const std::size_t wanted = size() < 3 ? 0 : std::min(p.relays, size() - 2);
-  for (const member* m : table_.pick(random_, wanted, usable)) {
-    const ping_request request{probe_->sequence, probe_->target, target->record.at, self_.id,
+  const profile& timing = settings_.timing;
+  const auto timeout = std::chrono::duration_cast<milliseconds>(
+      health_.scaled(timing.probe_timeout) * timing.relay_share);
+  const std::size_t count_max = size() < 3 ? 0 : std::min(timing.relays, size() - 2);
+  for (const member* peer : table_.pick(random_, count_max, usable)) {
+    const ping_request request{probe_->sequence, probe_->target, target->record.endpoint, self_.id,
                                std::min(timeout, relay_timeout_max)};
-    post(m->record.at, packet_with_rumours(version_for(*m), encode(request)));
+    post(peer->record.endpoint, packet_with_rumours(version_for(*peer), encode(request)));
     ++probe_->relays;
   }
   probe_->nacks_missing = probe_->relays;
   if (settings_.link_pings) {
-    post_reliable(target->record.at, version_for(*target),
+    post_reliable(target->record.endpoint, version_for(*target),
                   ping{probe_->sequence, probe_->target, self_.id});
   }
 }
 
 void swim::run_relays(time_point now) {
-  for (auto at = relays_.begin(); at != relays_.end();) {
-    relay& r = at->second;
-    if (!r.nacked && now >= r.nack_at) {
-      r.nacked = true;
-      post(r.origin, packet_with_rumours(r.version, encode(nack{r.origin_sequence})));
+  for (auto entry = relays_.begin(); entry != relays_.end();) {
+    relay& pending = entry->second;
+    if (!pending.nacked && now >= pending.nack_at) {
+      pending.nacked = true;
+      post(pending.origin,
+           packet_with_rumours(pending.version, encode(nack{pending.origin_sequence})));
     }
-    at = now >= r.forget_at ? relays_.erase(at) : std::next(at);
+    entry = now >= pending.forget_at ? relays_.erase(entry) : std::next(entry);
   }
 }
 
-void swim::on(const ping& m, const arrival& in, time_point now) {
-  if (m.source == self_.id || unwell_) return;
-  if (m.target == m.source) {
+void swim::on(const ping& incoming, const arrival& origin, time_point now) {
+  if (incoming.source == self_.id || unwell_) return;
+  if (incoming.target == incoming.source) {
     if (leaving_) return;
     // A stranger must first pass the checks of a sync.
-    if (table_.find(m.source) != nullptr) reply(in, encode(alive{self_}));
-    return answer_stranger(m, in, now);
+    if (table_.find(incoming.source) != nullptr) reply(origin, encode(alive{self_}));
+    return answer_stranger(incoming, origin, now);
   }
-  if (m.target != self_.id) {
+  if (incoming.target != self_.id) {
     ++counters_.wrong_target;
     if (joined_) {
-      reply(in, encode(alive{self_}));
+      reply(origin, encode(alive{self_}));
     } else {
-      answer_stranger(m, in, now);  // which may not accept this node
+      answer_stranger(incoming, origin, now);  // which may not accept this node
     }
     return;
   }
-  reply(in, encode(ack{m.sequence, self_.id}));
-  answer_stranger(m, in, now);
+  reply(origin, encode(ack{incoming.sequence, self_.id}));
+  answer_stranger(incoming, origin, now);
 }
 
 /// Handles a ping from a node that is not a living member here. The node does not know this, so
 /// tell it.
-void swim::answer_stranger(const ping& m, const arrival& in, time_point now) {
-  const member* source = table_.find(m.source);
-  if (source == nullptr) {
+void swim::answer_stranger(const ping& incoming, const arrival& origin, time_point now) {
+  const member* sender = table_.find(incoming.source);
+  if (sender == nullptr) {
     // Anyone can send a ping from an unknown id, so limit the answers.
     if (stranger_at_ && now - *stranger_at_ < seconds(1)) return;
     stranger_at_ = now;
-    offer_to(in.from, in.version, now);
+    offer_to(origin.source, origin.version, now);
     return;
   }
-  if (source->is_live()) return;
-  const member* holder = table_.holder(source->record.at);
-  if (holder != nullptr && holder != source) {
-    reply(in, encode(alive{holder->record}));
+  if (sender->is_live()) return;
+  const member* holder = table_.holder(sender->record.endpoint);
+  if (holder != nullptr && holder != sender) {
+    reply(origin, encode(alive{holder->record}));
     return;
   }
-  const node_id from = source->state == status::left ? m.source : self_.id;
-  reply(in, encode(dead{m.source, source->record.incarnation, from}));
+  const node_id accuser = sender->state == status::left ? incoming.source : self_.id;
+  reply(origin, encode(dead{incoming.source, sender->record.incarnation, accuser}));
 }
 
-void swim::on(const ping_request& m, const arrival& in, time_point now) {
+void swim::on(const ping_request& incoming, const arrival& origin, time_point now) {
   // Until this node joins, it cannot be a relay: the request is for an earlier boot.
   if (!joined_ || relays_.size() >= relays_max) {
     ++counters_.relays_refused;
@@ -178,26 +183,26 @@ void swim::on(const ping_request& m, const arrival& in, time_point now) {
   }
   const std::uint32_t sequence = ++sequence_;
   // Late acks are still passed on after the nack, for three times the timeout.
-  relays_[sequence] = {in.from,  m.sequence,      in.version,
-                       m.target, now + m.timeout, now + 3 * m.timeout};
-  const member* known = table_.find(m.target);
-  if (known != nullptr && known->is_live()) {
-    send_ping(*known, sequence);
+  relays_[sequence] = {origin.source,   incoming.sequence,      origin.version,
+                       incoming.target, now + incoming.timeout, now + 3 * incoming.timeout};
+  const member* peer = table_.find(incoming.target);
+  if (peer != nullptr && peer->is_live()) {
+    send_ping(*peer, sequence);
   } else {
-    const std::string first = encode(ping{sequence, m.target, self_.id});
-    post(m.target_at, packet_with_rumours(next_guess(), first));
+    const std::string first = encode(ping{sequence, incoming.target, self_.id});
+    post(incoming.target_address, packet_with_rumours(guess_version(), first));
   }
 }
 
-void swim::on(const ack& m, const arrival& in, time_point now) {
-  if (twin_ && m.sequence == twin_sequence_ && m.source == *twin_) {
+void swim::on(const ack& incoming, const arrival& origin, time_point now) {
+  if (twin_ && incoming.sequence == twin_sequence_ && incoming.source == *twin_) {
     return yield_name(now);
   }
-  if (probe_ && m.sequence == probe_->sequence && m.source == probe_->target) {
+  if (probe_ && incoming.sequence == probe_->sequence && incoming.source == probe_->target) {
     if (probe_->acked) return;
     probe_->acked = true;
     health_.improve();
-    const bool direct = in.via == channel::datagram;
+    const bool direct = origin.transport == channel::datagram;
     if (member* const target = table_.find(probe_->target)) {
       target->refuses = false;
       // Once relays have been asked, the ack may have come by one of them.
@@ -206,18 +211,19 @@ void swim::on(const ack& m, const arrival& in, time_point now) {
     link_only_in_a_row_ = direct ? 0 : link_only_in_a_row_ + 1;
     if (!direct) ++counters_.acks_by_link;
     if (direct && probe_->indirect_sent) ++counters_.acks_by_relay;
-    if (link_only_in_a_row_ == 5) tell_rarely({notice_kind::udp_blocked, self_, {}, {}}, now);
+    if (link_only_in_a_row_ == 5) notify_rarely({notice_kind::udp_blocked, self_, {}, {}}, now);
     return;
   }
-  const auto relayed = relays_.find(m.sequence);
-  if (relayed == relays_.end() || relayed->second.target != m.source) return;
-  const relay r = relayed->second;
+  const auto relayed = relays_.find(incoming.sequence);
+  if (relayed == relays_.end() || relayed->second.target != incoming.source) return;
+  const relay pending = relayed->second;
   relays_.erase(relayed);
-  post(r.origin, packet_with_rumours(r.version, encode(ack{r.origin_sequence, m.source})));
+  post(pending.origin,
+       packet_with_rumours(pending.version, encode(ack{pending.origin_sequence, incoming.source})));
 }
 
-void swim::on(const nack& m, const arrival&, time_point) {
-  if (probe_ && m.sequence == probe_->sequence && probe_->nacks_missing > 0) {
+void swim::on(const nack& incoming, const arrival&, time_point) {
+  if (probe_ && incoming.sequence == probe_->sequence && probe_->nacks_missing > 0) {
     --probe_->nacks_missing;
   }
 }

@@ -3,227 +3,228 @@
 
 namespace gossamer::membership {
 
-void swim::on(const alive& m, const arrival& in, time_point now) {
-  hear_alive(m.record, in, now);
+void swim::on(const alive& incoming, const arrival& origin, time_point now) {
+  hear_alive(incoming.record, origin, now);
 }
 
-bool swim::acceptable(const member_record& r, time_point now) {
-  const auto why = fault_of(r, now);
-  if (why) refuse(r, *why, now);
-  return !why;
+bool swim::acceptable(const member_record& record, time_point now) {
+  const auto reason = fault_of(record, now);
+  if (reason) refuse(record, *reason, now);
+  return !reason;
 }
 
-void swim::hear_alive(const member_record& r, const arrival& in, time_point now) {
-  if (r.id == self_.id) {
-    if (r.incarnation > self_.incarnation) accused(r.incarnation, in);
+void swim::hear_alive(const member_record& record, const arrival& origin, time_point now) {
+  if (record.id == self_.id) {
+    if (record.incarnation > self_.incarnation) refute(record.incarnation, origin);
     return;
   }
-  if (!acceptable(r, now)) return;
-  if (r.at == self_.at) {
-    contest_address(r, now);
+  if (!acceptable(record, now)) return;
+  if (record.endpoint == self_.endpoint) {
+    contest_address(record, now);
     return;
   }
-  member* known = table_.find(r.id);
-  if (known == nullptr) {
-    meet(r, in, now);
+  member* peer = table_.find(record.id);
+  if (peer == nullptr) {
+    add_member(record, origin, now);
     return;
   }
-  if (absurd_jump(r.incarnation, known->record.incarnation)) return;
-  if (!overrides(status::alive, r.incarnation, known->state, known->record.incarnation)) return;
-  renew_member(*known, r, now);
+  if (absurd_jump(record.incarnation, peer->record.incarnation)) return;
+  if (!overrides(status::alive, record.incarnation, peer->state, peer->record.incarnation)) return;
+  renew_member(*peer, record, now);
 }
 
 /// Adds a new member. If another boot has its address, the later boot gets the address, at once and
 /// for good.
-void swim::meet(const member_record& r, const arrival& in, time_point now) {
+void swim::add_member(const member_record& record, const arrival& origin, time_point now) {
   // Until this node joins, datagrams are for an earlier boot at its address. Their senders have not
   // accepted this node, and perhaps never will.
-  if (!joined_ && in.via == channel::datagram) return;
-  member* holder = table_.holder(r.at);
-  if (holder != nullptr && !booted_after(r, holder->record)) {
+  if (!joined_ && origin.transport == channel::datagram) return;
+  member* holder = table_.holder(record.endpoint);
+  if (holder != nullptr && !booted_after(record, holder->record)) {
     ++counters_.stale_epoch;
     const std::string claim = encode(alive{holder->record});
     // Only the node itself must learn this. Others that pass on old rumours need no answer.
-    if (in.from == r.at) {
-      reply(in, claim);
-    } else if (in.via == channel::link) {
+    if (origin.source == record.endpoint) {
+      reply(origin, claim);
+    } else if (origin.transport == channel::link) {
       // The new node may be running with a clock that was behind, and perhaps only this node
       // remembers the other boot.
-      post(r.at, begin_packet(self_.versions.version_for(r.versions)) + claim);
+      post(record.endpoint, begin_packet(self_.versions.version_for(record.versions)) + claim);
     }
     return;
   }
   if (holder != nullptr && holder->state != status::left) retire(*holder, now);
-  member* m = table_.insert(r, now);
-  if (m == nullptr) {
-    refuse(r, refusal::full, now);
+  member* peer = table_.insert(record, now);
+  if (peer == nullptr) {
+    refuse(record, refusal::full, now);
     return;
   }
-  order_.add(r.id, random_);
-  unsettle(now);
-  tell(notice_kind::up, r);
-  if (!quiet_) rumours_.replace(r.id, encode(alive{r}));
-  settle_labels(*m, now);
+  order_.add(record.id, random_);
+  speed_up_syncs(now);
+  notify(notice_kind::up, record);
+  if (!quiet_) rumours_.replace(record.id, encode(alive{record}));
+  resolve_tag_and_name(*peer, now);
 }
 
 /// Ends a member because a later boot has its address.
-void swim::retire(member& m, time_point now) {
-  rumours_.forget(m.record.id);
-  change_state(m, status::left, now);
-  tell(notice_kind::replaced, m.record);
+void swim::retire(member& peer, time_point now) {
+  rumours_.forget(peer.record.id);
+  change_state(peer, status::left, now);
+  notify(notice_kind::replaced, peer.record);
 }
 
 /// Takes over a newer record of a known member, which shows that the member is alive.
-void swim::renew_member(member& m, const member_record& r, time_point now) {
-  const status before = m.state;
-  member_record seen_as = m.record;
-  seen_as.incarnation = r.incarnation;
+void swim::renew_member(member& peer, const member_record& record, time_point now) {
+  const status before = peer.state;
+  member_record previous = peer.record;
+  previous.incarnation = record.incarnation;
   // A higher incarnation alone is no change for the layers above.
-  const bool changed = seen_as != r;
-  if (m.record.at != r.at && table_.holder(r.at) != nullptr) {
-    const member* holder = table_.holder(r.at);
-    if (!booted_after(r, holder->record)) return;
+  const bool changed = previous != record;
+  if (peer.record.endpoint != record.endpoint && table_.holder(record.endpoint) != nullptr) {
+    const member* holder = table_.holder(record.endpoint);
+    if (!booted_after(record, holder->record)) return;
   }
-  change_state(m, status::alive, now);
-  table_.update(m, r);
+  change_state(peer, status::alive, now);
+  table_.update(peer, record);
   if (before == status::dead) {
-    order_.add(r.id, random_);
-    tell(notice_kind::up, r);
+    order_.add(record.id, random_);
+    notify(notice_kind::up, record);
   } else if (before == status::suspect) {
-    tell(notice_kind::recovered, r);
+    notify(notice_kind::recovered, record);
   }
-  if (changed) tell(notice_kind::updated, r);
-  rumours_.replace(r.id, encode(alive{r}));
-  settle_labels(m, now);
+  if (changed) notify(notice_kind::updated, record);
+  rumours_.replace(record.id, encode(alive{record}));
+  resolve_tag_and_name(peer, now);
 }
 
-void swim::on(const suspect& m, const arrival& in, time_point now) {
-  if (m.subject == self_.id) {
-    accused(m.incarnation, in);
+void swim::on(const suspect& incoming, const arrival& origin, time_point now) {
+  if (incoming.subject == self_.id) {
+    refute(incoming.incarnation, origin);
     return;
   }
-  member* known = table_.find(m.subject);
-  if (known == nullptr) {
+  member* peer = table_.find(incoming.subject);
+  if (peer == nullptr) {
     ++counters_.unknown_subject;
     return;
   }
-  if (absurd_jump(m.incarnation, known->record.incarnation)) return;
+  if (absurd_jump(incoming.incarnation, peer->record.incarnation)) return;
   // A sync over a link may contain old suspicions, and needs no correction.
-  if (!known->is_live() && in.via == channel::datagram) {
-    correct(*known, m.incarnation, in);
+  if (!peer->is_live() && origin.transport == channel::datagram) {
+    report_gone(*peer, incoming.incarnation, origin);
     return;
   }
-  accuse(*known, m.incarnation, m.from, now);
+  accuse(*peer, incoming.incarnation, incoming.accuser, now);
 }
 
 /// Corrects a node that still suspects a member that is dead here. That node has missed the
 /// updates, and no other node will confirm its suspicion.
-void swim::correct(const member& gone, std::uint64_t incarnation, const arrival& in) {
-  if (incarnation > gone.record.incarnation) return;
-  const node_id from = gone.state == status::left ? gone.record.id : self_.id;
-  reply(in, encode(dead{gone.record.id, gone.record.incarnation, from}));
+void swim::report_gone(const member& peer, std::uint64_t incarnation, const arrival& origin) {
+  if (incarnation > peer.record.incarnation) return;
+  const node_id accuser = peer.state == status::left ? peer.record.id : self_.id;
+  reply(origin, encode(dead{peer.record.id, peer.record.incarnation, accuser}));
 }
 
-/// Handles an accusation of `m` by `from`, which begins a suspicion or confirms one.
-void swim::accuse(member& m, std::uint64_t incarnation, const node_id& from, time_point now) {
-  if (m.state == status::suspect && incarnation == m.record.incarnation) {
-    const time_point before = m.suspected->deadline();
-    if (!m.suspected->confirm(from)) return;
-    expiries_.erase({before, m.record.id});
-    expiries_.emplace(m.suspected->deadline(), m.record.id);
-    rumours_.accuse(m.record.id, from, encode(suspect{m.record.id, incarnation, from}));
+/// Handles an accusation of `peer` by `accuser`, which begins a suspicion or confirms one.
+void swim::accuse(member& peer, std::uint64_t incarnation, const node_id& accuser, time_point now) {
+  if (peer.state == status::suspect && incarnation == peer.record.incarnation) {
+    const time_point before = peer.suspected->deadline();
+    if (!peer.suspected->confirm(accuser)) return;
+    expiries_.erase({before, peer.record.id});
+    expiries_.emplace(peer.suspected->deadline(), peer.record.id);
+    rumours_.accuse(peer.record.id, accuser, encode(suspect{peer.record.id, incarnation, accuser}));
     return;
   }
-  if (!overrides(status::suspect, incarnation, m.state, m.record.incarnation)) return;
-  if (vetoed(m, now)) {
+  if (!overrides(status::suspect, incarnation, peer.state, peer.record.incarnation)) return;
+  if (has_live_link(peer, now)) {
     ++counters_.vetoes;
     return;
   }
   ++counters_.suspicions;
-  const bool is_new = m.state == status::alive;
-  change_state(m, status::alive, now);  // ends an older suspicion
-  member_record record = m.record;
+  const bool is_new = peer.state == status::alive;
+  change_state(peer, status::alive, now);  // ends an older suspicion
+  member_record record = peer.record;
   record.incarnation = incarnation;
-  table_.update(m, record);
-  change_state(m, status::suspect, now);
-  m.suspected.emplace(from, now, suspicion_times(settings_.timing, size()),
-                      expected_confirmations(size()));
-  expiries_.emplace(m.suspected->deadline(), m.record.id);
-  if (is_new) tell(notice_kind::suspected, m.record);
-  rumours_.accuse(m.record.id, from, encode(suspect{m.record.id, incarnation, from}));
+  table_.update(peer, record);
+  change_state(peer, status::suspect, now);
+  peer.suspected.emplace(accuser, now, suspicion_times(settings_.timing, size()),
+                         expected_confirmations(size()));
+  expiries_.emplace(peer.suspected->deadline(), peer.record.id);
+  if (is_new) notify(notice_kind::suspected, peer.record);
+  rumours_.accuse(peer.record.id, accuser, encode(suspect{peer.record.id, incarnation, accuser}));
 }
 
 void swim::run_suspicions(time_point now) {
   while (!expiries_.empty() && expiries_.begin()->first <= now) {
-    member* m = table_.find(expiries_.begin()->second);
-    if (!unwell_ && !vetoed(*m, now)) {
-      declare(*m, status::dead, self_.id, now);
+    member* peer = table_.find(expiries_.begin()->second);
+    if (!unwell_ && !has_live_link(*peer, now)) {
+      declare(*peer, status::dead, self_.id, now);
       continue;
     }
     if (!unwell_) ++counters_.vetoes;
     expiries_.erase(expiries_.begin());
-    m->suspected->defer(now + settings_.timing.probe_interval);
-    expiries_.emplace(m->suspected->deadline(), m->record.id);
+    peer->suspected->defer(now + settings_.timing.probe_interval);
+    expiries_.emplace(peer->suspected->deadline(), peer->record.id);
   }
 }
 
-void swim::on(const dead& m, const arrival& in, time_point now) {
-  const bool by_itself = m.from == m.subject;
-  if (m.subject == self_.id) {
+void swim::on(const dead& incoming, const arrival& origin, time_point now) {
+  const bool has_left = incoming.accuser == incoming.subject;
+  if (incoming.subject == self_.id) {
     if (leaving_ || unwell_) return;
-    if (by_itself) {
+    if (has_left) {
       // `left` is final for an id, so this node needs a new one.
       renew_self(now);
-    } else if (accused(m.incarnation, in)) {
-      offer_to(in.from, in.version,
+    } else if (refute(incoming.incarnation, origin)) {
+      offer_to(origin.source, origin.version,
                now);  // others thought this node dead, so it has missed updates
     }
     return;
   }
-  member* known = table_.find(m.subject);
-  if (known == nullptr) {
+  member* peer = table_.find(incoming.subject);
+  if (peer == nullptr) {
     ++counters_.unknown_subject;
     return;
   }
-  if (absurd_jump(m.incarnation, known->record.incarnation)) return;
-  const status claim = by_itself ? status::left : status::dead;
-  if (!overrides(claim, m.incarnation, known->state, known->record.incarnation)) return;
-  if (claim == status::dead && vetoed(*known, now)) {
+  if (absurd_jump(incoming.incarnation, peer->record.incarnation)) return;
+  const status claim = has_left ? status::left : status::dead;
+  if (!overrides(claim, incoming.incarnation, peer->state, peer->record.incarnation)) return;
+  if (claim == status::dead && has_live_link(*peer, now)) {
     ++counters_.vetoes;
     // Tell the member that others think it dead, so that it can refute.
-    post_reliable(known->record.at, version_for(*known), m);
+    post_reliable(peer->record.endpoint, version_for(*peer), incoming);
     return;
   }
-  declare(*known, claim, m.from, now);
+  declare(*peer, claim, incoming.accuser, now);
 }
 
-void swim::declare(member& m, status state, const node_id& from, time_point now) {
+void swim::declare(member& peer, status state, const node_id& accuser, time_point now) {
   if (state == status::dead) ++counters_.deaths;
-  change_state(m, state, now);
-  tell(state == status::left ? notice_kind::left : notice_kind::down, m.record);
-  rumours_.replace(m.record.id, encode(dead{m.record.id, m.record.incarnation, from}));
+  change_state(peer, state, now);
+  notify(state == status::left ? notice_kind::left : notice_kind::down, peer.record);
+  rumours_.replace(peer.record.id, encode(dead{peer.record.id, peer.record.incarnation, accuser}));
 }
 
-void swim::change_state(member& m, status state, time_point now) {
-  if (m.suspected) expiries_.erase({m.suspected->deadline(), m.record.id});
-  const bool was_live = m.is_live();
-  table_.set_state(m, state, now);
-  if (was_live && !m.is_live()) {
-    order_.remove(m.record.id);
-    std::erase(broken_, m.record.id);
+void swim::change_state(member& peer, status state, time_point now) {
+  if (peer.suspected) expiries_.erase({peer.suspected->deadline(), peer.record.id});
+  const bool was_live = peer.is_live();
+  table_.set_state(peer, state, now);
+  if (was_live && !peer.is_live()) {
+    order_.remove(peer.record.id);
+    std::erase(broken_links_, peer.record.id);
   }
-  if (was_live != m.is_live()) unsettle(now);
+  if (was_live != peer.is_live()) speed_up_syncs(now);
 }
 
 /// True if bytes have arrived on the member's link within the time of one probe and its timeout.
 /// Then it is alive, whatever others say.
-bool swim::vetoed(const member& m, time_point now) const {
-  const profile& p = settings_.timing;
-  return m.link_heard_at && now - *m.link_heard_at <= p.probe_interval + p.probe_timeout;
+bool swim::has_live_link(const member& peer, time_point now) const {
+  const profile& timing = settings_.timing;
+  return peer.link_heard_at &&
+         now - *peer.link_heard_at <= timing.probe_interval + timing.probe_timeout;
 }
 
-bool swim::absurd_jump(std::uint64_t claimed, std::uint64_t known) {
-  if (claimed <= known || claimed - known <= incarnation_jump_max) return false;
+bool swim::absurd_jump(std::uint64_t claimed, std::uint64_t current) {
+  if (claimed <= current || claimed - current <= incarnation_jump_max) return false;
   ++counters_.absurd_incarnation;
   return true;
 }

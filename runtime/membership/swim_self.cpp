@@ -9,14 +9,14 @@ namespace gossamer::membership {
 /// Handles a claim that this node is suspect or dead, or that it has an incarnation that it never
 /// had. It ignores accusations that are older than its last refutation, because answering those
 /// causes storms.
-bool swim::accused(std::uint64_t incarnation, const arrival& in) {
+bool swim::refute(std::uint64_t incarnation, const arrival& origin) {
   if (leaving_ || unwell_ || incarnation < self_.incarnation) return false;
   if (absurd_jump(incarnation, self_.incarnation)) return false;
   ++counters_.refutations;
   health_.worsen(1);
   raise_incarnation(incarnation);
-  tell(notice_kind::refuted, self_);
-  if (in.via == channel::link) reply(in, encode(alive{self_}));
+  notify(notice_kind::refuted, self_);
+  if (origin.transport == channel::link) reply(origin, encode(alive{self_}));
   return true;
 }
 
@@ -28,30 +28,31 @@ void swim::raise_incarnation(std::uint64_t above) {
 }
 
 actions swim::unwell(time_point now, bool is_unwell) {
-  if (std::exchange(unwell_, is_unwell) == is_unwell || !running_ || leaving_) return finish(now);
+  if (std::exchange(unwell_, is_unwell) == is_unwell || !running_ || leaving_)
+    return take_actions(now);
   // The others may not have sent updates to a node that seemed dead.
   distrust_view(now);
   if (!unwell_) {
     raise_incarnation(self_.incarnation);
     sync_at_ = now;
   }
-  return finish(now);
+  return take_actions(now);
 }
 
 /// Another boot claims this node's address. An earlier boot has ended, and does not matter. A later
 /// boot means that this node's clock was behind when it booted, so this node takes an epoch after
 /// that of the other boot.
-void swim::contest_address(const member_record& r, time_point now) {
+void swim::contest_address(const member_record& record, time_point now) {
   if (leaving_ || unwell_) return;
-  if (booted_after(self_, r)) {
+  if (booted_after(self_, record)) {
     ++counters_.stale_epoch;
     return;
   }
   // Remember this epoch even if there is no renewal now. Any earlier epoch would lead to another
   // renewal.
-  contested_epoch_ = std::max(contested_epoch_, r.epoch);
+  contested_epoch_ = std::max(contested_epoch_, record.epoch);
   if (renewed_at_ && now - *renewed_at_ < seconds(10)) {
-    tell_rarely({notice_kind::address_contest, r, {}, {}}, now);
+    notify_rarely({notice_kind::address_contest, record, {}, {}}, now);
     return;
   }
   renew_self(now);
@@ -63,23 +64,23 @@ void swim::renew_self(time_point now) {
   self_.id = {random_.next() | 1U, random_.next()};
   self_.epoch = next_epoch(std::max(self_.epoch, contested_epoch_), wall_at(now));
   self_.incarnation = 0;
-  tell(notice_kind::renewed, self_);
+  notify(notice_kind::renewed, self_);
   spread_self();
   // This node is now the later boot, even if it was the earlier one before.
-  for (const member* m : table_.live()) settle_labels(*m, now);
+  for (const member* peer : table_.live()) resolve_tag_and_name(*peer, now);
   if (!joined_) join_at_ = now;
 }
 
 /// If another member has the same tag or name, the later boot gives way.
-void swim::settle_labels(const member& m, time_point now) {
-  const member_record& r = m.record;
-  const bool later = booted_after(self_, r);
-  if (later && r.tag == self_.tag) change_tag();
-  if (r.name != self_.name || leaving_) return;
+void swim::resolve_tag_and_name(const member& peer, time_point now) {
+  const member_record& record = peer.record;
+  const bool later = booted_after(self_, record);
+  if (later && record.tag == self_.tag) change_tag();
+  if (record.name != self_.name || leaving_) return;
   if (later) {
-    if (!settings_.is_replacement || r.at.ip != self_.at.ip) twin_ = r.id;
+    if (!settings_.is_replacement || record.endpoint.ip != self_.endpoint.ip) twin_ = record.id;
   } else {
-    tell_rarely({notice_kind::name_conflict, r, {}, {}}, now);
+    notify_rarely({notice_kind::name_conflict, record, {}, {}}, now);
   }
 }
 
@@ -91,7 +92,7 @@ void swim::change_tag() {
     self_.tag = {static_cast<std::uint32_t>(random_.below(node_tag_max + 1ULL))};
   } while (self_.tag == former.back() || with_tag(self_.tag).size() > 1);
   raise_incarnation(self_.incarnation);
-  tell(notice_kind::tag_changed, self_);
+  notify(notice_kind::tag_changed, self_);
 }
 
 actions swim::set_metadata(time_point now, std::string metadata) {
@@ -100,7 +101,7 @@ actions swim::set_metadata(time_point now, std::string metadata) {
     self_.metadata = std::move(metadata);
     raise_incarnation(self_.incarnation);
   }
-  return finish(now);
+  return take_actions(now);
 }
 
 actions swim::drain(time_point now) {
@@ -108,13 +109,14 @@ actions swim::drain(time_point now) {
     self_.leaving = true;
     raise_incarnation(self_.incarnation);
   }
-  return finish(now);
+  return take_actions(now);
 }
 
 actions swim::leave(time_point now) {
-  if (std::exchange(name_wait_, std::nullopt) && !running_) tell(notice_kind::left_cluster, self_);
+  if (std::exchange(name_wait_, std::nullopt) && !running_)
+    notify(notice_kind::left_cluster, self_);
   begin_leave(now);
-  return finish(now);
+  return take_actions(now);
 }
 
 void swim::begin_leave(time_point now) {
@@ -125,8 +127,8 @@ void swim::begin_leave(time_point now) {
   rumours_.replace(self_.id, notice);
   // Gossip is most likely to miss a member in a small cluster, where this reaches all of them.
   const std::size_t direct_count = std::min(live().size(), retransmits(settings_.timing, size()));
-  for (const member* m : live().first(direct_count))
-    post(m->record.at, begin_packet(version_for(*m)) + notice);
+  for (const member* peer : live().first(direct_count))
+    post(peer->record.endpoint, begin_packet(version_for(*peer)) + notice);
   leave_at_ = now + settings_.timing.leave_linger;
   probe_at_ = sync_at_ = heal_at_ = absent_at_ = join_at_ = never;
   probe_.reset();
@@ -137,11 +139,11 @@ void swim::run_leave(time_point now) {
   leave_at_ = never;
   running_ = false;
   if (name_wait_) forget_members(now);
-  tell(notice_kind::left_cluster, self_);
+  notify(notice_kind::left_cluster, self_);
 }
 
 actions swim::rejoin(time_point now) {
-  if (!leaving_) return finish(now);
+  if (!leaving_) return take_actions(now);
   leaving_ = joined_ = false;
   self_.leaving = false;
   leave_at_ = never;

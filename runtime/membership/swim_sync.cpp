@@ -9,69 +9,71 @@ namespace gossamer::membership {
 /// Sends rumours to a few members, and to one that died recently, so that it can refute if it is
 /// alive.
 void swim::run_gossip(time_point now) {
-  const profile& p = settings_.timing;
-  gossip_at_ = std::max(gossip_at_ == never ? now : gossip_at_, last_gossip_ + p.gossip_interval);
+  const profile& timing = settings_.timing;
+  gossip_at_ =
+      std::max(gossip_at_ == never ? now : gossip_at_, last_gossip_ + timing.gossip_interval);
   if (now < gossip_at_) return;
   last_gossip_ = now;
-  gossip_at_ = now + p.gossip_interval;
+  gossip_at_ = now + timing.gossip_interval;
   const auto anybody = [](const member&) { return true; };
   std::string payload;
-  for (const member* m : table_.pick(random_, p.gossip_fanout, anybody)) {
-    payload = packet_with_rumours(version_for(*m), {});
+  for (const member* peer : table_.pick(random_, timing.gossip_fanout, anybody)) {
+    payload = packet_with_rumours(version_for(*peer), {});
     // Only the version byte: there are no rumours left.
     if (payload.size() == 1) return;
-    post(m->record.at, payload);
+    post(peer->record.endpoint, payload);
   }
-  const auto& gone = table_.gone();
-  if (gone.empty() || payload.size() <= 1) return;
-  const member* dead_one = table_.find(gone[random_.below(gone.size())]);
-  if (dead_one->state == status::dead && now - dead_one->since < p.gossip_to_dead) {
-    post(dead_one->record.at, std::move(payload));
+  const auto& gone_ids = table_.gone();
+  if (gone_ids.empty() || payload.size() <= 1) return;
+  const member* dead_member = table_.find(gone_ids[random_.below(gone_ids.size())]);
+  if (dead_member->state == status::dead && now - dead_member->since < timing.gossip_to_dead) {
+    post(dead_member->record.endpoint, std::move(payload));
   }
 }
 
-void swim::offer_to(const address& to, std::uint8_t version, time_point now) {
+void swim::offer_to(const address& destination, std::uint8_t version, time_point now) {
   if (unwell_) return;
-  post_reliable(to, version, sync_offer{self_, digest(), wall_at(now)});
+  post_reliable(destination, version, sync_offer{self_, digest(), wall_at(now)});
 }
 
 void swim::run_sync(time_point now) {
   if (now < sync_at_) return;
-  const profile& p = settings_.timing;
-  sync_at_ = now + (now < unsettled_until_ ? p.sync_interval : sync_interval(p, size()));
-  for (const member* m : table_.pick(random_, 1, [](const member&) { return true; })) {
-    offer_to(m->record.at, version_for(*m), now);
+  const profile& timing = settings_.timing;
+  sync_at_ = now + (now < fast_syncs_until_ ? timing.sync_interval : sync_interval(timing, size()));
+  for (const member* peer : table_.pick(random_, 1, [](const member&) { return true; })) {
+    offer_to(peer->record.endpoint, version_for(*peer), now);
   }
 }
 
 /// Call it when a member joins or goes. Updates from syncs are not passed on. So if most members of
 /// a large cluster learn the updates by syncs, the rumour may miss a few. Therefore syncs are as
 /// frequent as in a small cluster for a while.
-void swim::unsettle(time_point now) {
-  const duration often = settings_.timing.sync_interval;
-  unsettled_until_ = now + 3 * often;
-  if (sync_at_ != never && sync_at_ > now + often) sync_at_ = now + drawn_phase(often);
+void swim::speed_up_syncs(time_point now) {
+  const duration interval = settings_.timing.sync_interval;
+  fast_syncs_until_ = now + 3 * interval;
+  if (sync_at_ != never && sync_at_ > now + interval) sync_at_ = now + drawn_phase(interval);
 }
 
 /// Offers a sync to one dead member and to one seed. This never stops, so that a partition heals
 /// even if one side has forgotten the other.
 void swim::run_heal(time_point now) {
   if (now < heal_at_) return;
-  const profile& p = settings_.timing;
-  heal_at_ = now + p.heal_interval / 2 +
+  const profile& timing = settings_.timing;
+  heal_at_ = now + timing.heal_interval / 2 +
              duration(static_cast<duration::rep>(
-                 random_.below(static_cast<std::uint64_t>(p.heal_interval.count()))));
-  table_.forget(now, p.dead_memory, p.dead_memory_max);
+                 random_.below(static_cast<std::uint64_t>(timing.heal_interval.count()))));
+  table_.forget(now, timing.dead_memory, timing.dead_memory_max);
   // Addresses behind names may change while the node runs.
-  if (heal_round_++ % 3 == 0) tell(notice_kind::resolve_seeds, self_);
-  std::vector<const member*> dead_ones;
+  if (heal_round_++ % 3 == 0) notify(notice_kind::resolve_seeds, self_);
+  std::vector<const member*> dead_members;
   for (const node_id& id : table_.gone()) {
-    const member* m = table_.find(id);
-    if (m->state == status::dead && table_.holder(m->record.at) == m) dead_ones.push_back(m);
+    const member* peer = table_.find(id);
+    if (peer->state == status::dead && table_.holder(peer->record.endpoint) == peer)
+      dead_members.push_back(peer);
   }
-  if (!dead_ones.empty()) {
-    const member& one = *dead_ones[random_.below(dead_ones.size())];
-    offer_to(one.record.at, version_for(one), now);
+  if (!dead_members.empty()) {
+    const member& dead_member = *dead_members[random_.below(dead_members.size())];
+    offer_to(dead_member.record.endpoint, version_for(dead_member), now);
   }
   offer_to_random_seed(now);
 }
@@ -84,23 +86,24 @@ void swim::probe_absent(time_point now) {
   if (unwell_) return;
   std::vector<address> absent = settings_.seeds;
   for (const node_id& id : table_.gone()) {
-    const member& m = *table_.find(id);
-    const bool is_expected = m.state == status::dead && now - m.since < settings_.hold_time;
-    if (is_expected && std::ranges::count(absent, m.record.at) == 0) absent.push_back(m.record.at);
+    const member& peer = *table_.find(id);
+    const bool is_expected = peer.state == status::dead && now - peer.since < settings_.hold_time;
+    if (is_expected && std::ranges::count(absent, peer.record.endpoint) == 0)
+      absent.push_back(peer.record.endpoint);
   }
-  std::erase_if(absent, [this](const address& at) {
-    const member* const holder = table_.holder(at);
-    return at == self_.at || (holder != nullptr && holder->is_live());
+  std::erase_if(absent, [this](const address& endpoint) {
+    const member* const holder = table_.holder(endpoint);
+    return endpoint == self_.endpoint || (holder != nullptr && holder->is_live());
   });
   for (std::size_t left = std::min(absent.size(), absent_probes_max); left != 0; --left) {
-    const address& to = absent[absent_probes_++ % absent.size()];
-    const member* const m = table_.holder(to);
-    std::string packet = begin_packet(m == nullptr ? self_.versions.min : version_for(*m));
+    const address& destination = absent[absent_probes_++ % absent.size()];
+    const member* const peer = table_.holder(destination);
+    std::string packet = begin_packet(peer == nullptr ? self_.versions.min : version_for(*peer));
     // The accusation comes first, so that the answer has its refutation.
-    if (m != nullptr && m->state == status::dead) {
-      packet += encode(suspect{m->record.id, m->record.incarnation, self_.id});
+    if (peer != nullptr && peer->state == status::dead) {
+      packet += encode(suspect{peer->record.id, peer->record.incarnation, self_.id});
     }
-    post(to, packet + encode(ping{0, self_.id, self_.id}));
+    post(destination, packet + encode(ping{0, self_.id, self_.id}));
   }
 }
 
@@ -109,9 +112,10 @@ void swim::offer_to_random_seed(time_point now) {
   for (const address& seed : settings_.seeds) {
     if (std::ranges::count(refusing_seeds_, seed) != 0) continue;
     const member* holder = table_.holder(seed);
-    if (seed != self_.at && (holder == nullptr || !holder->is_live())) unknown.push_back(seed);
+    if (seed != self_.endpoint && (holder == nullptr || !holder->is_live()))
+      unknown.push_back(seed);
   }
-  if (!unknown.empty()) offer_to(unknown[random_.below(unknown.size())], next_guess(), now);
+  if (!unknown.empty()) offer_to(unknown[random_.below(unknown.size())], guess_version(), now);
 }
 
 void swim::run_join(time_point now) {
@@ -128,25 +132,25 @@ void swim::run_join(time_point now) {
   offer_to_random_seed(now);
 }
 
-actions swim::connection_refused(time_point now, const address& at) {
-  const auto is_left = [this](const address& seed) {
-    return seed != self_.at && std::ranges::count(refusing_seeds_, seed) == 0;
+actions swim::connection_refused(time_point now, const address& endpoint) {
+  const auto is_untried = [this](const address& seed) {
+    return seed != self_.endpoint && std::ranges::count(refusing_seeds_, seed) == 0;
   };
-  if (member* const m = table_.holder(at)) m->refuses = true;
+  if (member* const peer = table_.holder(endpoint)) peer->refuses = true;
   const bool joins = running_ && !joined_ && table_.live().empty();
-  if (joins && is_left(at) && std::ranges::count(settings_.seeds, at) != 0) {
-    refusing_seeds_.push_back(at);
-    follows_refusal_ = std::ranges::any_of(settings_.seeds, is_left);
+  if (joins && is_untried(endpoint) && std::ranges::count(settings_.seeds, endpoint) != 0) {
+    refusing_seeds_.push_back(endpoint);
+    follows_refusal_ = std::ranges::any_of(settings_.seeds, is_untried);
     if (follows_refusal_) join_at_ = now;
   }
-  return finish(now);
+  return take_actions(now);
 }
 
 void swim::set_joined() {
   if (joined_) return;
   refusing_seeds_.clear();
   joined_ = true;
-  tell(notice_kind::joined, self_);
+  notify(notice_kind::joined, self_);
 }
 
 bool swim::may_answer_offer(time_point now) {
@@ -162,96 +166,100 @@ bool swim::may_answer_offer(time_point now) {
   return true;
 }
 
-void swim::on(const sync_offer& m, const arrival& in, time_point now) {
-  if (m.source.id == self_.id || leaving_ || !may_answer_offer(now)) return;
-  if (const auto why = objection(m, now)) {
-    refuse(m.source, *why, now, clock_ahead(m.clock, now));
-    post_reliable(in.from, in.version, sync_refused{self_, wall_at(now), *why});
+void swim::on(const sync_offer& offer, const arrival& origin, time_point now) {
+  if (offer.source.id == self_.id || leaving_ || !may_answer_offer(now)) return;
+  if (const auto reason = objection(offer, now)) {
+    refuse(offer.source, *reason, now, clock_ahead(offer.clock, now));
+    post_reliable(origin.source, origin.version, sync_refused{self_, wall_at(now), *reason});
     return;
   }
-  hear_alive(m.source, in, now);
-  const member* source = table_.find(m.source.id);
-  if (source == nullptr) return;  // a later boot has its address
+  hear_alive(offer.source, origin, now);
+  const member* sender = table_.find(offer.source.id);
+  if (sender == nullptr) return;  // a later boot has its address
   ++counters_.syncs;
-  const std::uint8_t version = version_for(*source);
-  if (source->is_live() && m.digest == digest()) {
-    post_reliable(in.from, version, sync_same{self_.id});
+  const std::uint8_t version = version_for(*sender);
+  if (sender->is_live() && offer.digest == digest()) {
+    post_reliable(origin.source, version, sync_same{self_.id});
     set_joined();
   } else {
-    post_reliable(in.from, version, whole_view(true, now));
+    post_reliable(origin.source, version, whole_view(true, now));
   }
 }
 
-void swim::on(const sync_state& m, const arrival& in, time_point now) {
-  if (m.source == self_.id || leaving_) return;
+void swim::on(const sync_state& view, const arrival& origin, time_point now) {
+  if (view.source == self_.id || leaving_) return;
   // Whoever has accepted this node has it in its view. Another view is for an earlier boot at this
   // address.
   const bool has_self =
-      std::any_of(m.entries.begin(), m.entries.end(),
-                  [this](const sync_entry& e) { return e.record.id == self_.id; });
+      std::any_of(view.entries.begin(), view.entries.end(),
+                  [this](const sync_entry& entry) { return entry.record.id == self_.id; });
   if (!joined_ && !has_self) return;
   // All others already know the content of this node's first sync.
   quiet_ = table_.live().empty();
-  for (const sync_entry& e : m.entries) merge(e, m.source, in, now);
+  for (const sync_entry& entry : view.entries) merge(entry, view.source, origin, now);
   quiet_ = false;
-  const member* source = table_.find(m.source);
-  if (source == nullptr) return;
+  const member* sender = table_.find(view.source);
+  if (sender == nullptr) return;
   set_joined();
-  if (m.answer) post_reliable(in.from, version_for(*source), whole_view(false, now));
+  if (view.wants_answer) post_reliable(origin.source, version_for(*sender), whole_view(false, now));
 }
 
-void swim::on(const sync_same& m, const arrival&, time_point) {
-  if (table_.find(m.source) != nullptr) set_joined();
+void swim::on(const sync_same& incoming, const arrival&, time_point) {
+  if (table_.find(incoming.source) != nullptr) set_joined();
 }
 
 /// Merges one entry of another node's view. A member that is dead there only becomes a suspect
 /// here, so that it can refute.
-void swim::merge(const sync_entry& e, const node_id& source, const arrival& in, time_point now) {
-  const member_record& r = e.record;
+void swim::merge(const sync_entry& entry, const node_id& sender, const arrival& origin,
+                 time_point now) {
+  const member_record& record = entry.record;
   // Otherwise nodes would remind each other of this member for ever.
-  if (e.age >= settings_.timing.dead_memory) return;
+  if (entry.age >= settings_.timing.dead_memory) return;
   // Any later boot at an address ends the earlier one, even if it came and went without this node
   // noticing.
-  member* holder = table_.holder(r.at);
-  const bool gone = e.state == status::dead || e.state == status::left;
-  if (gone && holder != nullptr && holder->is_live() && booted_after(r, holder->record) &&
-      acceptable(r, now)) {
+  member* holder = table_.holder(record.endpoint);
+  const bool is_gone = entry.state == status::dead || entry.state == status::left;
+  if (is_gone && holder != nullptr && holder->is_live() && booted_after(record, holder->record) &&
+      acceptable(record, now)) {
     retire(*holder, now);
   }
-  switch (e.state) {
-    case status::alive: hear_alive(r, in, now); return;
+  switch (entry.state) {
+    case status::alive: hear_alive(record, origin, now); return;
     case status::suspect:
-      hear_alive(r, in, now);
-      on(suspect{r.id, r.incarnation, source}, in, now);
+      hear_alive(record, origin, now);
+      on(suspect{record.id, record.incarnation, sender}, origin, now);
       return;
     case status::dead:
-      learn_of_dead(e, now);
-      on(suspect{r.id, r.incarnation, source}, in, now);
+      learn_of_dead(entry, now);
+      on(suspect{record.id, record.incarnation, sender}, origin, now);
       return;
-    case status::left: on(dead{r.id, r.incarnation, r.id}, in, now); return;
+    case status::left: on(dead{record.id, record.incarnation, record.id}, origin, now); return;
   }
 }
 
 /// The offer finds out whether the member can be reached from here, or refuses connections.
-void swim::learn_of_dead(const sync_entry& e, time_point now) {
-  const member_record& r = e.record;
-  const bool is_known =
-      r.at == self_.at || table_.find(r.id) != nullptr || table_.holder(r.at) != nullptr;
-  if (e.age >= settings_.hold_time || is_known || r.id == self_.id || fault_of(r, now)) return;
-  member* const m = table_.insert(r, now);
-  if (m == nullptr) return;
-  table_.set_state(*m, status::dead, now - e.age);
-  tell(notice_kind::found_down, r);
-  offer_to(r.at, version_for(*m), now);
+void swim::learn_of_dead(const sync_entry& entry, time_point now) {
+  const member_record& record = entry.record;
+  const bool is_known = record.endpoint == self_.endpoint || table_.find(record.id) != nullptr ||
+                        table_.holder(record.endpoint) != nullptr;
+  if (entry.age >= settings_.hold_time || is_known || record.id == self_.id ||
+      fault_of(record, now))
+    return;
+  member* const peer = table_.insert(record, now);
+  if (peer == nullptr) return;
+  table_.set_state(*peer, status::dead, now - entry.age);
+  notify(notice_kind::found_down, record);
+  offer_to(record.endpoint, version_for(*peer), now);
 }
 
-sync_state swim::whole_view(bool answer, time_point now) const {
-  sync_state view{self_.id, answer, {{status::alive, seconds(0), self_}}};
-  for (const member* m : table_.live()) view.entries.push_back({m->state, seconds(0), m->record});
+sync_state swim::whole_view(bool wants_answer, time_point now) const {
+  sync_state view{self_.id, wants_answer, {{status::alive, seconds(0), self_}}};
+  for (const member* peer : table_.live())
+    view.entries.push_back({peer->state, seconds(0), peer->record});
   for (const node_id& id : table_.gone()) {
-    const member* m = table_.find(id);
-    const auto age = std::chrono::duration_cast<seconds>(now - m->since);
-    view.entries.push_back({m->state, std::min(age, sync_age_max), m->record});
+    const member* peer = table_.find(id);
+    const auto age = std::chrono::duration_cast<seconds>(now - peer->since);
+    view.entries.push_back({peer->state, std::min(age, sync_age_max), peer->record});
   }
   return view;
 }

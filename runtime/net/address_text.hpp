@@ -21,25 +21,25 @@ template <class T>
 [[nodiscard]] std::optional<T> number_in(std::string_view text) {
   T value = 0;
   const char* const end = text.data() + text.size();
-  const auto [stopped, failed] = std::from_chars(text.data(), end, value);
-  if (failed != std::errc() || stopped != end) return std::nullopt;
+  const auto [stopped, error] = std::from_chars(text.data(), end, value);
+  if (error != std::errc() || stopped != end) return std::nullopt;
   return value;
 }
 
 /// `10.0.0.1`
 [[nodiscard]] inline std::optional<membership::address> ipv4_in(const std::string& text,
                                                                 std::uint16_t port) {
-  in_addr found{};
-  if (::inet_pton(AF_INET, text.c_str(), &found) != 1) return std::nullopt;
-  return membership::address::v4(ntohl(found.s_addr), port);
+  in_addr parsed{};
+  if (::inet_pton(AF_INET, text.c_str(), &parsed) != 1) return std::nullopt;
+  return membership::address::v4(ntohl(parsed.s_addr), port);
 }
 
 /// `fd00::1`, without brackets
 [[nodiscard]] inline std::optional<membership::address> ipv6_in(const std::string& text,
                                                                 std::uint16_t port) {
-  membership::address found{{}, port};
-  if (::inet_pton(AF_INET6, text.c_str(), found.ip.data()) != 1) return std::nullopt;
-  return found;
+  membership::address parsed{{}, port};
+  if (::inet_pton(AF_INET6, text.c_str(), parsed.ip.data()) != 1) return std::nullopt;
+  return parsed;
 }
 
 }  // namespace gossamer::net

@@ -40,7 +40,7 @@ send_failure reason_of(int error) {
 struct gossip_socket::batch {
   static constexpr std::size_t size_max = 32;
   struct datagram {
-    socket_address from;
+    socket_address source;
     iovec place{};
     std::array<char, membership::envelope::datagram_bytes_max> bytes;
   };
@@ -48,12 +48,12 @@ struct gossip_socket::batch {
   /// For recvmmsg(), which changes the headers.
   mmsghdr* prepare() {
     for (std::size_t i = 0; i < size_max; ++i) {
-      datagram& d = datagrams[i];
-      d.place = {d.bytes.data(), d.bytes.size()};
+      datagram& slot = datagrams[i];
+      slot.place = {slot.bytes.data(), slot.bytes.size()};
       headers[i] = {};
-      headers[i].msg_hdr.msg_name = d.from.get();
-      headers[i].msg_hdr.msg_namelen = sizeof d.from.storage;
-      headers[i].msg_hdr.msg_iov = &d.place;
+      headers[i].msg_hdr.msg_name = slot.source.get();
+      headers[i].msg_hdr.msg_namelen = sizeof slot.source.storage;
+      headers[i].msg_hdr.msg_iov = &slot.place;
       headers[i].msg_hdr.msg_iovlen = 1;
     }
     return headers.data();
@@ -63,24 +63,25 @@ struct gossip_socket::batch {
   std::array<datagram, size_max> datagrams;
 };
 
-result<std::unique_ptr<gossip_socket>> gossip_socket::open(lane& home, const address& at,
-                                                           receiver& to) {
-  auto socket = open_bound_socket(protocol::udp, at);
+result<std::unique_ptr<gossip_socket>> gossip_socket::open(lane& home, const address& endpoint,
+                                                           receiver& handler) {
+  auto socket = open_bound_socket(protocol::udp, endpoint);
   if (!socket) return socket.error();
   const auto local = address_of(*socket);
   if (!local) return local.error();
-  const int wanted = receive_buffer_wanted;
-  ::setsockopt(socket->get(), SOL_SOCKET, SO_RCVBUF, &wanted, sizeof wanted);
-  std::unique_ptr<gossip_socket> made(new gossip_socket(home, to, std::move(*socket), *local));
-  if (const auto watched = home.watch(made->fd_.get(), *made, EPOLLIN); !watched) {
+  const int buffer_bytes = receive_buffer_wanted;
+  ::setsockopt(socket->get(), SOL_SOCKET, SO_RCVBUF, &buffer_bytes, sizeof buffer_bytes);
+  std::unique_ptr<gossip_socket> gossip(
+      new gossip_socket(home, handler, std::move(*socket), *local));
+  if (const auto watched = home.watch(gossip->fd_.get(), *gossip, EPOLLIN); !watched) {
     return watched.error();
   }
-  return made;
+  return gossip;
 }
 
-gossip_socket::gossip_socket(lane& home, receiver& to, unique_fd socket, const address& local)
+gossip_socket::gossip_socket(lane& home, receiver& handler, unique_fd socket, const address& local)
     : home_(home),
-      receiver_(to),
+      receiver_(handler),
       fd_(std::move(socket)),
       local_(local),
       batch_(std::make_unique<batch>()) {}
@@ -105,9 +106,9 @@ std::uint64_t gossip_socket::lost_by_kernel() const {
 
 // The socket is not connected. So the kernel reports no ICMP errors here, which are about other
 // datagrams.
-void gossip_socket::send(const address& to, std::string_view bytes) {
-  const socket_address at = to_socket_address(to, family_of(local_));
-  if (::sendto(fd_.get(), bytes.data(), bytes.size(), 0, at.get(), at.size) >= 0) {
+void gossip_socket::send(const address& destination, std::string_view bytes) {
+  const socket_address endpoint = to_socket_address(destination, family_of(local_));
+  if (::sendto(fd_.get(), bytes.data(), bytes.size(), 0, endpoint.get(), endpoint.size) >= 0) {
     return counters_.sent.add();
   }
   counters_.unsent_by_reason[static_cast<std::size_t>(reason_of(errno))].add();
@@ -118,33 +119,33 @@ void gossip_socket::on_ready(std::uint32_t) {
 }
 
 bool gossip_socket::drain() {
-  const handler_scope named(home_, "gossip");
+  const handler_scope scope(home_, "gossip");
   GOSSAMER_CHECK(!std::exchange(draining_, true));
   home_.mark_dirty(*this);  // flush() ends the turn
-  bool more = true;
-  while (more && taken_ < datagrams_per_turn) more = take_batch();
+  bool has_more = true;
+  while (has_more && turn_count_ < datagrams_per_turn) has_more = take_batch();
   draining_ = false;
-  return !more;
+  return !has_more;
 }
 
 void gossip_socket::flush() {
-  taken_ = 0;
+  turn_count_ = 0;
 }
 
 /// False if nothing is left.
 bool gossip_socket::take_batch() {
-  const std::size_t wanted = std::min(batch::size_max, datagrams_per_turn - taken_);
-  const int got = ::recvmmsg(fd_.get(), batch_->prepare(), static_cast<unsigned>(wanted),
-                             MSG_DONTWAIT, nullptr);
-  if (got < 0) {
+  const std::size_t count_max = std::min(batch::size_max, datagrams_per_turn - turn_count_);
+  const int outcome = ::recvmmsg(fd_.get(), batch_->prepare(), static_cast<unsigned>(count_max),
+                                 MSG_DONTWAIT, nullptr);
+  if (outcome < 0) {
     if (errno == EAGAIN) return false;
-    ++taken_;  // An error of the socket is reported once. Datagrams may wait behind it.
+    ++turn_count_;  // An error of the socket is reported once. Datagrams may wait behind it.
     return true;
   }
-  const auto count = static_cast<std::size_t>(got);
-  taken_ += count;
+  const auto count = static_cast<std::size_t>(outcome);
+  turn_count_ += count;
   for (std::size_t i = 0; i < count; ++i) pass_on(i);
-  return count == wanted;
+  return count == count_max;
 }
 
 void gossip_socket::pass_on(std::size_t index) {
@@ -153,7 +154,7 @@ void gossip_socket::pass_on(std::size_t index) {
   counters_.received.add();
   const auto& datagram = batch_->datagrams[index];
   try {
-    receiver_.on_datagram(to_address(datagram.from), {datagram.bytes.data(), header.msg_len});
+    receiver_.on_datagram(to_address(datagram.source), {datagram.bytes.data(), header.msg_len});
   } catch (...) {
     home_.report_exception();
   }

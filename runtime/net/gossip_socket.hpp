@@ -43,8 +43,8 @@ struct gossip_counters {
   lane_counter sent;
   std::array<lane_counter, static_cast<std::size_t>(send_failure::count)> unsent_by_reason;
 
-  [[nodiscard]] std::uint64_t not_sent(send_failure why) const {
-    return unsent_by_reason[static_cast<std::size_t>(why)].get();
+  [[nodiscard]] std::uint64_t not_sent(send_failure reason) const {
+    return unsent_by_reason[static_cast<std::size_t>(reason)].get();
   }
 };
 
@@ -57,19 +57,17 @@ class gossip_socket final : private pollable, private flushable {
    public:
     /// `bytes` has at most `envelope::datagram_bytes_max`, and is valid only during the call. This
     /// may send, but neither drain nor destroy the socket.
-    virtual void on_datagram(const membership::address& from, std::string_view bytes) = 0;
+    virtual void on_datagram(const membership::address& source, std::string_view bytes) = 0;
 
    protected:
     ~receiver() = default;
   };
 
-  /// Binds to `at`, and receives from then on. `::` takes IPv4 too, and means `0.0.0.0` on a
-  /// machine without IPv6. With port 0 the kernel chooses one. `home` and `to` must outlive the
-  /// socket.
-  /// Errors: those of the system, such as "address in use".
-  [[nodiscard]] static result<std::unique_ptr<gossip_socket>> open(lane& home,
-                                                                   const membership::address& at,
-                                                                   receiver& to);
+  /// Binds to `endpoint`, and receives from then on. `::` takes IPv4 too, and means `0.0.0.0` on a
+  /// machine without IPv6. With port 0 the kernel chooses one. `home` and `handler` must outlive
+  /// the socket. Errors: those of the system, such as "address in use".
+  [[nodiscard]] static result<std::unique_ptr<gossip_socket>> open(
+      lane& home, const membership::address& endpoint, receiver& handler);
   ~gossip_socket() override;
 
   /// The address that it is bound to.
@@ -78,7 +76,7 @@ class gossip_socket final : private pollable, private flushable {
   [[nodiscard]] int receive_buffer_bytes() const;
 
   /// Sends at once, or drops and counts.
-  void send(const membership::address& to, std::string_view bytes);
+  void send(const membership::address& destination, std::string_view bytes);
   /// Passes on the datagrams that wait in the kernel. Call it before `swim::tick`: after a pause of
   /// this node, the answers of others must count before any member is suspected. Returns false if
   /// some may be left for the next turn.
@@ -90,7 +88,7 @@ class gossip_socket final : private pollable, private flushable {
 
  private:
   struct batch;
-  gossip_socket(lane& home, receiver& to, unique_fd socket, const membership::address& local);
+  gossip_socket(lane& home, receiver& handler, unique_fd socket, const membership::address& local);
   void on_ready(std::uint32_t events) override;
   void flush() override;
   [[nodiscard]] bool take_batch();
@@ -101,7 +99,7 @@ class gossip_socket final : private pollable, private flushable {
   unique_fd fd_;
   membership::address local_;
   std::unique_ptr<batch> batch_;
-  std::size_t taken_ = 0;  // in this turn
+  std::size_t turn_count_ = 0;  // in this turn
   bool draining_ = false;
   gossip_counters counters_;
 };

@@ -14,87 +14,89 @@ namespace gossamer::net {
 namespace {
 
 template <class Address>
-socket_address stored(const Address& a) {
-  socket_address made;
-  std::memcpy(&made.storage, &a, sizeof a);
-  made.size = sizeof a;
-  return made;
+socket_address stored(const Address& endpoint) {
+  socket_address converted;
+  std::memcpy(&converted.storage, &endpoint, sizeof endpoint);
+  converted.size = sizeof endpoint;
+  return converted;
 }
 
-result<unique_fd> bound(protocol p, int family, const membership::address& at) {
-  auto made = open_socket(p, family);
-  if (!made) return made;
-  const int on = 1;
-  const int off = 0;
+result<unique_fd> bound(protocol transport, int family, const membership::address& endpoint) {
+  auto fd = open_socket(transport, family);
+  if (!fd) return fd;
+  const int enabled = 1;
+  const int disabled = 0;
   // A node that restarts can listen at once. For UDP this option would let two processes share a
   // port.
-  if (p == protocol::tcp) ::setsockopt(made->get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  if (family == AF_INET6) ::setsockopt(made->get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof off);
-  const socket_address to = to_socket_address(at, family);
-  if (::bind(made->get(), to.get(), to.size) != 0) return last_error();
-  return made;
+  if (transport == protocol::tcp)
+    ::setsockopt(fd->get(), SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof enabled);
+  if (family == AF_INET6)
+    ::setsockopt(fd->get(), IPPROTO_IPV6, IPV6_V6ONLY, &disabled, sizeof disabled);
+  const socket_address local = to_socket_address(endpoint, family);
+  if (::bind(fd->get(), local.get(), local.size) != 0) return last_error();
+  return fd;
 }
 
 // True if the machine has no address of this family.
-bool is_missing(const error_code& why) {
-  return why.value() == EAFNOSUPPORT || why.value() == EADDRNOTAVAIL;
+bool is_missing(const error_code& error) {
+  return error.value() == EAFNOSUPPORT || error.value() == EADDRNOTAVAIL;
 }
 
 }  // namespace
 
-int family_of(const membership::address& a) {
-  return a.is_v4() ? AF_INET : AF_INET6;
+int family_of(const membership::address& endpoint) {
+  return endpoint.is_v4() ? AF_INET : AF_INET6;
 }
 
-socket_address to_socket_address(const membership::address& a, int family) {
-  if (a.is_v4() && family == AF_INET) {
+socket_address to_socket_address(const membership::address& endpoint, int family) {
+  if (endpoint.is_v4() && family == AF_INET) {
     sockaddr_in v4{};
     v4.sin_family = AF_INET;
-    v4.sin_port = htons(a.port);
-    std::memcpy(&v4.sin_addr, a.ip.data() + 12, 4);
+    v4.sin_port = htons(endpoint.port);
+    std::memcpy(&v4.sin_addr, endpoint.ip.data() + 12, 4);
     return stored(v4);
   }
   sockaddr_in6 v6{};
   v6.sin6_family = AF_INET6;
-  v6.sin6_port = htons(a.port);
-  std::memcpy(&v6.sin6_addr, a.ip.data(), a.ip.size());
+  v6.sin6_port = htons(endpoint.port);
+  std::memcpy(&v6.sin6_addr, endpoint.ip.data(), endpoint.ip.size());
   return stored(v6);
 }
 
-membership::address to_address(const socket_address& a) {
-  if (a.family() == AF_INET) {
+membership::address to_address(const socket_address& endpoint) {
+  if (endpoint.family() == AF_INET) {
     sockaddr_in v4{};
-    std::memcpy(&v4, &a.storage, sizeof v4);
+    std::memcpy(&v4, &endpoint.storage, sizeof v4);
     return membership::address::v4(ntohl(v4.sin_addr.s_addr), ntohs(v4.sin_port));
   }
-  membership::address made;
-  if (a.family() != AF_INET6) return made;
+  membership::address converted;
+  if (endpoint.family() != AF_INET6) return converted;
   sockaddr_in6 v6{};
-  std::memcpy(&v6, &a.storage, sizeof v6);
-  std::copy_n(v6.sin6_addr.s6_addr, made.ip.size(), made.ip.begin());
-  made.port = ntohs(v6.sin6_port);
-  return made;
+  std::memcpy(&v6, &endpoint.storage, sizeof v6);
+  std::copy_n(v6.sin6_addr.s6_addr, converted.ip.size(), converted.ip.begin());
+  converted.port = ntohs(v6.sin6_port);
+  return converted;
 }
 
-result<unique_fd> open_socket(protocol p, int family) {
-  const int type = p == protocol::udp ? SOCK_DGRAM : SOCK_STREAM;
-  unique_fd made(::socket(family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  if (!made) return last_error();
-  return made;
+result<unique_fd> open_socket(protocol transport, int family) {
+  const int type = transport == protocol::udp ? SOCK_DGRAM : SOCK_STREAM;
+  unique_fd fd(::socket(family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!fd) return last_error();
+  return fd;
 }
 
-result<unique_fd> open_bound_socket(protocol p, const membership::address& at) {
-  auto made = bound(p, family_of(at), at);
-  const bool replaceable = !at.is_v4() && kind_of(at) == address_kind::unspecified;
-  if (made || !replaceable || !is_missing(made.error())) return made;
-  return bound(p, AF_INET, membership::address::v4(INADDR_ANY, at.port));
+result<unique_fd> open_bound_socket(protocol transport, const membership::address& endpoint) {
+  auto fd = bound(transport, family_of(endpoint), endpoint);
+  const bool replaceable = !endpoint.is_v4() && kind_of(endpoint) == address_kind::unspecified;
+  if (fd || !replaceable || !is_missing(fd.error())) return fd;
+  return bound(transport, AF_INET, membership::address::v4(INADDR_ANY, endpoint.port));
 }
 
 result<membership::address> address_of(const unique_fd& socket) {
-  socket_address found;
-  found.size = sizeof found.storage;
-  if (::getsockname(socket.get(), found.get(), &found.size) != 0) return last_error();
-  return to_address(found);
+  socket_address local;
+  local.size = sizeof local.storage;
+  if (::getsockname(socket.get(), local.get(), &local.size) != 0) return last_error();
+  return to_address(local);
 }
 
 std::vector<membership::address> route_addresses() {
@@ -102,18 +104,18 @@ std::vector<membership::address> route_addresses() {
   // makes a UDP socket choose its route. Port 9 is `discard`.
   membership::address elsewhere{{0x20, 0x01, 0x0d, 0xb8}, 9};
   elsewhere.ip.back() = 1;
-  std::vector<membership::address> found;
-  for (const auto& to : {membership::address::v4(0xcb007101, 9), elsewhere}) {
-    const auto socket = open_socket(protocol::udp, family_of(to));
+  std::vector<membership::address> addresses;
+  for (const auto& destination : {membership::address::v4(0xcb007101, 9), elsewhere}) {
+    const auto socket = open_socket(protocol::udp, family_of(destination));
     if (!socket) continue;
     // Not an address that expires (RFC 4941).
     const int preferred = IPV6_PREFER_SRC_PUBLIC;
     ::setsockopt(socket->get(), IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &preferred, sizeof preferred);
-    const socket_address there = to_socket_address(to, family_of(to));
-    if (::connect(socket->get(), there.get(), there.size) != 0) continue;
-    if (auto own = address_of(*socket)) found.push_back({own->ip, 0});
+    const socket_address remote = to_socket_address(destination, family_of(destination));
+    if (::connect(socket->get(), remote.get(), remote.size) != 0) continue;
+    if (auto local = address_of(*socket)) addresses.push_back({local->ip, 0});
   }
-  return found;
+  return addresses;
 }
 
 }  // namespace gossamer::net

@@ -14,19 +14,20 @@ namespace gossamer::net {
 enum class protocol : std::uint8_t { udp, tcp };
 
 /// AF_INET or AF_INET6: the family of a socket that is bound to this address.
-[[nodiscard]] int family_of(const membership::address& a);
+[[nodiscard]] int family_of(const membership::address& endpoint);
 /// The form that a socket of `family` takes. An IPv6 address stays one, and
 /// an IPv4 socket then refuses it.
-[[nodiscard]] socket_address to_socket_address(const membership::address& a, int family);
+[[nodiscard]] socket_address to_socket_address(const membership::address& endpoint, int family);
 /// From what the kernel wrote. Zero if the address is neither IPv4 nor IPv6.
-[[nodiscard]] membership::address to_address(const socket_address& a);
+[[nodiscard]] membership::address to_address(const socket_address& endpoint);
 
 /// A new socket that does not block, and is closed on exec.
-[[nodiscard]] result<unique_fd> open_socket(protocol p, int family);
-/// A new socket that is bound to `at`. `::` takes IPv4 too, and means `0.0.0.0` on a machine
+[[nodiscard]] result<unique_fd> open_socket(protocol transport, int family);
+/// A new socket that is bound to `endpoint`. `::` takes IPv4 too, and means `0.0.0.0` on a machine
 /// without IPv6. With port 0 the kernel chooses one.
 /// Errors: those of the system.
-[[nodiscard]] result<unique_fd> open_bound_socket(protocol p, const membership::address& at);
+[[nodiscard]] result<unique_fd> open_bound_socket(protocol transport,
+                                                  const membership::address& endpoint);
 /// The address that a socket is bound to.
 [[nodiscard]] result<membership::address> address_of(const unique_fd& socket);
 /// The addresses from which this machine sends to others by default, with port 0: IPv4 first, then

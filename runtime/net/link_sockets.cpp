@@ -14,45 +14,48 @@ namespace gossamer::net {
 
 using membership::address;
 
-result<std::unique_ptr<link_listener>> link_listener::open(lane& home, const address& at,
-                                                           owner& to) {
-  auto socket = open_bound_socket(protocol::tcp, at);
+result<std::unique_ptr<link_listener>> link_listener::open(lane& home, const address& endpoint,
+                                                           owner& handler) {
+  auto socket = open_bound_socket(protocol::tcp, endpoint);
   if (!socket) return socket.error();
   if (::listen(socket->get(), backlog) != 0) return last_error();
   const auto local = address_of(*socket);
   if (!local) return local.error();
-  std::unique_ptr<link_listener> made(new link_listener(home, *local, to));
-  if (const auto started = made->loop_.start(std::move(*socket)); !started) return started.error();
-  return made;
+  std::unique_ptr<link_listener> listener(new link_listener(home, *local, handler));
+  if (const auto started = listener->loop_.start(std::move(*socket)); !started)
+    return started.error();
+  return listener;
 }
 
-link_listener::link_listener(lane& home, const address& local, owner& to)
-    : owner_(to), local_(local), loop_(home, *this, home.log()) {}
+link_listener::link_listener(lane& home, const address& local, owner& handler)
+    : owner_(handler), local_(local), loop_(home, *this, home.log()) {}
 
-void link_listener::on_accepted(unique_fd connection, const socket_address& from) {
-  owner_.on_incoming(std::move(connection), to_address(from));
+void link_listener::on_accepted(unique_fd connection, const socket_address& source) {
+  owner_.on_incoming(std::move(connection), to_address(source));
 }
 
 void link_listener::on_exhausted() {
   rests_.add();
 }
 
-link_dialer::link_dialer(lane& home, owner& to) : home_(home), owner_(to) {}
+link_dialer::link_dialer(lane& home, owner& handler) : home_(home), owner_(handler) {}
 
 link_dialer::~link_dialer() {
   if (fd_) home_.forget(fd_.get(), *this);
 }
 
-result<void> link_dialer::dial(const address& peer, const address& own) {
+result<void> link_dialer::dial(const address& peer, const address& own_address) {
   const int family = family_of(peer);
-  const bool from_own = kind_of(own) != address_kind::unspecified && family_of(own) == family;
-  auto socket =
-      from_own ? open_bound_socket(protocol::tcp, {own.ip, 0}) : open_socket(protocol::tcp, family);
+  const bool from_own =
+      kind_of(own_address) != address_kind::unspecified && family_of(own_address) == family;
+  auto socket = from_own ? open_bound_socket(protocol::tcp, {own_address.ip, 0})
+                         : open_socket(protocol::tcp, family);
   if (!socket) return socket.error();
-  const int on = 1;
-  ::setsockopt(socket->get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  const socket_address to = to_socket_address(peer, family);
-  if (::connect(socket->get(), to.get(), to.size) != 0 && errno != EINPROGRESS) return last_error();
+  const int enabled = 1;
+  ::setsockopt(socket->get(), IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof enabled);
+  const socket_address destination = to_socket_address(peer, family);
+  if (::connect(socket->get(), destination.get(), destination.size) != 0 && errno != EINPROGRESS)
+    return last_error();
   // The socket becomes writable when the attempt has ended, well or not.
   const auto watched = home_.watch(socket->get(), *this, EPOLLOUT);
   if (watched) fd_ = std::move(*socket);

@@ -30,18 +30,17 @@ class link_listener final : private acceptor::owner {
   class owner {
    public:
     /// This may pause the listener, but not destroy it.
-    virtual void on_incoming(unique_fd connection, const membership::address& from) = 0;
+    virtual void on_incoming(unique_fd connection, const membership::address& source) = 0;
 
    protected:
     ~owner() = default;
   };
 
   /// Accepts from then on. `::` takes IPv4 too, and means `0.0.0.0` on a machine without IPv6. With
-  /// port 0 the kernel chooses one. `home` and `to` must outlive the listener.
+  /// port 0 the kernel chooses one. `home` and `handler` must outlive the listener.
   /// Errors: those of the system, such as "address in use".
-  [[nodiscard]] static result<std::unique_ptr<link_listener>> open(lane& home,
-                                                                   const membership::address& at,
-                                                                   owner& to);
+  [[nodiscard]] static result<std::unique_ptr<link_listener>> open(
+      lane& home, const membership::address& endpoint, owner& handler);
 
   /// The address that it is bound to.
   [[nodiscard]] const membership::address& local() const { return local_; }
@@ -52,8 +51,8 @@ class link_listener final : private acceptor::owner {
   [[nodiscard]] std::uint64_t rests() const { return rests_.get(); }
 
  private:
-  link_listener(lane& home, const membership::address& local, owner& to);
-  void on_accepted(unique_fd connection, const socket_address& from) override;
+  link_listener(lane& home, const membership::address& local, owner& handler);
+  void on_accepted(unique_fd connection, const socket_address& source) override;
   void on_exhausted() override;
 
   owner& owner_;
@@ -68,23 +67,24 @@ class link_dialer final : private pollable {
   class owner {
    public:
     /// Called once: the connection, or why there is none. This may destroy the dialer.
-    virtual void on_dialled(link_dialer& which, result<unique_fd> connection) = 0;
+    virtual void on_dialled(link_dialer& dialer, result<unique_fd> connection) = 0;
 
    protected:
     ~owner() = default;
   };
 
-  /// `home` and `to` must outlive the dialer.
-  link_dialer(lane& home, owner& to);
+  /// `home` and `handler` must outlive the dialer.
+  link_dialer(lane& home, owner& handler);
   ~link_dialer();
   link_dialer(const link_dialer&) = delete;
   link_dialer& operator=(const link_dialer&) = delete;
 
-  /// Begins to connect; call it once. `own` is the address that this node is bound to. The
+  /// Begins to connect; call it once. `own_address` is the address that this node is bound to. The
   /// connection comes from the same IP address, unless that is `::`, `0.0.0.0` or of another
   /// family.
   /// Errors: those that the system reports at once. `on_dialled` is then not called.
-  [[nodiscard]] result<void> dial(const membership::address& peer, const membership::address& own);
+  [[nodiscard]] result<void> dial(const membership::address& peer,
+                                  const membership::address& own_address);
 
  private:
   void on_ready(std::uint32_t events) override;

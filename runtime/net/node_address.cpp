@@ -44,11 +44,11 @@ parts split(std::string_view text) {
 
 }  // namespace
 
-address_kind kind_of(const address& a) {
-  const auto& ip = a.ip;
-  if (a.is_v4()) {
+address_kind kind_of(const address& endpoint) {
+  const auto& ip = endpoint.ip;
+  if (endpoint.is_v4()) {
     const bool broadcast = ip[12] == 255 && ip[13] == 255 && ip[14] == 255 && ip[15] == 255;
-    if (a.ip == address::v4(0, 0).ip) return address_kind::unspecified;
+    if (endpoint.ip == address::v4(0, 0).ip) return address_kind::unspecified;
     if (ip[12] == 127) return address_kind::loopback;
     if (ip[12] == 169 && ip[13] == 254) return address_kind::link_local;  // RFC 3927
     return (ip[12] & 0xf0U) == 0xe0 || broadcast ? address_kind::group : address_kind::host;
@@ -62,32 +62,35 @@ address_kind kind_of(const address& a) {
 }
 
 checked<host_and_port> parse_host_and_port(std::string_view text, std::uint16_t port) {
-  const parts found = split(text);
-  const auto written = found.port ? number_in<std::uint16_t>(*found.port) : port;
-  host_and_port made{std::string(found.host), written.value_or(0), std::nullopt};
-  made.at = found.is_ipv6 ? ipv6_in(made.host, made.port) : ipv4_in(made.host, made.port);
-  if (!written || (!made.at && (found.is_ipv6 || !is_name(made.host)))) {
+  const parts pieces = split(text);
+  const auto port_number = pieces.port ? number_in<std::uint16_t>(*pieces.port) : port;
+  host_and_port parsed{std::string(pieces.host), port_number.value_or(0), std::nullopt};
+  parsed.endpoint =
+      pieces.is_ipv6 ? ipv6_in(parsed.host, parsed.port) : ipv4_in(parsed.host, parsed.port);
+  if (!port_number || (!parsed.endpoint && (pieces.is_ipv6 || !is_name(parsed.host)))) {
     return setup_error{fmt::format(
         "\"{}\" must be an IP address or a name, with or without a port up to 65535, as "
         "10.0.0.1:7946, [fd00::1]:7946 or node-1",
         text)};
   }
-  if (made.at && kind_of(*made.at) == address_kind::link_local && !made.at->is_v4()) {
+  if (parsed.endpoint && kind_of(*parsed.endpoint) == address_kind::link_local &&
+      !parsed.endpoint->is_v4()) {
     return setup_error{fmt::format(
         "\"{}\" must not be a link-local IPv6 address, because those are valid on one interface "
         "only",
         text)};
   }
-  return made;
+  return parsed;
 }
 
 checked<address> advertised(const address& bound, std::string_view option,
-                            std::span<const address> own) {
+                            std::span<const address> own_addresses) {
   if (option != "auto") {
-    const auto named = parse_host_and_port(option, bound.port);
-    const auto kind = named && named->at ? kind_of(*named->at) : address_kind::unspecified;
-    if (kind != address_kind::unspecified && kind != address_kind::group && named->port != 0) {
-      return *named->at;
+    const auto parsed = parse_host_and_port(option, bound.port);
+    const auto kind =
+        parsed && parsed->endpoint ? kind_of(*parsed->endpoint) : address_kind::unspecified;
+    if (kind != address_kind::unspecified && kind != address_kind::group && parsed->port != 0) {
+      return *parsed->endpoint;
     }
     return setup_error{fmt::format(
         "cluster_advertise: \"{}\" must be auto, or the IP address at which other nodes reach this "
@@ -95,10 +98,10 @@ checked<address> advertised(const address& bound, std::string_view option,
         option)};
   }
   if (kind_of(bound) != address_kind::unspecified) return bound;
-  for (const address& a : own) {
+  for (const address& candidate : own_addresses) {
     // A socket on `0.0.0.0` gets no IPv6.
-    if (kind_of(a) == address_kind::host && (a.is_v4() || !bound.is_v4())) {
-      return address{a.ip, bound.port};
+    if (kind_of(candidate) == address_kind::host && (candidate.is_v4() || !bound.is_v4())) {
+      return address{candidate.ip, bound.port};
     }
   }
   return setup_error{

@@ -34,12 +34,13 @@ enum class address_kind : std::uint8_t {
   group,  // multicast and broadcast
   host,   // any other address: one that other machines may reach
 };
-[[nodiscard]] address_kind kind_of(const membership::address& a);
+[[nodiscard]] address_kind kind_of(const membership::address& endpoint);
 
 struct host_and_port {
   std::string host;  // a name, or an IP address without brackets
   std::uint16_t port = default_port;
-  std::optional<membership::address> at;  // empty if `host` is a name, which the caller looks up
+  std::optional<membership::address>
+      endpoint;  // empty if `host` is a name, which the caller looks up
 };
 
 /// Reads `10.0.0.1:7946`, `10.0.0.1`, `[fd00::1]:7946`, `fd00::1`, `::`, `node-1:7946` or `node-1`.
@@ -49,10 +50,10 @@ struct host_and_port {
 
 /// The address that a node tells the others. `bound` is that of its sockets, with their port.
 /// `option` is the value of `cluster_advertise`: `auto`, or an IP address with or without a port.
-/// For `auto` it is `bound`, or if that is `::` or `0.0.0.0`, the first of `own` that other
-/// machines may reach.
-[[nodiscard]] checked<membership::address> advertised(const membership::address& bound,
-                                                      std::string_view option,
-                                                      std::span<const membership::address> own);
+/// For `auto` it is `bound`, or if that is `::` or `0.0.0.0`, the first of `own_addresses` that
+/// other machines may reach.
+[[nodiscard]] checked<membership::address> advertised(
+    const membership::address& bound, std::string_view option,
+    std::span<const membership::address> own_addresses);
 
 }  // namespace gossamer::net

@@ -161,7 +161,7 @@ void cluster_node::on_lanes(const lane_pulse::state& found) {
     if (each.index != found.dead) continue;
     home_.log().error("handler '{}' has held lane {} for {}: for the others this node is down",
                       each.handler, static_cast<unsigned>(each.index),
-                      rough_time(std::chrono::duration_cast<seconds>(each.held)));
+                      rough_time(std::chrono::duration_cast<seconds>(each.blocked_for)));
   }
   network_->lanes_changed(found.fresh, found.dead.has_value());
   core().set_unwell(home_.now(), found.dead.has_value());
@@ -177,7 +177,7 @@ void cluster_node::on_member(const membership::notice& n) {
     case notice_kind::up: met_at_ = home_.now(); [[fallthrough]];
     case notice_kind::down:
     case notice_kind::left:
-    case notice_kind::replaced: network_->member_changed(n.about.at); break;
+    case notice_kind::replaced: network_->member_changed(n.subject.endpoint); break;
     case notice_kind::left_cluster:
       has_left_ = !core_.swim().name_holder();
       if (left_) std::exchange(left_, nullptr)();
@@ -190,7 +190,7 @@ void cluster_node::on_member(const membership::notice& n) {
   for (const auto& port : ports_) {
     port->follow_node();
     core_.gaps().published(port->published_alone_at());
-    if (n.kind == notice_kind::up) port->greet(n.about.id);
+    if (n.kind == notice_kind::up) port->greet(n.subject.id);
   }
   tell_.member(n);
   tell_.changed();
@@ -217,7 +217,7 @@ void cluster_node::on_lost(const node_id& who) {
 }
 
 void cluster_node::on_other_scope(const node_id& who, std::string_view its_scope) {
-  if (!log_limiter_.lets(fmt::format("scope {}", its_scope), home_.now())) return;
+  if (!log_limiter_.allows(fmt::format("scope {}", its_scope), home_.now())) return;
   home_.log().warn(
       "cluster: {} has another path or cluster_scope, {}, so no events pass between it and this "
       "node",
@@ -323,7 +323,7 @@ void cluster_node::count_dropped(const cluster::link_notice& n) {
 
 void cluster_node::log_member(const membership::notice& n) {
   log_line line = log_line_of(n);
-  if (n.kind == notice_kind::name_conflict && is_replacement(n.about.metadata)) {
+  if (n.kind == notice_kind::name_conflict && is_replacement(n.subject.metadata)) {
     line = {log_level::info, "the replacement of this node has joined"};
   }
   has_lacked_name_ |= n.kind == notice_kind::name_taken;
@@ -345,11 +345,11 @@ void cluster_node::log_link(const cluster::link_notice& n) {
   const auto& log = home_.log();
   // While a peer is overloaded, losses would be logged several times a second.
   const auto is_worth_logging = [&](std::string_view what) {
-    return n.count != 0 && log_limiter_.lets(fmt::format("{} {}", what, name), home_.now());
+    return n.count != 0 && log_limiter_.allows(fmt::format("{} {}", what, name), home_.now());
   };
   if (n.what == link_event::missing) {
     log.warn("cluster: no working link to {} at {}, although it is a member", name,
-             m->record.at.text());
+             m->record.endpoint.text());
   } else if (n.what == link_event::restored) {
     log.info("cluster: the link to {} works again", name);
   } else if (n.what == link_event::discarded && is_worth_logging("discarded")) {

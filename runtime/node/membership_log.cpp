@@ -19,7 +19,7 @@ std::string clock_text(seconds ahead) {
 }
 
 std::string refused(const notice& n, const std::string& who) {
-  switch (n.why) {
+  switch (n.reason) {
     case refusal::clock:
       return fmt::format("clock of {} is {}: refused until one of the two clocks is corrected", who,
                          clock_text(n.clock_ahead));
@@ -35,7 +35,7 @@ std::string refused(const notice& n, const std::string& who) {
 }
 
 std::string refused_by(const notice& n, const std::string& who) {
-  switch (n.why) {
+  switch (n.reason) {
     case refusal::clock:
       return fmt::format("{} refuses this node: this clock is {}; correct one of the two", who,
                          clock_text(-n.clock_ahead));
@@ -60,8 +60,8 @@ std::string rough_time(seconds time) {
 }
 
 log_line log_line_of(const notice& n) {
-  const std::string name = links::printable(n.about.name);
-  const std::string at = n.about.at.text();
+  const std::string name = links::printable(n.subject.name);
+  const std::string at = n.subject.endpoint.text();
   const std::string who = fmt::format("{} at {}", name, at);
   switch (n.kind) {
     case notice_kind::up: return {log_level::info, fmt::format("member {} is up", who)};
@@ -110,7 +110,7 @@ log_line log_line_of(const notice& n) {
       return {log_level::warn,
               fmt::format("members answer on links, but not by UDP: does a firewall block UDP port "
                           "{}?",
-                          n.about.at.port)};
+                          n.subject.endpoint.port)};
     case notice_kind::refused: return {log_level::warn, refused(n, who)};
     case notice_kind::refused_by: return {log_level::warn, refused_by(n, who)};
   }

@@ -167,7 +167,7 @@ void node_core::execute(time_point now, const membership::actions& orders) {
 }
 
 void node_core::on_member(time_point now, const membership::notice& n) {
-  const member_record& r = n.about;
+  const member_record& r = n.subject;
   const bool is_met = n.kind == notice_kind::up || n.kind == notice_kind::found_down;
   if (is_met) exchange_.member_up({r.id, r.name}, now, now >= apart_from_);
   if (const auto change = change_of(n.kind)) {
@@ -211,17 +211,17 @@ void node_core::on_down(time_point now, const node_id& who) {
 }
 
 void node_core::on_gone(time_point now, const membership::notice& n) {
-  const node_id& who = n.about.id;
+  const node_id& who = n.subject.id;
   const bool was_down = exchange_.incoming(who) != nullptr && !exchange_.is_up(who);
   if (n.kind == notice_kind::replaced && (was_down || exchange_.is_held(who)))
-    gaps_.ended_silently(n.about);
+    gaps_.ended_silently(n.subject);
   // It may have served behind a partition until its end.
   if (taken_over_.erase(who) != 0 || was_down) services_.merged();
   exchange_.member_gone(who);
   metadata_changed_ |= unlinked_.erase(who) != 0;
   refusing_.erase(who);
   // A node without its name forgets the others, which have not ended.
-  if (!swim_.name_holder()) gaps_.abandoned_by(now, n.about);
+  if (!swim_.name_holder()) gaps_.abandoned_by(now, n.subject);
 }
 
 void node_core::update_ended(const node_id& who) {

@@ -54,7 +54,8 @@ cluster::failure_domain domain_of(const membership::member_record& node) {
   std::from_chars(digits.data(), digits.data() + digits.size(), both, 16);
   auto host = static_cast<std::uint32_t>(both);
   if (host == 0)
-    host = domain_hash({reinterpret_cast<const char*>(node.at.ip.data()), node.at.ip.size()});
+    host = domain_hash(
+        {reinterpret_cast<const char*>(node.endpoint.ip.data()), node.endpoint.ip.size()});
   return {static_cast<std::uint32_t>(both >> 32U), host, !digits.empty()};
 }
 

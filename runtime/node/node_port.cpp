@@ -518,7 +518,7 @@ void node_port::execute(const service_message& m) {
 }
 
 void node_port::log_unsent(error_code why) {
-  if (!log_limiter_.lets("size", service_->now())) return;
+  if (!log_limiter_.allows("size", service_->now())) return;
   service_->log().warn("cluster: a message was not sent to other nodes: {}", why.message());
 }
 

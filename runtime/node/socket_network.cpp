@@ -78,7 +78,7 @@ void socket_network::complete(core_settings& settings) {
   }
   auto& own = settings.membership;
   if (own.name.empty()) own.name = fmt::format("{}:{}", machine_name(), advertised_.port);
-  own.at = advertised_;
+  own.endpoint = advertised_;
   own.wall_microseconds = wall_microseconds();
   own.epoch = store_ ? store_->begin_epoch(own.wall_microseconds)
                      : membership::next_epoch(0, own.wall_microseconds);
@@ -115,7 +115,7 @@ links::link_attempt::identity socket_network::identity() const {
   info.id = self.id;
   info.epoch = self.epoch;
   info.name = self.name;
-  info.at = self.at;
+  info.endpoint = self.endpoint;
   info.window_bytes = settings_.link.window_bytes;
   info.versions = settings_.message_versions;
   info.clock = wall_microseconds();
@@ -163,23 +163,24 @@ void socket_network::on_transfer(const address& at, bool incoming, bool outgoing
 // -- what the node asks for -----------------------------------------------------------------------
 
 void socket_network::transmit(const membership::actions& orders) {
-  for (const auto& each : orders.datagrams) gossip_->send(each.to, envelope_.seal(each.payload));
-  for (const auto& each : orders.reliables) links_->send_packet(each.to, each.payload);
+  for (const auto& each : orders.datagrams)
+    gossip_->send(each.destination, envelope_.seal(each.payload));
+  for (const auto& each : orders.reliables) links_->send_packet(each.destination, each.payload);
 }
 
 void socket_network::transmit(const member_record& to, const cluster::batch_parts& batch) {
-  links_->send_batch(to.at, node_->state().self().id, to.id, batch);
+  links_->send_batch(to.endpoint, node_->state().self().id, to.id, batch);
 }
 
 void socket_network::close_link(const member_record& to, error_code why) {
   if (!why) {
-    if (!links_->time_out(to.at)) return;
+    if (!links_->time_out(to.endpoint)) return;
     return home_.log().info("cluster: the link to {} is silent, and is opened again", to.name);
   }
   const auto level = why == cluster::errc::out_of_order ? log_level::debug : log_level::warn;
-  home_.log().write(level, "peer {} {}", to.at.text(),
+  home_.log().write(level, "peer {} {}", to.endpoint.text(),
                     node_->state().exchange().reason(to.id, why));
-  links_->close(to.at);
+  links_->close(to.endpoint);
 }
 
 void socket_network::member_changed(const address& at) {
@@ -195,7 +196,7 @@ void socket_network::member_changed(const address& at) {
 void socket_network::remember_members() {
   if (!store_) return;
   std::vector<address> living;
-  for (const auto* m : node_->state().swim().live()) living.push_back(m->record.at);
+  for (const auto* m : node_->state().swim().live()) living.push_back(m->record.endpoint);
   store_->keep(node_->state().self().epoch, std::move(living));
 }
 
@@ -212,12 +213,12 @@ void socket_network::describe(cluster_view& view) const {
   }
   std::map<address, links::link_view> open_links;
   for (const links::link_view& each : links_->view()) {
-    if (each.open) open_links.emplace(each.at, each);
+    if (each.open) open_links.emplace(each.endpoint, each);
   }
   for (member_view& each : view.members) {
     const bool lives =
         each.state == membership::status::alive || each.state == membership::status::suspect;
-    const auto link = open_links.find(each.record.at);
+    const auto link = open_links.find(each.record.endpoint);
     if (!lives || link == open_links.end()) continue;
     each.is_legacy = link->second.is_legacy;
     each.queued_bytes += link->second.unsent_bytes;
@@ -235,7 +236,7 @@ void socket_network::choose_key(const address& changed) {
       links::link_keys(settings_.label, membership::encryption::required, only).ids().front();
   legacy_key_users_.erase(changed);
   for (const links::link_view& each : links_->view()) {
-    const bool is_user = each.open && each.at == changed && each.is_legacy && each.key == id;
+    const bool is_user = each.open && each.endpoint == changed && each.is_legacy && each.key == id;
     if (is_user) legacy_key_users_.insert(changed);
   }
   const bool is_wanted = !legacy_key_users_.empty();

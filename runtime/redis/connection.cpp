@@ -18,12 +18,13 @@ constexpr duration silence_max = seconds(15);
 
 // -- life -----------------------------------------------------------------------------------------
 
-connection::connection(lane& home, url where, tls_context tls, std::string heartbeat, owner& to)
+connection::connection(lane& home, url location, tls_context tls, std::string heartbeat,
+                       owner& handler)
     : home_(home),
-      where_(std::move(where)),
+      location_(std::move(location)),
       tls_(std::move(tls)),
       heartbeat_(std::move(heartbeat)),
-      owner_(to) {
+      owner_(handler) {
   channels_.insert(heartbeat_);
 }
 
@@ -37,37 +38,37 @@ void connection::start() {
   on_timer(home_.now());
 }
 
-lane_dialer& connection::dial(decltype(lane_dialer::handlers::found) found) {
-  const auto give_up = [this](const failure& why) {
+lane_dialer& connection::dial(decltype(lane_dialer::handlers::on_found) on_found) {
+  const auto give_up = [this](const failure& error) {
     dialer_.reset();
-    if (!is_up()) failed(why.text);
+    if (!is_up()) fail(error.text);
   };
-  dialer_ = std::make_unique<lane_dialer>(home_, where_, tls_,
-                                          lane_dialer::handlers{std::move(found), give_up});
+  dialer_ = std::make_unique<lane_dialer>(home_, location_, tls_,
+                                          lane_dialer::handlers{std::move(on_found), give_up});
   return *dialer_;
 }
 
-void connection::on_server(const found_server& found, lane_stream::owned commands) {
-  server_ = found;
+void connection::on_server(const found_server& new_server, lane_stream::owned commands) {
+  server_ = new_server;
   commands_ = std::move(commands);
-  commands_->set_handlers({[this](const reply& with) { on_reply(with); },
-                           [this](const failure& why) { failed(why.text); }});
+  commands_->set_handlers({[this](const reply& answer) { on_reply(answer); },
+                           [this](const failure& error) { fail(error.text); }});
   dial([this](const found_server&, lane_stream::owned second) {
     become_up(std::move(second));
-  }).log_in(server_.at);
+  }).log_in(server_.destination);
 }
 
 void connection::become_up(lane_stream::owned subscriptions) {
   dialer_.reset();
   subscriptions_ = std::move(subscriptions);
-  subscriptions_->set_handlers({[this](const reply& what) { on_message(what); },
-                                [this](const failure& why) { on_subscriber_closed(why); }});
+  subscriptions_->set_handlers({[this](const reply& message) { on_message(message); },
+                                [this](const failure& error) { on_subscriber_closed(error); }});
   phase_ = phase::up;
   is_proven_ = false;
   heard_at_ = answered_at_ = heartbeat_at_ = home_.now();
   // Others can count only the subscribers of channels. So a node that they count has its patterns.
-  for (const auto& one : patterns_) change_subscription("PSUBSCRIBE", one);
-  for (const auto& one : channels_) change_subscription("SUBSCRIBE", one);
+  for (const auto& pattern : patterns_) change_subscription("PSUBSCRIBE", pattern);
+  for (const auto& channel : channels_) change_subscription("SUBSCRIBE", channel);
   publish_early();
   home_.arm(*this, check_interval);
   after_subscriptions([this] {
@@ -82,31 +83,31 @@ void connection::close() {
   subscriptions_.reset();
   commands_.reset();
   pending_bytes_ = 0;
-  for (const pending_command& one : std::exchange(pending_, {})) {
-    if (one.of == pending_command::kind::publication) owner_.on_published(false);
-    if (one.of == pending_command::kind::callers)
-      one.done({.error = "the connection to Redis broke"});
+  for (const pending_command& pending : std::exchange(pending_, {})) {
+    if (pending.purpose == pending_command::kind::publication) owner_.on_published(false);
+    if (pending.purpose == pending_command::kind::callers)
+      pending.done({.error = "the connection to Redis broke"});
   }
   publish_early();
-  confirmed(subscribed_ - confirmed_);
+  confirm_subscriptions(subscribed_ - confirmed_);
 }
 
-void connection::failed(const std::string& reason) {
+void connection::fail(const std::string& reason) {
   if (std::exchange(phase_, phase::waiting) == phase::waiting) return;
-  const auto by_chance = static_cast<duration::rep>(
+  const auto jitter = static_cast<duration::rep>(
       home_.random().below(static_cast<std::uint64_t>(pause_.count() / 2) + 1));
-  home_.arm(*this, pause_ - duration(by_chance));
+  home_.arm(*this, pause_ - duration(jitter));
   pause_ = std::min(2 * pause_, longest_pause);
   owner_.on_down(reason);
   close();
 }
 
 /// Redis gives no reason. If it still serves the other connection, it has not ended.
-void connection::on_subscriber_closed(const failure& why) {
-  if (why.code != boost::system::errc::connection_reset) return failed(why.text);
+void connection::on_subscriber_closed(const failure& error) {
+  if (error.code != boost::system::errc::connection_reset) return fail(error.text);
   subscriptions_.reset();
   const auto explain = [this](const reply&) {
-    failed(
+    fail(
         "Redis has closed only the subscriber's connection, probably because too much waited for "
         "it: raise `client-output-buffer-limit pubsub` in Redis");
   };
@@ -119,13 +120,13 @@ void connection::on_subscriber_closed(const failure& why) {
 void connection::on_timer(time_point now) {
   if (phase_ == phase::waiting) {
     phase_ = phase::connecting;
-    return dial([this](const found_server& found, lane_stream::owned first) {
-             on_server(found, std::move(first));
+    return dial([this](const found_server& new_server, lane_stream::owned first) {
+             on_server(new_server, std::move(first));
            })
         .find();
   }
-  if (subscriptions_ == nullptr) return failed("Redis has closed the connection");
-  if (now - std::min(heard_at_, answered_at_) >= silence_max) return failed("Redis is silent");
+  if (subscriptions_ == nullptr) return fail("Redis has closed the connection");
+  if (now - std::min(heard_at_, answered_at_) >= silence_max) return fail("Redis is silent");
   home_.arm(*this, check_interval);
   if (now - heartbeat_at_ >= heartbeat_interval) heartbeat();
   check_primary();
@@ -133,47 +134,47 @@ void connection::on_timer(time_point now) {
 
 void connection::heartbeat() {
   heartbeat_at_ = home_.now();
-  const auto check = [this](const reply& with) {
-    if (!with.error.empty()) failed("it refuses to publish: " + with.error_text());
+  const auto check = [this](const reply& answer) {
+    if (!answer.error.empty()) fail("it refuses to publish: " + answer.error_text());
   };
   send({"PUBLISH", heartbeat_, ""}, {pending_command::kind::own, check});
 }
 
 void connection::check_primary() {
-  const auto check_role = [this](const reply& with) {
-    if (!server_.has_changed_role(with)) return;
-    failed(server_.at.address.text() +
-           (server_.is_replica ? " has become the primary" : " has become a replica"));
+  const auto check_role = [this](const reply& answer) {
+    if (!server_.has_changed_role(answer)) return;
+    fail(server_.destination.address.text() +
+         (server_.is_replica ? " has become the primary" : " has become a replica"));
   };
   if (!server_.role_command.empty())
     send(server_.role_command, {pending_command::kind::own, check_role});
-  if (dialer_ != nullptr || (where_.master.empty() && !server_.is_replica)) return;
-  dial([this](const found_server& found, lane_stream::owned) {
-    failed("the primary is now " + found.at.address.text());
-  }).find_other_than(server_.at.address);
+  if (dialer_ != nullptr || (location_.master.empty() && !server_.is_replica)) return;
+  dial([this](const found_server& new_server, lane_stream::owned) {
+    fail("the primary is now " + new_server.destination.address.text());
+  }).find_other_than(server_.destination.address);
 }
 
 // -- what arrives ---------------------------------------------------------------------------------
 
-void connection::on_reply(const reply& with) {
+void connection::on_reply(const reply& answer) {
   if (pending_.empty())
-    return failed(with.error.empty() ? "it is no Redis server" : with.error_text());
+    return fail(answer.error.empty() ? "it is no Redis server" : answer.error_text());
   answered_at_ = home_.now();
-  const pending_command asked = std::move(pending_.front());
+  const pending_command pending = std::move(pending_.front());
   pending_.pop_front();
-  pending_bytes_ -= asked.size;
-  if (asked.of != pending_command::kind::publication) return asked.done(with);
-  owner_.on_published(with.is_number && !server_.is_replica);
+  pending_bytes_ -= pending.size;
+  if (pending.purpose != pending_command::kind::publication) return pending.done(answer);
+  owner_.on_published(answer.is_number && !server_.is_replica);
 }
 
-void connection::on_message(const reply& what) {
-  if (what.error.starts_with("NOPERM"))
-    return failed(what.error_text() + " (a server needs allchannels)");
-  if (!what.error.empty()) return failed(what.error_text());
-  const auto& parts = what.values;
+void connection::on_message(const reply& message) {
+  if (message.error.starts_with("NOPERM"))
+    return fail(message.error_text() + " (a server needs allchannels)");
+  if (!message.error.empty()) return fail(message.error_text());
+  const auto& parts = message.values;
   if (parts.size() < 3) return;
   if (parts[0] == "subscribe" || parts[0] == "psubscribe") {
-    return confirmed(confirmed_ < subscribed_ ? 1 : 0);
+    return confirm_subscriptions(confirmed_ < subscribed_ ? 1 : 0);
   }
   if (!parts[0].ends_with("message")) return;
   heard_at_ = home_.now();
@@ -194,17 +195,17 @@ void connection::change_subscription(std::string_view command, const std::string
   if (subscriptions_ != nullptr) subscriptions_->send({command, name});
 }
 
-void connection::after_subscriptions(std::function<void()> then) {
-  waiting_.emplace_back(subscribed_, std::move(then));
-  confirmed(0);
+void connection::after_subscriptions(std::function<void()> action) {
+  waiting_.emplace_back(subscribed_, std::move(action));
+  confirm_subscriptions(0);
 }
 
-void connection::confirmed(std::uint64_t count) {
+void connection::confirm_subscriptions(std::uint64_t count) {
   confirmed_ += count;
   while (!waiting_.empty() && waiting_.front().first <= confirmed_) {
-    const auto then = std::move(waiting_.front().second);
+    const auto action = std::move(waiting_.front().second);
     waiting_.pop_front();
-    then();
+    action();
   }
 }
 
@@ -229,7 +230,8 @@ void connection::publish(std::string_view channel, std::string_view payload) {
     return;
   }
   if (!is_up() || pending_bytes_ + size > unsent_max) return owner_.on_published(false);
-  send({"PUBLISH", channel, payload}, {.of = pending_command::kind::publication, .size = size});
+  send({"PUBLISH", channel, payload},
+       {.purpose = pending_command::kind::publication, .size = size});
 }
 
 void connection::publish_early() {
@@ -244,9 +246,9 @@ void connection::command(std::vector<std::string> words, answered done) {
   });
 }
 
-void connection::send(const std::vector<std::string_view>& words, pending_command then) {
-  pending_bytes_ += then.size;
-  pending_.push_back(std::move(then));
+void connection::send(const std::vector<std::string_view>& words, pending_command pending) {
+  pending_bytes_ += pending.size;
+  pending_.push_back(std::move(pending));
   commands_->send(words);
 }
 

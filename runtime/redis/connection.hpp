@@ -56,7 +56,7 @@ class connection final : private timer {
   };
 
   /// `heartbeat` is a channel that only this connection uses.
-  connection(lane& home, url where, tls_context tls, std::string heartbeat, owner& to);
+  connection(lane& home, url location, tls_context tls, std::string heartbeat, owner& handler);
   connection(const connection&) = delete;
   connection& operator=(const connection&) = delete;
   ~connection() override;
@@ -87,32 +87,32 @@ class connection final : private timer {
       publication,
       callers,
       own,  // `done` is called only for a reply that came
-    } of;
+    } purpose;
     answered done{};
     std::size_t size = 0;
   };
 
   void on_timer(time_point now) override;
-  lane_dialer& dial(decltype(lane_dialer::handlers::found) found);
-  void on_server(const found_server& found, lane_stream::owned commands);
+  lane_dialer& dial(decltype(lane_dialer::handlers::on_found) on_found);
+  void on_server(const found_server& new_server, lane_stream::owned commands);
   void become_up(lane_stream::owned subscriptions);
-  void on_reply(const reply& with);
-  void on_message(const reply& what);
-  void on_subscriber_closed(const failure& why);
+  void on_reply(const reply& answer);
+  void on_message(const reply& message);
+  void on_subscriber_closed(const failure& error);
   void change_subscription(std::string_view command, const std::string& name);
   /// Subscriptions and commands travel on two connections, so either may overtake the other.
-  /// `then` is also called if the connection ends first.
-  void after_subscriptions(std::function<void()> then);
-  void confirmed(std::uint64_t count);
+  /// `action` is also called if the connection ends first.
+  void after_subscriptions(std::function<void()> action);
+  void confirm_subscriptions(std::uint64_t count);
   void publish_early();
   void close();
-  void failed(const std::string& reason);
+  void fail(const std::string& reason);
   void heartbeat();
   void check_primary();
-  void send(const std::vector<std::string_view>& words, pending_command then);
+  void send(const std::vector<std::string_view>& words, pending_command pending);
 
   lane& home_;
-  const url where_;
+  const url location_;
   const tls_context tls_;
   const std::string heartbeat_;
   owner& owner_;

@@ -38,15 +38,15 @@ struct server_facts {
   std::optional<bool> is_replica;
   std::optional<bool> is_cluster;
   bool is_sentinel = false;
-  void learn(std::string_view command, const reply& from);
+  void learn(std::string_view command, const reply& answer);
 };
 
 struct found_server {
-  target at;
+  target destination;
   bool is_replica = false;
   std::vector<std::string_view> role_command{};  // that it answers; empty if there is none
   /// True if this reply to `role_command` tells that it has become the primary, or a replica.
-  [[nodiscard]] bool has_changed_role(const reply& to_role_command) const;
+  [[nodiscard]] bool has_changed_role(const reply& answer) const;
 };
 
 class dialer {
@@ -68,8 +68,8 @@ class dialer {
   /// After `found_server` the last connection is logged in to it. That and `failure` are the end.
   using step = std::variant<resolve, send, found_server, failure>;
 
-  /// `where` outlives it.
-  explicit dialer(const url& where) : where_(where) {}
+  /// `location` outlives it.
+  explicit dialer(const url& location) : location_(location) {}
 
   // Call one of these three first.
   [[nodiscard]] step find() { return next_address(); }
@@ -79,27 +79,27 @@ class dialer {
   [[nodiscard]] step log_in(const target& server);
 
   [[nodiscard]] step resolved(const std::vector<std::string>& addresses);
-  [[nodiscard]] step replied(const reply& with);
+  [[nodiscard]] step replied(const reply& answer);
   /// The connection has failed, or the reply is late.
-  [[nodiscard]] step broke(const failure& why);
+  [[nodiscard]] step broke(const failure& error);
 
  private:
   enum class stage : std::uint8_t { login, master_address, facts };
 
   [[nodiscard]] step look_up(endpoint server, bool is_sentinel);
   [[nodiscard]] step next_address();
-  [[nodiscard]] step connect(std::deque<target>& from);
-  [[nodiscard]] send command(stage of, std::vector<std::string_view> words);
-  [[nodiscard]] send auth(const credentials& with);
+  [[nodiscard]] step connect(std::deque<target>& candidates);
+  [[nodiscard]] send command(stage next_stage, std::vector<std::string_view> words);
+  [[nodiscard]] send auth(const credentials& login);
   [[nodiscard]] send ask_for_master();
-  [[nodiscard]] step on_login(const reply& with);
-  [[nodiscard]] step on_master_address(const reply& with);
+  [[nodiscard]] step on_login(const reply& answer);
+  [[nodiscard]] step on_master_address(const reply& answer);
   [[nodiscard]] step ask_for_facts();
   [[nodiscard]] step judge();
   [[nodiscard]] bool has_more() const;
-  void note(const std::string& who, const failure& why);
+  void note_failure(const std::string& server_name, const failure& error);
 
-  const url& where_;
+  const url& location_;
   std::optional<endpoint> avoided_;
   bool only_logs_in_ = false;
   std::size_t next_host_ = 0;  // of the URL
@@ -109,7 +109,7 @@ class dialer {
   std::deque<target> servers_;
   std::optional<target> replica_;  // the first one
   bool takes_replica_ = false;
-  std::optional<failure> failed_;  // all so far
+  std::optional<failure> failure_;  // all so far
 
   // Of the present connection.
   found_server current_;

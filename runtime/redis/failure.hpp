@@ -9,10 +9,10 @@
 namespace gossamer::redis {
 
 struct failure {
-  failure(error_code its_code, std::string its_text) : code(its_code), text(std::move(its_text)) {}
-  failure(boost::system::errc::errc_t its_code, std::string its_text)
-      : failure(make_error_code(its_code), std::move(its_text)) {}
-  explicit failure(error_code its_code) : failure(its_code, its_code.message()) {}
+  failure(error_code error, std::string description) : code(error), text(std::move(description)) {}
+  failure(boost::system::errc::errc_t error, std::string description)
+      : failure(make_error_code(error), std::move(description)) {}
+  explicit failure(error_code error) : failure(error, error.message()) {}
 
   error_code code;
   std::string text;  // for operators; never has a password

@@ -21,12 +21,12 @@ class lane_dialer final : private timer {
   /// One of them is called, once. It may destroy the dialer. `found` must set the stream's
   /// handlers.
   struct handlers {
-    std::function<void(const found_server&, lane_stream::owned)> found;
-    std::function<void(const failure&)> failed;
+    std::function<void(const found_server&, lane_stream::owned)> on_found;
+    std::function<void(const failure&)> on_error;
   };
 
-  /// `where` and `tls` outlive it.
-  lane_dialer(lane& home, const url& where, const tls_context& tls, handlers to);
+  /// `location` and `tls` outlive it.
+  lane_dialer(lane& home, const url& location, const tls_context& tls, handlers callbacks);
   ~lane_dialer() override;
 
   // As those of `dialer`.
@@ -41,7 +41,7 @@ class lane_dialer final : private timer {
 
   lane& home_;
   const tls_context& tls_;
-  handlers to_;
+  handlers handlers_;
   dialer core_;
   lane_stream::owned stream_;
   std::unique_ptr<discovery::resolver_cares> resolver_;

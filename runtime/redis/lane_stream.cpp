@@ -6,17 +6,17 @@
 namespace gossamer::redis {
 
 lane_stream::owned lane_stream::open(lane& home, const target& server, const tls_context& tls,
-                                     handlers to) {
-  const auto made = std::make_shared<lane_stream>(home);
-  made->set_handlers(std::move(to));
-  made->failed_ = made->stream_.open(server, tls);
-  home.mark_dirty(*made);
-  return {made.get(), closer{made}};
+                                     handlers callbacks) {
+  const auto new_stream = std::make_shared<lane_stream>(home);
+  new_stream->set_handlers(std::move(callbacks));
+  new_stream->failure_ = new_stream->stream_.open(server, tls);
+  home.mark_dirty(*new_stream);
+  return {new_stream.get(), closer{new_stream}};
 }
 
 void lane_stream::close() {
   if (std::exchange(watched_, 0) != 0) home_.forget(stream_.fd(), *this);
-  to_.reset();
+  handlers_.reset();
 }
 
 void lane_stream::send(const std::vector<std::string_view>& words) {
@@ -27,38 +27,38 @@ void lane_stream::send(const std::vector<std::string_view>& words) {
 void lane_stream::on_ready(std::uint32_t events) {
   const auto self = shared_from_this();
   home_.mark_dirty(*this);
-  if (events != EPOLLOUT && !failed_) read();
+  if (events != EPOLLOUT && !failure_) read();
 }
 
 void lane_stream::read() {
-  failed_ = stream_.read();
-  while (const auto to = to_) {
+  failure_ = stream_.read();
+  while (const auto callbacks = handlers_) {
     const reply* const next = stream_.next_reply();
     if (next == nullptr) break;
     try {
-      to->replied(*next);
+      callbacks->on_reply(*next);
     } catch (...) {  // the other replies would wait for more bytes
       home_.report_exception();
     }
   }
-  if (!failed_) failed_ = stream_.protocol_failure();
+  if (!failure_) failure_ = stream_.protocol_failure();
 }
 
 void lane_stream::flush() {
-  if (to_ == nullptr) return;
-  if (!failed_) failed_ = stream_.write();
-  const std::uint32_t wanted = stream_.is_blocked() ? EPOLLIN | EPOLLOUT : EPOLLIN;
-  if (!failed_ && wanted != watched_) {
-    const auto done = watched_ == 0 ? home_.watch(stream_.fd(), *this, wanted)
-                                    : home_.modify(stream_.fd(), *this, wanted);
-    if (done) watched_ = wanted;
-    if (!done) failed_.emplace(done.error());
+  if (handlers_ == nullptr) return;
+  if (!failure_) failure_ = stream_.write();
+  const std::uint32_t events = stream_.is_blocked() ? EPOLLIN | EPOLLOUT : EPOLLIN;
+  if (!failure_ && events != watched_) {
+    const auto outcome = watched_ == 0 ? home_.watch(stream_.fd(), *this, events)
+                                       : home_.modify(stream_.fd(), *this, events);
+    if (outcome) watched_ = events;
+    if (!outcome) failure_.emplace(outcome.error());
   }
-  if (!failed_) return;
+  if (!failure_) return;
   const auto self = shared_from_this();
-  const auto to = to_;
+  const auto callbacks = handlers_;
   close();
-  to->broke(*failed_);
+  callbacks->on_error(*failure_);
 }
 
 }  // namespace gossamer::redis

@@ -17,8 +17,8 @@ class lane_stream final : public pollable,
  public:
   struct closer {
     std::shared_ptr<lane_stream> shared;
-    void operator()(lane_stream* which) {
-      which->close();
+    void operator()(lane_stream* owned_stream) {
+      owned_stream->close();
       shared.reset();
     }
   };
@@ -26,17 +26,19 @@ class lane_stream final : public pollable,
   using owned = std::unique_ptr<lane_stream, closer>;
 
   struct handlers {
-    std::function<void(const reply&)> replied;
-    std::function<void(const failure&)> broke;  // the last call
+    std::function<void(const reply&)> on_reply;
+    std::function<void(const failure&)> on_error;  // the last call
   };
 
   /// Calls no handler before a later turn.
   [[nodiscard]] static owned open(lane& home, const target& server, const tls_context& tls,
-                                  handlers to);
+                                  handlers callbacks);
   explicit lane_stream(lane& home) : home_(home) {}
   ~lane_stream() override = default;
 
-  void set_handlers(handlers to) { to_ = std::make_shared<const handlers>(std::move(to)); }
+  void set_handlers(handlers callbacks) {
+    handlers_ = std::make_shared<const handlers>(std::move(callbacks));
+  }
   void send(const std::vector<std::string_view>& words);
   [[nodiscard]] failure timeout() const { return stream_.timeout(); }
 
@@ -49,9 +51,9 @@ class lane_stream final : public pollable,
 
   lane& home_;
   stream stream_;
-  std::shared_ptr<const handlers> to_;  // null once closed
-  std::optional<failure> failed_;       // `flush` reports it
-  std::uint32_t watched_ = 0;           // events
+  std::shared_ptr<const handlers> handlers_;  // null once closed
+  std::optional<failure> failure_;            // `flush` reports it
+  std::uint32_t watched_ = 0;                 // events
 };
 
 }  // namespace gossamer::redis

@@ -25,7 +25,7 @@ namespace gossamer::redis {
 class publisher {
  public:
   /// Errors: those of `make_tls_context`.
-  explicit publisher(url where);
+  explicit publisher(url location);
 
   /// Returns how many subscriptions have got it.
   result<std::size_t> publish(std::string_view channel, std::string_view payload);
@@ -39,11 +39,11 @@ class publisher {
   /// Takes the server that the dialer finds.
   [[nodiscard]] std::optional<failure> dial(dialer& plan, dialer::step next, time_point until,
                                             duration step_timeout);
-  [[nodiscard]] static outcome ask(stream& on, const std::vector<std::string_view>& words,
-                                   time_point until);
-  error_code fail(const failure& why);
+  [[nodiscard]] static outcome ask(stream& server_stream,
+                                   const std::vector<std::string_view>& words, time_point until);
+  error_code fail(const failure& error);
 
-  const url where_;
+  const url location_;
   const tls_context tls_;
   mutable std::mutex mutex_;
   std::unique_ptr<stream> stream_;

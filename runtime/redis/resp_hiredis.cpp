@@ -10,31 +10,32 @@
 namespace gossamer::redis {
 namespace {
 
-void add_values(const redisReply& from, reply& to, std::deque<std::string>& numbers) {
-  switch (from.type) {
+void add_values(const redisReply& input, reply& output, std::deque<std::string>& numbers) {
+  switch (input.type) {
     case REDIS_REPLY_ERROR:
-      to.error = from.len == 0 ? "ERR" : std::string_view(from.str, from.len);
+      output.error = input.len == 0 ? "ERR" : std::string_view(input.str, input.len);
       return;
     case REDIS_REPLY_INTEGER:
-      to.values.emplace_back(numbers.emplace_back(std::to_string(from.integer)));
+      output.values.emplace_back(numbers.emplace_back(std::to_string(input.integer)));
       return;
     case REDIS_REPLY_ARRAY:
-      for (std::size_t i = 0; i < from.elements; ++i) add_values(*from.element[i], to, numbers);
+      for (std::size_t i = 0; i < input.elements; ++i)
+        add_values(*input.element[i], output, numbers);
       return;
-    default: to.values.emplace_back(from.str, from.str == nullptr ? 0 : from.len);
+    default: output.values.emplace_back(input.str, input.str == nullptr ? 0 : input.len);
   }
 }
 
 /// hiredis allocates and later walks an array by the length that it is told.
-redisReplyObjectFunctions* with_bounded_arrays(const redisReplyObjectFunctions& of_hiredis) {
-  static const redisReplyObjectFunctions usual = of_hiredis;
+redisReplyObjectFunctions* with_bounded_arrays(const redisReplyObjectFunctions& defaults) {
+  static const redisReplyObjectFunctions usual = defaults;
   static redisReplyObjectFunctions bounded = [] {
-    auto made = usual;
-    made.createArray = [](const redisReadTask* task, auto size) -> void* {
+    auto functions = usual;
+    functions.createArray = [](const redisReadTask* task, auto size) -> void* {
       return std::cmp_greater(size, reply_reader::array_size_max) ? nullptr
                                                                   : usual.createArray(task, size);
     };
-    return made;
+    return functions;
   }();
   return &bounded;
 }
@@ -50,19 +51,19 @@ std::string reply::error_text() const {
   return text;
 }
 
-void append_command(std::string& to, std::span<const std::string_view> words) {
+void append_command(std::string& output, std::span<const std::string_view> words) {
   std::vector<const char*> texts;
   std::vector<std::size_t> sizes;
   for (const auto word : words) {
     texts.push_back(word.empty() ? "" : word.data());
     sizes.push_back(word.size());
   }
-  char* made = nullptr;
+  char* command = nullptr;
   const auto size =
-      redisFormatCommandArgv(&made, static_cast<int>(words.size()), texts.data(), sizes.data());
+      redisFormatCommandArgv(&command, static_cast<int>(words.size()), texts.data(), sizes.data());
   GOSSAMER_CHECK(size > 0);
-  const std::unique_ptr<char, decltype(&redisFreeCommand)> owned(made, redisFreeCommand);
-  to.append(made, static_cast<std::size_t>(size));
+  const std::unique_ptr<char, decltype(&redisFreeCommand)> owned(command, redisFreeCommand);
+  output.append(command, static_cast<std::size_t>(size));
 }
 
 void reply_reader::release::operator()(redisReader* reader) const {

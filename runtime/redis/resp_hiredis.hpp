@@ -23,7 +23,7 @@ struct reply {
   [[nodiscard]] std::string error_text() const;
 };
 
-void append_command(std::string& to, std::span<const std::string_view> words);
+void append_command(std::string& output, std::span<const std::string_view> words);
 
 class reply_reader {
  public:

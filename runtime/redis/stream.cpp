@@ -16,28 +16,28 @@ namespace {
 
 namespace posix = boost::system::errc;
 
-std::optional<socket_address> address_of(const endpoint& at) {
-  socket_address made;
-  auto& local = reinterpret_cast<sockaddr_un&>(made.storage);
-  auto& v4 = reinterpret_cast<sockaddr_in&>(made.storage);
-  auto& v6 = reinterpret_cast<sockaddr_in6&>(made.storage);
-  if (at.is_path) {
-    if (at.host.size() >= sizeof local.sun_path) return std::nullopt;
+std::optional<socket_address> address_of(const endpoint& server) {
+  socket_address address;
+  auto& local = reinterpret_cast<sockaddr_un&>(address.storage);
+  auto& v4 = reinterpret_cast<sockaddr_in&>(address.storage);
+  auto& v6 = reinterpret_cast<sockaddr_in6&>(address.storage);
+  if (server.is_path) {
+    if (server.host.size() >= sizeof local.sun_path) return std::nullopt;
     local.sun_family = AF_UNIX;
-    at.host.copy(local.sun_path, at.host.size());
-    made.size = sizeof local;
-  } else if (::inet_pton(AF_INET, at.host.c_str(), &v4.sin_addr) == 1) {
+    server.host.copy(local.sun_path, server.host.size());
+    address.size = sizeof local;
+  } else if (::inet_pton(AF_INET, server.host.c_str(), &v4.sin_addr) == 1) {
     v4.sin_family = AF_INET;
-    v4.sin_port = htons(at.port);
-    made.size = sizeof v4;
-  } else if (::inet_pton(AF_INET6, at.host.c_str(), &v6.sin6_addr) == 1) {
+    v4.sin_port = htons(server.port);
+    address.size = sizeof v4;
+  } else if (::inet_pton(AF_INET6, server.host.c_str(), &v6.sin6_addr) == 1) {
     v6.sin6_family = AF_INET6;
-    v6.sin6_port = htons(at.port);
-    made.size = sizeof v6;
+    v6.sin6_port = htons(server.port);
+    address.size = sizeof v6;
   } else {
     return std::nullopt;
   }
-  return made;
+  return address;
 }
 
 bool would_block() {
@@ -48,13 +48,15 @@ bool would_block() {
 
 // The first write shows whether the socket has connected.
 std::optional<failure> stream::open(const target& server, const tls_context& tls) {
-  const auto at = address_of(server.address);
-  if (!at) return failure(posix::invalid_argument, "this is no address, or the path is too long");
-  fd_ = unique_fd(::socket(at->family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  const auto destination = address_of(server.address);
+  if (!destination)
+    return failure(posix::invalid_argument, "this is no address, or the path is too long");
+  fd_ = unique_fd(::socket(destination->family(), SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!fd_) return failure(last_error());
-  const int on = 1;
-  if (!server.address.is_path) (void)::setsockopt(fd(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  if (::connect(fd(), at->get(), at->size) != 0 && errno != EINPROGRESS) {
+  const int enabled = 1;
+  if (!server.address.is_path)
+    (void)::setsockopt(fd(), IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof enabled);
+  if (::connect(fd(), destination->get(), destination->size) != 0 && errno != EINPROGRESS) {
     return failure(last_error());
   }
   if (tls != nullptr) tls_.emplace(tls, server.name);
@@ -67,7 +69,7 @@ std::optional<failure> stream::write() {
       sent_ = 0;
       outgoing_ = tls_ ? std::string() : std::exchange(queued_, {});
       if (tls_ && tls_->is_secure() && !queued_.empty()) {
-        if (auto failed = tls_->write(std::exchange(queued_, {}))) return failed;
+        if (auto error = tls_->write(std::exchange(queued_, {}))) return error;
       }
       if (tls_) tls_->take_output(outgoing_);
       if (outgoing_.empty()) return std::nullopt;
@@ -90,9 +92,9 @@ std::optional<failure> stream::read() {
   const std::string_view bytes(buffer.data(), static_cast<std::size_t>(size));
   if (!tls_) return reader_.feed(bytes), std::nullopt;
   std::string plain;
-  auto failed = tls_->read(bytes, plain);
+  auto error = tls_->read(bytes, plain);
   reader_.feed(plain);
-  return failed;
+  return error;
 }
 
 std::optional<failure> stream::protocol_failure() const {
@@ -101,8 +103,8 @@ std::optional<failure> stream::protocol_failure() const {
                  tls_ ? "it is no Redis server" : "it is no Redis server, or needs rediss://");
 }
 
-failure stream::ended(error_code why) const {
-  if (why != posix::connection_reset && why != posix::broken_pipe) return failure(why);
+failure stream::ended(error_code error) const {
+  if (error != posix::connection_reset && error != posix::broken_pipe) return failure(error);
   const bool may_need_tls = !has_read_ && !tls_;
   return {posix::connection_reset, may_need_tls
                                        ? "Redis has closed the connection; it may need rediss://"

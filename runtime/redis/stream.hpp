@@ -41,7 +41,7 @@ class stream {
   [[nodiscard]] failure timeout() const;
 
  private:
-  [[nodiscard]] failure ended(error_code why) const;
+  [[nodiscard]] failure ended(error_code error) const;
 
   unique_fd fd_;
   std::optional<tls_client> tls_;

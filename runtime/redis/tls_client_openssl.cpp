@@ -24,26 +24,26 @@ std::string openssl_reason() {
   return text == nullptr ? "unknown error" : text;
 }
 
-void require(int outcome, std::string_view what, const std::string& path) {
+void require(int outcome, std::string_view description, const std::string& path) {
   if (outcome == 1) return;
-  throw std::invalid_argument(fmt::format("{} {}: {}", what, path, openssl_reason()));
+  throw std::invalid_argument(fmt::format("{} {}: {}", description, path, openssl_reason()));
 }
 
 }  // namespace
 
-tls_context make_tls_context(const url& of) {
-  if (!of.tls) {
-    if (of.files == tls_files{}) return nullptr;
+tls_context make_tls_context(const url& location) {
+  if (!location.tls) {
+    if (location.files == tls_files{}) return nullptr;
     throw std::invalid_argument("a CA file or a certificate needs TLS: use rediss://");
   }
-  tls_context made(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
-  SSL_CTX* const context = made.get();
+  tls_context owned_context(SSL_CTX_new(TLS_client_method()), SSL_CTX_free);
+  SSL_CTX* const context = owned_context.get();
   GOSSAMER_CHECK(context != nullptr && SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
   SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return 0; });  // no prompt
   ERR_clear_error();
-  const auto& [authorities, certificate, own_key] = of.files;
+  const auto& [authorities, certificate, own_key] = location.files;
   if (authorities.empty()) {
     if (const char* const file =
             authorities_for_openssl(X509_get_default_cert_file(), X509_get_default_cert_dir())) {
@@ -55,12 +55,12 @@ tls_context make_tls_context(const url& of) {
     // The file may have an intermediate authority, or the server's own certificate.
     X509_VERIFY_PARAM_set_flags(SSL_CTX_get0_param(context), X509_V_FLAG_PARTIAL_CHAIN);
   }
-  if (certificate.empty() && own_key.empty()) return made;
+  if (certificate.empty() && own_key.empty()) return owned_context;
   const auto& chain = certificate.empty() ? own_key : certificate;
   const auto& key = own_key.empty() ? certificate : own_key;
   require(SSL_CTX_use_certificate_chain_file(context, chain.c_str()), "the certificate", chain);
   require(SSL_CTX_use_PrivateKey_file(context, key.c_str(), SSL_FILETYPE_PEM), "the key", key);
-  return made;
+  return owned_context;
 }
 
 tls_client::tls_client(const tls_context& context, const std::string& name)
@@ -111,9 +111,9 @@ std::optional<failure> tls_client::read(std::string_view sealed, std::string& pl
   while (SSL_read_ex(ssl_.get(), record.data(), record.size(), &size) == 1) {
     plain.append(record.data(), size);
   }
-  const int why = SSL_get_error(ssl_.get(), 0);
+  const int error = SSL_get_error(ssl_.get(), 0);
   // After the closing alert, the socket reports the end.
-  if (why == SSL_ERROR_WANT_READ || why == SSL_ERROR_ZERO_RETURN) return std::nullopt;
+  if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_ZERO_RETURN) return std::nullopt;
   return last_failure();
 }
 
@@ -124,13 +124,13 @@ std::optional<failure> tls_client::write(std::string_view plain) {
   return last_failure();
 }
 
-void tls_client::take_output(std::string& to) {
-  BIO* const from = SSL_get_wbio(ssl_.get());
+void tls_client::take_output(std::string& output) {
+  BIO* const bio = SSL_get_wbio(ssl_.get());
   char* data = nullptr;
-  const long size = BIO_get_mem_data(from, &data);
+  const long size = BIO_get_mem_data(bio, &data);
   if (size <= 0) return;
-  to.append(data, static_cast<std::size_t>(size));
-  (void)BIO_reset(from);
+  output.append(data, static_cast<std::size_t>(size));
+  (void)BIO_reset(bio);
 }
 
 }  // namespace gossamer::redis

@@ -22,7 +22,7 @@ using tls_context = std::shared_ptr<ssl_ctx_st>;
 
 /// Reads the files. Null if the URL has no TLS.
 /// Errors: throws std::invalid_argument if a file is unusable, or is given without TLS.
-[[nodiscard]] tls_context make_tls_context(const url& of);
+[[nodiscard]] tls_context make_tls_context(const url& location);
 
 class tls_client {
  public:
@@ -35,7 +35,7 @@ class tls_client {
   /// Only if `is_secure`.
   [[nodiscard]] std::optional<failure> write(std::string_view plain);
   /// Appends what must be sent.
-  void take_output(std::string& to);
+  void take_output(std::string& output);
 
  private:
   [[nodiscard]] failure last_failure() const;

@@ -32,20 +32,20 @@ std::string_view take_until(std::string_view& text, char separator) {
 }
 
 std::optional<endpoint> read_endpoint(std::string_view text, std::uint16_t default_port) {
-  endpoint found{{}, default_port};
+  endpoint parsed{{}, default_port};
   const auto bracket = text.starts_with('[') ? text.find(']') : 0;
   if (bracket == nowhere) return std::nullopt;
   const auto colon = text.find(':', bracket);
   auto host = text.substr(0, colon);
   if (bracket != 0) host = host.substr(1, host.size() - 2);
-  found.host = std::string(host);
+  parsed.host = std::string(host);
   const auto is_blank = [](unsigned char c) { return c <= ' '; };
   if (host.empty() || std::any_of(host.begin(), host.end(), is_blank)) return std::nullopt;
-  if (colon == nowhere) return found;
+  if (colon == nowhere) return parsed;
   const auto* const end = text.data() + text.size();
-  const auto [stopped, failed] = std::from_chars(text.data() + colon + 1, end, found.port);
-  if (failed != std::errc() || stopped != end || found.port == 0) return std::nullopt;
-  return found;
+  const auto [stopped, error] = std::from_chars(text.data() + colon + 1, end, parsed.port);
+  if (error != std::errc() || stopped != end || parsed.port == 0) return std::nullopt;
+  return parsed;
 }
 
 struct scheme {
@@ -60,62 +60,63 @@ std::optional<scheme> read_scheme(std::string_view text) {
   if (name == "unix") return scheme{.is_path = true};
   std::string_view rest = name;
   const auto product = take_until(rest, '+');
-  scheme found{is_one_of(product, {"rediss", "valkeys", "tls"}) || is_one_of(rest, {"tls", "ssl"}),
-               is_one_of(rest, {"unix", "socket"}), rest == "sentinel"};
+  scheme parsed{is_one_of(product, {"rediss", "valkeys", "tls"}) || is_one_of(rest, {"tls", "ssl"}),
+                is_one_of(rest, {"unix", "socket"}), rest == "sentinel"};
   const bool is_known =
       is_one_of(product, {"redis", "rediss", "valkey", "valkeys", "tcp", "tls"}) &&
       is_one_of(rest, {"", "tls", "ssl", "unix", "socket", "sentinel"});
-  return is_known && !(found.tls && found.is_path) ? std::optional(found) : std::nullopt;
+  return is_known && !(parsed.tls && parsed.is_path) ? std::optional(parsed) : std::nullopt;
 }
 
 /// One word is a password, as for redis-cli.
-bool read_login(std::string_view text, credentials& to) {
+bool read_login(std::string_view text, credentials& login) {
   const auto user = percent_decoded(text.find(':') == nowhere ? "" : take_until(text, ':'));
   const auto password = percent_decoded(text);
-  if (user && password) to = {*user, *password};
+  if (user && password) login = {*user, *password};
   return user && password;
 }
 
-std::string* text_parameter(std::string_view name, url& of) {
-  if (is_one_of(name, {"username", "user"})) return &of.login.user;
-  if (is_one_of(name, {"password", "pass"})) return &of.login.password;
-  if (name == "sentinelusername") return &of.sentinel_login.user;
-  if (name == "sentinelpassword") return &of.sentinel_login.password;
-  if (name == "sslcacerts") return &of.files.authorities;
-  if (name == "sslcertfile") return &of.files.certificate;
-  if (name == "sslkeyfile") return &of.files.key;
-  if (name == "servername") return &of.server_name;
+std::string* text_parameter(std::string_view name, url& location) {
+  if (is_one_of(name, {"username", "user"})) return &location.login.user;
+  if (is_one_of(name, {"password", "pass"})) return &location.login.password;
+  if (name == "sentinelusername") return &location.sentinel_login.user;
+  if (name == "sentinelpassword") return &location.sentinel_login.password;
+  if (name == "sslcacerts") return &location.files.authorities;
+  if (name == "sslcertfile") return &location.files.certificate;
+  if (name == "sslkeyfile") return &location.files.key;
+  if (name == "servername") return &location.server_name;
   return nullptr;
 }
 
 /// Names are compared without case and underscores. False if it has no effect.
-bool apply_parameter(std::string_view as_written, const std::string& value, url& to) {
+bool apply_parameter(std::string_view as_written, const std::string& value, url& location) {
   auto name = lower_case(as_written);
   std::erase(name, '_');
   const auto word = lower_case(value);
-  if (auto* const text = text_parameter(name, to)) return *text = value, true;
-  if (name == "family" && is_one_of(word, {"0", "4", "6"})) return to.family = word[0] - '0', true;
+  if (auto* const text = text_parameter(name, location)) return *text = value, true;
+  if (name == "family" && is_one_of(word, {"0", "4", "6"}))
+    return location.family = word[0] - '0', true;
   if (is_one_of(name, {"tls", "ssl"})) {
-    if (is_one_of(word, {"false", "0"})) return !to.tls;
-    return is_one_of(word, {"true", "1", ""}) && (to.tls = true);
+    if (is_one_of(word, {"false", "0"})) return !location.tls;
+    return is_one_of(word, {"true", "1", ""}) && (location.tls = true);
   }
   if (name == "sslcertreqs") return is_one_of(word, {"required", "cert_required"});
   return is_one_of(name, {"db", "database"}) || (name == "protocol" && word == "2");
 }
 
-void read_query(std::string_view query, url& to) {
-  const auto before = to.login;
+void read_query(std::string_view query, url& location) {
+  const auto before = location.login;
   while (!query.empty()) {
     auto written = take_until(query, '&');
     const auto name = take_until(written, '=');
     const auto value = percent_decoded(written);
-    if (!name.empty() && !(value && apply_parameter(name, *value, to))) {
-      to.ignored.emplace_back(name);
+    if (!name.empty() && !(value && apply_parameter(name, *value, location))) {
+      location.ignored.emplace_back(name);
     }
   }
   // In `redis://me@host?password=x`, the one word was the user.
-  if (to.login.user.empty() && to.login.password != before.password)
-    to.login.user = before.password;
+  if (location.login.user.empty() && location.login.password != before.password)
+    location.login.user = before.password;
 }
 
 /// `name`, `name/0`, `0/name` or `0#name`. The number is that of a database.
@@ -137,40 +138,41 @@ std::optional<std::string> master_in(std::string_view path) {
 
 /// Everything between the scheme and the query.
 std::optional<url> read_place(const scheme& form, std::string_view rest) {
-  url found{.tls = form.tls};
-  const auto at = !form.is_path ? rest.rfind('@') : rest[0] == '/' ? nowhere : rest.find("@/");
-  if (at != nowhere) {
-    if (!read_login(rest.substr(0, at), found.login)) return std::nullopt;
-    rest.remove_prefix(at + 1);
+  url parsed{.tls = form.tls};
+  const auto at_sign = !form.is_path ? rest.rfind('@') : rest[0] == '/' ? nowhere : rest.find("@/");
+  if (at_sign != nowhere) {
+    if (!read_login(rest.substr(0, at_sign), parsed.login)) return std::nullopt;
+    rest.remove_prefix(at_sign + 1);
   }
   if (form.is_path) {
     if (!rest.starts_with('/') || rest.size() < 2) return std::nullopt;
-    found.at = {{std::string(rest), 0, true}};
-    return found;
+    parsed.endpoints = {{std::string(rest), 0, true}};
+    return parsed;
   }
   auto hosts = rest.substr(0, rest.find_first_of("/#"));
   rest.remove_prefix(hosts.size());
   while (!hosts.empty()) {
-    const auto one =
+    const auto server =
         read_endpoint(take_until(hosts, ','), form.asks_sentinels ? sentinel_port : 6379);
-    if (!one) return std::nullopt;
-    found.at.push_back(*one);
+    if (!server) return std::nullopt;
+    parsed.endpoints.push_back(*server);
   }
-  if (!form.asks_sentinels) return found.at.size() == 1 ? std::optional(found) : std::nullopt;
+  if (!form.asks_sentinels)
+    return parsed.endpoints.size() == 1 ? std::optional(parsed) : std::nullopt;
   const auto master = master_in(rest.substr(rest.starts_with('/') ? 1 : 0));
-  if (!master || found.at.empty()) return std::nullopt;
-  found.master = *master;
-  return found;
+  if (!master || parsed.endpoints.empty()) return std::nullopt;
+  parsed.master = *master;
+  return parsed;
 }
 
 /// A password that is not percent-encoded may contain `?`, and a parameter may contain `@`.
 std::size_t query_begin(const scheme& form, std::string_view rest) {
   const auto first = rest.find('?');
-  const auto at = rest.rfind('@');
-  if (first == nowhere || at == nowhere || at < first) return first;
+  const auto at_sign = rest.rfind('@');
+  if (first == nowhere || at_sign == nowhere || at_sign < first) return first;
   const bool is_query =
-      first != 0 && rest.find('=', first) < at && read_place(form, rest.substr(0, first));
-  return is_query ? first : rest.find('?', at);
+      first != 0 && rest.find('=', first) < at_sign && read_place(form, rest.substr(0, first));
+  return is_query ? first : rest.find('?', at_sign);
 }
 
 }  // namespace
@@ -194,10 +196,10 @@ std::optional<url> read_url(std::string_view text) {
   const auto rest = text.substr(colon + 3);
   const auto query = query_begin(*form, rest);
   if (rest.empty() || query == 0) return std::nullopt;
-  auto found = read_place(*form, rest.substr(0, query));
-  if (found && query != nowhere) read_query(rest.substr(query + 1), *found);
-  if (found && found->tls && form->is_path) return std::nullopt;
-  return found;
+  auto parsed = read_place(*form, rest.substr(0, query));
+  if (parsed && query != nowhere) read_query(rest.substr(query + 1), *parsed);
+  if (parsed && parsed->tls && form->is_path) return std::nullopt;
+  return parsed;
 }
 
 }  // namespace gossamer::redis

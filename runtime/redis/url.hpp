@@ -45,8 +45,8 @@ struct tls_files {
 };
 
 struct url {
-  std::vector<endpoint> at{};  // several sentinels, or one server
-  std::string master{};        // its name for the sentinels; empty without them
+  std::vector<endpoint> endpoints{};  // several sentinels, or one server
+  std::string master{};               // its name for the sentinels; empty without them
   credentials login{};
   credentials sentinel_login{};  // empty: `login`, if a sentinel asks for one
   bool tls = false;

@@ -139,16 +139,16 @@ std::vector<cluster_node*> cluster_scenario::all() const {
 
 void cluster_scenario::heard_member(const cluster_node& who, const membership::notice& n) {
   const std::size_t machine = who.boot().machine;
-  world_->trace(fmt::format("n{} says {} {}#{:04x}", machine, text_of(n.kind), n.about.name,
-                            n.about.id.low & 0xffffU));
+  world_->trace(fmt::format("n{} says {} {}#{:04x}", machine, text_of(n.kind), n.subject.name,
+                            n.subject.id.low & 0xffffU));
   audit_->member_changed(who, n);
-  if (n.kind == membership::notice_kind::renewed) world_->persist_epoch(machine, n.about.epoch);
+  if (n.kind == membership::notice_kind::renewed) world_->persist_epoch(machine, n.subject.epoch);
   if (n.kind == membership::notice_kind::down && deaths_are_wrong_) {
     wrong(who, "takes a node for dead because of its link");
   }
   if (n.kind != membership::notice_kind::up) return;
   for (const auto* m : who.swim().live()) {
-    if (m->record.at == n.about.at && m->record.id != n.about.id) {
+    if (m->record.endpoint == n.subject.endpoint && m->record.id != n.subject.id) {
       violated(*world_, fmt::format("n{}: two boots of one address alive", machine));
     }
   }

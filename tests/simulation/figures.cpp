@@ -41,7 +41,7 @@ membership_node* steady_cluster::at(std::size_t machine) {
 }
 
 void steady_cluster::noticed(const membership::notice& n) {
-  const bool watched = n.about.id == tally_.watched;
+  const bool watched = n.subject.id == tally_.watched;
   if (n.kind == notice_kind::up) ++tally_.ups;
   if (n.kind == notice_kind::suspected && watched) {
     tally_.first_suspicion = std::min(tally_.first_suspicion, world_.now());
@@ -52,7 +52,7 @@ void steady_cluster::noticed(const membership::notice& n) {
     tally_.first_death = std::min(tally_.first_death, world_.now());
   }
   for (std::size_t i = 0; i < world_.size(); ++i) {
-    if (world_.is_up(i) && at(i)->swim().self().id == n.about.id) ++tally_.false_deaths;
+    if (world_.is_up(i) && at(i)->swim().self().id == n.subject.id) ++tally_.false_deaths;
   }
 }
 

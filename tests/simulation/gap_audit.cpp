@@ -62,8 +62,9 @@ void gap_audit::judge_join(const node_id& from, const node_id& to, std::uint64_t
 }
 
 void gap_audit::member_changed(const cluster_node& who, const membership::notice& n) {
-  if (n.kind == membership::notice_kind::renewed) renewed_.insert(n.about.id);
-  if (n.kind == membership::notice_kind::replaced) replaced_.emplace(who.self(), n.about.at);
+  if (n.kind == membership::notice_kind::renewed) renewed_.insert(n.subject.id);
+  if (n.kind == membership::notice_kind::replaced)
+    replaced_.emplace(who.self(), n.subject.endpoint);
 }
 
 void gap_audit::sample(const cluster_node& who) {

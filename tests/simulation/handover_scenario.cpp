@@ -168,17 +168,17 @@ void handover_scenario::sample(world& w) {
 void handover_scenario::heard_member(const handover_node& who, const membership::notice& n) {
   using kind = membership::notice_kind;
   const std::size_t machine = who.boot().machine;
-  world_->trace(fmt::format("n{} says {} {}#{:04x}", machine, text_of(n.kind), n.about.name,
-                            n.about.id.low & 0xffffU));
-  if (n.kind == kind::up || n.about.leaving) changed_at_ = world_->now();
+  world_->trace(fmt::format("n{} says {} {}#{:04x}", machine, text_of(n.kind), n.subject.name,
+                            n.subject.id.low & 0xffffU));
+  if (n.kind == kind::up || n.subject.leaving) changed_at_ = world_->now();
   if (n.kind == kind::renewed) {
-    world_->persist_epoch(machine, n.about.epoch);
+    world_->persist_epoch(machine, n.subject.epoch);
     calls_.split("a node has a new id");
   }
   if (n.kind != kind::down && n.kind != kind::left && n.kind != kind::replaced) return;
-  if (n.kind != kind::down) known_ends_.emplace(who.self(), n.about.id);
+  if (n.kind != kind::down) known_ends_.emplace(who.self(), n.subject.id);
   for (const handover_node* other : all()) {
-    if (other->self() == n.about.id && other->is_open()) calls_.split("a node is taken for dead");
+    if (other->self() == n.subject.id && other->is_open()) calls_.split("a node is taken for dead");
   }
 }
 

@@ -32,7 +32,7 @@ membership::settings settings_of(const environment& env, const boot_info& boot,
                                  const membership_options& options) {
   membership::settings s;
   s.name = fmt::format("n{}", boot.machine);
-  s.at = boot.at;
+  s.endpoint = boot.at;
   s.wall_microseconds = env.wall_microseconds();
   s.epoch = membership::next_epoch(boot.persisted_epoch, s.wall_microseconds);
   s.timing = options.timing;
@@ -84,8 +84,8 @@ void membership_node::link_message(time_point now, const address& from, std::str
 void membership_node::link_lost(time_point now, const address& peer) {
   if (!options_.link_breaks) return;
   const auto live = swim_.live();
-  const auto there =
-      std::find_if(live.begin(), live.end(), [&](const auto* m) { return m->record.at == peer; });
+  const auto there = std::find_if(live.begin(), live.end(),
+                                  [&](const auto* m) { return m->record.endpoint == peer; });
   if (there != live.end()) execute(swim_.link_broken(now, (*there)->record.id), now);
 }
 
@@ -104,7 +104,8 @@ void membership_node::tick(time_point now) {
 void membership_node::greet(time_point now) {
   greet_at_ = now + options_.greeting;
   if (unwell_) return;  // a real node cuts its links
-  for (const auto* m : swim_.live()) env_.send_link(m->record.at, greeting_of(swim_.self().id));
+  for (const auto* m : swim_.live())
+    env_.send_link(m->record.endpoint, greeting_of(swim_.self().id));
 }
 
 void membership_node::leave(time_point now) {
@@ -127,10 +128,10 @@ std::string membership_node::dressed(std::string payload) const {
 void membership_node::execute(actions todo, time_point now) {
   wake_ = todo.wake;
   for (auto& d : todo.datagrams) {
-    env_.send_datagram(d.to, envelope_.seal(dressed(std::move(d.payload))));
+    env_.send_datagram(d.destination, envelope_.seal(dressed(std::move(d.payload))));
   }
   for (auto& r : todo.reliables) {
-    env_.send_link(r.to, std::string(1, membership_bytes) + dressed(std::move(r.payload)));
+    env_.send_link(r.destination, std::string(1, membership_bytes) + dressed(std::move(r.payload)));
   }
   for (const notice& n : todo.notices) {
     if (n.kind == notice_kind::left_cluster) stopped_ = true;

@@ -55,7 +55,7 @@ std::unique_ptr<node> membership_scenario::make(environment& env, const boot_inf
   made->on_leave = [this](const node_id& id) { left_.insert(id); };
   const auto& self = made->swim().self();
   world_->persist_epoch(boot.machine, self.epoch);
-  epochs_[self.at].emplace(self.epoch, self.id);
+  epochs_[self.endpoint].emplace(self.epoch, self.id);
   deaths_.erase(boot.machine);
   return made;
 }
@@ -66,52 +66,53 @@ void membership_scenario::wrong(const membership_node& who, const std::string& w
 
 void membership_scenario::noticed(const membership_node& who, const notice& n) {
   world_->trace(
-      fmt::format("n{} says {} {}", who.boot().machine, text_of(n.kind), name_of(n.about)));
+      fmt::format("n{} says {} {}", who.boot().machine, text_of(n.kind), name_of(n.subject)));
   if (n.kind == notice_kind::renewed) {
-    world_->persist_epoch(who.boot().machine, n.about.epoch);
-    epochs_[n.about.at].emplace(n.about.epoch, n.about.id);
+    world_->persist_epoch(who.boot().machine, n.subject.epoch);
+    epochs_[n.subject.endpoint].emplace(n.subject.epoch, n.subject.id);
   }
   if (n.kind == notice_kind::name_taken) wrong(who, "believes its name is taken");
   if (about_another(n.kind)) noticed_member(who, n);
   const bool change = about_another(n.kind) || n.kind == notice_kind::refuted ||
                       n.kind == notice_kind::renewed || n.kind == notice_kind::tag_changed;
   if (calm_ && change) {
-    wrong(who, fmt::format("{} {} in a calm cluster", text_of(n.kind), name_of(n.about)));
+    wrong(who, fmt::format("{} {} in a calm cluster", text_of(n.kind), name_of(n.subject)));
   }
 }
 
 /// Builds a view from the notices alone, and checks each step.
 void membership_scenario::noticed_member(const membership_node& who, const notice& n) {
   view& seen_by = views_[who.boot().boot];
-  const auto known = seen_by.states.find(n.about.id);
+  const auto known = seen_by.states.find(n.subject.id);
   const bool is_known = known != seen_by.states.end();
   const bool live =
       is_known && (known->second == status::alive || known->second == status::suspect);
   const auto gone = [&](status how) {
-    seen_by.states[n.about.id] = how;
-    const auto holder = seen_by.live_at.find(n.about.at);
-    if (holder != seen_by.live_at.end() && holder->second == n.about.id) {
+    seen_by.states[n.subject.id] = how;
+    const auto holder = seen_by.live_at.find(n.subject.endpoint);
+    if (holder != seen_by.live_at.end() && holder->second == n.subject.id) {
       seen_by.live_at.erase(holder);
     }
   };
   const auto expect = [&](bool sensible) {
-    if (!sensible) wrong(who, fmt::format("{} {} out of order", text_of(n.kind), name_of(n.about)));
+    if (!sensible)
+      wrong(who, fmt::format("{} {} out of order", text_of(n.kind), name_of(n.subject)));
   };
   switch (n.kind) {
     case notice_kind::up:
       expect(!live && (!is_known || known->second == status::dead));
-      if (!seen_by.live_at.try_emplace(n.about.at, n.about.id).second) {
-        wrong(who, "two boots of " + n.about.at.text() + " alive");
+      if (!seen_by.live_at.try_emplace(n.subject.endpoint, n.subject.id).second) {
+        wrong(who, "two boots of " + n.subject.endpoint.text() + " alive");
       }
-      seen_by.states[n.about.id] = status::alive;
+      seen_by.states[n.subject.id] = status::alive;
       return;
     case notice_kind::suspected:
       expect(live && known->second == status::alive);
-      seen_by.states[n.about.id] = status::suspect;
+      seen_by.states[n.subject.id] = status::suspect;
       return;
     case notice_kind::recovered:
       expect(live && known->second == status::suspect);
-      seen_by.states[n.about.id] = status::alive;
+      seen_by.states[n.subject.id] = status::alive;
       return;
     case notice_kind::down:
       expect(live);
@@ -120,8 +121,9 @@ void membership_scenario::noticed_member(const membership_node& who, const notic
       return;
     case notice_kind::left:
     case notice_kind::replaced:
-      if (n.kind == notice_kind::replaced) judge_replacement(who, n.about);
-      if (!left_.contains(n.about.id)) wrong(who, "believes that " + name_of(n.about) + " left");
+      if (n.kind == notice_kind::replaced) judge_replacement(who, n.subject);
+      if (!left_.contains(n.subject.id))
+        wrong(who, "believes that " + name_of(n.subject) + " left");
       expect(is_known && known->second != status::left);
       gone(status::left);
       return;
@@ -133,19 +135,19 @@ void membership_scenario::noticed_member(const membership_node& who, const notic
 void membership_scenario::judge_replacement(const membership_node& who,
                                             const membership::member_record& about) {
   left_.insert(about.id);
-  const auto& epochs = epochs_[about.at];
+  const auto& epochs = epochs_[about.endpoint];
   const bool newest = epochs.rbegin()->first == about.epoch && epochs.count(about.epoch) == 1;
   if (newest) wrong(who, "replaces " + name_of(about) + ", which is the newest boot");
 }
 
 void membership_scenario::judge_death(const membership_node& who, const notice& n) {
-  const membership_node* dead = running(n.about.id);
+  const membership_node* dead = running(n.subject.id);
   if (dead != nullptr) ++deaths_[dead->boot().machine];
   if (!plan_.gentle) return;
   if (dead != nullptr && !was_unwell(*dead, world_->now())) {
-    wrong(who, "declares " + name_of(n.about) + " dead, which runs");
-  } else if (left_.contains(n.about.id)) {
-    wrong(who, "declares " + name_of(n.about) + " dead, which left");
+    wrong(who, "declares " + name_of(n.subject) + " dead, which runs");
+  } else if (left_.contains(n.subject.id)) {
+    wrong(who, "declares " + name_of(n.subject) + " dead, which left");
   }
 }
 

@@ -130,7 +130,7 @@ void message_load::stop_awaiting(const node_id& who, bool has_left) {
 
 void message_load::member_changed(const membership::notice& n) {
   using kind = membership::notice_kind;
-  const node_id& who = n.about.id;
+  const node_id& who = n.subject.id;
   const bool is_down = n.kind == kind::down || n.kind == kind::found_down;
   const bool has_left = n.kind == kind::left || n.kind == kind::replaced;
   if (is_down) down_.insert(who);

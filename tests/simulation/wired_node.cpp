@@ -168,8 +168,8 @@ void wired_node::leave(time_point now) {
 // -- effects --------------------------------------------------------------------------------------
 
 void wired_node::transmit(const membership::actions& todo) {
-  for (const auto& d : todo.datagrams) env_.send_datagram(d.to, envelope_.seal(d.payload));
-  for (const auto& r : todo.reliables) send_link(r.to, packet_mark + r.payload);
+  for (const auto& d : todo.datagrams) env_.send_datagram(d.destination, envelope_.seal(d.payload));
+  for (const auto& r : todo.reliables) send_link(r.destination, packet_mark + r.payload);
   for (const auto& n : todo.notices) stopped_ |= n.kind == membership::notice_kind::left_cluster;
 }
 
@@ -184,8 +184,8 @@ void wired_node::transmit(const member_record& to, const cluster::batch_parts& b
           .time_since_epoch();
   wire::put_fixed(out, static_cast<std::uint64_t>(written.count()), 8);
   for (const bytes& part : batch) out += part.view();
-  if (chance_of_1000(options_.doubled_of_1000)) send_link(to.at, out);
-  send_link(to.at, std::move(out));
+  if (chance_of_1000(options_.doubled_of_1000)) send_link(to.endpoint, out);
+  send_link(to.endpoint, std::move(out));
 }
 
 void wired_node::send_link(const address& to, std::string bytes) {
@@ -194,7 +194,8 @@ void wired_node::send_link(const address& to, std::string bytes) {
 
 void wired_node::close_link(const member_record& to, error_code why) {
   if (why && why != cluster::errc::out_of_order) on_unreadable(why);
-  if (connected_.contains(to.at) && closing_.insert(to.at).second) env_.close_link(to.at);
+  if (connected_.contains(to.endpoint) && closing_.insert(to.endpoint).second)
+    env_.close_link(to.endpoint);
 }
 
 void wired_node::on_directory(const directory::actions& done) {

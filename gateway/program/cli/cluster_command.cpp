@@ -148,7 +148,7 @@ supervisor::node_ports choose_ports(const launch_options& how,
 /// The address that nodes on all addresses tell others; it makes their names unique.
 std::string advertised_host(const launch_options& how) {
   const auto listen = net::parse_host_and_port(how.cluster_host);
-  const auto own = net::advertised(*listen->at, "auto", net::route_addresses());
+  const auto own = net::advertised(*listen->endpoint, "auto", net::route_addresses());
   if (!own) throw std::runtime_error(own.error().text);
   return config::read_address(own->text())->host;
 }

@@ -90,12 +90,12 @@ void load_cluster_files(const cluster_options& of, file_checks& into) {
   into.load("cluster_state_dir", of.state_dir, load_state_dir);
   for (const std::string& one : of.join) {
     const auto source = *discovery::parse_seed_source(one);
-    if (const auto* file = std::get_if<discovery::seed_file>(&source.what))
+    if (const auto* file = std::get_if<discovery::seed_file>(&source.location))
       into.load("cluster_join", file->path, [](const std::string& path) {
         if (const auto read = discovery::read_seeds(read_text_file(path)); !read.fault.empty())
           throw std::runtime_error(read.fault);
       });
-    if (const auto* program = std::get_if<discovery::seed_program>(&source.what))
+    if (const auto* program = std::get_if<discovery::seed_program>(&source.location))
       into.load("cluster_join", program->arguments.front(),
                 [](const std::string& path) { require_access(path, X_OK); });
   }

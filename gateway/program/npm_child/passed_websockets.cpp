@@ -103,7 +103,7 @@ void passed_websockets::adopt(const passed_upgrade& upgrade, unique_fd fd) {
     (void)server_.home().post(
         [this, number = upgrade.session] { link_.send(to_app::settled{number}); });
   if (!fd) {
-    if (server_.limiter().lets("descriptors", server_.home().now()))
+    if (server_.limiter().allows("descriptors", server_.home().now()))
       server_.home().log().warn(
           "a WebSocket is refused, because this process has too many open files");
     return;

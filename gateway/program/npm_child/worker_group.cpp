@@ -161,7 +161,7 @@ void worker_group::configure(cluster_options& how, bool only_emits) {
     how.secret_file = value_or_throw(supervisor::own_secret_file(folder_));
     secret_ = read_text_file(how.secret_file);
   }
-  membership::address own = *net::parse_host_and_port(how.listen)->at;
+  membership::address own = *net::parse_host_and_port(how.listen)->endpoint;
   if (own.port == 0) {
     how.name = with_suffix(how.name, mark, ::getpid());
     how.state_dir.clear();
@@ -174,9 +174,9 @@ void worker_group::configure(cluster_options& how, bool only_emits) {
   if (own.port != shared_port) how.spare_listen = own.text();
   how.name = with_suffix(how.name, mark, own.port);
   if (!how.state_dir.empty()) how.state_dir += fmt::format("/{}", own.port);
-  if (auto told = net::parse_host_and_port(how.advertise, shared_port); told && told->at) {
-    told->at->port += own.port - shared_port;
-    how.advertise = told->at->text();
+  if (auto told = net::parse_host_and_port(how.advertise, shared_port); told && told->endpoint) {
+    told->endpoint->port += own.port - shared_port;
+    how.advertise = told->endpoint->text();
   }
 }
 

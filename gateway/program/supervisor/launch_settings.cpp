@@ -98,8 +98,8 @@ std::optional<problem> adopt_ops(launch_options& how, const effective_settings& 
 
 void adopt_cluster(launch_options& how, const effective_settings& nodes, const flag_test& has) {
   const auto& cluster = nodes.values().server.cluster;
-  if (const auto listen = net::parse_host_and_port(cluster.listen); listen && listen->at) {
-    const auto at = config::read_address(listen->at->text());
+  if (const auto listen = net::parse_host_and_port(cluster.listen); listen && listen->endpoint) {
+    const auto at = config::read_address(listen->endpoint->text());
     if (at && !has("--cluster-host")) how.cluster_host = at->host;
     if (at && !has("--cluster-port")) how.cluster_port = at->port;
   }

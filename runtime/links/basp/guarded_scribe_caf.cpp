@@ -39,13 +39,13 @@ void guarded_scribe::graceful_shutdown() {
 }
 
 std::string guarded_scribe::addr() const {
-  const auto found = caf::io::network::remote_addr_of_fd(fd_);
-  return found ? *found : std::string();
+  const auto address = caf::io::network::remote_addr_of_fd(fd_);
+  return address ? *address : std::string();
 }
 
 std::uint16_t guarded_scribe::port() const {
-  const auto found = caf::io::network::remote_port_of_fd(fd_);
-  return found ? *found : std::uint16_t{0};
+  const auto remote_port = caf::io::network::remote_port_of_fd(fd_);
+  return remote_port ? *remote_port : std::uint16_t{0};
 }
 
 link_traffic guarded_scribe::traffic() const {
@@ -57,7 +57,7 @@ link_traffic guarded_scribe::traffic() const {
 
 void guarded_scribe::configure_read(caf::io::receive_policy::config next) {
   // BASP asks for exactly the length that the peer has announced.
-  if (next.second > limits_.frame_bytes_max) return exceed();
+  if (next.second > limits_.frame_bytes_max) return cut_over_limit();
   stream_.configure_read(next);
   if (!std::exchange(reads_, true)) stream_.start(this);
 }
@@ -70,9 +70,9 @@ void guarded_scribe::flush() {
 
 // CAF itself would first ask the kernel whether it takes data, which is three system calls more.
 void guarded_scribe::offer_to_kernel(std::vector<char>& data) noexcept {
-  const auto taken = ::send(fd_, data.data(), data.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
+  const auto sent_bytes = ::send(fd_, data.data(), data.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
   // CAF writes what remains, and so finds any error itself.
-  if (taken > 0) data.erase(data.begin(), data.begin() + taken);
+  if (sent_bytes > 0) data.erase(data.begin(), data.begin() + sent_bytes);
 }
 
 void guarded_scribe::write_now() {
@@ -89,7 +89,7 @@ void guarded_scribe::write_now() {
   }
   gave_large_buffer_ |= !waiting.empty() && waiting.capacity() > idle_capacity_max;
   const std::size_t unsent = unsent_bytes() + waiting.size() - counted_;
-  if (unsent > limits_.unsent_bytes_max) exceed();
+  if (unsent > limits_.unsent_bytes_max) cut_over_limit();
   if (state_.is_cut) {
     std::vector<char>().swap(waiting);  // also returns the memory
     unsent_ = counted_ = 0;
@@ -111,7 +111,7 @@ void guarded_scribe::cut() noexcept {
   if (!state_.is_cut.exchange(true)) static_cast<void>(::shutdown(fd_, SHUT_RDWR));
 }
 
-void guarded_scribe::exceed() noexcept {
+void guarded_scribe::cut_over_limit() noexcept {
   exceeded_ = true;
   cut();
 }

@@ -61,7 +61,7 @@ class guarded_scribe final : public caf::io::scribe, public late_writer {
   [[nodiscard]] bool exceeded() const noexcept { return exceeded_.load(); }
 
  private:
-  void exceed() noexcept;
+  void cut_over_limit() noexcept;
   void offer_to_kernel(std::vector<char>& data) noexcept;
 
   lane_multiplexer& network_;

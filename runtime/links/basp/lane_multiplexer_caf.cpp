@@ -34,16 +34,17 @@ struct private_members {
 template struct private_members<&default_multiplexer::epollfd_,
                                 &default_multiplexer::internally_posted_>;
 
-/// Calls `what` on the service lane, and waits until it has run or the lane has ended. False if
+/// Calls `action` on the service lane, and waits until it has run or the lane has ended. False if
 /// neither happens in time.
 template <class F>
-bool call_on_service(lane_group& lanes, F what) {
-  auto called = std::make_shared<std::promise<void>>();
-  const auto done = called->get_future();
-  (void)lanes.service().post([called = std::move(called), what = std::move(what)](lane& here) {
-    what(here);
-    called->set_value();
-  });
+bool call_on_service(lane_group& lanes, F action) {
+  auto completion = std::make_shared<std::promise<void>>();
+  const auto done = completion->get_future();
+  (void)lanes.service().post(
+      [completion = std::move(completion), action = std::move(action)](lane& current_lane) {
+        action(current_lane);
+        completion->set_value();
+      });
   return lanes.await(done, clock::now() + timeout);
 }
 
@@ -56,19 +57,20 @@ void lane_multiplexer::move_to_this_thread() {
 
 void lane_multiplexer::attach(lane_group& lanes) {
   side_ = std::make_shared<lane_side>(*this);
-  (void)call_on_service(lanes, [this, side = side_](lane& here) {
+  (void)call_on_service(lanes, [this, side = side_](lane& current_lane) {
     move_to_this_thread();
-    GOSSAMER_CHECK(here.watch(epoll_fd_of(*this), *side, EPOLLIN).has_value());
-    home_ = &here;
-    here.mark_dirty(*side);  // for what CAF has queued while it started
+    GOSSAMER_CHECK(current_lane.watch(epoll_fd_of(*this), *side, EPOLLIN).has_value());
+    home_ = &current_lane;
+    current_lane.mark_dirty(*side);  // for what CAF has queued while it started
   });
 }
 
 void lane_multiplexer::detach(lane_group& lanes) {
-  const bool done = call_on_service(lanes, [side = side_, fd = epoll_fd_of(*this)](lane& here) {
-    here.forget(fd, *side);
-    side->network = nullptr;
-  });
+  const bool done =
+      call_on_service(lanes, [side = side_, fd = epoll_fd_of(*this)](lane& current_lane) {
+        current_lane.forget(fd, *side);
+        side->network = nullptr;
+      });
   side_->network = nullptr;  // the lane may have ended before
   home_ = nullptr;
   if (done) return move_to_this_thread();
@@ -84,17 +86,17 @@ bool lane_multiplexer::try_run_once() {
   return ran;
 }
 
-bool lane_multiplexer::write_after_turn(late_writer& who, caf::io::scribe_ptr keep) {
+bool lane_multiplexer::write_after_turn(late_writer& writer, caf::io::scribe_ptr owner) {
   if (side_ == nullptr || !side_->running) return false;
-  due_.push_back({&who, std::move(keep)});
+  due_.push_back({&writer, std::move(owner)});
   return true;
 }
 
 // As CAF's own loop, but without a look at the connections, because the lane does that.
 void lane_multiplexer::run_posted() {
-  jobs now;
-  now.swap(posted_to(*this));
-  for (auto& job : now) {
+  jobs batch;
+  batch.swap(posted_to(*this));
+  for (auto& job : batch) {
     const auto state = job->resume(this, messages_per_run);
     if (state == caf::resumable::resume_later) posted_to(*this).push_back(std::move(job));
     if (state == caf::resumable::shutdown_execution_unit) (void)job.release();
@@ -102,7 +104,7 @@ void lane_multiplexer::run_posted() {
 }
 
 void lane_multiplexer::write_what_is_due() {
-  for (const due_write& one : due_) one.who->write_now();
+  for (const due_write& pending : due_) pending.writer->write_now();
   due_.clear();
 }
 
@@ -115,27 +117,27 @@ void lane_multiplexer::exec_later(caf::resumable* job) {
   if (home != nullptr && home->is_current() && !side_->running) home->mark_dirty(*side_);
 }
 
-void lane_multiplexer::run(lane_side& on, bool connections_are_ready) {
+void lane_multiplexer::run(lane_side& side, bool connections_are_ready) {
   lane* const home = home_;
   if (home == nullptr) return;
-  const handler_scope named(*home, "links");
+  const handler_scope scope(*home, "links");
   struct turn_guard {  // also if CAF throws
     lane& home;
-    lane_side& on;
-    bool more = true;
+    lane_side& side;
+    bool has_more = true;
     ~turn_guard() {
-      on.running = false;
-      if (more) home.mark_dirty(on);
+      side.running = false;
+      if (has_more) home.mark_dirty(side);
     }
-  } now{*home, on};
-  on.running = true;
+  } guard{*home, side};
+  side.running = true;
   if (connections_are_ready) (void)try_run_once();
   for (int rounds = 0; !posted_to(*this).empty() && rounds < rounds_per_turn; ++rounds) {
     run_posted();
   }
   write_what_is_due();
   handle_internal_events();
-  now.more = !posted_to(*this).empty();
+  guard.has_more = !posted_to(*this).empty();
 }
 
 }  // namespace gossamer::links

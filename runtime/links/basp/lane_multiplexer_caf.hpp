@@ -46,8 +46,8 @@ class lane_multiplexer final : public caf::io::network::default_multiplexer {
   void detach(lane_group& lanes);
 
   /// Calls `write_now` when CAF has nothing more to do in this turn. False if this is no turn of
-  /// the lane. Runs on: the service lane. `keep` holds `who`.
-  [[nodiscard]] bool write_after_turn(late_writer& who, caf::io::scribe_ptr keep);
+  /// the lane. Runs on: the service lane. `owner` holds `writer`.
+  [[nodiscard]] bool write_after_turn(late_writer& writer, caf::io::scribe_ptr owner);
 
   bool try_run_once() override;
   void exec_later(caf::resumable* job) override;
@@ -55,23 +55,23 @@ class lane_multiplexer final : public caf::io::network::default_multiplexer {
  private:
   /// What the lane calls. It outlives this if the lane is stalled at the end.
   struct lane_side final : pollable, flushable {
-    explicit lane_side(lane_multiplexer& its_network) : network(&its_network) {}
+    explicit lane_side(lane_multiplexer& owner) : network(&owner) {}
     void on_ready(std::uint32_t) override { run(true); }
     void flush() override { run(false); }
     void run(bool connections_are_ready) {
-      if (auto* const still = network.load()) still->run(*this, connections_are_ready);
+      if (auto* const multiplexer = network.load()) multiplexer->run(*this, connections_are_ready);
     }
     std::atomic<lane_multiplexer*> network;
     bool running = false;  // only on the lane
   };
-  void run(lane_side& on, bool connections_are_ready);
+  void run(lane_side& side, bool connections_are_ready);
   void move_to_this_thread();
   void run_posted();
   void write_what_is_due();
 
   struct due_write {
-    late_writer* who;
-    caf::io::scribe_ptr keep;
+    late_writer* writer;
+    caf::io::scribe_ptr owner;
   };
   std::vector<due_write> due_;
   std::shared_ptr<lane_side> side_;

@@ -45,12 +45,12 @@ class node_hub::hub_actor final : public lean_actor {
   [[nodiscard]] const char* name() const override { return "node_hub"; }
   [[nodiscard]] const std::string& transport() const { return transport_; }
 
-  void open(link_number which, int fd, std::shared_ptr<tls_stream> tls, link_end own,
+  void open(link_number link_id, int fd, std::shared_ptr<tls_stream> tls, link_end own_end,
             std::string_view peer);
-  void send(link_number which, std::string frame);
-  void close(link_number which);
+  void send(link_number link_id, std::string frame);
+  void close(link_number link_id);
   /// Null if there is no such link.
-  [[nodiscard]] const guarded_scribe* connection_of(link_number which) const;
+  [[nodiscard]] const guarded_scribe* connection_of(link_number link_id) const;
   void end();
 
  protected:
@@ -66,16 +66,16 @@ class node_hub::hub_actor final : public lean_actor {
   struct link {
     link_number number{};
     caf::intrusive_ptr<guarded_scribe> connection;
-    caf::strong_actor_ptr other;  // the hub of the other node, once it is known
+    caf::strong_actor_ptr peer_hub;  // the hub of the other node, once it is known
   };
   using link_map = std::map<caf::node_id, link>;
 
-  [[nodiscard]] link_map::iterator find(link_number which);
-  void connected(const caf::node_id& peer, const caf::message& answer);
-  void received(const caf::strong_actor_ptr& from, std::string_view frame);
-  void opened(link& which, caf::strong_actor_ptr other);
-  void closed(link_map::iterator at);
-  void say(const link& to, std::string frame);
+  [[nodiscard]] link_map::iterator find(link_number link_id);
+  void on_connect_answer(const caf::node_id& peer, const caf::message& answer);
+  void on_frame(const caf::strong_actor_ptr& sender, std::string_view frame);
+  void set_peer_hub(link& new_link, caf::strong_actor_ptr peer_hub);
+  void remove_link(link_map::iterator entry);
+  void send_frame(const link& target, std::string frame);
 
   const guard_limits limits_;
   carrier_events* owner_;
@@ -86,67 +86,71 @@ class node_hub::hub_actor final : public lean_actor {
   std::size_t queued_frames_ = 0;
 };
 
-void node_hub::hub_actor::open(link_number which, int fd, std::shared_ptr<tls_stream> tls,
-                               link_end own, std::string_view peer) {
+void node_hub::hub_actor::open(link_number link_id, int fd, std::shared_ptr<tls_stream> tls,
+                               link_end own_end, std::string_view peer) {
   caf::node_id id;
-  const bool readable = caf::parse(caf::string_view(peer.data(), peer.size()), id) == caf::none;
+  const bool is_valid_id = caf::parse(caf::string_view(peer.data(), peer.size()), id) == caf::none;
   auto& network = static_cast<lane_multiplexer&>(system().middleman().backend());
   auto connection = caf::make_counted<guarded_scribe>(network, fd, limits_, std::move(tls));
-  if (!readable || id == system().node() || links_.contains(id)) {
-    (void)home().post([this, keep = caf::strong_actor_ptr(ctrl()), which] {
-      if (owner_ != nullptr) owner_->on_closed(which);
+  if (!is_valid_id || id == system().node() || links_.contains(id)) {
+    (void)home().post([this, self_handle = caf::strong_actor_ptr(ctrl()), link_id] {
+      if (owner_ != nullptr) owner_->on_closed(link_id);
     });
     return;
   }
-  links_.emplace(id, link{which, connection, nullptr});
-  caf::io::scribe_ptr handed(std::move(connection));
-  if (own == link_end::acceptor) {
-    caf::anon_send(basp_, caf::publish_atom_v, std::move(handed), hub_key,
+  links_.emplace(id, link{link_id, connection, nullptr});
+  caf::io::scribe_ptr scribe(std::move(connection));
+  if (own_end == link_end::acceptor) {
+    caf::anon_send(basp_, caf::publish_atom_v, std::move(scribe), hub_key,
                    caf::strong_actor_ptr(ctrl()), std::set<std::string>{});
     return;
   }
   const caf::message_id request = new_request_id(caf::message_priority::normal);
   connecting_.emplace(request.response_id(), id);
   basp_->enqueue(ctrl(), request,
-                 caf::make_message(caf::connect_atom_v, std::move(handed), hub_key), context());
+                 caf::make_message(caf::connect_atom_v, std::move(scribe), hub_key), context());
 }
 
-void node_hub::hub_actor::send(link_number which, std::string frame) {
-  const auto at = find(which);
-  if (at != links_.end() && at->second.other != nullptr) say(at->second, std::move(frame));
+void node_hub::hub_actor::send(link_number link_id, std::string frame) {
+  const auto entry = find(link_id);
+  if (entry != links_.end() && entry->second.peer_hub != nullptr)
+    send_frame(entry->second, std::move(frame));
 }
 
-void node_hub::hub_actor::say(const link& to, std::string frame) {
-  to.other->enqueue(ctrl(), caf::make_message_id(), caf::make_message(std::move(frame)), context());
+void node_hub::hub_actor::send_frame(const link& target, std::string frame) {
+  target.peer_hub->enqueue(ctrl(), caf::make_message_id(), caf::make_message(std::move(frame)),
+                           context());
 }
 
-void node_hub::hub_actor::close(link_number which) {
-  const auto at = find(which);
-  if (at == links_.end()) return;
-  at->second.connection->cut();
+void node_hub::hub_actor::close(link_number link_id) {
+  const auto entry = find(link_id);
+  if (entry == links_.end()) return;
+  entry->second.connection->cut();
   // BASP reports the end to those who wait for an answer or monitor the other hub. Here neither is
   // so: the other node has not sent anything yet.
-  const bool is_connecting = std::any_of(connecting_.begin(), connecting_.end(),
-                                         [&](const auto& one) { return one.second == at->first; });
-  if (at->second.other == nullptr && !is_connecting) closed(at);
+  const bool is_connecting =
+      std::any_of(connecting_.begin(), connecting_.end(),
+                  [&](const auto& candidate) { return candidate.second == entry->first; });
+  if (entry->second.peer_hub == nullptr && !is_connecting) remove_link(entry);
 }
 
-const guarded_scribe* node_hub::hub_actor::connection_of(link_number which) const {
-  for (const auto& [id, one] : links_) {
-    if (one.number == which) return one.connection.get();
+const guarded_scribe* node_hub::hub_actor::connection_of(link_number link_id) const {
+  for (const auto& [id, candidate] : links_) {
+    if (candidate.number == link_id) return candidate.connection.get();
   }
   return nullptr;
 }
 
 void node_hub::hub_actor::end() {
   owner_ = nullptr;
-  for (const auto& [id, one] : links_) one.connection->cut();
+  for (const auto& [id, each_link] : links_) each_link.connection->cut();
   terminate(caf::exit_reason::user_shutdown);
 }
 
-node_hub::hub_actor::link_map::iterator node_hub::hub_actor::find(link_number which) {
-  return std::find_if(links_.begin(), links_.end(),
-                      [which](const auto& one) { return one.second.number == which; });
+node_hub::hub_actor::link_map::iterator node_hub::hub_actor::find(link_number link_id) {
+  return std::find_if(links_.begin(), links_.end(), [link_id](const auto& candidate) {
+    return candidate.second.number == link_id;
+  });
 }
 
 // -- what CAF reports ----------------------------------------------------------------------------
@@ -154,65 +158,65 @@ node_hub::hub_actor::link_map::iterator node_hub::hub_actor::find(link_number wh
 // BASP runs on the hub's lane, so a frame needs no delivery, unless an earlier one is queued.
 bool node_hub::hub_actor::take_at_once(caf::mailbox_element& message) {
   if (owner_ == nullptr || !is_frame(message)) return false;
-  const auto at = message.sender == nullptr ? links_.end() : links_.find(message.sender->node());
-  if (queued_frames_ != 0 || at == links_.end() || at->second.other == nullptr) {
+  const auto entry = message.sender == nullptr ? links_.end() : links_.find(message.sender->node());
+  if (queued_frames_ != 0 || entry == links_.end() || entry->second.peer_hub == nullptr) {
     ++queued_frames_;
     return false;
   }
   const auto& frame = message.content().get_as<std::string>(0);
-  if (!frame.empty()) owner_->on_frame(at->second.number, frame);
+  if (!frame.empty()) owner_->on_frame(entry->second.number, frame);
   return true;
 }
 
 void node_hub::hub_actor::on_message(caf::mailbox_element& message) {
   if (owner_ == nullptr) return;
   if (message.mid.is_response()) {
-    const auto asked = connecting_.extract(message.mid);
-    if (!asked.empty()) connected(asked.mapped(), message.move_content_to_message());
+    const auto request = connecting_.extract(message.mid);
+    if (!request.empty()) on_connect_answer(request.mapped(), message.move_content_to_message());
     return;
   }
   if (!is_frame(message)) return drop_unknown(message);
   if (queued_frames_ != 0) --queued_frames_;
-  received(message.sender, message.content().get_as<std::string>(0));
+  on_frame(message.sender, message.content().get_as<std::string>(0));
 }
 
-void node_hub::hub_actor::connected(const caf::node_id& peer, const caf::message& answer) {
-  const auto at = links_.find(peer);
-  if (at == links_.end()) return;
-  const bool reached =
+void node_hub::hub_actor::on_connect_answer(const caf::node_id& peer, const caf::message& answer) {
+  const auto entry = links_.find(peer);
+  if (entry == links_.end()) return;
+  const bool is_reached =
       answer.match_elements<caf::node_id, caf::strong_actor_ptr, std::set<std::string>>() &&
       answer.get_as<caf::node_id>(0) == peer && answer.get_as<caf::strong_actor_ptr>(1) != nullptr;
-  if (!reached) return closed(at);
-  opened(at->second, answer.get_as<caf::strong_actor_ptr>(1));
-  say(at->second, {});  // tells the other hub who this is
-  owner_->on_open(at->second.number);
+  if (!is_reached) return remove_link(entry);
+  set_peer_hub(entry->second, answer.get_as<caf::strong_actor_ptr>(1));
+  send_frame(entry->second, {});  // tells the other hub who this is
+  owner_->on_open(entry->second.number);
 }
 
-void node_hub::hub_actor::received(const caf::strong_actor_ptr& from, std::string_view frame) {
-  const auto at = from == nullptr ? links_.end() : links_.find(from->node());
-  if (at == links_.end()) return;  // the rest of a link that was closed
-  const link_number number = at->second.number;
-  if (at->second.other == nullptr) {
-    opened(at->second, from);
+void node_hub::hub_actor::on_frame(const caf::strong_actor_ptr& sender, std::string_view frame) {
+  const auto entry = sender == nullptr ? links_.end() : links_.find(sender->node());
+  if (entry == links_.end()) return;  // the rest of a link that was closed
+  const link_number number = entry->second.number;
+  if (entry->second.peer_hub == nullptr) {
+    set_peer_hub(entry->second, sender);
     owner_->on_open(number);
   }
   if (!frame.empty() && owner_ != nullptr) owner_->on_frame(number, frame);
 }
 
-void node_hub::hub_actor::opened(link& which, caf::strong_actor_ptr other) {
-  which.other = std::move(other);
-  monitor(which.other);
+void node_hub::hub_actor::set_peer_hub(link& new_link, caf::strong_actor_ptr peer_hub) {
+  new_link.peer_hub = std::move(peer_hub);
+  monitor(new_link.peer_hub);
 }
 
 void node_hub::hub_actor::on_down_message(caf::down_msg& down) {
-  const auto at = links_.find(down.source.node());
-  if (at != links_.end() && at->second.other == down.source) closed(at);
+  const auto entry = links_.find(down.source.node());
+  if (entry != links_.end() && entry->second.peer_hub == down.source) remove_link(entry);
 }
 
-void node_hub::hub_actor::closed(link_map::iterator at) {
-  const link_number number = at->second.number;
-  at->second.connection->cut();  // the other hub may have ended on a connection that still works
-  links_.erase(at);
+void node_hub::hub_actor::remove_link(link_map::iterator entry) {
+  const link_number number = entry->second.number;
+  entry->second.connection->cut();  // the other hub may have ended on a connection that still works
+  links_.erase(entry);
   if (owner_ != nullptr) owner_->on_closed(number);
 }
 
@@ -234,26 +238,26 @@ const std::string& node_hub::transport() const {
   return hub_->transport();
 }
 
-void node_hub::open(link_number which, int fd, std::shared_ptr<tls_stream> tls, link_end own,
+void node_hub::open(link_number link_id, int fd, std::shared_ptr<tls_stream> tls, link_end own_end,
                     std::string_view peer) {
-  hub_->open(which, fd, std::move(tls), own, peer);
+  hub_->open(link_id, fd, std::move(tls), own_end, peer);
 }
 
-void node_hub::send(link_number which, std::string frame) {
-  hub_->send(which, std::move(frame));
+void node_hub::send(link_number link_id, std::string frame) {
+  hub_->send(link_id, std::move(frame));
 }
 
-void node_hub::close(link_number which) {
-  hub_->close(which);
+void node_hub::close(link_number link_id) {
+  hub_->close(link_id);
 }
 
-std::size_t node_hub::unsent_bytes(link_number which) const {
-  const auto* const connection = hub_->connection_of(which);
+std::size_t node_hub::unsent_bytes(link_number link_id) const {
+  const auto* const connection = hub_->connection_of(link_id);
   return connection == nullptr ? 0 : connection->unsent_bytes();
 }
 
-link_traffic node_hub::traffic(link_number which) const {
-  const auto* const connection = hub_->connection_of(which);
+link_traffic node_hub::traffic(link_number link_id) const {
+  const auto* const connection = hub_->connection_of(link_id);
   return connection == nullptr ? link_traffic{} : connection->traffic();
 }
 

@@ -37,12 +37,12 @@ class node_hub final : public link_carrier {
   ~node_hub() override;
 
   [[nodiscard]] const std::string& transport() const override;
-  void open(link_number which, int fd, std::shared_ptr<tls_stream> tls, link_end own,
+  void open(link_number link_id, int fd, std::shared_ptr<tls_stream> tls, link_end own_end,
             std::string_view peer) override;
-  void send(link_number which, std::string frame) override;
-  void close(link_number which) override;
-  [[nodiscard]] std::size_t unsent_bytes(link_number which) const override;
-  [[nodiscard]] link_traffic traffic(link_number which) const override;
+  void send(link_number link_id, std::string frame) override;
+  void close(link_number link_id) override;
+  [[nodiscard]] std::size_t unsent_bytes(link_number link_id) const override;
+  [[nodiscard]] link_traffic traffic(link_number link_id) const override;
 
  private:
   class hub_actor;

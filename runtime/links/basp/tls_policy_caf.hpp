@@ -33,15 +33,15 @@ class tls_policy {
   explicit tls_policy(state& shared) : state_(shared) {}
 
   /// CAF calls it until it returns no bytes, or a number of times and then while `must_read_more`.
-  rw_state read_some(std::size_t& size, int fd, void* to, std::size_t size_max) {
+  rw_state read_some(std::size_t& size, int fd, void* output, std::size_t size_max) {
     size = 0;
     if (state_.is_cut) return rw_state::failure;
-    if (state_.tls == nullptr) return receive(size, fd, to, size_max);
+    if (state_.tls == nullptr) return receive(size, fd, output, size_max);
     for (;;) {
       if (has_buffered()) {
-        const auto got = state_.tls->read(input_, {static_cast<char*>(to), size_max});
-        if (!got) return rw_state::failure;
-        if ((size = *got) != 0) return rw_state::success;
+        const auto plain_bytes = state_.tls->read(input_, {static_cast<char*>(output), size_max});
+        if (!plain_bytes) return rw_state::failure;
+        if ((size = *plain_bytes) != 0) return rw_state::success;
       }
       if (std::exchange(waits_for_event_, false)) return rw_state::success;
       buffer_.resize(buffer_bytes);
@@ -67,8 +67,8 @@ class tls_policy {
     return !input_.empty() || (state_.tls != nullptr && state_.tls->has_decrypted());
   }
 
-  rw_state receive(std::size_t& size, int fd, void* to, std::size_t size_max) {
-    const rw_state outcome = caf::policy::tcp::read_some(size, fd, to, size_max);
+  rw_state receive(std::size_t& size, int fd, void* output, std::size_t size_max) {
+    const rw_state outcome = caf::policy::tcp::read_some(size, fd, output, size_max);
     if (outcome == rw_state::success) state_.received += size;
     return outcome;
   }

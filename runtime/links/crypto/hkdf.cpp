@@ -9,7 +9,7 @@
 namespace gossamer::links {
 
 // By value, because OpenSSL's parameters are not const.
-void hkdf(std::string key, std::string salt, std::string info, std::span<std::uint8_t> out) {
+void hkdf(std::string key, std::string salt, std::string info, std::span<std::uint8_t> output) {
   EVP_KDF* method = EVP_KDF_fetch(nullptr, "HKDF", nullptr);
   EVP_KDF_CTX* context = EVP_KDF_CTX_new(method);
   EVP_KDF_free(method);
@@ -21,7 +21,7 @@ void hkdf(std::string key, std::string salt, std::string info, std::span<std::ui
       OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_SALT, salt.data(), salt.size()),
       OSSL_PARAM_construct_octet_string(OSSL_KDF_PARAM_INFO, info.data(), info.size()),
       OSSL_PARAM_construct_end()};
-  GOSSAMER_CHECK(EVP_KDF_derive(context, out.data(), out.size(), parameters) == 1);
+  GOSSAMER_CHECK(EVP_KDF_derive(context, output.data(), output.size(), parameters) == 1);
   EVP_KDF_CTX_free(context);
 }
 

@@ -12,14 +12,14 @@
 
 namespace gossamer::links {
 
-void hkdf(std::string key, std::string salt, std::string info, std::span<std::uint8_t> out);
+void hkdf(std::string key, std::string salt, std::string info, std::span<std::uint8_t> output);
 
 template <std::size_t Size>
 [[nodiscard]] std::array<std::uint8_t, Size> hkdf(std::string key, std::string salt,
                                                   std::string info) {
-  std::array<std::uint8_t, Size> out{};
-  hkdf(std::move(key), std::move(salt), std::move(info), out);
-  return out;
+  std::array<std::uint8_t, Size> output{};
+  hkdf(std::move(key), std::move(salt), std::move(info), output);
+  return output;
 }
 
 }  // namespace gossamer::links

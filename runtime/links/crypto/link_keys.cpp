@@ -15,23 +15,23 @@ namespace {
 
 template <class Number>
 Number number_of(const std::uint8_t* bytes) {
-  Number out = 0;
-  for (std::size_t i = 0; i < sizeof(Number); ++i) out = (out << 8U) | bytes[i];
-  return out;
+  Number number = 0;
+  for (std::size_t i = 0; i < sizeof(Number); ++i) number = (number << 8U) | bytes[i];
+  return number;
 }
 
 std::string text_of(const aead_key& key) {
   return {key.begin(), key.end()};
 }
 
-link_key derive_link_key(const aead_key& of_cluster, std::string_view label) {
-  const auto derived = hkdf<36>(text_of(of_cluster), std::string(label), "gossamer link key");
-  link_key made;
-  std::copy_n(derived.begin(), made.key.size(), made.key.begin());
-  made.id = link_key_id{number_of<std::uint32_t>(derived.data() + made.key.size())};
+link_key derive_link_key(const aead_key& root_key, std::string_view label) {
+  const auto derived = hkdf<36>(text_of(root_key), std::string(label), "gossamer link key");
+  link_key new_key;
+  std::copy_n(derived.begin(), new_key.key.size(), new_key.key.begin());
+  new_key.id = link_key_id{number_of<std::uint32_t>(derived.data() + new_key.key.size())};
   // 0 means that there is no secret.
-  if (made.id == no_secret) made.id = link_key_id{1};
-  return made;
+  if (new_key.id == no_secret) new_key.id = link_key_id{1};
+  return new_key;
 }
 
 }  // namespace
@@ -45,17 +45,17 @@ directory::key_secret room_secret(std::string_view label) {
                                              "gossamer room keys");
 }
 
-aead_key ticket_secret(const aead_key& of_cluster, std::string_view label) {
-  return hkdf<sizeof(aead_key)>(text_of(of_cluster), std::string(label), "gossamer tls tickets");
+aead_key ticket_secret(const aead_key& root_key, std::string_view label) {
+  return hkdf<sizeof(aead_key)>(text_of(root_key), std::string(label), "gossamer tls tickets");
 }
 
 std::string text_of(std::span<const link_key_id> ids) {
-  std::string out;
+  std::string text;
   for (const link_key_id id : ids) {
-    if (!out.empty()) out += ' ';
-    out += id == no_secret ? "none" : fmt::format("{:08x}", static_cast<std::uint32_t>(id));
+    if (!text.empty()) text += ' ';
+    text += id == no_secret ? "none" : fmt::format("{:08x}", static_cast<std::uint32_t>(id));
   }
-  return out;
+  return text;
 }
 
 link_keys::link_keys(std::string_view label, encryption mode, const membership::key_ring& ring) {
@@ -67,16 +67,16 @@ link_keys::link_keys(std::string_view label, encryption mode, const membership::
     for (const aead_key& key : ring.keys()) keys_.push_back(derive_link_key(key, label));
   }
   if (mode == encryption::required && !keys_.empty()) return;
-  link_key open = derive_link_key(aead_key{}, label);
-  open.id = no_secret;
+  link_key fallback_key = derive_link_key(aead_key{}, label);
+  fallback_key.id = no_secret;
   // The first key is the one that this node prefers.
-  keys_.insert(mode == encryption::seal_open_both ? keys_.end() : keys_.begin(), open);
+  keys_.insert(mode == encryption::seal_open_both ? keys_.end() : keys_.begin(), fallback_key);
 }
 
 std::vector<link_key_id> link_keys::ids() const {
-  std::vector<link_key_id> out;
-  for (const link_key& key : keys_) out.push_back(key.id);
-  return out;
+  std::vector<link_key_id> key_ids;
+  for (const link_key& key : keys_) key_ids.push_back(key.id);
+  return key_ids;
 }
 
 const link_key* link_keys::find(link_key_id id) const {
@@ -85,12 +85,12 @@ const link_key* link_keys::find(link_key_id id) const {
   return found == keys_.end() ? nullptr : &*found;
 }
 
-const link_key* link_keys::common(std::span<const link_key_id> theirs) const {
-  if (theirs.empty()) return nullptr;
-  if (const link_key* preferred = find(theirs.front())) return preferred;
+const link_key* link_keys::common(std::span<const link_key_id> peer_keys) const {
+  if (peer_keys.empty()) return nullptr;
+  if (const link_key* preferred = find(peer_keys.front())) return preferred;
   // From here on the order is this node's, so its primary key comes first.
   for (const link_key& key : keys_) {
-    if (std::find(theirs.begin(), theirs.end(), key.id) != theirs.end()) return &key;
+    if (std::find(peer_keys.begin(), peer_keys.end(), key.id) != peer_keys.end()) return &key;
   }
   return nullptr;
 }

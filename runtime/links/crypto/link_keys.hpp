@@ -33,7 +33,7 @@ inline constexpr std::size_t secret_bytes_min = 16;
 [[nodiscard]] directory::key_secret room_secret(std::string_view label);
 
 /// What the keys of clients' TLS session tickets are derived from, for one key of the cluster.
-[[nodiscard]] membership::aead_key ticket_secret(const membership::aead_key& of_cluster,
+[[nodiscard]] membership::aead_key ticket_secret(const membership::aead_key& root_key,
                                                  std::string_view label);
 
 /// Names a key without telling anything about it.
@@ -66,10 +66,10 @@ class link_keys {
   [[nodiscard]] std::vector<link_key_id> ids() const;
   /// Null if this node does not have the key.
   [[nodiscard]] const link_key* find(link_key_id id) const;
-  /// The key for a link to a node that has the keys `theirs`, its primary key first. It is their
+  /// The key for a link to a node that has the keys `peer_keys`, its primary key first. It is their
   /// primary key if this node has it, otherwise this node's primary key, or any that both have.
   /// Null if there is none.
-  [[nodiscard]] const link_key* common(std::span<const link_key_id> theirs) const;
+  [[nodiscard]] const link_key* common(std::span<const link_key_id> peer_keys) const;
 
  private:
   std::uint64_t label_hash_ = 0;

@@ -35,21 +35,21 @@ SSL_SESSION* session_with(SSL* ssl, const link_key& key) {
 struct tls_stream::callbacks {
   static tls_stream& of(SSL* ssl) { return *static_cast<tls_stream*>(SSL_get_app_data(ssl)); }
 
-  static int read(BIO* bio, char* to, std::size_t size, std::size_t* done) {
+  static int read(BIO* bio, char* output, std::size_t size, std::size_t* copied_bytes) {
     auto& self = *static_cast<tls_stream*>(BIO_get_data(bio));
     BIO_clear_retry_flags(bio);
-    *done = self.input_.copy(to, size);
-    self.input_.remove_prefix(*done);
-    if (*done != 0) return 1;
-    self.wanted_ = size;
+    *copied_bytes = self.input_.copy(output, size);
+    self.input_.remove_prefix(*copied_bytes);
+    if (*copied_bytes != 0) return 1;
+    self.missing_bytes_ = size;
     BIO_set_retry_read(bio);
     return 0;
   }
 
-  static int write(BIO* bio, const char* data, std::size_t size, std::size_t* done) {
-    std::vector<char>& to = *static_cast<tls_stream*>(BIO_get_data(bio))->to_;
-    to.insert(to.end(), data, data + size);
-    *done = size;
+  static int write(BIO* bio, const char* data, std::size_t size, std::size_t* copied_bytes) {
+    std::vector<char>& output = *static_cast<tls_stream*>(BIO_get_data(bio))->sink_;
+    output.insert(output.end(), data, data + size);
+    *copied_bytes = size;
     return 1;
   }
 
@@ -68,12 +68,12 @@ struct tls_stream::callbacks {
                       SSL_SESSION** session) {
     tls_stream& self = of(ssl);
     *session = nullptr;
-    wire::reader in({reinterpret_cast<const char*>(identity), size});
-    if (in.take(identity_prefix.size()) != identity_prefix) return 1;
-    self.has_other_label_ = in.fixed(8) != self.keys_.label_hash();
+    wire::reader reader({reinterpret_cast<const char*>(identity), size});
+    if (reader.take(identity_prefix.size()) != identity_prefix) return 1;
+    self.has_other_label_ = reader.fixed(8) != self.keys_.label_hash();
     self.offered_.clear();
-    while (in.left() >= 4 && self.offered_.size() < link_keys::keys_max) {
-      self.offered_.push_back(link_key_id{static_cast<std::uint32_t>(in.fixed(4))});
+    while (reader.left() >= 4 && self.offered_.size() < link_keys::keys_max) {
+      self.offered_.push_back(link_key_id{static_cast<std::uint32_t>(reader.fixed(4))});
     }
     const link_key* const key = self.offered_.empty() ? nullptr : self.keys_.find(self.offered_[0]);
     if (key == nullptr || self.has_other_label_) return 1;
@@ -99,30 +99,30 @@ struct tls_stream::callbacks {
 
   static const BIO_METHOD* bio_method() {
     static const BIO_METHOD* const shared = [] {
-      BIO_METHOD* const made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "link");
-      GOSSAMER_CHECK(made != nullptr);
-      BIO_meth_set_read_ex(made, read);
-      BIO_meth_set_write_ex(made, write);
-      BIO_meth_set_ctrl(made, control);
-      return made;
+      BIO_METHOD* const method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "link");
+      GOSSAMER_CHECK(method != nullptr);
+      BIO_meth_set_read_ex(method, read);
+      BIO_meth_set_write_ex(method, write);
+      BIO_meth_set_ctrl(method, control);
+      return method;
     }();
     return shared;
   }
 
   static SSL_CTX* context() {
     static SSL_CTX* const shared = [] {
-      SSL_CTX* const made = SSL_CTX_new(TLS_method());
-      GOSSAMER_CHECK(made != nullptr);
-      GOSSAMER_CHECK(SSL_CTX_set_min_proto_version(made, TLS1_3_VERSION) == 1);
-      GOSSAMER_CHECK(SSL_CTX_set_ciphersuites(made, "TLS_AES_128_GCM_SHA256") == 1);
-      GOSSAMER_CHECK(SSL_CTX_set1_groups_list(made, "X25519") == 1);
-      SSL_CTX_clear_options(made, SSL_OP_ALLOW_NO_DHE_KEX | SSL_OP_ENABLE_MIDDLEBOX_COMPAT);
-      SSL_CTX_set_num_tickets(made, 0);
-      SSL_CTX_set_session_cache_mode(made, SSL_SESS_CACHE_OFF);
-      SSL_CTX_set_psk_use_session_callback(made, use_key);
-      SSL_CTX_set_psk_find_session_callback(made, find_key);
-      SSL_CTX_set_tlsext_servername_callback(made, check_hello);
-      return made;
+      SSL_CTX* const new_context = SSL_CTX_new(TLS_method());
+      GOSSAMER_CHECK(new_context != nullptr);
+      GOSSAMER_CHECK(SSL_CTX_set_min_proto_version(new_context, TLS1_3_VERSION) == 1);
+      GOSSAMER_CHECK(SSL_CTX_set_ciphersuites(new_context, "TLS_AES_128_GCM_SHA256") == 1);
+      GOSSAMER_CHECK(SSL_CTX_set1_groups_list(new_context, "X25519") == 1);
+      SSL_CTX_clear_options(new_context, SSL_OP_ALLOW_NO_DHE_KEX | SSL_OP_ENABLE_MIDDLEBOX_COMPAT);
+      SSL_CTX_set_num_tickets(new_context, 0);
+      SSL_CTX_set_session_cache_mode(new_context, SSL_SESS_CACHE_OFF);
+      SSL_CTX_set_psk_use_session_callback(new_context, use_key);
+      SSL_CTX_set_psk_find_session_callback(new_context, find_key);
+      SSL_CTX_set_tlsext_servername_callback(new_context, check_hello);
+      return new_context;
     }();
     return shared;
   }
@@ -183,21 +183,21 @@ result<std::size_t> tls_stream::with_input(std::string_view& input, Call call) {
 }
 
 result<void> tls_stream::handshake(std::string_view& input) {
-  const auto done = with_input(input, [this] { return SSL_do_handshake(ssl_.get()); });
-  if (!done) return done.error();
-  if (*done != 0 && SSL_session_reused(ssl_.get()) != 1) return errc::not_authentic;  // no PSK
-  is_secure_ = *done != 0;
+  const auto outcome = with_input(input, [this] { return SSL_do_handshake(ssl_.get()); });
+  if (!outcome) return outcome.error();
+  if (*outcome != 0 && SSL_session_reused(ssl_.get()) != 1) return errc::not_authentic;  // no PSK
+  is_secure_ = *outcome != 0;
   return {};
 }
 
-result<std::size_t> tls_stream::read(std::string_view& input, std::span<char> to) {
-  const int size = static_cast<int>(std::min<std::size_t>(to.size(), SSL3_RT_MAX_PLAIN_LENGTH));
-  return with_input(input, [&] { return SSL_read(ssl_.get(), to.data(), size); });
+result<std::size_t> tls_stream::read(std::string_view& input, std::span<char> output) {
+  const int size = static_cast<int>(std::min<std::size_t>(output.size(), SSL3_RT_MAX_PLAIN_LENGTH));
+  return with_input(input, [&] { return SSL_read(ssl_.get(), output.data(), size); });
 }
 
-result<void> tls_stream::write(std::string_view plain, std::vector<char>& to) {
+result<void> tls_stream::write(std::string_view plain, std::vector<char>& output) {
   if (plain.empty()) return {};
-  to.insert(to.end(), output_.begin(), output_.end());
+  output.insert(output.end(), output_.begin(), output_.end());
   output_.clear();
   if (bytes_with_key_ >= update_after_bytes_ &&
       SSL_key_update(ssl_.get(), SSL_KEY_UPDATE_NOT_REQUESTED) == 1) {
@@ -205,18 +205,18 @@ result<void> tls_stream::write(std::string_view plain, std::vector<char>& to) {
     ++key_updates_;
   }
   bytes_with_key_ += plain.size() + write_cost_bytes;
-  to_ = &to;
+  sink_ = &output;
   std::size_t written = 0;
   const int outcome = SSL_write_ex(ssl_.get(), plain.data(), plain.size(), &written);
-  to_ = &output_;
+  sink_ = &output_;
   if (outcome != 1) return failure();
   return {};
 }
 
 std::string tls_stream::take_output() {
-  std::string taken(output_.begin(), output_.end());
+  std::string output(output_.begin(), output_.end());
   release_memory(output_);
-  return taken;
+  return output;
 }
 
 bool tls_stream::has_decrypted() const {

@@ -40,15 +40,15 @@ class tls_stream {
   /// Continues the handshake, until `is_secure`.
   [[nodiscard]] result<void> handshake(std::string_view& input);
   [[nodiscard]] bool is_secure() const { return is_secure_; }
-  /// Returns the number of decrypted bytes in `to`; 0 if it needs more input.
-  [[nodiscard]] result<std::size_t> read(std::string_view& input, std::span<char> to);
-  /// Appends the encrypted bytes to `to`. Only after the handshake.
-  [[nodiscard]] result<void> write(std::string_view plain, std::vector<char>& to);
+  /// Returns the number of decrypted bytes in `output`; 0 if it needs more input.
+  [[nodiscard]] result<std::size_t> read(std::string_view& input, std::span<char> output);
+  /// Appends the encrypted bytes to `output`. Only after the handshake.
+  [[nodiscard]] result<void> write(std::string_view plain, std::vector<char>& output);
   /// What `handshake` and `read` have to send. `write` sends it too.
   [[nodiscard]] std::string take_output();
 
   /// The bytes that the last call lacked to complete a header or a record.
-  [[nodiscard]] std::size_t wanted() const { return wanted_; }
+  [[nodiscard]] std::size_t wanted() const { return missing_bytes_; }
   /// True if `read` returns bytes without any input.
   [[nodiscard]] bool has_decrypted() const;
   [[nodiscard]] link_key_id key() const { return key_; }
@@ -77,8 +77,8 @@ class tls_stream {
   bool is_secure_ = false;
   std::string_view input_;
   std::vector<char> output_;
-  std::vector<char>* to_ = &output_;
-  std::size_t wanted_ = 0;
+  std::vector<char>* sink_ = &output_;
+  std::size_t missing_bytes_ = 0;
   std::uint64_t bytes_with_key_ = 0;
   std::uint64_t key_updates_ = 0;
   std::unique_ptr<ssl_st, ssl_free> ssl_;

@@ -50,15 +50,15 @@ struct greeting {
   std::string key_part;              // the public part of a key_share
   std::vector<link_key_id> key_ids;  // the primary key first
 };
-[[nodiscard]] std::string encode(const greeting& g);
+[[nodiscard]] std::string encode(const greeting& message);
 [[nodiscard]] result<greeting> decode_greeting(std::string_view body);
 
 /// The acceptor's greeting. Its format is the one that both use.
 struct greeting_answer {
   std::optional<link_key_id> key;  // none if the two nodes have no key in common
-  greeting own;
+  greeting acceptor_greeting;
 };
-[[nodiscard]] std::string encode(const greeting_answer& a);
+[[nodiscard]] std::string encode(const greeting_answer& answer);
 [[nodiscard]] result<greeting_answer> decode_answer(std::string_view body);
 
 }  // namespace gossamer::links

@@ -16,9 +16,9 @@ struct openssl_free {
 using key_ptr = std::unique_ptr<EVP_PKEY, openssl_free>;
 
 key_ptr private_key(const std::array<std::uint8_t, 32>& bytes) {
-  key_ptr made(EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, nullptr, bytes.data(), bytes.size()));
-  GOSSAMER_CHECK(made != nullptr);
-  return made;
+  key_ptr key(EVP_PKEY_new_raw_private_key(EVP_PKEY_X25519, nullptr, bytes.data(), bytes.size()));
+  GOSSAMER_CHECK(key != nullptr);
+  return key;
 }
 
 }  // namespace
@@ -35,29 +35,31 @@ key_share::~key_share() {
 }
 
 std::string key_share::public_part() const {
-  std::array<std::uint8_t, public_bytes> out{};
-  std::size_t size = out.size();
-  GOSSAMER_CHECK(EVP_PKEY_get_raw_public_key(private_key(private_).get(), out.data(), &size) == 1);
-  return {out.begin(), out.end()};
+  std::array<std::uint8_t, public_bytes> output{};
+  std::size_t size = output.size();
+  GOSSAMER_CHECK(EVP_PKEY_get_raw_public_key(private_key(private_).get(), output.data(), &size) ==
+                 1);
+  return {output.begin(), output.end()};
 }
 
-std::optional<std::string> key_share::common_secret(std::string_view theirs) const {
-  const key_ptr own = private_key(private_);
+std::optional<std::string> key_share::common_secret(std::string_view peer_part) const {
+  const key_ptr own_key = private_key(private_);
   const key_ptr peer(EVP_PKEY_new_raw_public_key(
-      EVP_PKEY_X25519, nullptr, reinterpret_cast<const unsigned char*>(theirs.data()),
-      theirs.size()));
+      EVP_PKEY_X25519, nullptr, reinterpret_cast<const unsigned char*>(peer_part.data()),
+      peer_part.size()));
   if (peer == nullptr) return {};
-  const std::unique_ptr<EVP_PKEY_CTX, openssl_free> context(EVP_PKEY_CTX_new(own.get(), nullptr));
+  const std::unique_ptr<EVP_PKEY_CTX, openssl_free> context(
+      EVP_PKEY_CTX_new(own_key.get(), nullptr));
   GOSSAMER_CHECK(context != nullptr && EVP_PKEY_derive_init(context.get()) == 1);
-  std::array<std::uint8_t, 32> out{};
-  std::size_t size = out.size();
+  std::array<std::uint8_t, 32> output{};
+  std::size_t size = output.size();
   // OpenSSL refuses the few public parts that give everybody the same secret.
   if (EVP_PKEY_derive_set_peer(context.get(), peer.get()) != 1 ||
-      EVP_PKEY_derive(context.get(), out.data(), &size) != 1) {
+      EVP_PKEY_derive(context.get(), output.data(), &size) != 1) {
     return {};
   }
-  std::string secret(out.begin(), out.end());
-  OPENSSL_cleanse(out.data(), out.size());
+  std::string secret(output.begin(), output.end());
+  OPENSSL_cleanse(output.data(), output.size());
   return secret;
 }
 

@@ -28,8 +28,8 @@ class key_share {
 
   /// What the other end needs. Not secret.
   [[nodiscard]] std::string public_part() const;
-  /// None if `theirs` is not the public part of another end.
-  [[nodiscard]] std::optional<std::string> common_secret(std::string_view theirs) const;
+  /// None if `peer_part` is not the public part of another end.
+  [[nodiscard]] std::optional<std::string> common_secret(std::string_view peer_part) const;
 
  private:
   std::array<std::uint8_t, 32> private_{};

@@ -19,36 +19,37 @@ const unsigned char* raw(std::string_view text) {
 enum class use : int { open = 0, seal = 1 };
 
 /// A context that keeps the expanded key. Each message sets only the nonce.
-cipher_context keyed(const membership::aead_key& key, use what) {
-  cipher_context made(EVP_CIPHER_CTX_new());
+cipher_context keyed(const membership::aead_key& key, use direction) {
+  cipher_context context(EVP_CIPHER_CTX_new());
   EVP_CIPHER* gcm = EVP_CIPHER_fetch(nullptr, "AES-256-GCM", nullptr);
-  GOSSAMER_CHECK(made != nullptr && gcm != nullptr);
-  GOSSAMER_CHECK(EVP_CipherInit_ex2(made.get(), gcm, key.data(), nullptr, static_cast<int>(what),
-                                    nullptr) == 1);
+  GOSSAMER_CHECK(context != nullptr && gcm != nullptr);
+  GOSSAMER_CHECK(EVP_CipherInit_ex2(context.get(), gcm, key.data(), nullptr,
+                                    static_cast<int>(direction), nullptr) == 1);
   EVP_CIPHER_free(gcm);
-  return made;
+  return context;
 }
 
-void begin(EVP_CIPHER_CTX* context, std::uint64_t number, use what, std::string_view associated) {
+void begin(EVP_CIPHER_CTX* context, std::uint64_t number, use direction,
+           std::string_view associated) {
   std::array<unsigned char, nonce_bytes> nonce{};
   for (unsigned i = 0; i < 8; ++i) {
     nonce[nonce_bytes - 1 - i] = static_cast<unsigned char>(number >> (8U * i));
   }
-  GOSSAMER_CHECK(EVP_CipherInit_ex2(context, nullptr, nullptr, nonce.data(), static_cast<int>(what),
-                                    nullptr) == 1);
+  GOSSAMER_CHECK(EVP_CipherInit_ex2(context, nullptr, nullptr, nonce.data(),
+                                    static_cast<int>(direction), nullptr) == 1);
   if (associated.empty()) return;
   int written = 0;
   GOSSAMER_CHECK(EVP_CipherUpdate(context, nullptr, &written, raw(associated),
                                   static_cast<int>(associated.size())) == 1);
 }
 
-/// Encrypts or decrypts `from` into as many bytes at `to`.
-void convert(EVP_CIPHER_CTX* context, std::string_view from, char* to) {
-  if (from.empty()) return;
+/// Encrypts or decrypts `input` into as many bytes at `output`.
+void convert(EVP_CIPHER_CTX* context, std::string_view input, char* output) {
+  if (input.empty()) return;
   int written = 0;
-  GOSSAMER_CHECK(EVP_CipherUpdate(context, reinterpret_cast<unsigned char*>(to), &written,
-                                  raw(from), static_cast<int>(from.size())) == 1);
-  GOSSAMER_CHECK(static_cast<std::size_t>(written) == from.size());
+  GOSSAMER_CHECK(EVP_CipherUpdate(context, reinterpret_cast<unsigned char*>(output), &written,
+                                  raw(input), static_cast<int>(input.size())) == 1);
+  GOSSAMER_CHECK(static_cast<std::size_t>(written) == input.size());
 }
 
 }  // namespace
@@ -59,13 +60,13 @@ void cipher_context_free::operator()(evp_cipher_ctx_st* context) const noexcept 
 
 link_sealer::link_sealer(const membership::aead_key& key) : context_(keyed(key, use::seal)) {}
 
-void link_sealer::seal(std::string_view plain, std::string& out, std::string_view associated) {
+void link_sealer::seal(std::string_view plain, std::string& output, std::string_view associated) {
   GOSSAMER_CHECK(plain.size() <= sealed_bytes_max - tag_bytes);
-  const std::size_t at = out.size();
-  out.resize(at + plain.size() + tag_bytes);
+  const std::size_t offset = output.size();
+  output.resize(offset + plain.size() + tag_bytes);
   begin(context_.get(), next_++, use::seal, associated);
-  convert(context_.get(), plain, out.data() + at);
-  char* tag = out.data() + at + plain.size();
+  convert(context_.get(), plain, output.data() + offset);
+  char* tag = output.data() + offset + plain.size();
   int written = 0;
   GOSSAMER_CHECK(
       EVP_CipherFinal_ex(context_.get(), reinterpret_cast<unsigned char*>(tag), &written) == 1);

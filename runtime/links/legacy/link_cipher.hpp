@@ -38,9 +38,9 @@ class link_sealer {
  public:
   explicit link_sealer(const membership::aead_key& key);
 
-  /// Appends the sealed message to `out`. `associated` is authenticated but not sent. Neither view
-  /// may point into `out`.
-  void seal(std::string_view plain, std::string& out, std::string_view associated = {});
+  /// Appends the sealed message to `output`. `associated` is authenticated but not sent. Neither
+  /// view may point into `output`.
+  void seal(std::string_view plain, std::string& output, std::string_view associated = {});
 
  private:
   cipher_context context_;

@@ -10,22 +10,23 @@ namespace gossamer::links {
 namespace {
 
 greeting greet(const link_keys& keys, const key_share& share) {
-  greeting out;
-  out.label_hash = keys.label_hash();
-  out.key_ids = keys.ids();
-  out.key_part = share.public_part();
-  return out;
+  greeting message;
+  message.label_hash = keys.label_hash();
+  message.key_ids = keys.ids();
+  message.key_part = share.public_part();
+  return message;
 }
 
 }  // namespace
 
-link_handshake::link_handshake(link_end end, peer_info own, link_keys keys, random_source& random)
-    : handshake(end, std::move(own)),
+link_handshake::link_handshake(link_end end, peer_info own_info, link_keys keys,
+                               random_source& random)
+    : handshake(end, std::move(own_info)),
       keys_(std::move(keys)),
       share_(random),
       greeting_(greet(keys_, share_)),
       next_(end == link_end::dialler ? handshake_type::answer : handshake_type::greeting) {
-  if (end == link_end::dialler) say(handshake_type::greeting, encode(greeting_));
+  if (end == link_end::dialler) send(handshake_type::greeting, encode(greeting_));
 }
 
 std::size_t link_handshake::wanted() const {
@@ -69,18 +70,18 @@ result<void> link_handshake::take(std::string_view body) {
 }
 
 result<void> link_handshake::take_greeting(std::string_view body) {
-  const auto theirs = decode_greeting(body);
-  if (!theirs) return fail(errc::malformed);
-  const bool same_label = theirs->label_hash == keys_.label_hash();
-  const link_key* key = same_label ? keys_.common(theirs->key_ids) : nullptr;
+  const auto peer_greeting = decode_greeting(body);
+  if (!peer_greeting) return fail(errc::malformed);
+  const bool same_label = peer_greeting->label_hash == keys_.label_hash();
+  const link_key* key = same_label ? keys_.common(peer_greeting->key_ids) : nullptr;
   // The dialler gets an answer even if the link is impossible, so that both logs have the reason.
   greeting_answer answer{{}, greeting_};
   if (key != nullptr) answer.key = key->id;
-  answer.own.format = std::min(greeting_.format, theirs->format);
-  say(handshake_type::answer, encode(answer));
-  if (key == nullptr) return compare(*theirs);
-  if (!begin_session(*key, *theirs)) return fail(errc::malformed);
-  say(handshake_type::info, encode(own()));
+  answer.acceptor_greeting.format = std::min(greeting_.format, peer_greeting->format);
+  send(handshake_type::answer, encode(answer));
+  if (key == nullptr) return fail_without_common_key(*peer_greeting);
+  if (!begin_session(*key, *peer_greeting)) return fail(errc::malformed);
+  send(handshake_type::info, encode(own_info()));
   next_ = handshake_type::info;
   return {};
 }
@@ -88,26 +89,26 @@ result<void> link_handshake::take_greeting(std::string_view body) {
 result<void> link_handshake::take_answer(std::string_view body) {
   const auto answer = decode_answer(body);
   if (!answer) return fail(errc::malformed);
-  if (answer->own.format > greeting_.format) return fail(errc::wrong_version);
+  if (answer->acceptor_greeting.format > greeting_.format) return fail(errc::wrong_version);
   const link_key* key = answer->key ? keys_.find(*answer->key) : nullptr;
-  if (key == nullptr) return compare(answer->own);
-  if (!begin_session(*key, answer->own)) return fail(errc::malformed);
+  if (key == nullptr) return fail_without_common_key(answer->acceptor_greeting);
+  if (!begin_session(*key, answer->acceptor_greeting)) return fail(errc::malformed);
   next_ = handshake_type::info;
   return {};
 }
 
 /// Finds out why two nodes have no common key.
-errc link_handshake::compare(const greeting& theirs) {
-  if (theirs.label_hash != keys_.label_hash()) return fail(errc::other_cluster);
+errc link_handshake::fail_without_common_key(const greeting& peer_greeting) {
+  if (peer_greeting.label_hash != keys_.label_hash()) return fail(errc::other_cluster);
   return fail(errc::secret_differs,
-              fmt::format("refused: secret differs (its keys {}, ours {})", text_of(theirs.key_ids),
-                          text_of(greeting_.key_ids)));
+              fmt::format("refused: secret differs (its keys {}, ours {})",
+                          text_of(peer_greeting.key_ids), text_of(greeting_.key_ids)));
 }
 
-bool link_handshake::begin_session(const link_key& key, const greeting& theirs) {
-  const auto secret = share_.common_secret(theirs.key_part);
+bool link_handshake::begin_session(const link_key& key, const greeting& peer_greeting) {
+  const auto secret = share_.common_secret(peer_greeting.key_part);
   if (!secret) return false;
-  exchanged_keys exchanged{greeting_.key_part, theirs.key_part, *secret};
+  exchanged_keys exchanged{greeting_.key_part, peer_greeting.key_part, *secret};
   if (end() == link_end::acceptor) std::swap(exchanged.dialler_part, exchanged.acceptor_part);
   const session_keys keys = derive(key, exchanged, end());
   sealer_.emplace(keys.handshake.send);
@@ -120,19 +121,19 @@ bool link_handshake::begin_session(const link_key& key, const greeting& theirs) 
 result<void> link_handshake::take_peer_info(std::string_view body) {
   auto info = decode_peer_info(body);
   if (!info) return fail(errc::malformed);
-  if (std::min(own().versions.newest, info->versions.newest) >= cluster::version_resuming) {
+  if (std::min(own_info().versions.newest, info->versions.newest) >= cluster::version_resuming) {
     return fail(errc::downgrade);
   }
   if (end() == link_end::dialler) {
-    say(handshake_type::info, encode(own()));
+    send(handshake_type::info, encode(own_info()));
     next_ = handshake_type::verdict;
   }
   return take_peer(std::move(*info));
 }
 
 link_security link_handshake::release() {
-  legacy_ciphers made{link_sealer(keys().send), link_opener(keys().receive)};
-  return {.key = key_, .legacy = std::make_shared<legacy_ciphers>(std::move(made))};
+  legacy_ciphers ciphers{link_sealer(keys().send), link_opener(keys().receive)};
+  return {.key = key_, .legacy = std::make_shared<legacy_ciphers>(std::move(ciphers))};
 }
 
 const direction_keys& link_handshake::keys() const {
@@ -142,7 +143,7 @@ const direction_keys& link_handshake::keys() const {
 
 /// Sends a message. The associated data of a sealed one is everything that was said before it, so a
 /// node accepts peer info only from a peer that has seen the same greetings.
-void link_handshake::say(handshake_type type, std::string_view body) {
+void link_handshake::send(handshake_type type, std::string_view body) {
   const std::size_t begin = transcript_.size();
   if (sealer_) {
     transcript_ += encode(handshake_head{type, body.size() + sealed_overhead_bytes});

@@ -30,7 +30,7 @@ class link_handshake final : public handshake {
   static constexpr char first_byte = 'g';
 
   /// `random` must be unpredictable, and is used only here.
-  link_handshake(link_end end, peer_info own, link_keys keys, random_source& random);
+  link_handshake(link_end end, peer_info own_info, link_keys keys, random_source& random);
 
   [[nodiscard]] std::string take_output() override { return std::exchange(output_, {}); }
   [[nodiscard]] std::size_t wanted() const override;
@@ -40,14 +40,16 @@ class link_handshake final : public handshake {
   [[nodiscard]] const direction_keys& keys() const;
 
  private:
-  void send_verdict(const verdict& v) override { say(handshake_type::verdict, encode(v)); }
+  void send_verdict(const verdict& decision) override {
+    send(handshake_type::verdict, encode(decision));
+  }
   [[nodiscard]] result<void> take(std::string_view body);
   [[nodiscard]] result<void> take_greeting(std::string_view body);
   [[nodiscard]] result<void> take_answer(std::string_view body);
   [[nodiscard]] result<void> take_peer_info(std::string_view body);
-  [[nodiscard]] errc compare(const greeting& theirs);
-  [[nodiscard]] bool begin_session(const link_key& key, const greeting& theirs);
-  void say(handshake_type type, std::string_view body);
+  [[nodiscard]] errc fail_without_common_key(const greeting& peer_greeting);
+  [[nodiscard]] bool begin_session(const link_key& key, const greeting& peer_greeting);
+  void send(handshake_type type, std::string_view body);
 
   link_keys keys_;
   key_share share_;

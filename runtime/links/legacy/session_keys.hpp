@@ -26,6 +26,6 @@ struct exchanged_keys {
   std::string common_secret;
 };
 [[nodiscard]] session_keys derive(const link_key& key, const exchanged_keys& exchanged,
-                                  link_end own);
+                                  link_end own_end);
 
 }  // namespace gossamer::links

@@ -23,7 +23,7 @@ peer_info card_of(std::uint64_t id) {
   peer_info card;
   card.id = {id, id};
   card.name = "fuzzed";
-  card.at = membership::address::v4(0x0a000001, 7946);
+  card.endpoint = membership::address::v4(0x0a000001, 7946);
   return card;
 }
 
@@ -62,7 +62,7 @@ class driver {
     if (end_ == link_end::acceptor) {
       say(message(handshake_type::greeting, encode(own)));
       const auto answer = decode_answer(first_body(std::string_view(log_).substr(own_bytes_)));
-      const std::string& theirs = answer.value().own.key_part;
+      const std::string& theirs = answer.value().acceptor_greeting.key_part;
       const exchanged_keys exchanged{part, theirs, share.common_secret(theirs).value()};
       sealer_.emplace(derive(key, exchanged, link_end::dialler).handshake.send);
     } else {
@@ -85,7 +85,7 @@ class driver {
     if (card) GOSSAMER_CHECK(decode_peer_info(encode(*card)).value() == *card);
     GOSSAMER_CHECK(tested_.wanted() <= handshake_message_max);
     const bool over = tested_.phase() == handshake_phase::failed;
-    GOSSAMER_CHECK(tested_.why().empty() != over);
+    GOSSAMER_CHECK(tested_.failure_text().empty() != over);
   }
 
  private:

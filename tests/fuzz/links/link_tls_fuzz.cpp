@@ -55,7 +55,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   peer_info own;
   own.id = {1, 1};
   own.name = "fuzzed";
-  own.at = membership::address::v4(0x0a000001, 7946);
+  own.endpoint = membership::address::v4(0x0a000001, 7946);
   tls_handshake tested(accepts ? link_end::acceptor : link_end::dialler, own, keys());
   if ((data[0] & 2U) != 0) {
     say_inside_tls(tested, accepts ? link_end::dialler : link_end::acceptor, rest);
@@ -63,7 +63,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
     say(tested, rest);
     GOSSAMER_CHECK(!tested.peer());
   }
-  GOSSAMER_CHECK(tested.why().empty() != (tested.phase() == handshake_phase::failed));
+  GOSSAMER_CHECK(tested.failure_text().empty() != (tested.phase() == handshake_phase::failed));
   if (const auto frame = read_frame(rest)) GOSSAMER_CHECK(frame->parts.size() < rest.size());
   return 0;
 }

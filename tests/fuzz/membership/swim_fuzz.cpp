@@ -20,7 +20,7 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   time_point now = began;
   settings s;
   s.name = "fuzzed";
-  s.at = address::v4(0x0a000001, 7946);
+  s.endpoint = address::v4(0x0a000001, 7946);
   s.epoch = s.wall_microseconds = 1'000'000;
   s.seeds = {address::v4(0x0a000002, 7946)};
   swim node(s, random, now);

@@ -196,14 +196,14 @@ TEST(InvalidArguments, AreLoggedOnceAMinuteIfNoAckIsWanted) {
 TEST(LogBrake, ForgetsNamesAfterAMinuteAndLimitsTheirNumber) {
   log_limiter brake;
   const time_point start{};
-  EXPECT_TRUE(brake.lets("a", start));
-  EXPECT_FALSE(brake.lets("a", start + seconds(59)));
-  EXPECT_TRUE(brake.lets("a", start + seconds(60)));
+  EXPECT_TRUE(brake.allows("a", start));
+  EXPECT_FALSE(brake.allows("a", start + seconds(59)));
+  EXPECT_TRUE(brake.allows("a", start + seconds(60)));
   for (std::size_t i = 1; i < log_limiter::names_max; ++i) {
-    EXPECT_TRUE(brake.lets(std::to_string(i), start + seconds(61)));
+    EXPECT_TRUE(brake.allows(std::to_string(i), start + seconds(61)));
   }
-  EXPECT_FALSE(brake.lets("one too many", start + seconds(61)));
-  EXPECT_TRUE(brake.lets("one too many", start + seconds(121)));
+  EXPECT_FALSE(brake.allows("one too many", start + seconds(61)));
+  EXPECT_TRUE(brake.allows("one too many", start + seconds(121)));
 }
 
 }  // namespace

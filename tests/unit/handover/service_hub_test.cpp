@@ -34,7 +34,7 @@ struct hub_node final : node::node_core::transport, node::node_core::listener {
   static node::core_settings settings_of(std::uint32_t number, std::uint8_t version) {
     node::core_settings s;
     s.membership.name = std::to_string(number);
-    s.membership.at = address_of(number);
+    s.membership.endpoint = address_of(number);
     s.membership.epoch = s.membership.wall_microseconds = 1;
     if (number != 1) s.membership.seeds = {address_of(1)};
     s.messages.versions.newest = version;
@@ -48,7 +48,7 @@ struct hub_node final : node::node_core::transport, node::node_core::listener {
   void transmit(const membership::actions& orders) override {
     for (const auto& one : orders.reliables) {
       other->arrived.emplace_back([this, packet = one.payload] {
-        other->core.receive_packet(now, core.self().at, packet, membership::channel::link);
+        other->core.receive_packet(now, core.self().endpoint, packet, membership::channel::link);
       });
     }
   }

@@ -240,7 +240,7 @@ TEST(LaneGroup, SpreadsConnectionsOverLateLanesAndAvoidsOneThatHangs) {
   lane_group group(lane_options{.lanes = 3, .slow_handler = 10s});
   const std::array<duration, 3> busy_for{101s, 12s, 11s};
   for (std::size_t i = 0; i < busy_for.size(); ++i)
-    group.at(i).core().mark.set_busy_since(clock::now() - busy_for[i]);
+    group.at(i).core().activity.set_busy_since(clock::now() - busy_for[i]);
   std::array<connection_slot, 10> slots;
   for (auto& each : slots) each = group.place_connection();
   EXPECT_EQ(group.at(std::size_t{1}).connections(), 5U);

@@ -38,14 +38,14 @@ TEST(Hearing, AnswersAfterTheNextLook) {
   EXPECT_FALSE(ears.ask(t));
   ears.look_ends(0, true, 10);
   EXPECT_EQ(ears.next_answer(), nullptr) << "this look began before the request";
-  EXPECT_TRUE(ears.wanted());
+  EXPECT_TRUE(ears.has_waiting());
   ears.look_begins();
   ears.look_ends(3, true, 10);
   ASSERT_EQ(ears.next_answer(), &t);
   EXPECT_TRUE(ears.ask(t));
   ears.answered();
   EXPECT_EQ(ears.next_answer(), nullptr);
-  EXPECT_FALSE(ears.wanted());
+  EXPECT_FALSE(ears.has_waiting());
   EXPECT_FALSE(ears.ask(t)) << "each request needs a new look";
 }
 
@@ -71,7 +71,7 @@ TEST(Hearing, ForgetsCancelledTimers) {
   ears.look_begins();
   ears.look_ends(0, true, 1);
   EXPECT_EQ(ears.next_answer(), nullptr);
-  EXPECT_FALSE(ears.wanted());
+  EXPECT_FALSE(ears.has_waiting());
 }
 
 // -- lanes ------------------------------------------------------------------------------------

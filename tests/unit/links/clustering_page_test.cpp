@@ -56,8 +56,8 @@ const std::vector<row>& rows() {
 
 membership::notice notice_of(const row& of) {
   membership::notice n{of.kind, {}, of.why, std::chrono::hours(-2)};
-  n.about.name = "b";
-  n.about.at = membership::address::v4(0x0a000002, 7946);
+  n.subject.name = "b";
+  n.subject.endpoint = membership::address::v4(0x0a000002, 7946);
   return n;
 }
 

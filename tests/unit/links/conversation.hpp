@@ -37,7 +37,7 @@ inline peer_info card_of(std::uint32_t n) {
   c.id = {n, n};
   c.epoch = 1'700'000'000'000'000 + n;
   c.name = "node" + std::to_string(n);
-  c.at = membership::address::v4(0x0a000000U + n, 7946);
+  c.endpoint = membership::address::v4(0x0a000000U + n, 7946);
   c.versions = {1, 2};
   c.window_bytes = 8U << 20U;
   c.clock = 1'700'000'000'000'000;

@@ -113,7 +113,8 @@ TEST(LinkAttack, TheIdOfAKeyDoesNotReplaceTheKey) {
   ASSERT_FALSE(
       feed(c.acceptor, encode(handshake_head{handshake_type::greeting, body.size()}) + body));
   const std::string said = c.acceptor.take_output();
-  const std::string theirs = decode_answer(said.substr(handshake_head_bytes))->own.key_part;
+  const std::string theirs =
+      decode_answer(said.substr(handshake_head_bytes))->acceptor_greeting.key_part;
   const auto secret = share.common_secret(theirs);
   ASSERT_TRUE(secret.has_value());
   const session_keys guessed =
@@ -140,7 +141,7 @@ TEST(LinkAttack, OtherProtocolsAreRecognisedByTheirFirstByte) {
                                    std::string(7, '\0'), "glnx"s}) {
     conversation c(keys_of({1}), keys_of({1}));
     EXPECT_EQ(feed(c.acceptor, begin), errc::not_a_link);
-    EXPECT_EQ(c.acceptor.why(), "speaks no gossamer link");
+    EXPECT_EQ(c.acceptor.failure_text(), "speaks no gossamer link");
     EXPECT_EQ(c.acceptor.take_output(), "");
     EXPECT_EQ(feed(c.dialler, begin), errc::not_a_link);
   }

@@ -46,7 +46,7 @@ void give(link_handshake& to, std::string_view bytes) {
   while (!bytes.empty()) {
     ASSERT_NE(to.wanted(), 0U);
     const std::string_view next = bytes.substr(0, to.wanted());
-    ASSERT_TRUE(to.receive(next).has_value()) << to.why();
+    ASSERT_TRUE(to.receive(next).has_value()) << to.failure_text();
     bytes.remove_prefix(next.size());
   }
 }
@@ -89,11 +89,12 @@ TEST(HandshakeFormat, LaterVersionsCanAddFields) {
   const auto answer = decode_answer(
       std::string_view(said).substr(handshake_head_bytes, decode_head(said).body_bytes));
   ASSERT_TRUE(answer.has_value());
-  EXPECT_EQ(answer->own.format, 1);
+  EXPECT_EQ(answer->acceptor_greeting.format, 1);
 
-  const auto secret = share.common_secret(answer->own.key_part);
-  const session_keys session = derive(
-      keys.keys()[0], {later.key_part, answer->own.key_part, secret.value()}, link_end::dialler);
+  const auto secret = share.common_secret(answer->acceptor_greeting.key_part);
+  const session_keys session =
+      derive(keys.keys()[0], {later.key_part, answer->acceptor_greeting.key_part, secret.value()},
+             link_end::dialler);
   const std::string card = encode(card_of(1)) + "more";
   const std::string head =
       encode(handshake_head{handshake_type::info, card.size() + sealed_overhead_bytes});
@@ -147,10 +148,10 @@ TEST(HandshakeFormat, ACardNeedsAllItsFields) {
 
 TEST(HandshakeFormat, AnUnknownReasonOfARefusalIsOther) {
   std::string body = encode(verdict{link_refusal::clock, "2 h"});
-  EXPECT_EQ(decode_verdict(body)->refused, link_refusal::clock);
+  EXPECT_EQ(decode_verdict(body)->refusal, link_refusal::clock);
   body[0] = 99;
-  EXPECT_EQ(decode_verdict(body)->refused, link_refusal::other);
-  EXPECT_EQ(decode_verdict(encode(verdict{}))->refused, std::nullopt);
+  EXPECT_EQ(decode_verdict(body)->refusal, link_refusal::other);
+  EXPECT_EQ(decode_verdict(encode(verdict{}))->refusal, std::nullopt);
 }
 
 /// Else a peer could write whole lines into the log of this node.

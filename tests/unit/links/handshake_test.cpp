@@ -89,13 +89,13 @@ TEST(LinkHandshake, TellsBothEndsThatTheirSecretsDiffer) {
   const link_keys theirs = keys_of({2, 3});
   conversation c(ours, theirs);
   c.run();
-  EXPECT_EQ(c.dialler.why(), "refused: secret differs (its keys " + text_of(theirs.ids()) +
-                                 ", ours " + text_of(ours.ids()) + ")");
-  EXPECT_EQ(c.acceptor.why(), "refused: secret differs (its keys " + text_of(ours.ids()) +
-                                  ", ours " + text_of(theirs.ids()) + ")");
+  EXPECT_EQ(c.dialler.failure_text(), "refused: secret differs (its keys " + text_of(theirs.ids()) +
+                                          ", ours " + text_of(ours.ids()) + ")");
+  EXPECT_EQ(c.acceptor.failure_text(), "refused: secret differs (its keys " + text_of(ours.ids()) +
+                                           ", ours " + text_of(theirs.ids()) + ")");
   conversation without(keys_of({}), theirs);
   without.run();
-  EXPECT_EQ(without.acceptor.why(),
+  EXPECT_EQ(without.acceptor.failure_text(),
             "refused: secret differs (its keys none, ours " + text_of(theirs.ids()) + ")");
 }
 
@@ -106,7 +106,7 @@ TYPED_TEST(EachHandshake, TellsBothEndsThatTheirLabelsDiffer) {
     c.run();
     EXPECT_EQ(c.dialler_error, errc::other_cluster);
     EXPECT_EQ(c.acceptor_error, errc::other_cluster);
-    EXPECT_EQ(c.dialler.why(), "is of a cluster with another label");
+    EXPECT_EQ(c.dialler.failure_text(), "is of a cluster with another label");
   }
 }
 
@@ -115,8 +115,8 @@ TYPED_TEST(EachHandshake, TellsBothEndsWhyTheAcceptorRefuses) {
   c.refusal = link_refusal::duplicate;
   c.run();
   EXPECT_EQ(c.dialler_error, errc::refused);
-  EXPECT_EQ(c.dialler.why(), "refused this node: there is another link (details)");
-  EXPECT_EQ(c.acceptor.why(), "refused: there is another link (details)");
+  EXPECT_EQ(c.dialler.failure_text(), "refused this node: there is another link (details)");
+  EXPECT_EQ(c.acceptor.failure_text(), "refused: there is another link (details)");
   EXPECT_EQ(c.dialler.refusal(), link_refusal::duplicate);
   EXPECT_EQ(c.acceptor.refusal(), link_refusal::duplicate);
 }

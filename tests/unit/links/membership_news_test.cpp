@@ -16,8 +16,8 @@ using ::testing::HasSubstr;
 
 notice about_d(notice_kind kind, refusal why = refusal::other, seconds ahead = 0s) {
   notice n{kind, {}, why, ahead};
-  n.about.name = "d";
-  n.about.at = membership::address::v4(0x0a000004, 7946);
+  n.subject.name = "d";
+  n.subject.endpoint = membership::address::v4(0x0a000004, 7946);
   return n;
 }
 
@@ -46,7 +46,7 @@ TEST(MembershipNews, SuggestWhatToDo) {
 
 TEST(MembershipNews, ContainNoControlCharactersOfOthers) {
   notice n = about_d(notice_kind::up);
-  n.about.name = "d\nerror all is lost";
+  n.subject.name = "d\nerror all is lost";
   EXPECT_THAT(log_line_of(n).text, HasSubstr("d?error"));
 }
 

@@ -87,9 +87,9 @@ TEST(TlsHandshake, NamesTheKeysIfTheSecretsDiffer) {
   const link_keys theirs = keys_of({2, 3});
   tls_conversation c(ours, theirs);
   c.run();
-  EXPECT_EQ(c.dialler.why(), "refused: secret differs (ours " + text_of(ours.ids()) + ")");
-  EXPECT_EQ(c.acceptor.why(), "refused: secret differs (its keys " + text_of(ours.ids()) +
-                                  ", ours " + text_of(theirs.ids()) + ")");
+  EXPECT_EQ(c.dialler.failure_text(), "refused: secret differs (ours " + text_of(ours.ids()) + ")");
+  EXPECT_EQ(c.acceptor.failure_text(), "refused: secret differs (its keys " + text_of(ours.ids()) +
+                                           ", ours " + text_of(theirs.ids()) + ")");
   tls_conversation without(keys_of({}), theirs);
   without.run();
   EXPECT_EQ(without.acceptor_error, errc::secret_differs);

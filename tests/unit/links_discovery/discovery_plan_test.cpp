@@ -57,9 +57,9 @@ void expect_about(duration got, duration wanted) {
 
 TEST(DiscoveryPlan, LooksLessAndLessOftenWhileTheNodeIsAlone) {
   planned all({"seeds"});
-  EXPECT_EQ(all.next_look({.found = {ip(1)}}), 0s);
+  EXPECT_EQ(all.next_look({.addresses = {ip(1)}}), 0s);
   for (const auto wanted : {1s, 2s, 4s, 8s, 10s, 10s, 10s}) {
-    expect_about(all.next_look({.found = {ip(1)}, .lifetime = 1s}), wanted);
+    expect_about(all.next_look({.addresses = {ip(1)}, .lifetime = 1s}), wanted);
   }
 }
 
@@ -109,34 +109,34 @@ TEST(DiscoveryPlan, HasNothingToDoForAddresses) {
 
 TEST(DiscoveryPlan, KeepsTheLastGoodAnswerOfASource) {
   planned all({"seeds"});
-  all.next_look({.found = {ip(1)}});
+  all.next_look({.addresses = {ip(1)}});
   all.next_look({.fault = "no answer"});
   EXPECT_THAT(all.plan.seeds(all.now), ElementsAre(ip(1)));
-  all.next_look({.found = {ip(2)}, .fault = "one name is missing"});
+  all.next_look({.addresses = {ip(2)}, .fault = "one name is missing"});
   EXPECT_THAT(all.plan.seeds(all.now), ElementsAre(ip(2)));
 }
 
 TEST(DiscoveryPlan, ReportsAFaultOnceAndItsEndOnce) {
   planned all({"seeds"});
-  EXPECT_EQ(all.plan.answered(0, {.found = {ip(1)}}, t0), news::none);
+  EXPECT_EQ(all.plan.answered(0, {.addresses = {ip(1)}}, t0), news::none);
   EXPECT_EQ(all.plan.answered(0, {.fault = "no answer"}, t0), news::faulty);
   EXPECT_EQ(all.plan.answered(0, {.fault = "no such name"}, t0), news::none);
-  EXPECT_EQ(all.plan.answered(0, {.found = {ip(1)}}, t0), news::works_again);
-  EXPECT_EQ(all.plan.answered(0, {.found = {ip(1)}}, t0), news::none);
+  EXPECT_EQ(all.plan.answered(0, {.addresses = {ip(1)}}, t0), news::works_again);
+  EXPECT_EQ(all.plan.answered(0, {.addresses = {ip(1)}}, t0), news::none);
 }
 
 TEST(DiscoveryPlan, MergesSourcesWithoutTheNodeItselfAndDuplicates) {
   planned all({"10.0.0.2", "seeds", "10.0.0.99"});
   static_cast<void>(all.plan.due(t0));
   const address nowhere = address::v4(0, default_port);
-  static_cast<void>(all.plan.answered(1, {.found = {ip(3), self, ip(1), nowhere, ip(2)}}, t0));
+  static_cast<void>(all.plan.answered(1, {.addresses = {ip(3), self, ip(1), nowhere, ip(2)}}, t0));
   EXPECT_THAT(all.plan.seeds(t0), ElementsAre(ip(1), ip(2), ip(3)));
 }
 
 TEST(DiscoveryPlan, GivesEachSourceItsShareOfTheLimit) {
   planned all({"many", "10.0.0.1"});
   seed_answer flood;
-  for (std::uint32_t i = 0; i < 5'000; ++i) flood.found.push_back(ip(1'000 + i));
+  for (std::uint32_t i = 0; i < 5'000; ++i) flood.addresses.push_back(ip(1'000 + i));
   static_cast<void>(all.plan.answered(0, flood, t0));
   const auto seeds = all.plan.seeds(t0);
   EXPECT_THAT(seeds, SizeIs(seeds_max));
@@ -146,7 +146,7 @@ TEST(DiscoveryPlan, GivesEachSourceItsShareOfTheLimit) {
 TEST(DiscoveryPlan, UsesRememberedPeersAtOnceIfThereAreNoOtherSeeds) {
   planned all({"seeds", "10.0.0.99"}, {ip(5)});
   EXPECT_THAT(all.plan.seeds(t0), ElementsAre(ip(5)));
-  static_cast<void>(all.plan.answered(0, {.found = {ip(1)}}, t0));
+  static_cast<void>(all.plan.answered(0, {.addresses = {ip(1)}}, t0));
   EXPECT_THAT(all.plan.seeds(t0), ElementsAre(ip(1)));
 }
 

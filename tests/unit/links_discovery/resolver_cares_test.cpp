@@ -27,7 +27,7 @@ using lookup = testing::under_way<resolver_cares, seed_answer>;
 
 std::vector<std::string> texts_of(const seed_answer& answer) {
   std::vector<std::string> all;
-  for (const address& each : answer.found) all.push_back(each.text());
+  for (const address& each : answer.addresses) all.push_back(each.text());
   return all;
 }
 
@@ -71,7 +71,7 @@ TEST_F(Resolver, FindsTheTargetsOfALargeService) {
 TEST_F(Resolver, SaysThatAServiceDoesNotExist) {
   dns.add_service("closed.test", "", 0);  // RFC 2782: the target is the root
   const auto answer = ask({{"closed.test", 0, true}});
-  EXPECT_THAT(answer.found, IsEmpty());
+  EXPECT_THAT(answer.addresses, IsEmpty());
   EXPECT_THAT(ask({{"unknown.test", 0, true}}).fault, HasSubstr("unknown.test"));
 }
 
@@ -85,7 +85,7 @@ TEST_F(Resolver, NamesTheNameThatDoesNotExist) {
 TEST_F(Resolver, FetchesATruncatedAnswerOverTcp) {
   for (int i = 1; i <= 100; ++i) dns.add_address("many.test", "10.0.0." + std::to_string(i));
   dns.behave("many.test", dns_server::habit::truncates);
-  EXPECT_THAT(ask({{"many.test"}}).found, SizeIs(100));
+  EXPECT_THAT(ask({{"many.test"}}).addresses, SizeIs(100));
 }
 
 TEST_F(Resolver, SurvivesGarbageAndRefusal) {
@@ -94,7 +94,7 @@ TEST_F(Resolver, SurvivesGarbageAndRefusal) {
   for (const std::string name : {"garbage.test", "refused.test"}) {
     for (const bool is_service : {false, true}) {
       const auto answer = ask({{name, 80, is_service}});
-      EXPECT_THAT(answer.found, IsEmpty());
+      EXPECT_THAT(answer.addresses, IsEmpty());
       EXPECT_THAT(answer.fault, HasSubstr(name + ": "));
     }
   }
@@ -124,7 +124,7 @@ TEST_F(Resolver, EndsWhatIsUnderWayWhenItIsDestroyed) {
 
 TEST_F(Resolver, AnswersThatThereIsNothingToFind) {
   const auto answer = ask({});
-  EXPECT_THAT(answer.found, IsEmpty());
+  EXPECT_THAT(answer.addresses, IsEmpty());
   EXPECT_EQ(answer.fault, "");
 }
 

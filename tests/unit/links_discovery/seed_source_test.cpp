@@ -29,14 +29,15 @@ address v6_one(std::uint16_t port) {
 std::string parsed(std::string_view text) {
   const auto source = parse_seed_source(text);
   if (!source) return "refused: " + source.error().text;
-  if (const auto* at = std::get_if<address>(&source->what)) return "address " + at->text();
-  if (const auto* name = std::get_if<dns_name>(&source->what)) {
+  if (const auto* at = std::get_if<address>(&source->location)) return "address " + at->text();
+  if (const auto* name = std::get_if<dns_name>(&source->location)) {
     if (name->is_service) return "service " + name->text;
     return "name " + name->text + " " + std::to_string(name->port);
   }
-  if (const auto* file = std::get_if<seed_file>(&source->what)) return "file " + file->path;
+  if (const auto* file = std::get_if<seed_file>(&source->location)) return "file " + file->path;
   std::string out = "program";
-  for (const auto& each : std::get<seed_program>(source->what).arguments) out += " <" + each + ">";
+  for (const auto& each : std::get<seed_program>(source->location).arguments)
+    out += " <" + each + ">";
   return out;
 }
 

@@ -122,7 +122,7 @@ TEST(ClusterNode, JoinsThroughNodesOfOtherVersions) {
 
 std::uint64_t failures(test_node& at, errc why) {
   return at.on_service([&] {
-    const auto failed = at.node().view().links.failed;
+    const auto failed = at.node().view().links.failures;
     const auto found = failed.find(why);
     return found == failed.end() ? 0 : found->second;
   });

@@ -20,8 +20,8 @@ TEST(LinkFrame, BringsItsPartsInOrder) {
   EXPECT_FALSE(read->parts[0].is_batch);
   EXPECT_EQ(read->parts[0].content, "one");
   EXPECT_TRUE(read->parts[1].is_batch);
-  EXPECT_EQ(read->parts[1].from, (node_id{1, 2}));
-  EXPECT_EQ(read->parts[1].to, (node_id{3, 4}));
+  EXPECT_EQ(read->parts[1].sender, (node_id{1, 2}));
+  EXPECT_EQ(read->parts[1].target, (node_id{3, 4}));
   EXPECT_EQ(read->parts[1].content, "two");
   EXPECT_EQ(read->parts[2].content, "");
 }

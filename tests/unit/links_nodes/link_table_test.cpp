@@ -24,7 +24,7 @@ address host(unsigned n) {
 
 peer_info card(unsigned n, std::string transport = {}, std::uint64_t epoch = 1) {
   peer_info c;
-  c.at = host(n);
+  c.endpoint = host(n);
   c.epoch = epoch;
   c.transport = transport.empty() ? "process-" + std::to_string(n) : std::move(transport);
   return c;
@@ -83,8 +83,8 @@ TEST(LinkTable, DialsAtOnceUnlessTheLinkBrokeAtOnce) {
 TEST(LinkTable, RefusesItself) {
   link_table t = table(1);
   const auto found = t.judge(card(7, card(1).transport), host(7), t0);
-  EXPECT_EQ(found.what, kind::refuse);
-  EXPECT_EQ(found.why, link_refusal::same_node);
+  EXPECT_EQ(found.action, kind::refuse);
+  EXPECT_EQ(found.reason, link_refusal::same_node);
 }
 
 TEST(LinkTable, TheConnectionOfTheSmallerAddressWinsIfBothDial) {
@@ -95,9 +95,9 @@ TEST(LinkTable, TheConnectionOfTheSmallerAddressWinsIfBothDial) {
   static_cast<void>(small.take(t0));
   static_cast<void>(large.take(t0));
   const auto refused = small.judge(card(2), {}, t0);
-  EXPECT_EQ(refused.what, kind::refuse);
-  EXPECT_EQ(refused.why, link_refusal::duplicate);
-  EXPECT_EQ(large.judge(card(1), {}, t0).what, kind::open);
+  EXPECT_EQ(refused.action, kind::refuse);
+  EXPECT_EQ(refused.reason, link_refusal::duplicate);
+  EXPECT_EQ(large.judge(card(1), {}, t0).action, kind::open);
   EXPECT_THAT(large.take(t0).give_up, ElementsAre(host(1)));
 }
 
@@ -111,21 +111,21 @@ TEST(LinkTable, AcceptsALargerAddressAfterThreeFailuresOfItsOwn) {
     now += link_table::retry_max;
   }
   static_cast<void>(t.take(now));
-  EXPECT_EQ(t.judge(card(2), {}, now).what, kind::open);
+  EXPECT_EQ(t.judge(card(2), {}, now).action, kind::open);
 }
 
 TEST(LinkTable, ClosesTheOldLinkBeforeItOpensANewOne) {
   link_table t = table(1);
   const auto first = t.judge(card(2), {}, t0);
-  ASSERT_EQ(first.what, kind::open);
+  ASSERT_EQ(first.action, kind::open);
   EXPECT_EQ(t.find(host(2)), first.number);
   const time_point later = t0 + link_table::timeout;
-  EXPECT_EQ(t.judge(card(2), {}, later).what, kind::wait);
+  EXPECT_EQ(t.judge(card(2), {}, later).action, kind::wait);
   EXPECT_THAT(t.take(later).close, ElementsAre(first.number));
   EXPECT_EQ(t.find(host(2)), std::nullopt);
   t.closed(first.number, later);
   const auto second = t.judge(card(2), {}, later);
-  EXPECT_EQ(second.what, kind::open);
+  EXPECT_EQ(second.action, kind::open);
   EXPECT_NE(second.number, first.number);
 }
 
@@ -135,20 +135,20 @@ TEST(LinkTable, KeepsANewLinkIfThePeerHasDialledToo) {
   t.want(host(2), t0);
   static_cast<void>(t.take(t0));
   const auto opened = t.judge(card(2), host(2), t0);
-  ASSERT_EQ(opened.what, kind::open);
+  ASSERT_EQ(opened.action, kind::open);
   const auto late = t.judge(card(2), {}, t0 + seconds(1));
-  EXPECT_EQ(late.what, kind::refuse);
-  EXPECT_EQ(late.why, link_refusal::duplicate);
+  EXPECT_EQ(late.action, kind::refuse);
+  EXPECT_EQ(late.reason, link_refusal::duplicate);
   EXPECT_EQ(t.find(host(2)), opened.number);
 }
 
 TEST(LinkTable, OnlyALaterBootReplacesAnEarlierOneAtItsAddress) {
   link_table t = table(1);
-  ASSERT_EQ(t.judge(card(2, "second", 20), {}, t0).what, kind::open);
+  ASSERT_EQ(t.judge(card(2, "second", 20), {}, t0).action, kind::open);
   const auto older = t.judge(card(2, "first", 10), {}, t0);
-  EXPECT_EQ(older.what, kind::refuse);
-  EXPECT_EQ(older.why, link_refusal::replaced);
-  EXPECT_EQ(t.judge(card(2, "third", 30), {}, t0).what, kind::wait);
+  EXPECT_EQ(older.action, kind::refuse);
+  EXPECT_EQ(older.reason, link_refusal::replaced);
+  EXPECT_EQ(t.judge(card(2, "third", 30), {}, t0).action, kind::wait);
 }
 
 TEST(LinkTable, KnowsANodeByTheAddressThatWasDialledToo) {
@@ -156,7 +156,7 @@ TEST(LinkTable, KnowsANodeByTheAddressThatWasDialledToo) {
   t.want(host(99), t0);
   static_cast<void>(t.take(t0));
   const auto opened = t.judge(card(2), host(99), t0);
-  ASSERT_EQ(opened.what, kind::open);
+  ASSERT_EQ(opened.action, kind::open);
   EXPECT_EQ(t.find(host(99)), opened.number);
   EXPECT_EQ(t.find(host(2)), opened.number);
   t.want(host(99), t0);
@@ -230,8 +230,8 @@ class pair {
       if (c.open[i]) continue;
       const auto found = nodes_[i].judge(
           card(2 - i), i == c.dialler ? std::optional(host(2 - i)) : std::nullopt, now_);
-      if (found.what == kind::refuse) return end(c);
-      if (found.what == kind::wait) {
+      if (found.action == kind::refuse) return end(c);
+      if (found.action == kind::wait) {
         if (now_ > c.greets_at + seconds(3)) return end(c);
         return false;
       }

@@ -113,7 +113,7 @@ class test_node final : private cluster::adapter::receiver {
     });
   }
   [[nodiscard]] membership::address at() {
-    return on_service([this] { return node_->self().at; });
+    return on_service([this] { return node_->self().endpoint; });
   }
   [[nodiscard]] cluster_node& node() { return *node_; }  // only on the service lane
   [[nodiscard]] socket_network& network() { return *network_; }

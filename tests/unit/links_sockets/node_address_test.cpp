@@ -18,7 +18,7 @@ using membership::address;
 /// The address that `text` stands for. Zero if it is a name or refused.
 address at(std::string_view text) {
   const auto read = parse_host_and_port(text, 0);
-  return read && read->at ? *read->at : address{};
+  return read && read->endpoint ? *read->endpoint : address{};
 }
 
 std::string refusal_of(std::string_view text) {
@@ -42,9 +42,9 @@ TEST(NodeAddress, ReadsAnIpAddressWithOrWithoutAPort) {
   };
   for (const auto& c : cases) {
     const auto read = parse_host_and_port(c.text);
-    ASSERT_TRUE(read && read->at) << c.text << refusal_of(c.text);
-    EXPECT_EQ(read->at->text(), c.read);
-    EXPECT_EQ(read->port, read->at->port);
+    ASSERT_TRUE(read && read->endpoint) << c.text << refusal_of(c.text);
+    EXPECT_EQ(read->endpoint->text(), c.read);
+    EXPECT_EQ(read->port, read->endpoint->port);
   }
 }
 
@@ -53,7 +53,7 @@ TEST(NodeAddress, LeavesNamesToTheCaller) {
   ASSERT_TRUE(with_port);
   EXPECT_EQ(with_port->host, "node-1.example.com");
   EXPECT_EQ(with_port->port, 80);
-  EXPECT_FALSE(with_port->at);
+  EXPECT_FALSE(with_port->endpoint);
   const auto without = parse_host_and_port("gossamer_2");
   ASSERT_TRUE(without);
   EXPECT_EQ(without->host, "gossamer_2");

@@ -130,7 +130,7 @@ TEST(GossipCodec, RefusesFieldsOverTheirLimit) {
   big_tag.tag.value = node_tag_max + 1;
   EXPECT_TRUE(refused(alive{big_tag}));
   member_record no_port = peer(1);
-  no_port.at.port = 0;
+  no_port.endpoint.port = 0;
   EXPECT_TRUE(refused(alive{no_port}));
   member_record nobody = peer(1);
   nobody.id = {};

@@ -29,7 +29,7 @@ inline member_record peer(std::uint32_t n) {
   r.id = {n, n};
   r.epoch = wall0;
   r.name = "peer" + std::to_string(n);
-  r.at = host(n);
+  r.endpoint = host(n);
   r.tag = {n};
   return r;
 }
@@ -49,7 +49,7 @@ inline member_record reboot(member_record r, std::uint64_t id, std::uint64_t epo
 inline settings settings_of(const std::string& name, std::uint32_t n, std::uint64_t epoch) {
   settings s;
   s.name = name;
-  s.at = host(n);
+  s.endpoint = host(n);
   s.epoch = epoch;
   s.wall_microseconds = epoch;
   s.tag = node_tag{n};
@@ -71,8 +71,8 @@ std::vector<std::pair<address, Message>> sent(const actions& a) {
       if (const auto* wanted = std::get_if<Message>(&m)) found.emplace_back(to, *wanted);
     }
   };
-  for (const auto& d : a.datagrams) read(d.to, d.payload, datagram_payload_max);
-  for (const auto& r : a.reliables) read(r.to, r.payload, link_payload_max);
+  for (const auto& d : a.datagrams) read(d.destination, d.payload, datagram_payload_max);
+  for (const auto& r : a.reliables) read(r.destination, r.payload, link_payload_max);
   return found;
 }
 

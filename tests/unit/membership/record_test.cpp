@@ -96,7 +96,7 @@ member_record numbered(std::uint64_t n) {
   member_record r;
   r.id = {1, n};
   r.name = "m";
-  r.at = address::v4(static_cast<std::uint32_t>(n), 1);
+  r.endpoint = address::v4(static_cast<std::uint32_t>(n), 1);
   return r;
 }
 

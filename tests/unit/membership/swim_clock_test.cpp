@@ -51,8 +51,8 @@ TEST_F(SwimClock, KeepsAStrangerOutThatIsTooFarBehindOrAhead) {
     const actions out = hear(3, offer, channel::link);
     EXPECT_EQ(state_of(peer(3).id), std::nullopt);
     const notice& n = reported(out, notice_kind::refused);
-    EXPECT_EQ(n.about, peer(3));
-    EXPECT_EQ(n.why, refusal::clock);
+    EXPECT_EQ(n.subject, peer(3));
+    EXPECT_EQ(n.reason, refusal::clock);
     EXPECT_EQ(n.clock_ahead, error);
     const auto answers = sent<sync_refused>(out);
     ASSERT_EQ(answers.size(), 1U);
@@ -82,8 +82,8 @@ TEST_F(SwimClock, ReportsWhyAnotherNodeRefusesThisOne) {
   const auto right = wall() + 7'200'000'000;
   const actions out = hear(1, sync_refused{peer(1), right, refusal::clock}, channel::link);
   const notice& n = reported(out, notice_kind::refused_by);
-  EXPECT_EQ(n.about.name, "peer1");
-  EXPECT_EQ(n.why, refusal::clock);
+  EXPECT_EQ(n.subject.name, "peer1");
+  EXPECT_EQ(n.reason, refusal::clock);
   EXPECT_EQ(n.clock_ahead, 2h);
   EXPECT_EQ(node->size(), 1U);
   EXPECT_EQ(node->counted().refused_by_others, 1U);
@@ -97,7 +97,7 @@ TEST_F(SwimClock, CorrectedBeforeTheJoinGivesANewEpoch) {
     (void)run_for(20s);
     clock_error = {};
     const actions out = run_for(3s);
-    EXPECT_EQ(reported(out, notice_kind::renewed).about, node->self());
+    EXPECT_EQ(reported(out, notice_kind::renewed).subject, node->self());
     EXPECT_NE(node->self().id, before);
     EXPECT_LE(node->self().epoch, wall());
     EXPECT_GE(node->self().epoch + 3'000'000, wall());

@@ -57,7 +57,7 @@ TEST_F(SwimProbe, AsksRelaysAndTheLinkAfterTheTimeout) {
     EXPECT_EQ(request.timeout, 320ms);
   }
   ASSERT_EQ(later.reliables.size(), 1U);
-  EXPECT_EQ(later.reliables[0].to, to);
+  EXPECT_EQ(later.reliables[0].destination, to);
 }
 
 TEST_F(SwimProbe, AcceptsAnAckThroughARelayOrTheLink) {
@@ -270,7 +270,8 @@ TEST_F(SwimProbe, ReportsBlockedDatagramsWhenOnlyLinksAnswer) {
       const auto* asked = std::get_if<ping>(&decoded->messages.at(0));
       if (asked == nullptr) continue;
       const actions heard = collect(node->receive(
-          now, r.to, begin_packet(1) + encode(ack{asked->sequence, asked->target}), channel::link));
+          now, r.destination, begin_packet(1) + encode(ack{asked->sequence, asked->target}),
+          channel::link));
       reported = reported || told(heard, notice_kind::udp_blocked);
     }
   }

@@ -40,7 +40,7 @@ TEST_F(SwimRules, RowLeaveAnnouncesItselfAndKeepsAnsweringProbes) {
   meet_peers(2);
   const auto words = sent<dead>(collect(node->leave(now)));
   ASSERT_FALSE(words.empty());
-  EXPECT_EQ(words[0].second.from, node->self().id);
+  EXPECT_EQ(words[0].second.accuser, node->self().id);
   EXPECT_EQ(sent<ack>(hear(1, ping{1, node->self().id, peer(1).id})).size(), 1U);
   EXPECT_FALSE(told(hear(1, suspect{node->self().id, 0, peer(1).id}), notice_kind::refuted));
   EXPECT_TRUE(told(run_for(1100ms), notice_kind::left_cluster));
@@ -156,7 +156,7 @@ TEST_F(SwimRules, RowVersionSkewUsesAVersionThatThePeerReads) {
       channel::link);
   for (int i = 0; i < 6; ++i) {
     for (const send_datagram& d : run_for(1s).datagrams) {
-      EXPECT_EQ(d.payload[0], d.to == host(1) ? 1 : 2);
+      EXPECT_EQ(d.payload[0], d.destination == host(1) ? 1 : 2);
     }
   }
 }

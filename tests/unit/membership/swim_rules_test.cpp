@@ -65,10 +65,10 @@ TEST_F(SwimRules, CorrectsANodeThatSuspectsADeadMember) {
   (void)run_for(20s);
   const auto about_dead = sent<dead>(hear(1, suspect{peer(2).id, 0, peer(1).id}));
   ASSERT_FALSE(about_dead.empty());
-  EXPECT_EQ(about_dead[0].second.from, node->self().id);
+  EXPECT_EQ(about_dead[0].second.accuser, node->self().id);
   const auto about_left = sent<dead>(hear(1, suspect{peer(3).id, 0, peer(1).id}));
   ASSERT_FALSE(about_left.empty());
-  EXPECT_EQ(about_left[0].second.from, peer(3).id);
+  EXPECT_EQ(about_left[0].second.accuser, peer(3).id);
   EXPECT_TRUE(sent<dead>(hear(1, suspect{peer(2).id, 7, peer(1).id})).empty())
       << "it was alive after that";
 }
@@ -119,7 +119,7 @@ TEST_F(SwimRules, EndsASyncAtAnEqualDigest) {
   const auto different =
       sent<sync_state>(hear(1, sync_offer{peer(1), node->digest() + 1}, channel::link));
   ASSERT_EQ(different.size(), 1U);
-  EXPECT_TRUE(different[0].second.answer);
+  EXPECT_TRUE(different[0].second.wants_answer);
   EXPECT_EQ(different[0].second.entries.size(), 2U);
 }
 
@@ -194,7 +194,7 @@ TEST_F(SwimRules, TriesItsSeedsUntilOneAnswers) {
 
 TEST_F(SwimRules, TriesTheNextSeedAtOnceAfterARefusalButEachOnlyOnce) {
   settings s = own_settings();
-  s.seeds = {host(1), host(2), host(3), s.at};
+  s.seeds = {host(1), host(2), host(3), s.endpoint};
   restart_with(s);
   auto offers = sent<sync_offer>(start());
   if (offers.empty()) offers = sent<sync_offer>(run_for(1ms));

@@ -33,22 +33,25 @@ class core_network {
 
     void transmit(const membership::actions& orders) override {
       for (const auto& one : orders.datagrams)
-        send(one.to, one.payload, membership::channel::datagram);
-      for (const auto& one : orders.reliables) send(one.to, one.payload, membership::channel::link);
+        send(one.destination, one.payload, membership::channel::datagram);
+      for (const auto& one : orders.reliables)
+        send(one.destination, one.payload, membership::channel::link);
     }
     void transmit(const membership::member_record& to, const cluster::batch_parts& parts) override {
       ++batch_count;
       std::string batch;
       for (const bytes& part : parts) batch += part.view();
-      post(to.at, [from = core.self().id, id = to.id, batch](node_core& other, time_point now) {
-        other.receive_batch(now, from, id, batch);
-      });
+      post(to.endpoint,
+           [from = core.self().id, id = to.id, batch](node_core& other, time_point now) {
+             other.receive_batch(now, from, id, batch);
+           });
     }
     void close_link(const membership::member_record& to, error_code) override {
-      post(core.self().at,
-           [at = to.at](node_core& own, time_point now) { own.link_broken(now, at); });
-      post(to.at,
-           [at = core.self().at](node_core& other, time_point now) { other.link_broken(now, at); });
+      post(core.self().endpoint,
+           [at = to.endpoint](node_core& own, time_point now) { own.link_broken(now, at); });
+      post(to.endpoint, [at = core.self().endpoint](node_core& other, time_point now) {
+        other.link_broken(now, at);
+      });
     }
     void on_member(const membership::notice&) override {}
     void on_directory(const directory::actions&) override {}
@@ -63,14 +66,14 @@ class core_network {
       core.exchange().consumed(d.from, d.place, network.now);
     }
     void send(const membership::address& to, const std::string& packet, membership::channel via) {
-      post(to, [from = core.self().at, packet, via](node_core& other, time_point now) {
+      post(to, [from = core.self().endpoint, packet, via](node_core& other, time_point now) {
         other.receive_packet(now, from, packet, via);
       });
     }
     void post(const membership::address& to, std::function<void(node_core&, time_point)> what) {
       const auto found = network.hosts_.find(to.port);
       const bool is_cut =
-          network.cut_off.contains(to.port) != network.cut_off.contains(core.self().at.port);
+          network.cut_off.contains(to.port) != network.cut_off.contains(core.self().endpoint.port);
       if (found != network.hosts_.end() && !is_cut)
         found->second->arrived.push_back(std::move(what));
     }
@@ -87,7 +90,7 @@ class core_network {
   host& start(int number, const std::vector<int>& seeds, const std::string& name = {}) {
     core_settings settings;
     settings.membership.name = name.empty() ? std::to_string(number) : name;
-    settings.membership.at = address_of(number);
+    settings.membership.endpoint = address_of(number);
     settings.membership.metadata = domain_metadata("", "");
     settings.membership.epoch = settings.membership.wall_microseconds = wall();
     for (const int seed : seeds) settings.membership.seeds.push_back(address_of(seed));

@@ -60,8 +60,8 @@ TEST(RedisDialect, ReadsEmittersOfOtherLanguages) {
     EXPECT_EQ(event->uid, "emitter");
     EXPECT_EQ(event->image.nsp, one.nsp);
     EXPECT_EQ(event->image.json.view(), R"(["hello","world"])");
-    EXPECT_EQ(event->to.rooms, one.rooms);
-    EXPECT_THAT(event->to.except, IsEmpty());
+    EXPECT_EQ(event->receivers.rooms, one.rooms);
+    EXPECT_THAT(event->receivers.except, IsEmpty());
     EXPECT_FALSE(event->image.is_volatile);
     EXPECT_TRUE(event->image.compress);
   }
@@ -95,30 +95,30 @@ TEST(RedisDialect, ReadsWhatItWrites) {
   EXPECT_EQ(event->image.attachments, image.attachments);
   EXPECT_TRUE(event->image.is_volatile);
   EXPECT_FALSE(event->image.compress);
-  EXPECT_THAT(event->to.except, ElementsAre("b", "c"));
+  EXPECT_THAT(event->receivers.except, ElementsAre("b", "c"));
 
   const request asks{.type = request_type::broadcast,
                      .uid = "me",
                      .id = "7",
-                     .which = {{"a"}, {}},
+                     .selection = {{"a"}, {}},
                      .event = image,
                      .timeout = milliseconds(300)};
   const auto request = read_request(request_text(asks));
-  ASSERT_TRUE(request.what);
-  EXPECT_EQ(request.what->id, "7");
-  EXPECT_EQ(request.what->timeout, milliseconds(300));
-  EXPECT_EQ(request.what->event.json, image.json);
-  EXPECT_THAT(request.what->which.rooms, ElementsAre("a"));
+  ASSERT_TRUE(request.content);
+  EXPECT_EQ(request.content->id, "7");
+  EXPECT_EQ(request.content->timeout, milliseconds(300));
+  EXPECT_EQ(request.content->event.json, image.json);
+  EXPECT_THAT(request.content->selection.rooms, ElementsAre("a"));
 }
 
 // An emitter's `in(undefined)` must not mean everybody.
 TEST(RedisDialect, KeepsRoomsThatAreNoTexts) {
   const auto join = read_request(R"({"type":2,"opts":{"rooms":[null],"except":[]},"rooms":["a"]})");
-  ASSERT_TRUE(join.what);
-  EXPECT_THAT(join.what->which.rooms, ElementsAre("\xff"));
+  ASSERT_TRUE(join.content);
+  EXPECT_THAT(join.content->selection.rooms, ElementsAre("\xff"));
   for (const auto* const wrong :
        {R"({"type":4})", R"({"type":4,"opts":null})", R"({"type":2,"rooms":["a"]})"}) {
-    EXPECT_FALSE(read_request(wrong).what) << wrong;
+    EXPECT_FALSE(read_request(wrong).content) << wrong;
   }
 }
 
@@ -132,13 +132,13 @@ TEST(RedisDialect, ReadsDeepValues) {
   const std::string open(100, '[');
   const std::string close(100, ']');
   const auto text = R"({"type":6,"requestId":"x","data":["event",)" + open + close + "]}";
-  EXPECT_TRUE(read_request(text).what);
+  EXPECT_TRUE(read_request(text).content);
 }
 
 TEST(RedisDialect, KnowsAdaptersWithOtherNumbers) {
   const auto old = read_request(R"({"requestid":"x","type":1,"rooms":["a"]})");
   EXPECT_TRUE(old.is_of_old_adapter);
-  EXPECT_FALSE(old.what);
+  EXPECT_FALSE(old.content);
 }
 
 TEST(RedisDialect, LimitsTimesOfOthers) {
@@ -147,8 +147,8 @@ TEST(RedisDialect, LimitsTimesOfOthers) {
       read_request(from_hex("84a47479706507a9726571756573744964a178a67061636b657481a46461746191a161"
                             "a46f70747381a5666c616773"
                             "81a774696d656f7574cf7fffffffffffffff"));
-  ASSERT_TRUE(request.what);
-  EXPECT_EQ(request.what->timeout, std::chrono::hours(1));
+  ASSERT_TRUE(request.content);
+  EXPECT_EQ(request.content->timeout, std::chrono::hours(1));
 }
 
 TEST(RedisDialect, WritesADeepEventWholeOrNotAtAll) {
@@ -186,7 +186,7 @@ TEST(RedisDialect, RefusesWhatIsNoEvent) {
         "9283a47479706502a46461746190a36e7370a12f80", "9281a46461746191c080", "dfffffffff",
         "ddffffffff", "c6ffffffff", "93a178c180"}) {
     EXPECT_FALSE(read_event(from_hex(wrong))) << wrong;
-    EXPECT_FALSE(read_request(from_hex(wrong)).what) << wrong;
+    EXPECT_FALSE(read_request(from_hex(wrong)).content) << wrong;
     EXPECT_FALSE(read_response(from_hex(wrong))) << wrong;
   }
 }

@@ -43,7 +43,8 @@ class scripted_servers : public testing::Test {
     std::string at;
     for (int steps = 0; steps < 100; ++steps) {
       if (const auto* failed = std::get_if<failure>(&next)) return failed->text;
-      if (const auto* got = std::get_if<found_server>(&next)) return (found = *got).at.address.host;
+      if (const auto* got = std::get_if<found_server>(&next))
+        return (found = *got).destination.address.host;
       if (const auto* wanted = std::get_if<dialer::resolve>(&next)) {
         next = core.resolved(names[wanted->name]);
         continue;
@@ -75,7 +76,7 @@ using RedisDialer = scripted_servers;
 TEST_F(RedisDialer, TriesEveryAddressAndKeepsTheNameForTls) {
   servers["10.0.0.2"] = redis_as("master");
   EXPECT_EQ(dial("rediss://:secret@redis"), "10.0.0.2");
-  EXPECT_EQ(found.at.name, "redis");
+  EXPECT_EQ(found.destination.name, "redis");
   EXPECT_THAT(sent, ElementsAre("AUTH secret", "HELLO 2"));
   EXPECT_EQ(dial("redis://redis?family=6"), "[::1]:6379: refused");
   EXPECT_EQ(dial("redis://nobody"), "nobody: this name has no address");

@@ -7,7 +7,7 @@ namespace {
 
 TEST(RedisUrl, NamesAServer) {
   EXPECT_EQ(read_url("redis://localhost"), (url{{{"localhost", 6379}}}));
-  EXPECT_EQ(read_url("rediss://a"), (url{.at = {{"a", 6379}}, .tls = true}));
+  EXPECT_EQ(read_url("rediss://a"), (url{.endpoints = {{"a", 6379}}, .tls = true}));
   EXPECT_EQ(read_url("redis://localhost:7000/3"), (url{{{"localhost", 7000}}}));
   EXPECT_EQ(read_url("redis://[::1]:7000"), (url{{{"::1", 7000}}}));
   EXPECT_EQ(read_url("redis://:secret@a"), (url{{{"a", 6379}}, "", {"", "secret"}}));
