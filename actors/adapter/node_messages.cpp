@@ -225,14 +225,14 @@ struct node_messages::event_group {
 };
 
 void node_messages::receive_events(std::span<cluster::arrived_message> events) {
-  const nsp_ref nsp = server_.find_ref(*scoped_name_of(events.front().what));
+  const nsp_ref nsp = server_.find_ref(*scoped_name_of(events.front().content));
   // Short parts, because a session that moves waits for the locks.
   while (!events.empty()) {
     const std::span part = events.first(std::min(events.size(), event_group::events_max));
     events = events.subspan(part.size());
     std::unique_lock<std::mutex> in_order;
     for (auto& one : part) {
-      if (server_.recovering != nullptr) server_.recovering->hear(one.from, one.what, in_order);
+      if (server_.recovering != nullptr) server_.recovering->hear(one.from, one.content, in_order);
     }
     // As for every other message, the namespace is locked after the lock of `hear`.
     if (const nsp_use in(nsp); in) {
@@ -247,7 +247,7 @@ void node_messages::pass_on(nsp_core& nsp, std::span<cluster::arrived_message> e
   stamped(server_.recovering, [&](std::uint64_t stamp) {
     std::shared_ptr<event_group> group;
     for (auto& one : events) {
-      auto& m = std::get<cluster::broadcast>(one.what);
+      auto& m = std::get<cluster::broadcast>(one.content);
       auto to = on_this_node(std::move(m.to));
       to.flags.is_volatile = m.image.is_volatile;
       const std::size_t cost = delivery_cost + m.image.size_bytes();

@@ -4,8 +4,8 @@
 
 namespace gossamer {
 
-void cluster_handle::register_actor(std::string_view name, const caf::actor& who) {
-  side_->actors().add(std::string(name), who);
+void cluster_handle::register_actor(std::string_view name, const caf::actor& actor) {
+  side_->actors().add(std::string(name), actor);
 }
 
 void cluster_handle::unregister_actor(std::string_view name) {

@@ -26,10 +26,10 @@ result<void> cluster_handle::join() {
 
 std::vector<member> cluster_handle::members() const {
   const auto view = side_->view();
-  std::vector<member> all;
-  if (view == nullptr) return all;
-  for (const auto& each : view->members) all.push_back(control::public_member(each));
-  return all;
+  std::vector<member> nodes;
+  if (view == nullptr) return nodes;
+  for (const auto& peer : view->members) nodes.push_back(control::public_member(peer));
+  return nodes;
 }
 
 member cluster_handle::self() const {
@@ -72,22 +72,23 @@ cluster_side::caller in_order(cluster_side::caller call) {
     std::mutex mutex;
     std::weak_ptr<queue> waiting;
   };
-  return [call = std::move(call), shared = std::make_shared<state>()](std::function<void()> what) {
-    std::shared_ptr<queue> waiting;
-    {
-      const std::lock_guard lock(shared->mutex);
-      waiting = shared->waiting.lock();
-      if (waiting == nullptr) shared->waiting = waiting = std::make_shared<queue>();
-      waiting->push_back(std::move(what));
-    }
-    call([shared, waiting] {
-      std::unique_lock lock(shared->mutex);
-      const auto next = std::move(waiting->front());
-      waiting->pop_front();
-      lock.unlock();
-      next();
-    });
-  };
+  return
+      [call = std::move(call), shared = std::make_shared<state>()](std::function<void()> action) {
+        std::shared_ptr<queue> waiting;
+        {
+          const std::lock_guard lock(shared->mutex);
+          waiting = shared->waiting.lock();
+          if (waiting == nullptr) shared->waiting = waiting = std::make_shared<queue>();
+          waiting->push_back(std::move(action));
+        }
+        call([shared, waiting] {
+          std::unique_lock lock(shared->mutex);
+          const auto next = std::move(waiting->front());
+          waiting->pop_front();
+          lock.unlock();
+          next();
+        });
+      };
 }
 
 }  // namespace
@@ -97,29 +98,29 @@ cluster_side::cluster_side(lane_group& lanes, caller call, std::shared_ptr<remot
       owners_(std::make_shared<key_owners>(lanes, call_, actors->view())),
       actors_(std::move(actors)) {}
 
-void cluster_side::enter(lane_group& lanes, const cluster_options& how, const std::string& scope,
-                         const network_choice& network) {
+void cluster_side::enter(lane_group& lanes, const cluster_options& options,
+                         const std::string& scope, const network_choice& network) {
   const shared_node::listener listener{[weak = weak_from_this()](const member& changed) {
-                                         if (const auto self = weak.lock()) self->tell(changed);
+                                         if (const auto self = weak.lock()) self->notify(changed);
                                        },
                                        [weak = weak_from_this()] {
                                          const auto self = weak.lock();
                                          if (self != nullptr && self->is_entered_)
                                            self->owners_->update(*self->view());
                                        }};
-  auto entered = shared_node::enter(lanes, how, scope, network, actors_, listener);
+  auto entered = shared_node::enter(lanes, options, scope, network, actors_, listener);
   if (!entered) throw std::invalid_argument("option " + entered.error().text);
   node_ = std::move(*entered);
   if (actors_ != node_->actors()) actors_->close();
   actors_ = node_->actors();
   scope_ = scope;
-  port_ = std::make_shared<node::node_port>(lanes, scope, how.label, node_->signals());
+  port_ = std::make_shared<node::node_port>(lanes, scope, options.label, node_->signals());
   owners_->enter(port_);
   is_entered_ = true;
 }
 
-void cluster_side::show(const control::inventory& what) {
-  if (node_ != nullptr) node_->show(scope_, what);
+void cluster_side::set_inventory(const control::inventory& inventory) {
+  if (node_ != nullptr) node_->set_inventory(scope_, inventory);
 }
 
 result<void> cluster_side::join() {
@@ -135,18 +136,18 @@ void cluster_side::drain() {
 
 bool cluster_side::has_joined() const {
   if (node_ == nullptr) return true;
-  const auto now = view();
-  return now != nullptr && now->has_joined;
+  const auto snapshot = view();
+  return snapshot != nullptr && snapshot->has_joined;
 }
 
 bool cluster_side::others_stay() const {
   if (node_ == nullptr) return true;
-  const auto now = view();
-  if (now == nullptr) return false;
-  return std::any_of(now->members.begin() + 1, now->members.end(), [](const auto& each) {
+  const auto snapshot = view();
+  if (snapshot == nullptr) return false;
+  return std::any_of(snapshot->members.begin() + 1, snapshot->members.end(), [](const auto& peer) {
     using membership::status;
-    const bool lives = each.state == status::alive || each.state == status::suspect;
-    return lives && !each.record.leaving;
+    const bool is_live = peer.state == status::alive || peer.state == status::suspect;
+    return is_live && !peer.record.leaving;
   });
 }
 
@@ -172,21 +173,23 @@ std::shared_ptr<const node::cluster_view> cluster_side::view() const {
 http::ticket_key_source cluster_side::ticket_keys() const {
   if (node_ == nullptr) return {};
   return [weak = std::weak_ptr(node_), tickets = std::make_shared<shared_tickets>()] {
-    const auto entered = weak.lock();
-    const auto view = entered == nullptr ? nullptr : entered->latest();
+    const auto live_node = weak.lock();
+    const auto view = live_node == nullptr ? nullptr : live_node->latest();
     if (view == nullptr) return std::make_shared<const http::ticket_keys>();
     return tickets->keys(view->ticket_secrets, std::chrono::microseconds(wall_microseconds()));
   };
 }
 
-void cluster_side::on_member(std::function<void(const member&)> what) {
+void cluster_side::on_member(std::function<void(const member&)> callback) {
   const std::lock_guard lock(mutex_);
-  handlers_.push_back(std::make_shared<const std::function<void(const member&)>>(std::move(what)));
+  handlers_.push_back(
+      std::make_shared<const std::function<void(const member&)>>(std::move(callback)));
 }
 
-void cluster_side::on_gap(std::function<void(const gap&)> what) {
+void cluster_side::on_gap(std::function<void(const gap&)> callback) {
   const std::lock_guard lock(mutex_);
-  gap_handlers_.push_back(std::make_shared<const std::function<void(const gap&)>>(std::move(what)));
+  gap_handlers_.push_back(
+      std::make_shared<const std::function<void(const gap&)>>(std::move(callback)));
 }
 
 void cluster_side::unknown_session(std::string_view sid, const logger& log) {
@@ -194,8 +197,8 @@ void cluster_side::unknown_session(std::string_view sid, const logger& log) {
   const auto tags = port_ == nullptr ? nullptr : port_->tags();
   if (!id || tags == nullptr) return;
   const auto tag = id->tag().value;
-  const bool is_members = tags->own.contains(tag) || tags->others.contains(tag);
-  if (is_members || !log_limiter_.allows("session", clock::now())) return;
+  const bool has_member_tag = tags->own.contains(tag) || tags->others.contains(tag);
+  if (has_member_tag || !log_limiter_.allows("session", clock::now())) return;
   log.warn(
       "a client has a session of no member (tag {}): from before a restart, or of another server "
       "behind the same load balancer?",
@@ -203,17 +206,17 @@ void cluster_side::unknown_session(std::string_view sid, const logger& log) {
 }
 
 template <class T>
-void cluster_side::tell_all(const std::vector<handler<T>>& handlers, const T& what) {
+void cluster_side::call_handlers(const std::vector<handler<T>>& handlers, const T& event) {
   const std::lock_guard lock(mutex_);
-  for (const auto& each : handlers) call_([each, what] { (*each)(what); });
+  for (const auto& callback : handlers) call_([callback, event] { (*callback)(event); });
 }
 
-void cluster_side::tell(const member& changed) {
-  tell_all(handlers_, changed);
+void cluster_side::notify(const member& changed) {
+  call_handlers(handlers_, changed);
 }
 
-void cluster_side::tell(const gap& what) {
-  tell_all(gap_handlers_, what);
+void cluster_side::notify(const gap& loss) {
+  call_handlers(gap_handlers_, loss);
 }
 
 }  // namespace detail

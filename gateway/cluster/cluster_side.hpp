@@ -31,11 +31,11 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   ~cluster_side() { leave(); }  // the server may not have come to life
   /// Takes part in a cluster. Call it at most once, before the other functions.
   /// Errors: throws std::invalid_argument for a bad option.
-  void enter(lane_group& lanes, const cluster_options& how, const std::string& scope,
+  void enter(lane_group& lanes, const cluster_options& options, const std::string& scope,
              const network_choice& network);
 
   /// What the server has, for `gossamer rooms` and others.
-  void show(const control::inventory& what);
+  void set_inventory(const control::inventory& inventory);
   /// The three interfaces to the node. Each is null without a cluster.
   [[nodiscard]] std::shared_ptr<cluster::adapter> adapter() const { return port_; }
   [[nodiscard]] std::shared_ptr<cluster::session_channel> sessions() const { return port_; }
@@ -72,22 +72,22 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   }
   /// The keys that all nodes use for TLS session tickets. Empty without a cluster.
   [[nodiscard]] http::ticket_key_source ticket_keys() const;
-  void on_member(std::function<void(const member&)> what);
-  void on_gap(std::function<void(const gap&)> what);
+  void on_member(std::function<void(const member&)> callback);
+  void on_gap(std::function<void(const gap&)> callback);
   /// Calls the handlers of `on_gap`.
-  void tell(const gap& what);
+  void notify(const gap& loss);
   /// This server does not know the session. Logs it, at most once a minute, if no member can have
   /// made its id.
   void unknown_session(std::string_view sid, const logger& log);
 
  private:
-  void tell(const member& changed);
+  void notify(const member& changed);
 
   /// Shared by all its calls, because it may have state.
   template <class T>
   using handler = std::shared_ptr<const std::function<void(const T&)>>;
   template <class T>
-  void tell_all(const std::vector<handler<T>>& handlers, const T& what);
+  void call_handlers(const std::vector<handler<T>>& handlers, const T& event);
 
   const caller call_;  // in order
   const std::shared_ptr<key_owners> owners_;

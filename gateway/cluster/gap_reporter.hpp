@@ -34,10 +34,10 @@ class gap_reporter final : public std::enable_shared_from_this<gap_reporter> {
   using listener = std::function<void(const gap&, cluster::lane_set)>;
   using counts = std::array<std::uint64_t, gap_cause_count>;
 
-  gap_reporter(logger log, later call_later, listener tell)
-      : log_(std::move(log)), call_later_(std::move(call_later)), tell_(std::move(tell)) {}
+  gap_reporter(logger log, later call_later, listener on_gap)
+      : log_(std::move(log)), call_later_(std::move(call_later)), on_gap_(std::move(on_gap)) {}
 
-  void report(const gap& what, cluster::lane_set lanes);
+  void report(const gap& loss, cluster::lane_set lanes);
   /// True from `report` until the calls that the listener has scheduled for it have run.
   [[nodiscard]] bool has_untold() const { return untold_ != 0; }
   /// By cause.
@@ -46,12 +46,12 @@ class gap_reporter final : public std::enable_shared_from_this<gap_reporter> {
  private:
   using key = std::tuple<gap_cause, std::string, bool>;
 
-  void tell_later(milliseconds delay);
-  void tell_all();
+  void notify_later(milliseconds delay);
+  void notify_all();
 
   const logger log_;
   const later call_later_;
-  const listener tell_;
+  const listener on_gap_;
   mutable std::mutex mutex_;
   std::map<key, cluster::lane_set> waiting_;
   counts counts_{};

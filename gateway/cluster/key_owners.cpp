@@ -13,8 +13,8 @@ namespace {
 
 constexpr std::size_t earlier_views_max = 16;
 
-bool is_living(const node::member_view& one) {
-  return one.state == membership::status::alive || one.state == membership::status::suspect;
+bool is_living(const node::member_view& peer) {
+  return peer.state == membership::status::alive || peer.state == membership::status::suspect;
 }
 
 }  // namespace
@@ -22,7 +22,8 @@ bool is_living(const node::member_view& one) {
 key_owners::key_owners(lane_group& lanes, caller call, std::uint64_t fence)
     : service_driver("owners", lanes, nullptr),
       call_(std::move(call)),
-      agreement_([this](const node_id& to, bytes message) { send(to, std::move(message)); }),
+      agreement_(
+          [this](const node_id& target, bytes message) { send(target, std::move(message)); }),
       latest_(std::make_shared<const state>(state{{{""}, {{}}, 0}, true, {}, fence})) {}
 
 void key_owners::enter(const std::shared_ptr<cluster::service_channel>& port) {
@@ -38,20 +39,21 @@ void key_owners::enter(const std::shared_ptr<cluster::service_channel>& port) {
 
 key_owners::candidates key_owners::candidates_in(const node::cluster_view& view) {
   const bool any_stays = std::ranges::any_of(
-      view.members, [](const auto& one) { return is_living(one) && !one.record.leaving; });
-  std::vector<const membership::member_record*> all;
-  for (const auto& one : view.members) {
-    if (is_living(one) && !(any_stays && one.record.leaving)) all.push_back(&one.record);
+      view.members, [](const auto& peer) { return is_living(peer) && !peer.record.leaving; });
+  std::vector<const membership::member_record*> records;
+  for (const auto& peer : view.members) {
+    if (is_living(peer) && !(any_stays && peer.record.leaving)) records.push_back(&peer.record);
   }
-  std::ranges::sort(all, {}, [](const auto* one) { return std::tie(one->name, one->epoch); });
-  candidates found;
-  for (const auto* const one : all) {
-    if (!found.names.empty() && found.names.back() == one->name) continue;
-    if (one == &view.members.front().record) found.self = found.names.size();
-    found.names.push_back(one->name);
-    found.ids.push_back(one->id);
+  std::ranges::sort(records, {},
+                    [](const auto* record) { return std::tie(record->name, record->epoch); });
+  candidates nodes;
+  for (const auto* const record : records) {
+    if (!nodes.names.empty() && nodes.names.back() == record->name) continue;
+    if (record == &view.members.front().record) nodes.self = nodes.names.size();
+    nodes.names.push_back(record->name);
+    nodes.ids.push_back(record->id);
   }
-  return found;
+  return nodes;
 }
 
 std::size_t key_owners::candidates::owner_of(const std::string& key) const {
@@ -59,12 +61,15 @@ std::size_t key_owners::candidates::owner_of(const std::string& key) const {
 }
 
 std::optional<key_owner> key_owners::state::owner_of(const std::string& key) const {
-  if (now.names.empty()) return key_owner{};
-  const std::size_t owner = now.owner_of(key);
-  const auto was_here = [&](const candidates& then) { return then.owner_of(key) == then.self; };
-  const bool here = owner == now.self;
-  if (here && !is_agreed && (earlier.empty() || !std::ranges::all_of(earlier, was_here))) return {};
-  return key_owner{now.names[owner], here, fence};
+  if (current.names.empty()) return key_owner{};
+  const std::size_t owner = current.owner_of(key);
+  const auto was_here = [&](const candidates& earlier_view) {
+    return earlier_view.owner_of(key) == earlier_view.self;
+  };
+  const bool is_here = owner == current.self;
+  if (is_here && !is_agreed && (earlier.empty() || !std::ranges::all_of(earlier, was_here)))
+    return {};
+  return key_owner{current.names[owner], is_here, fence};
 }
 
 std::shared_ptr<const key_owners::state> key_owners::latest() const {
@@ -80,19 +85,19 @@ key_owner key_owners::owner_of(const std::string& key) const {
 
 void key_owners::update(const node::cluster_view& view) {
   state next = *latest();
-  auto now = view.has_joined && view.is_member ? candidates_in(view) : candidates{};
+  auto nodes = view.has_joined && view.is_member ? candidates_in(view) : candidates{};
   std::uint64_t new_view = 0;
-  if (now != next.now) {
-    if (next.is_agreed || !next.earlier.empty()) next.earlier.push_back(next.now);
-    if (next.now.names.empty() || next.earlier.size() > earlier_views_max) next.earlier.clear();
-    next.now = std::move(now);
+  if (nodes != next.current) {
+    if (next.is_agreed || !next.earlier.empty()) next.earlier.push_back(next.current);
+    if (next.current.names.empty() || next.earlier.size() > earlier_views_max) next.earlier.clear();
+    next.current = std::move(nodes);
     next.is_agreed = false;
-    std::string described;
-    for (const node_id& id : next.now.ids) described += id.text();
-    new_view = agreement_.change(directory::siphash({}, described), view.at);
+    std::string id_text;
+    for (const node_id& id : next.current.ids) id_text += id.text();
+    new_view = agreement_.change(directory::siphash({}, id_text), view.taken_at);
   }
   const bool is_alone = std::ranges::count_if(view.members, is_living) == 1;
-  next.is_agreed = next.is_agreed || is_alone || agreement_.is_agreed(view.at);
+  next.is_agreed = next.is_agreed || is_alone || agreement_.is_agreed(view.taken_at);
   const auto& self = view.members.front().record;
   next.fence = view.number;
   next.life = self.leaving ? decltype(next.life){} : std::pair(self.epoch, view.refutations);
@@ -100,9 +105,9 @@ void key_owners::update(const node::cluster_view& view) {
 }
 
 void key_owners::check_agreement() {
-  const auto now = latest();
-  if (now->is_agreed || !agreement_.is_agreed(lane::current()->now())) return;
-  state next = *now;
+  const auto snapshot = latest();
+  if (snapshot->is_agreed || !agreement_.is_agreed(lane::current()->now())) return;
+  state next = *snapshot;
   next.is_agreed = true;
   publish(std::move(next), 0);
 }
@@ -110,22 +115,23 @@ void key_owners::check_agreement() {
 // `new_view` is announced when the handlers have run; 0 if there is none.
 void key_owners::publish(state next, std::uint64_t new_view) {
   if (next.is_agreed) next.earlier.clear();
-  const auto now = std::make_shared<const state>(std::move(next));
+  const auto snapshot = std::make_shared<const state>(std::move(next));
   const std::lock_guard lock(mutex_);
-  const auto before = std::exchange(latest_, now);
-  if (new_view == 0 && now->is_agreed == before->is_agreed && now->life == before->life) return;
-  const auto released = [self = shared(), new_view] {
+  const auto before = std::exchange(latest_, snapshot);
+  if (new_view == 0 && snapshot->is_agreed == before->is_agreed && snapshot->life == before->life)
+    return;
+  const auto release = [self = shared(), new_view] {
     self->agreement_.released(new_view);
     self->check_agreement();
   };
   const auto service = lane::current()->shared_from_this();
   if (!is_watched_) {
-    if (new_view != 0) (void)service->post(released);
+    if (new_view != 0) (void)service->post(release);
     return;
   }
-  call_([self = shared(), now, new_view, service, released] {
-    for (watched_key& each : self->keys_) compare(each, *now);
-    if (new_view != 0) (void)service->post(released);
+  call_([self = shared(), snapshot, new_view, service, release] {
+    for (watched_key& watcher : self->keys_) notify_if_changed(watcher, *snapshot);
+    if (new_view != 0) (void)service->post(release);
   });
 }
 
@@ -141,44 +147,44 @@ bool key_owners::has_left() const {
   return have_handlers_run_ || service_lane().now() >= leaves_at_;
 }
 
-void key_owners::on_roster(const cluster::roster& now) {
-  agreement_.set_roster(now);
+void key_owners::on_roster(const cluster::roster& roster) {
+  agreement_.set_roster(roster);
   check_agreement();
 }
 
-void key_owners::on_message(const node_id& from, bytes message) {
-  agreement_.receive(from, message.view());
+void key_owners::on_message(const node_id& sender, bytes message) {
+  agreement_.receive(sender, message.view());
   check_agreement();
 }
 
 // -- the first lane -------------------------------------------------------------------------------
 
-void key_owners::watch(std::string key, handler tell) {
+void key_owners::watch(std::string key, handler on_change) {
   const std::lock_guard lock(mutex_);
   is_watched_ = true;
-  call_([self = shared(), now = latest_,
-         added = watched_key{std::move(key), std::move(tell)}]() mutable {
-    compare(self->keys_.emplace_back(std::move(added)), *now);
+  call_([self = shared(), snapshot = latest_,
+         added = watched_key{std::move(key), std::move(on_change)}]() mutable {
+    notify_if_changed(self->keys_.emplace_back(std::move(added)), *snapshot);
   });
 }
 
-void key_owners::compare(watched_key& of, const state& now) {
-  const auto owner = now.owner_of(of.key);
+void key_owners::notify_if_changed(watched_key& watcher, const state& snapshot) {
+  const auto owner = snapshot.owner_of(watcher.key);
   if (!owner) return;
-  const auto life = owner->here ? now.life : decltype(now.life){};
-  const bool is_same = owner->node == of.last.node && owner->here == of.last.here;
-  of.last = *owner;
-  if (life <= std::exchange(of.life, life) && is_same) return;
-  const auto tell = [&](const key_owner& what) {
+  const auto life = owner->here ? snapshot.life : decltype(snapshot.life){};
+  const bool is_same = owner->node == watcher.last.node && owner->here == watcher.last.here;
+  watcher.last = *owner;
+  if (life <= std::exchange(watcher.life, life) && is_same) return;
+  const auto notify = [&](const key_owner& new_owner) {
     try {
-      of.tell(what);
+      watcher.on_change(new_owner);
     } catch (...) {
       lane::current()->report_exception();
     }
   };
   // Others have suspected this node, so one of them may have owned the key in between.
-  if (is_same) tell({});
-  tell(*owner);
+  if (is_same) notify({});
+  notify(*owner);
 }
 
 }  // namespace gossamer::detail

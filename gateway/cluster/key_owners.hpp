@@ -42,7 +42,7 @@ class key_owners final : public node::service_driver {
   }
 
   [[nodiscard]] key_owner owner_of(const std::string& key) const;
-  void watch(std::string key, handler tell);
+  void watch(std::string key, handler on_change);
   [[nodiscard]] bool is_watched() const { return is_watched_; }
 
  private:
@@ -55,7 +55,7 @@ class key_owners final : public node::service_driver {
     bool operator==(const candidates&) const = default;
   };
   struct state {
-    candidates now;
+    candidates current;
     bool is_agreed = false;
     /// Until `now` is agreed: the views since the last agreed one, in all of which a key must be
     /// this node's. Empty: none is.
@@ -68,20 +68,20 @@ class key_owners final : public node::service_driver {
   };
   struct watched_key {
     std::string key;
-    handler tell;
+    handler on_change;
     key_owner last{};
     std::pair<std::uint64_t, std::uint64_t> life{};
   };
 
   [[nodiscard]] static candidates candidates_in(const node::cluster_view& view);
-  static void compare(watched_key& of, const state& now);
+  static void notify_if_changed(watched_key& watcher, const state& snapshot);
   [[nodiscard]] std::shared_ptr<const state> latest() const;
   void publish(state next, std::uint64_t new_view);
   void check_agreement();
 
-  void on_roster(const cluster::roster& now) override;
-  void on_message(const node_id& from, bytes message) override;
-  void on_lost(const node_id& who) override { agreement_.lost(who); }
+  void on_roster(const cluster::roster& roster) override;
+  void on_message(const node_id& sender, bytes message) override;
+  void on_lost(const node_id& peer_id) override { agreement_.lost(peer_id); }
   time_point turn(time_point now) override {
     return now < leaves_at_ ? leaves_at_ : time_point::max();
   }

@@ -38,8 +38,8 @@ class node_loads {
 
  private:
   struct entry {
-    load_report said;  // its sessions include those assigned since
-    time_point at;
+    load_report report;  // its sessions include those assigned since
+    time_point reported_at;
   };
   std::map<std::string, entry> nodes_;
 };

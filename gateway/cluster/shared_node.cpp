@@ -33,8 +33,8 @@ struct all_nodes {
   std::map<const lane_group*, std::weak_ptr<shared_node>> by_lanes;
 };
 all_nodes& shared_nodes() {
-  static all_nodes all;
-  return all;
+  static all_nodes registry;
+  return registry;
 }
 
 std::optional<status> status_after(notice_kind kind) {
@@ -50,64 +50,66 @@ std::optional<status> status_after(notice_kind kind) {
   }
 }
 
-void log_reach(const logger& log, const node::cluster_view* before, const node::cluster_view& now) {
+void log_reach(const logger& log, const node::cluster_view* before,
+               const node::cluster_view& after) {
   const auto lacks_members = [](const auto& view) {
     return view.has_joined && view.is_below_minimum();
   };
-  if (before != nullptr && before->is_joining && now.has_joined) {
-    log.info("cluster: this node begins to serve, with members={}", now.reached_count);
+  if (before != nullptr && before->is_joining && after.has_joined) {
+    log.info("cluster: this node begins to serve, with members={}", after.reached_count);
   }
-  if (!now.is_member || lacks_members(now) == (before != nullptr && lacks_members(*before))) return;
-  log.write(lacks_members(now) ? log_level::warn : log_level::info,
+  if (!after.is_member || lacks_members(after) == (before != nullptr && lacks_members(*before)))
+    return;
+  log.write(lacks_members(after) ? log_level::warn : log_level::info,
             "cluster: this node is {}: members={} cluster_members_min={}",
-            lacks_members(now) ? "below its minimum, and unready" : "at its minimum again",
-            now.reached_count, now.members_min);
+            lacks_members(after) ? "below its minimum, and unready" : "at its minimum again",
+            after.reached_count, after.members_min);
 }
 
 }  // namespace
 
 net::checked<std::shared_ptr<shared_node>> shared_node::enter(
-    lane_group& lanes, const cluster_options& how, const std::string& scope,
-    const network_choice& network, std::shared_ptr<remote_actors> actors, listener tell) {
-  auto common = how;
-  common.scope.clear();
+    lane_group& lanes, const cluster_options& options, const std::string& scope,
+    const network_choice& network, std::shared_ptr<remote_actors> actors, listener callbacks) {
+  auto node_options = options;
+  node_options.scope.clear();
   std::shared_ptr<shared_node> entered;  // its destructor locks the mutex
   const std::lock_guard lock(shared_nodes().mutex);
   const bool is_shared = !network.make_network;
   if (is_shared) entered = shared_nodes().by_lanes[&lanes].lock();
   if (entered == nullptr || entered->is_ending()) {
-    entered = std::make_shared<shared_node>(lanes, common, network, std::move(actors));
+    entered = std::make_shared<shared_node>(lanes, node_options, network, std::move(actors));
     if (is_shared) shared_nodes().by_lanes[&lanes] = entered;
   }
-  if (entered->options_ != common) {
+  if (entered->options_ != node_options) {
     return setup_error{
         "cluster: another server on this actor system has other options, and they share a node"};
   }
   const std::lock_guard users_lock(entered->mutex_);
-  const auto taken = std::any_of(entered->users_.begin(), entered->users_.end(),
-                                 [&](const user& each) { return each.scope == scope; });
-  if (taken) {
+  const auto is_taken = std::any_of(entered->users_.begin(), entered->users_.end(),
+                                    [&](const user& server) { return server.scope == scope; });
+  if (is_taken) {
     return setup_error{
         fmt::format("cluster.scope: another server on this actor system has the scope {}", scope)};
   }
-  entered->users_.push_back({scope, std::move(tell)});
+  entered->users_.push_back({scope, std::move(callbacks)});
   return entered;
 }
 
-shared_node::shared_node(lane_group& lanes, cluster_options how, network_choice network,
+shared_node::shared_node(lane_group& lanes, cluster_options options, network_choice network,
                          std::shared_ptr<remote_actors> actors)
     : lanes_(lanes),
-      options_(std::move(how)),
+      options_(std::move(options)),
       network_(std::move(network)),
       actors_(std::move(actors)),
       signals_(std::make_shared<node::node_signals>(link_settings_of(options_))) {}
 
 shared_node::~shared_node() {
   const std::lock_guard lock(shared_nodes().mutex);
-  const auto known = shared_nodes().by_lanes.find(&lanes_);
+  const auto entry = shared_nodes().by_lanes.find(&lanes_);
   // A new node may have taken the place.
-  if (known != shared_nodes().by_lanes.end() && known->second.expired())
-    shared_nodes().by_lanes.erase(known);
+  if (entry != shared_nodes().by_lanes.end() && entry->second.expired())
+    shared_nodes().by_lanes.erase(entry);
 }
 
 // -- life -----------------------------------------------------------------------------------------
@@ -117,21 +119,23 @@ result<void> shared_node::start() {
   if (is_ending()) return make_error_code(errc::server_stopped);
   if (started_) return {};
   auto settings = settings_of(options_);
-  std::optional<setup_error> wrong;
+  std::optional<setup_error> error;
   if (settings) {
     settings->only_emits = only_emits_;
     const auto done = std::make_shared<outcome>();
     auto opened = done->get_future();
     (void)lanes_.service().post(
-        [self = shared_from_this(), done, how = std::move(*settings)] { self->open(how, *done); });
+        [self = shared_from_this(), done, node_settings = std::move(*settings)] {
+          self->open(node_settings, *done);
+        });
     if (!lanes_.await(opened, clock::now() + start_time_max)) return errc::server_stopped;
-    wrong = opened.get();
+    error = opened.get();
   } else {
-    wrong = settings.error();
+    error = settings.error();
   }
-  if (wrong) {
-    lanes_.options().log.error("cluster: {}", wrong->text);
-    return wrong->code;
+  if (error) {
+    lanes_.options().log.error("cluster: {}", error->text);
+    return error->code;
   }
   started_ = true;
   if (sockets_ != nullptr && !options_.control_dir.empty()) {
@@ -172,29 +176,30 @@ void shared_node::open(node::cluster_settings settings, outcome& done) {
 }
 
 node::cluster_node::listeners shared_node::listeners() {
-  node::cluster_node::listeners tell;
-  tell.member = [this](const auto& n) { on_notice(n); };
-  tell.message = [this](const auto& of, cluster::message&& what) {
-    on_message(of, std::move(what));
+  node::cluster_node::listeners callbacks;
+  callbacks.member = [this](const auto& notice) { on_notice(notice); };
+  callbacks.message = [this](const auto& receipt, cluster::message&& message) {
+    on_message(receipt, std::move(message));
   };
-  tell.missed = [this](const node_id& who) { actors_->missed(who); };
-  tell.changed = [this] { lanes_.service().mark_dirty(*this); };
-  return tell;
+  callbacks.missed = [this](const node_id& peer_id) { actors_->missed(peer_id); };
+  callbacks.changed = [this] { lanes_.service().mark_dirty(*this); };
+  return callbacks;
 }
 
 remote_actors::node_side shared_node::side_for_actors() {
   remote_actors::node_side side;
-  side.send = [this](const node_id& to, bytes frame, cluster::priority how, bool is_envelope) {
+  side.send = [this](const node_id& target, bytes frame, cluster::priority priority,
+                     bool is_envelope) {
     return node_->core().exchange().send(
-        to, cluster::layer_message{cluster::layer::actors, std::move(frame), {}, is_envelope}, how,
-        lanes_.service().now());
+        target, cluster::layer_message{cluster::layer::actors, std::move(frame), {}, is_envelope},
+        priority, lanes_.service().now());
   };
-  side.dropped_for = [this](const node_id& to) {
-    (void)node_->core().exchange().send(to, cluster::gap_marker{false}, cluster::priority::control,
-                                        lanes_.service().now());
+  side.dropped_for = [this](const node_id& target) {
+    (void)node_->core().exchange().send(target, cluster::gap_marker{false},
+                                        cluster::priority::control, lanes_.service().now());
   };
-  side.dropped_from = [this](const node_id& from) {
-    node_->report_gap(from, gap_cause::refused, false);
+  side.dropped_from = [this](const node_id& sender) {
+    node_->report_gap(sender, gap_cause::refused, false);
   };
   side.pressure = {signals_, &signals_->pressure};
   return side;
@@ -216,23 +221,25 @@ void shared_node::disconnect(std::shared_ptr<node::node_port> port) {
   });
 }
 
-void shared_node::show(const std::string& scope, const control::inventory& what) {
+void shared_node::set_inventory(const std::string& scope, const control::inventory& inventory) {
   const std::lock_guard lock(mutex_);
-  for (user& each : users_) {
-    if (each.scope == scope) each.has = what;
+  for (user& server : users_) {
+    if (server.scope == scope) server.inventory = inventory;
   }
 }
 
 std::vector<control::control_socket::server> shared_node::servers() const {
   const std::lock_guard lock(mutex_);
-  std::vector<control::control_socket::server> all;
-  if (node_ == nullptr) return all;
+  std::vector<control::control_socket::server> listed_servers;
+  if (node_ == nullptr) return listed_servers;
   for (const auto& port : node_->ports()) {
-    const auto of = std::find_if(users_.begin(), users_.end(),
-                                 [&](const user& each) { return port->has_scope(each.scope); });
-    if (of != users_.end() && of->has.rooms) all.push_back({of->has, port});
+    const auto owner = std::find_if(users_.begin(), users_.end(), [&](const user& server) {
+      return port->has_scope(server.scope);
+    });
+    if (owner != users_.end() && owner->inventory.rooms)
+      listed_servers.push_back({owner->inventory, port});
   }
-  return all;
+  return listed_servers;
 }
 
 void shared_node::drain(const std::string& scope) {
@@ -247,13 +254,13 @@ void shared_node::drain(const std::string& scope) {
 
 void shared_node::leave(const std::string& scope) {
   const std::lock_guard lock(mutex_);
-  std::erase_if(users_, [&](const user& each) { return each.scope == scope; });
+  std::erase_if(users_, [&](const user& server) { return server.scope == scope; });
   if (!users_.empty() || std::exchange(ending_, true)) return;
   const auto left = std::make_shared<std::promise<void>>();
   left_ = left->get_future();
-  (void)lanes_.service().post([self = shared_from_this(), left](lane& here) {
+  (void)lanes_.service().post([self = shared_from_this(), left](lane& current_lane) {
     if (self->node_ == nullptr) return left->set_value();
-    self->goodbye_ = {here.now() + last_messages_take, [left] { left->set_value(); }};
+    self->goodbye_ = {current_lane.now() + last_messages_take, [left] { left->set_value(); }};
     self->is_member_ = false;
     self->flush();
   });
@@ -263,7 +270,7 @@ void shared_node::leave(const std::string& scope) {
 /// that.
 void shared_node::say_goodbye_when_idle() {
   // A node that is still joining gives its events to the members that it has, while there is time.
-  if (lanes_.service().now() + seconds(1) >= goodbye_->at_last) {
+  if (lanes_.service().now() + seconds(1) >= goodbye_->deadline) {
     for (const auto& port : std::vector(node_->ports())) {
       if (port->awaits_join()) node_->detach(port);
     }
@@ -271,18 +278,19 @@ void shared_node::say_goodbye_when_idle() {
   const auto is_idle = [](const auto& port) { return port->is_idle(); };
   if (!actors_->is_idle() || !std::ranges::all_of(node_->ports(), is_idle) ||
       !node_->core().has_flushed()) {
-    if (lanes_.service().now() < goodbye_->at_last) {
+    if (lanes_.service().now() < goodbye_->deadline) {
       return lanes_.service().arm(*this, milliseconds(10));
     }
     lanes_.options().log.warn("cluster: this node leaves before all its messages are confirmed");
   }
   auto unreached = node_->state().exchange().unreached(0);
   // A member that seems to have ended may be behind a firewall.
-  for (const auto* const m : node_->state().swim().live()) {
-    const auto* const out = node_->state().exchange().outgoing(m->record.id);
-    if (node_->state().has_ended(*m) && !m->record.leaving && out != nullptr &&
-        out->acknowledged() < out->owed_end() && std::ranges::count(unreached, m->record.id) == 0)
-      unreached.push_back(m->record.id);
+  for (const auto* const peer : node_->state().swim().live()) {
+    const auto* const link = node_->state().exchange().outgoing(peer->record.id);
+    if (node_->state().has_ended(*peer) && !peer->record.leaving && link != nullptr &&
+        link->acknowledged() < link->owed_end() &&
+        std::ranges::count(unreached, peer->record.id) == 0)
+      unreached.push_back(peer->record.id);
   }
   for (const node_id& id : unreached) {
     lanes_.options().log.warn(
@@ -305,14 +313,14 @@ void shared_node::end(time_point until) {
   (void)lanes_.await(*left, until);
   if (control_) control_->close();
   const auto ended = std::make_shared<std::promise<void>>();
-  const auto posted = lanes_.service().post([self = shared_from_this(), ended](lane& here) {
+  const auto posted = lanes_.service().post([self = shared_from_this(), ended](lane& current_lane) {
     lane::cancel(static_cast<timer&>(*self));
-    if (self->control_) self->control_->clear_lane(here);
+    if (self->control_) self->control_->clear_lane(current_lane);
     self->actors_->close();
     self->sockets_ = nullptr;
     self->node_.reset();
     // In the next turn: the node may have marked this object for the end of this one.
-    (void)here.post([self, ended] { ended->set_value(); });
+    (void)current_lane.post([self, ended] { ended->set_value(); });
   });
   const bool in_time =
       posted == post_result::accepted && lanes_.await(ended->get_future(), until + seconds(1));
@@ -330,18 +338,18 @@ void shared_node::flush() {
   const auto actor_messages = actors_->counted();
   view.actor_messages = {actor_messages.sent, actor_messages.received, actor_messages.refused};
   log_reach(lanes_.options().log, latest().get(), view);
-  auto now = std::make_shared<const node::cluster_view>(std::move(view));
+  auto snapshot = std::make_shared<const node::cluster_view>(std::move(view));
   lanes_.service().arm(*this, publish_interval);
-  std::vector<listener> all;
+  std::vector<listener> subscribers;
   {
     const std::lock_guard lock(mutex_);
-    latest_.swap(now);
-    for (const user& each : users_) all.push_back(each.tell);
+    latest_.swap(snapshot);
+    for (const user& server : users_) subscribers.push_back(server.callbacks);
   }
   for (const member& changed : std::exchange(changes_, {})) {
-    for (const listener& each : all) each.changed(changed);
+    for (const listener& callbacks : subscribers) callbacks.changed(changed);
   }
-  for (const listener& each : all) each.viewed();
+  for (const listener& callbacks : subscribers) callbacks.viewed();
   if (goodbye_) say_goodbye_when_idle();
 }
 
@@ -359,33 +367,33 @@ std::shared_ptr<const node::cluster_view> shared_node::latest() const {
   return latest_;
 }
 
-void shared_node::on_message(const cluster::receipt& of, cluster::message&& what) {
-  const auto* const frame = std::get_if<cluster::layer_message>(&what);
-  if (frame == nullptr || frame->whose != cluster::layer::actors) {
-    return node_->core().decline(lanes_.service().now(), of, what);
+void shared_node::on_message(const cluster::receipt& receipt, cluster::message&& message) {
+  const auto* const frame = std::get_if<cluster::layer_message>(&message);
+  if (frame == nullptr || frame->owner != cluster::layer::actors) {
+    return node_->core().decline(lanes_.service().now(), receipt, message);
   }
-  actors_->receive(of.from, frame->payload.view());
-  node_->handled(of);
+  actors_->receive(receipt.from, frame->payload.view());
+  node_->handled(receipt);
 }
 
-void shared_node::tell_actors(const membership::notice& n) {
-  switch (n.kind) {
-    case notice_kind::up: return actors_->met(n.subject.id);
+void shared_node::notify_actors(const membership::notice& notice) {
+  switch (notice.kind) {
+    case notice_kind::up: return actors_->met(notice.subject.id);
     case notice_kind::down:
     case notice_kind::left:
-    case notice_kind::replaced: return actors_->gone(n.subject.id);
-    case notice_kind::renewed: return actors_->renewed(n.subject.id);
+    case notice_kind::replaced: return actors_->gone(notice.subject.id);
+    case notice_kind::renewed: return actors_->renewed(notice.subject.id);
     case notice_kind::updated: return actors_->changed();  // it may be leaving
     default: return;
   }
 }
 
-void shared_node::on_notice(const membership::notice& n) {
+void shared_node::on_notice(const membership::notice& notice) {
   if (node_ == nullptr) return;  // it says nothing about others before it has started
-  tell_actors(n);
+  notify_actors(notice);
   lanes_.set_tag(node_->self().tag);
-  const auto now = status_after(n.kind);
-  if (now) changes_.push_back(control::public_member({n.subject, *now, clock::now()}));
+  const auto state = status_after(notice.kind);
+  if (state) changes_.push_back(control::public_member({notice.subject, *state, clock::now()}));
 }
 
 }  // namespace gossamer::detail

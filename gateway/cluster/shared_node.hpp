@@ -53,9 +53,9 @@ class shared_node final : private timer,
   /// A server with `make_network` shares its node with no other.
   /// Errors: another server has the scope, or other options for the cluster.
   [[nodiscard]] static net::checked<std::shared_ptr<shared_node>> enter(
-      lane_group& lanes, const cluster_options& how, const std::string& scope,
-      const network_choice& network, std::shared_ptr<remote_actors> actors, listener tell);
-  shared_node(lane_group& lanes, cluster_options how, network_choice network,
+      lane_group& lanes, const cluster_options& options, const std::string& scope,
+      const network_choice& network, std::shared_ptr<remote_actors> actors, listener callbacks);
+  shared_node(lane_group& lanes, cluster_options options, network_choice network,
               std::shared_ptr<remote_actors> actors);
   ~shared_node() override;
 
@@ -69,7 +69,7 @@ class shared_node final : private timer,
   /// This port's server has ended.
   void disconnect(std::shared_ptr<node::node_port> port);
   /// What the server with this scope has, for the commands that ask this node.
-  void show(const std::string& scope, const control::inventory& what);
+  void set_inventory(const std::string& scope, const control::inventory& inventory);
   /// The server with this scope will stop soon. If it is the last one, the others are told.
   void drain(const std::string& scope);
   /// The server with this scope stops. If it was the last one, the node tells the others that it
@@ -87,8 +87,8 @@ class shared_node final : private timer,
  private:
   struct user {
     std::string scope;
-    listener tell;
-    control::inventory has{};
+    listener callbacks;
+    control::inventory inventory{};
   };
   using outcome = std::promise<std::optional<net::setup_error>>;
   // These run on the service lane.
@@ -96,9 +96,9 @@ class shared_node final : private timer,
   void open(node::cluster_settings settings, outcome& done);
   [[nodiscard]] node::cluster_node::listeners listeners();
   [[nodiscard]] remote_actors::node_side side_for_actors();
-  void on_notice(const membership::notice& n);
-  void on_message(const cluster::receipt& of, cluster::message&& what);
-  void tell_actors(const membership::notice& n);
+  void on_notice(const membership::notice& notice);
+  void on_message(const cluster::receipt& receipt, cluster::message&& message);
+  void notify_actors(const membership::notice& notice);
   void say_goodbye_when_idle();
   void flush() override;
   void on_timer(time_point now) override;
@@ -117,7 +117,7 @@ class shared_node final : private timer,
   std::unique_ptr<node::cluster_node> node_;
   node::socket_network* sockets_ = nullptr;  // the network of `node_`; null in the test kit
   struct goodbye {
-    time_point at_last;
+    time_point deadline;
     std::function<void()> done;
   };
   std::optional<goodbye> goodbye_;  // while it waits for the last messages

@@ -14,11 +14,11 @@
 namespace gossamer::detail {
 
 /// What contradicts in values that are allowed one by one. Pure.
-[[nodiscard]] std::optional<std::string> contradiction_in(const cluster_options& of);
+[[nodiscard]] std::optional<std::string> contradiction_in(const cluster_options& options);
 
 /// Reads the files with secrets. The options have no contradictions.
-[[nodiscard]] net::checked<node::cluster_settings> settings_of(const cluster_options& of);
+[[nodiscard]] net::checked<node::cluster_settings> settings_of(const cluster_options& options);
 
-[[nodiscard]] cluster::link_settings link_settings_of(const cluster_options& of);
+[[nodiscard]] cluster::link_settings link_settings_of(const cluster_options& options);
 
 }  // namespace gossamer::detail

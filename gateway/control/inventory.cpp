@@ -131,7 +131,7 @@ std::string explain_emit(const broadcast_target& what, const std::string& self,
                          std::span<const node::node_port::routing_reason> others, bool json) {
   std::vector<explanation> all{of_this_node(what, self, here)};
   for (const auto& each : others) {
-    all.push_back({each.name, each.why != cause::none, std::string(reason_of(each.why))});
+    all.push_back({each.name, each.cause != cause::none, std::string(reason_of(each.cause))});
   }
   if (json) {
     boost::json::array list;

@@ -48,10 +48,10 @@ void handover_wait::leave(const service_list& some) {
             : node::leftover{"items of a service whose lane is blocked", some[i]->shares_copies()};
     if (rest && rest->is_lost) {
       log_.error("this stop loses the last copies of {}, because no other member has taken them",
-                 rest->what);
-      lost_.push_back(rest->what);
+                 rest->description);
+      lost_.push_back(rest->description);
     } else if (rest) {
-      log_.warn("not all {} were handed over within cluster_handover_time={}ms", rest->what,
+      log_.warn("not all {} were handed over within cluster_handover_time={}ms", rest->description,
                 patience_.count());
     }
   }

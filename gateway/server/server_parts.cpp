@@ -213,7 +213,7 @@ std::shared_ptr<detail::gap_reporter> server::parts::make_gap_reporter() {
         (void)calls->add(lanes, delay, std::move(what));
       },
       [this](const gap& what, std::uint64_t lanes) {
-        cluster->tell(what);
+        cluster->notify(what);
         if (settings.cluster.on_gap != "reconnect" || !ready.serves()) return;
         for (const auto& engine : engines) engine->reconnect(lanes);
       });
@@ -231,7 +231,7 @@ void server::parts::enter_cluster() {
   cluster->enter(runtime->lanes(), how, how.scope.empty() ? settings.path : how.scope, network);
   auto commands = inventory();
   rebalancing.serve(core.table(), commands);
-  cluster->show(commands);
+  cluster->set_inventory(commands);
   core.enter_cluster(with_redis(cluster->adapter()), cluster->services());
   forwarder = std::make_shared<forwarding::session_forwarder>(
       runtime->lanes(), cluster->sessions(),

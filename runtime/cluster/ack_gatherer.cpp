@@ -2,141 +2,141 @@
 
 namespace gossamer::cluster {
 
-error_code ack_gatherer::start(request_id id, std::span<const member> asked, duration timeout,
-                               time_point now, requester<ack_outcome> by) {
-  const auto opened = open_.open(id, now + timeout, std::move(by));
+error_code ack_gatherer::start(request_id id, std::span<const member> targets, duration timeout,
+                               time_point now, requester<ack_outcome> caller) {
+  const auto opened = open_.open(id, now + timeout, std::move(caller));
   if (!opened) return opened.error();
-  collection& c = (*opened)->second;
-  c.result.id = id;
-  for (const member& m : asked) c.nodes[m.id].who = m;
-  c.open_nodes = c.nodes.size();
-  if (c.open_nodes == 0) finish(*opened, false);
+  collection& request = (*opened)->second;
+  request.result.id = id;
+  for (const member& target : targets) request.nodes[target.id].identity = target;
+  request.open_nodes = request.nodes.size();
+  if (request.open_nodes == 0) finish(*opened, false);
   return {};
 }
 
 /// The node, if this collection still waits for it. Otherwise counts the reason.
-ack_gatherer::asked_node* ack_gatherer::waited(const place& at, const node_id& from) {
-  if (!at) {
+ack_gatherer::asked_node* ack_gatherer::awaited_node(const place& entry, const node_id& sender) {
+  if (!entry) {
     ++counters_.late;
     return nullptr;
   }
-  auto& nodes = (*at)->second.nodes;
-  const auto found = nodes.find(from);
-  if (found == nodes.end()) {
+  auto& nodes = (*entry)->second.nodes;
+  const auto node_entry = nodes.find(sender);
+  if (node_entry == nodes.end()) {
     ++counters_.strangers;
     return nullptr;
   }
-  if (found->second.done()) {
+  if (node_entry->second.done()) {
     ++counters_.duplicates;
     return nullptr;
   }
-  return &found->second;
+  return &node_entry->second;
 }
 
 /// Counts the socket once. If a node's sockets exceed the memory limit, this no longer waits for
 /// the node.
-bool ack_gatherer::settle(open_set::place at, asked_node& n, const socket_id& socket) {
-  if (n.settled.contains(socket)) {
+bool ack_gatherer::settle(open_set::place entry, asked_node& node, const socket_id& socket) {
+  if (node.settled.contains(socket)) {
     ++counters_.duplicates;
     return false;
   }
   // The set of sockets needs memory even if the acks are empty.
-  if (!open_.keep(at, bytes_per_socket)) {
+  if (!open_.keep(entry, bytes_per_socket)) {
     ++counters_.too_large;
-    n.refused = true;
+    node.is_refused = true;
     return false;
   }
-  n.settled.insert(socket);
+  node.settled.insert(socket);
   return true;
 }
 
-void ack_gatherer::expect(const ack_expect& m, const node_id& from) {
-  const auto at = open_.find(m.request);
-  asked_node* n = waited(at, from);
-  if (n == nullptr) return;
-  if (n->expected) {
+void ack_gatherer::expect(const ack_expect& report, const node_id& sender) {
+  const auto entry = open_.find(report.request);
+  asked_node* node = awaited_node(entry, sender);
+  if (node == nullptr) return;
+  if (node->expected) {
     ++counters_.duplicates;
     return;
   }
-  n->expected = m.count;
-  check_done(*at, *n);
+  node->expected = report.count;
+  check_done(*entry, *node);
 }
 
-void ack_gatherer::answer(ack_answer m, const node_id& from) {
-  const auto at = open_.find(m.request);
-  asked_node* n = waited(at, from);
-  if (n == nullptr) return;
-  if (settle(*at, *n, m.socket)) {
-    std::size_t size = m.json.size();
-    for (const bytes& one : m.attachments) size += one.size();
-    if (open_.keep(*at, size)) {
-      (*at)->second.result.answers.push_back(std::move(m));
+void ack_gatherer::answer(ack_answer ack, const node_id& sender) {
+  const auto entry = open_.find(ack.request);
+  asked_node* node = awaited_node(entry, sender);
+  if (node == nullptr) return;
+  if (settle(*entry, *node, ack.socket)) {
+    std::size_t size = ack.json.size();
+    for (const bytes& attachment : ack.attachments) size += attachment.size();
+    if (open_.keep(*entry, size)) {
+      (*entry)->second.result.answers.push_back(std::move(ack));
     } else {
       ++counters_.too_large;
-      ++(*at)->second.result.dropped_count;
+      ++(*entry)->second.result.dropped_count;
     }
   }
-  check_done(*at, *n);
+  check_done(*entry, *node);
 }
 
-void ack_gatherer::left(const ack_left& m, const node_id& from) {
-  const auto at = open_.find(m.request);
-  asked_node* n = waited(at, from);
-  if (n == nullptr) return;
-  if (settle(*at, *n, m.socket)) ++(*at)->second.result.left_count;
-  check_done(*at, *n);
+void ack_gatherer::left(const ack_left& report, const node_id& sender) {
+  const auto entry = open_.find(report.request);
+  asked_node* node = awaited_node(entry, sender);
+  if (node == nullptr) return;
+  if (settle(*entry, *node, report.socket)) ++(*entry)->second.result.left_count;
+  check_done(*entry, *node);
 }
 
-bool ack_gatherer::refuse(request_id id, const node_id& from) {
-  const auto at = open_.find(id);
-  if (!at) return false;
-  auto& nodes = (*at)->second.nodes;
-  const auto found = nodes.find(from);
-  if (found == nodes.end() || found->second.done()) return false;
-  found->second.refused = true;
-  check_done(*at, found->second);
+bool ack_gatherer::refuse(request_id id, const node_id& sender) {
+  const auto entry = open_.find(id);
+  if (!entry) return false;
+  auto& nodes = (*entry)->second.nodes;
+  const auto node_entry = nodes.find(sender);
+  if (node_entry == nodes.end() || node_entry->second.done()) return false;
+  node_entry->second.is_refused = true;
+  check_done(*entry, node_entry->second);
   return true;
 }
 
-void ack_gatherer::member_gone(const node_id& who, std::optional<request_id> only) {
-  open_.for_each(only, [&](open_set::place at) {
-    const auto found = at->second.nodes.find(who);
-    if (found != at->second.nodes.end() && !found->second.done()) {
-      found->second.gone = true;
-      check_done(at, found->second);
+void ack_gatherer::member_gone(const node_id& peer_id, std::optional<request_id> only_request) {
+  open_.for_each(only_request, [&](open_set::place entry) {
+    const auto node_entry = entry->second.nodes.find(peer_id);
+    if (node_entry != entry->second.nodes.end() && !node_entry->second.done()) {
+      node_entry->second.is_gone = true;
+      check_done(entry, node_entry->second);
     }
   });
 }
 
-void ack_gatherer::member_silent(const node_id& who) {
-  open_.for_each([&](open_set::place at) { (void)refuse(at->first, who); });
+void ack_gatherer::member_silent(const node_id& peer_id) {
+  open_.for_each([&](open_set::place entry) { (void)refuse(entry->first, peer_id); });
 }
 
 void ack_gatherer::expire(time_point now) {
-  while (const auto at = open_.overdue(now)) finish(*at, true);
+  while (const auto entry = open_.overdue(now)) finish(*entry, true);
 }
 
-/// Call it only if `n` was not done before.
-void ack_gatherer::check_done(open_set::place at, const asked_node& n) {
-  if (n.done() && --at->second.open_nodes == 0) finish(at, false);
+/// Call it only if `node` was not done before.
+void ack_gatherer::check_done(open_set::place entry, const asked_node& node) {
+  if (node.done() && --entry->second.open_nodes == 0) finish(entry, false);
 }
 
-void ack_gatherer::finish(open_set::place at, bool timed_out) {
-  collection& c = at->second;
-  ack_outcome& out = c.result;
-  out.timed_out = timed_out;
-  for (auto& [id, n] : c.nodes) {
-    if (n.gone) {
-      out.gone.push_back(std::move(n.who));
-    } else if (n.refused || !n.done()) {
+void ack_gatherer::finish(open_set::place entry, bool timed_out) {
+  collection& request = entry->second;
+  ack_outcome& outcome = request.result;
+  outcome.timed_out = timed_out;
+  for (auto& [id, node] : request.nodes) {
+    if (node.is_gone) {
+      outcome.gone.push_back(std::move(node.identity));
+    } else if (node.is_refused || !node.done()) {
       std::optional<std::uint32_t> owed;
-      if (n.expected) owed = *n.expected - static_cast<std::uint32_t>(n.settled.size());
-      out.missing.push_back({std::move(n.who), owed});
+      if (node.expected) owed = *node.expected - static_cast<std::uint32_t>(node.settled.size());
+      outcome.missing.push_back({std::move(node.identity), owed});
     }
   }
-  out.complete = out.missing.empty() && out.dropped_count == 0;
-  ack_outcome ended = std::move(out);
-  open_.finish(at, std::move(ended));
+  outcome.complete = outcome.missing.empty() && outcome.dropped_count == 0;
+  ack_outcome ended = std::move(outcome);
+  open_.finish(entry, std::move(ended));
 }
 
 }  // namespace gossamer::cluster

@@ -53,19 +53,19 @@ class ack_gatherer {
  public:
   explicit ack_gatherer(request_limits limits = {}) : open_(limits) {}
 
-  /// `asked` are the nodes that get the event, including this one if it has such sockets.
-  [[nodiscard]] error_code start(request_id id, std::span<const member> asked, duration timeout,
-                                 time_point now, requester<ack_outcome> by = {});
-  void expect(const ack_expect& m, const node_id& from);
-  void answer(ack_answer m, const node_id& from);
-  void left(const ack_left& m, const node_id& from);
+  /// `targets` are the nodes that get the event, including this one if it has such sockets.
+  [[nodiscard]] error_code start(request_id id, std::span<const member> targets, duration timeout,
+                                 time_point now, requester<ack_outcome> caller = {});
+  void expect(const ack_expect& report, const node_id& sender);
+  void answer(ack_answer ack, const node_id& sender);
+  void left(const ack_left& report, const node_id& sender);
   /// Call it if the event could not be sent to the node, or if the node refuses it. False if this
   /// does not wait for the node.
-  bool refuse(request_id id, const node_id& from);
-  /// With `only`, this concerns no other request.
-  void member_gone(const node_id& who, std::optional<request_id> only = {});
+  bool refuse(request_id id, const node_id& sender);
+  /// With `only_request`, this concerns no other request.
+  void member_gone(const node_id& peer_id, std::optional<request_id> only_request = {});
   /// No request waits for this member any longer, and each names it as missing.
-  void member_silent(const node_id& who);
+  void member_silent(const node_id& peer_id);
   void expire(time_point now);
   /// Ends the requests of this owner without an outcome.
   void abandon(const void* owner) { open_.abandon(owner); }
@@ -84,13 +84,13 @@ class ack_gatherer {
  private:
   static constexpr std::size_t bytes_per_socket = 64;
   struct asked_node {
-    member who;
+    member identity;
     std::optional<std::uint32_t> expected;
     std::unordered_set<socket_id, short_id_hash> settled;
-    bool gone = false;
-    bool refused = false;
+    bool is_gone = false;
+    bool is_refused = false;
     [[nodiscard]] bool done() const {
-      return gone || refused || (expected && settled.size() >= *expected);
+      return is_gone || is_refused || (expected && settled.size() >= *expected);
     }
   };
   struct collection : open_request<ack_outcome> {
@@ -101,10 +101,10 @@ class ack_gatherer {
   using open_set = open_requests<collection, ack_outcome>;
   using place = std::optional<open_set::place>;
 
-  [[nodiscard]] asked_node* waited(const place& at, const node_id& from);
-  [[nodiscard]] bool settle(open_set::place at, asked_node& n, const socket_id& socket);
-  void check_done(open_set::place at, const asked_node& n);
-  void finish(open_set::place at, bool timed_out);
+  [[nodiscard]] asked_node* awaited_node(const place& entry, const node_id& sender);
+  [[nodiscard]] bool settle(open_set::place entry, asked_node& node, const socket_id& socket);
+  void check_done(open_set::place entry, const asked_node& node);
+  void finish(open_set::place entry, bool timed_out);
 
   open_set open_;
   request_counters counters_;

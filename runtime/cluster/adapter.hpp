@@ -45,8 +45,8 @@ struct receipt {
   std::size_t count = 1;
 };
 
-[[nodiscard]] inline receipt receipt_of(const arrived_message& one) {
-  return {one.from, one.place, one.size_bytes};
+[[nodiscard]] inline receipt receipt_of(const arrived_message& arrival) {
+  return {arrival.from, arrival.place, arrival.size_bytes};
 }
 
 class adapter {
@@ -56,13 +56,13 @@ class adapter {
     /// Takes a message of another node. Call `adapter::handled` when it has been handled
     /// completely.
     /// Runs on: the service lane, so it may not wait and may not call the application.
-    virtual void receive(const receipt& of, message&& what) = 0;
+    virtual void receive(const receipt& delivery, message&& content) = 0;
     /// The same for consecutive broadcasts of one node to one namespace.
     virtual void receive_events(std::span<arrived_message> events) {
-      for (arrived_message& one : events) receive(receipt_of(one), std::move(one.what));
+      for (arrived_message& event : events) receive(receipt_of(event), std::move(event.content));
     }
     /// Reports that messages for this server are lost. Runs on: the service lane.
-    virtual void missed(const gap& what) = 0;
+    virtual void missed(const gap& loss) = 0;
     /// The number of this node's sockets in a room. Runs on: the service lane.
     [[nodiscard]] virtual std::size_t room_size(std::string_view nsp, std::string_view room) = 0;
 
@@ -71,9 +71,9 @@ class adapter {
   };
   virtual ~adapter() = default;
 
-  /// Messages of other nodes go to `to` from now on. With null, the server ends: this returns when
-  /// `receive` has, and all open requests end, without the answers that are missing.
-  virtual void set_receiver(receiver* to) = 0;
+  /// Messages of other nodes go to `handler` from now on. With null, the server ends: this returns
+  /// when `receive` has, and all open requests end, without the answers that are missing.
+  virtual void set_receiver(receiver* handler) = 0;
 
   // -- interest -----------------------------------------------------------------------------------
 
@@ -82,7 +82,7 @@ class adapter {
   /// Reports that a room is occupied on one more lane, or on one less. Without `room`, this is
   /// about the namespace.
   virtual void room_changed(std::string_view nsp, std::optional<std::string_view> room,
-                            directory::joiner who, bool joined) = 0;
+                            directory::joiner joiner, bool joined) = 0;
 
   /// Calls `done` on the first lane when all living members know this node's interest up to now,
   /// at the latest a second after the node has joined: with the names of those that have not
@@ -110,7 +110,7 @@ class adapter {
 
   /// Sends to each node that may have sockets or actors for the message; a `server_emit` to all.
   /// Errors: link_full; unknown_peer after the node has ended.
-  [[nodiscard]] virtual error_code send(message what, priority how) = 0;
+  [[nodiscard]] virtual error_code send(message content, priority urgency) = 0;
   /// Asks the same nodes, and calls `done` once, on the first lane. Errors: those of `send`.
   using outcome_handler = std::function<void(request_outcome)>;
   [[nodiscard]] virtual error_code ask(message request, duration timeout, outcome_handler done) = 0;
@@ -119,22 +119,23 @@ class adapter {
 
   // -- from other nodes ---------------------------------------------------------------------------
 
-  /// Sends a message to node `to`, after all that this thread has sent before. A node may send to
-  /// itself.
-  virtual void send_to(const node_id& to, message what) = 0;
+  /// Sends a message to node `target`, after all that this thread has sent before. A node may send
+  /// to itself.
+  virtual void send_to(const node_id& target, message content) = 0;
   /// The name of another node. Runs on: the service lane, within `receive`.
-  [[nodiscard]] virtual std::string name_of(const node_id& who) const = 0;
+  [[nodiscard]] virtual std::string name_of(const node_id& peer_id) const = 0;
   /// True while messages of the `other_origin` may be lost, and the gap is not reported yet.
   [[nodiscard]] virtual bool may_miss_messages() const = 0;
   /// A source of broadcasts that is no member, and answers a `barrier_request` like one.
   [[nodiscard]] virtual std::optional<node_id> other_origin() const = 0;
   /// Says for which lanes the message is, and returns those that may get it: a stalled lane gets
   /// only a part of the link's window. Runs on: the service lane, within `receive`.
-  [[nodiscard]] virtual lane_set assign(const receipt& of, lane_set to, priority how) = 0;
-  /// If `by` is one lane, reports that the lane has handled this message and all earlier ones of
+  [[nodiscard]] virtual lane_set assign(const receipt& delivery, lane_set lanes,
+                                        priority urgency) = 0;
+  /// If `lanes` is one lane, reports that the lane has handled this message and all earlier ones of
   /// that node. Otherwise reports that the message is done with, which must happen once for each
   /// message.
-  virtual void handled(const receipt& of, lane_set by = ~lane_set{0}) = 0;
+  virtual void handled(const receipt& delivery, lane_set lanes = ~lane_set{0}) = 0;
 };
 
 }  // namespace gossamer::cluster

@@ -23,26 +23,27 @@ constexpr std::uint8_t little_endian = 1;
 
 /// Types are 1, 2, ... in the order of the variant. The link's own messages come last.
 constexpr std::uint8_t type_at(std::size_t index) {
-  constexpr std::size_t verbs = types - link_types;
-  return static_cast<std::uint8_t>(index < verbs ? index + 1 : link_types_begin + index - verbs);
+  constexpr std::size_t numbered_types = types - link_types;
+  return static_cast<std::uint8_t>(
+      index < numbered_types ? index + 1 : link_types_begin + index - numbered_types);
 }
 
 /// Writes these values into a new buffer of `size` bytes.
 template <class... Values>
 bytes written(std::size_t size, const Values&... values) {
-  return bytes::filled(size, [&](char* to) {
-    span_writer out(version_max);
-    out.write_to(to);
-    out(values...);
-    GOSSAMER_CHECK(out.size() == size);
+  return bytes::filled(size, [&](char* output) {
+    span_writer writer(version_max);
+    writer.write_to(output);
+    writer(values...);
+    GOSSAMER_CHECK(writer.size() == size);
   });
 }
 
 /// False if the body is malformed. The message is made in its place, because a move costs much.
 template <class Message>
-bool read_as(span_reader& body, message& into) {
+bool read_as(span_reader& body, message& output) {
   std::uint8_t order = 0;
-  body(order, into.emplace<Message>());
+  body(order, output.emplace<Message>());
   return body.check(order == little_endian);
 }
 
@@ -51,9 +52,9 @@ using reader_of_type = bool (*)(span_reader&, message&);
 /// The readers by type byte; null for unknown types.
 template <std::size_t... Index>
 constexpr std::array<reader_of_type, 256> make_readers(std::index_sequence<Index...>) {
-  std::array<reader_of_type, 256> made{};
-  ((made[type_at(Index)] = &read_as<std::variant_alternative_t<Index, message_variant>>), ...);
-  return made;
+  std::array<reader_of_type, 256> table{};
+  ((table[type_at(Index)] = &read_as<std::variant_alternative_t<Index, message_variant>>), ...);
+  return table;
 }
 constexpr auto readers = make_readers(std::make_index_sequence<types>());
 
@@ -63,40 +64,41 @@ struct record {
   std::size_t size_bytes = 0;
 };
 
-result<record> take_record(span_reader& in) {
+result<record> take_record(span_reader& reader) {
   std::uint8_t type = 0;
   std::uint32_t size = 0;
-  in(type, size);
+  reader(type, size);
   if (size > bounds::message_bytes_max) return errc::too_large;
-  const record taken{type, in.take(size), record_head_bytes + size};
-  if (in.failed()) return errc::malformed;
-  return taken;
+  const record next{type, reader.take(size), record_head_bytes + size};
+  if (reader.failed()) return errc::malformed;
+  return next;
 }
 
-error_code take_in(batch& into, const record& r, span_reader& body, std::uint64_t& head) {
-  const bool of_the_link = r.type >= link_types_begin;
-  const std::uint64_t sequence = into.head.sequence + into.count;
+error_code add_record(batch& decoded, const record& raw_record, span_reader& body,
+                      std::uint64_t& head) {
+  const bool is_link_message = raw_record.type >= link_types_begin;
+  const std::uint64_t sequence = decoded.head.sequence + decoded.count;
   // Unknown types count too, or later messages would get wrong numbers.
-  if (!of_the_link) {
-    ++into.count;
-    into.size_bytes += r.size_bytes;
+  if (!is_link_message) {
+    ++decoded.count;
+    decoded.size_bytes += raw_record.size_bytes;
   }
-  if (readers[r.type] == nullptr) {
-    ++into.skipped_count;
+  if (readers[raw_record.type] == nullptr) {
+    ++decoded.skipped_count;
     return {};
   }
-  body.read_from(r.body);
-  if (of_the_link) {
-    message& m = into.of_the_link.emplace_back();
-    if (!readers[r.type](body, m)) return errc::malformed;
-    if (const auto* newer = std::get_if<directory_head>(&m)) head = newer->change;
+  body.read_from(raw_record.body);
+  if (is_link_message) {
+    message& content = decoded.of_the_link.emplace_back();
+    if (!readers[raw_record.type](body, content)) return errc::malformed;
+    if (const auto* newer = std::get_if<directory_head>(&content)) head = newer->change;
     return {};
   }
-  numbered_message& m = into.messages.emplace_back();
-  m.sequence = sequence;
-  m.size_bytes = r.size_bytes;
-  m.head = head;
-  if (!readers[r.type](body, m.what)) return errc::malformed;
+  numbered_message& numbered = decoded.messages.emplace_back();
+  numbered.sequence = sequence;
+  numbered.size_bytes = raw_record.size_bytes;
+  numbered.head = head;
+  if (!readers[raw_record.type](body, numbered.content)) return errc::malformed;
   return {};
 }
 
@@ -108,10 +110,11 @@ std::optional<std::uint8_t> common_version(const known_versions& a, const known_
   return newest;
 }
 
-bytes encode_hello(const hello& h) {
-  return written(hello_bytes, std::uint8_t{0}, little_endian, h.versions.oldest, h.versions.newest,
-                 h.window_bytes,
-                 static_cast<std::uint8_t>((h.asks ? 1U : 0U) | (h.was_apart ? 2U : 0U)));
+bytes encode_hello(const hello& greeting) {
+  return written(
+      hello_bytes, std::uint8_t{0}, little_endian, greeting.versions.oldest,
+      greeting.versions.newest, greeting.window_bytes,
+      static_cast<std::uint8_t>((greeting.asks ? 1U : 0U) | (greeting.was_apart ? 2U : 0U)));
 }
 
 bool is_hello(std::string_view input) {
@@ -119,34 +122,38 @@ bool is_hello(std::string_view input) {
 }
 
 result<hello> decode_hello(std::string_view input) {
-  span_reader in(input, version_max);
+  span_reader reader(input, version_max);
   std::uint8_t kind = 0;
   std::uint8_t order = 0;
   std::uint8_t flags = 0;
-  hello h;
-  in(kind, order, h.versions.oldest, h.versions.newest, h.window_bytes, flags);
-  h.asks = (flags & 1U) != 0;
-  h.was_apart = (flags & 2U) != 0;
-  const bool has_versions = h.versions.oldest != 0 && h.versions.oldest <= h.versions.newest;
-  if (!in.check(kind == 0 && order == little_endian && has_versions)) return errc::malformed;
-  return h;
+  hello greeting;
+  reader(kind, order, greeting.versions.oldest, greeting.versions.newest, greeting.window_bytes,
+         flags);
+  greeting.asks = (flags & 1U) != 0;
+  greeting.was_apart = (flags & 2U) != 0;
+  const bool has_versions =
+      greeting.versions.oldest != 0 && greeting.versions.oldest <= greeting.versions.newest;
+  if (!reader.check(kind == 0 && order == little_endian && has_versions)) return errc::malformed;
+  return greeting;
 }
 
-std::uint8_t type_of(const message& m) {
-  return type_at(m.index());
+std::uint8_t type_of(const message& content) {
+  return type_at(content.index());
 }
 
-result<bytes> encode(const message& m, std::uint8_t version) {
+result<bytes> encode(const message& content, std::uint8_t version) {
   if (version < version_min || version > version_max) return errc::wrong_version;
-  span_writer out(version);
-  const auto write_body = [&] { std::visit([&](const auto& one) { out(little_endian, one); }, m); };
+  span_writer writer(version);
+  const auto write_body = [&] {
+    std::visit([&](const auto& body) { writer(little_endian, body); }, content);
+  };
   write_body();
-  const std::size_t size = out.size();
-  if (out.failed()) return errc::malformed;
+  const std::size_t size = writer.size();
+  if (writer.failed()) return errc::malformed;
   if (size > bounds::message_bytes_max) return errc::too_large;
-  return bytes::filled(record_head_bytes + size, [&](char* to) {
-    out.write_to(to);
-    out(type_of(m), static_cast<std::uint32_t>(size));
+  return bytes::filled(record_head_bytes + size, [&](char* output) {
+    writer.write_to(output);
+    writer(type_of(content), static_cast<std::uint32_t>(size));
     write_body();
   });
 }
@@ -160,25 +167,29 @@ bytes encode_head(const batch_head& head, std::size_t count) {
 result<batch> decode(std::string_view input) {
   if (input.size() > bounds::batch_bytes_max) return errc::too_large;
   if (input.empty()) return errc::malformed;
-  span_reader in(input, version_max);
-  batch b;
+  span_reader reader(input, version_max);
+  batch decoded;
   std::uint8_t order = 0;
   std::uint32_t count = 0;
-  in(b.head.version, order, b.head.session, b.head.sequence, b.head.bytes_before, count);
-  if (b.head.version < version_min || b.head.version > version_max) return errc::wrong_version;
-  if (!in.check(order == little_endian)) return errc::malformed;
+  reader(decoded.head.version, order, decoded.head.session, decoded.head.sequence,
+         decoded.head.bytes_before, count);
+  if (decoded.head.version < version_min || decoded.head.version > version_max)
+    return errc::wrong_version;
+  if (!reader.check(order == little_endian)) return errc::malformed;
   if (count > bounds::batch_messages_max) return errc::too_large;
-  if (std::max(b.head.sequence, b.head.bytes_before) >= position_max) return errc::malformed;
-  b.messages.reserve(std::min<std::size_t>({count, in.left() / record_head_bytes, reserved_max}));
+  if (std::max(decoded.head.sequence, decoded.head.bytes_before) >= position_max)
+    return errc::malformed;
+  decoded.messages.reserve(
+      std::min<std::size_t>({count, reader.left() / record_head_bytes, reserved_max}));
   std::uint64_t head = 0;
-  span_reader body({}, b.head.version);  // An archive is expensive to make.
+  span_reader body({}, decoded.head.version);  // An archive is expensive to make.
   for (std::size_t i = 0; i < count; ++i) {
-    const auto r = take_record(in);
-    if (!r) return r.error();
-    if (const auto failed = take_in(b, *r, body, head)) return failed;
+    const auto raw_record = take_record(reader);
+    if (!raw_record) return raw_record.error();
+    if (const auto error = add_record(decoded, *raw_record, body, head)) return error;
   }
-  if (in.left() != 0) return errc::malformed;
-  return b;
+  if (reader.left() != 0) return errc::malformed;
+  return decoded;
 }
 
 }  // namespace gossamer::cluster

@@ -58,7 +58,7 @@ struct hello {
   bool was_apart = false;
   bool operator==(const hello&) const = default;
 };
-[[nodiscard]] bytes encode_hello(const hello& h);
+[[nodiscard]] bytes encode_hello(const hello& greeting);
 [[nodiscard]] bool is_hello(std::string_view bytes_of_a_batch);
 [[nodiscard]] result<hello> decode_hello(std::string_view bytes_of_a_batch);
 
@@ -66,11 +66,11 @@ struct hello {
 inline constexpr std::uint8_t link_types_begin = 240;
 
 /// The type byte of a message; `docs/internals/wire/cluster.md` lists them.
-[[nodiscard]] std::uint8_t type_of(const message& m);
+[[nodiscard]] std::uint8_t type_of(const message& content);
 
 /// Encodes a message as a record of that version. The same record can go into the batches of many
 /// links.
-[[nodiscard]] result<bytes> encode(const message& m, std::uint8_t version);
+[[nodiscard]] result<bytes> encode(const message& content, std::uint8_t version);
 
 /// The position of a batch: the number of its first message in this link session, and the bytes of
 /// all messages before it.
@@ -91,7 +91,7 @@ inline constexpr std::uint64_t position_max = 1ULL << 62U;
 struct numbered_message {
   std::uint64_t sequence = 0;
   std::size_t size_bytes = 0;
-  message what;
+  message content;
   std::uint64_t head = 0;  // of the last directory_head before it
 };
 

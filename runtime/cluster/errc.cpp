@@ -8,8 +8,8 @@ namespace gossamer::cluster {
 
 namespace {
 
-std::string_view text_of(errc e) {
-  switch (e) {
+std::string_view text_of(errc error) {
+  switch (error) {
     case errc::malformed: return "malformed message";
     case errc::too_large: return "too many bytes";
     case errc::wrong_version: return "unknown version";

@@ -24,8 +24,8 @@ enum class errc {
 
 [[nodiscard]] const boost::system::error_category& category() noexcept;
 
-[[nodiscard]] inline error_code make_error_code(errc e) noexcept {
-  return {static_cast<int>(e), category()};
+[[nodiscard]] inline error_code make_error_code(errc error) noexcept {
+  return {static_cast<int>(error), category()};
 }
 
 }  // namespace gossamer::cluster

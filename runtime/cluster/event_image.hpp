@@ -24,7 +24,7 @@ struct event_image {
   bool operator==(const event_image&) const = default;
   [[nodiscard]] std::size_t size_bytes() const {
     std::size_t sum = nsp.size() + json.size();
-    for (const auto& one : attachments) sum += one.size();
+    for (const auto& attachment : attachments) sum += attachment.size();
     return sum;
   }
 };

@@ -62,7 +62,7 @@ enum class link_event : std::uint8_t {
 
 struct link_notice {
   node_id peer;
-  link_event what;
+  link_event kind;
   std::uint64_t count = 0;
   gap_cause cause{};
   bool affects_clients = true;  // of a gap
@@ -109,20 +109,20 @@ class exchange {
   // Members.
   /// `was_apart`: this node may have served clients without that member. If that is true for both
   /// when they first meet, and the member is older than `version_holding`, both get a gap.
-  void member_up(const member& who, time_point now, bool was_apart = false);
+  void member_up(const member& identity, time_point now, bool was_apart = false);
   /// The member has been down from `since` on, and may return.
-  void member_down(const node_id& who, time_point since);
+  void member_down(const node_id& peer_id, time_point since);
   /// The member has left, or a later boot has replaced it.
-  void member_gone(const node_id& who);
+  void member_gone(const node_id& peer_id);
   /// While a member's process seems to have ended, requests name it as gone.
-  void set_ended(const node_id& who, bool has_ended);
+  void set_ended(const node_id& peer_id, bool has_ended);
   /// This node continues with another id, so for others it is a new member, and all links have a
   /// gap. Answers to its earlier requests go to the old id, so these requests end by timeout. Renew
   /// the directory too, before the next `take`.
   void renewed(time_point now);
-  [[nodiscard]] bool is_up(const node_id& who) const;
+  [[nodiscard]] bool is_up(const node_id& peer_id) const;
   /// True if requests do not wait for this member.
-  [[nodiscard]] bool is_held(const node_id& who) const;
+  [[nodiscard]] bool is_held(const node_id& peer_id) const;
   /// The members that are down and must be given each held message: to keep it, or to note that
   /// they have a gap.
   [[nodiscard]] const std::set<node_id>& absent() const { return absent_; }
@@ -141,25 +141,28 @@ class exchange {
   /// Messages that are sent from now on depend on this change of this node's directory. Call it
   /// after each of its actions, with its `head`.
   void set_directory_head(std::uint64_t change) { head_ = change; }
-  [[nodiscard]] error_code send(const node_id& to, const message& m, priority how, time_point now);
+  [[nodiscard]] error_code send(const node_id& target, const message& content, priority urgency,
+                                time_point now);
   /// Encodes the message once. Returns the peers to which it could not be sent, with the reason.
-  std::vector<std::pair<node_id, error_code>> send(std::span<const node_id> to, const message& m,
-                                                   priority how, time_point now);
+  std::vector<std::pair<node_id, error_code>> send(std::span<const node_id> targets,
+                                                   const message& content, priority urgency,
+                                                   time_point now);
   /// Sends with the next batch to that peer, which causes no write of its own before `deadline`. A
   /// heartbeat takes it along at the latest.
-  [[nodiscard]] error_code send_by(const node_id& to, const message& m, time_point deadline,
-                                   time_point now);
+  [[nodiscard]] error_code send_by(const node_id& target, const message& content,
+                                   time_point deadline, time_point now);
   /// Sends all that is deferred, and makes the peers confirm at once what they have.
   void ask_for_credit();
-  /// Sends a request to each node in `of`, and sets the request's id. The message is fetch_sockets,
-  /// fetch_rooms, count_sockets or server_emit_ack. The outcome also names the held members that
-  /// are down.
-  [[nodiscard]] result<request_id> request(std::span<const node_id> of, message asked,
+  /// Sends a request to each node in `targets`, and sets the request's id. The message is
+  /// fetch_sockets, fetch_rooms, count_sockets or server_emit_ack. The outcome also names the held
+  /// members that are down.
+  [[nodiscard]] result<request_id> request(std::span<const node_id> targets, message query,
                                            duration timeout, time_point now,
-                                           requester<request_outcome> by = {});
-  /// Emits to the sockets of each of `to`, and gathers their acks.
-  [[nodiscard]] result<request_id> request_acks(std::span<const node_id> to, broadcast_ack m,
-                                                time_point now, requester<ack_outcome> by = {});
+                                           requester<request_outcome> caller = {});
+  /// Emits to the sockets of each of `targets`, and gathers their acks.
+  [[nodiscard]] result<request_id> request_acks(std::span<const node_id> targets,
+                                                broadcast_ack event, time_point now,
+                                                requester<ack_outcome> caller = {});
   /// Ends the requests of this owner without an outcome.
   void abandon(const void* owner);
   /// The longest queue of a peer that makes progress, in bytes, at the last `take`. The owner must
@@ -167,20 +170,20 @@ class exchange {
   [[nodiscard]] std::size_t pressure() const;
 
   // From others.
-  [[nodiscard]] error_code receive(const node_id& from, std::string_view batch_bytes,
+  [[nodiscard]] error_code receive(const node_id& sender, std::string_view batch_bytes,
                                    time_point now);
   /// The text for the log, and for the peer, when the connection is closed because of this error.
-  [[nodiscard]] std::string reason(const node_id& peer, error_code why) const;
+  [[nodiscard]] std::string reason(const node_id& peer, error_code error) const;
   /// The message is for these lanes. Pass it only to those that this returns. The others hold too
   /// much of the link's window, so it is dropped for them: that is a gap, which the owner reports.
   /// See `incoming_link::assign` for `count`.
-  [[nodiscard]] lane_set assign(const node_id& from, const message_place& place, lane_set to,
-                                priority how, time_point now, std::size_t count = 1);
-  /// Reports that the lanes in `by` have handled the message.
-  void consumed(const node_id& from, const message_place& place, time_point now,
-                lane_set by = ~lane_set{0});
+  [[nodiscard]] lane_set assign(const node_id& sender, const message_place& place, lane_set lanes,
+                                priority urgency, time_point now, std::size_t count = 1);
+  /// Reports that the lanes in `lanes` have handled the message.
+  void consumed(const node_id& sender, const message_place& place, time_point now,
+                lane_set lanes = ~lane_set{0});
   /// The lane has handled this message, and all earlier ones that it got from that node.
-  void consumed_through(const node_id& from, const message_place& place, lane_index lane,
+  void consumed_through(const node_id& sender, const message_place& place, lane_index lane,
                         time_point now);
 
   /// Returns what must be done now. Call it at the end of each turn.
@@ -219,15 +222,15 @@ class exchange {
   static constexpr std::size_t remembered_max = 1024;
 
   struct peer {
-    member who;
-    outgoing_link out;
-    incoming_link in;
+    member identity;
+    outgoing_link outgoing;
+    incoming_link incoming;
     peer_link link{};
     bool was_apart = false;
     bool touched = false;
     time_point due = time_point::max();
     std::size_t held_bytes = 0;  // what waits for it, or is not confirmed by it
-    peer_clock its_clock{};
+    peer_clock remote_clock{};
     time_point heard_at{};
     std::uint64_t last_removal = 0;  // the serial of the last one that has come from it
     std::uint64_t missed_removal = 0;
@@ -237,35 +240,35 @@ class exchange {
   /// The peer with this id, or null if that node is no member.
   [[nodiscard]] peer* living(const node_id& id);
   [[nodiscard]] const peer* living(const node_id& id) const;
-  [[nodiscard]] error_code push(peer& p, const bytes& record, priority how, retention kind,
-                                std::uint64_t removal, time_point now);
+  [[nodiscard]] error_code push(peer& peer_state, const bytes& record, priority urgency,
+                                retention kind, std::uint64_t removal, time_point now);
   /// These nodes, and the held members that are down.
   [[nodiscard]] std::vector<member> members_to_ask(std::span<const node_id> ids) const;
   [[nodiscard]] request_id next_request() { return request_id{++last_request_}; }
   template <class Table>
-  void send_request(Table& waiting, request_id id, std::span<const member> asked, const message& m,
-                    priority how, time_point now);
-  [[nodiscard]] error_code meet(peer& p, std::string_view hello_bytes);
-  [[nodiscard]] error_code take_batch(peer& p, batch b, time_point now);
-  void dispatch(peer& p, numbered_message& m, time_point now);
-  [[nodiscard]] bool take_answer(const node_id& from, message& m, std::size_t size_bytes);
+  void send_request(Table& waiting, request_id id, std::span<const member> members,
+                    const message& content, priority urgency, time_point now);
+  [[nodiscard]] error_code meet(peer& peer_state, std::string_view hello_bytes);
+  [[nodiscard]] error_code take_batch(peer& peer_state, batch decoded, time_point now);
+  void dispatch(peer& peer_state, numbered_message& numbered, time_point now);
+  [[nodiscard]] bool take_answer(const node_id& sender, message& content, std::size_t size_bytes);
   void forget_surplus();
 
   // The end of a turn.
-  void touch(peer& p);
-  void serve(peer& p, time_point now);
-  void greet(peer& p, time_point now);
-  void watch(peer& p, time_point now);
-  void missed(peer& p, gap_cause why, retention worst);
-  void report_gap(const peer& p, gap_cause why, bool affects_clients);
-  void begin_hold(peer& p, time_point since);
-  void end_hold(peer& p, gap_cause why);
-  void repeat_removals(peer& p, time_point now);
-  void serve_absent(peer& p, time_point now);
-  void reset(peer& p, gap_cause why);
-  void discard(peer& p, gap_cause why);
-  [[nodiscard]] bool overflows(const peer& p, time_point now) const;
-  void index(peer& p, time_point due, std::size_t held_bytes, std::size_t pressure);
+  void touch(peer& peer_state);
+  void serve(peer& peer_state, time_point now);
+  void greet(peer& peer_state, time_point now);
+  void check_link(peer& peer_state, time_point now);
+  void report_missed(peer& peer_state, gap_cause cause, retention worst);
+  void report_gap(const peer& peer_state, gap_cause cause, bool affects_clients);
+  void begin_hold(peer& peer_state, time_point since);
+  void end_hold(peer& peer_state, gap_cause cause);
+  void repeat_removals(peer& peer_state, time_point now);
+  void serve_absent(peer& peer_state, time_point now);
+  void reset(peer& peer_state, gap_cause cause);
+  void discard(peer& peer_state, gap_cause cause);
+  [[nodiscard]] bool overflows(const peer& peer_state, time_point now) const;
+  void index(peer& peer_state, time_point due, std::size_t held_bytes, std::size_t pressure);
 
   exchange_settings settings_;
   round_pacer pacer_;

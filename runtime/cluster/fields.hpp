@@ -23,234 +23,237 @@ inline text_field<bytes> data_field(bytes& data) {
 }
 
 inline auto rooms_field(std::vector<std::string>& rooms) {
-  const auto each = [](std::string& room) {
+  const auto field_of = [](std::string& room) {
     return text_field<std::string>{room, bounds::room_bytes_max};
   };
-  return list_field<std::string, decltype(each)>{rooms, bounds::rooms_max, 4, each};
+  return list_field<std::string, decltype(field_of)>{rooms, bounds::rooms_max, 4, field_of};
 }
 
-inline auto attachments_field(std::vector<bytes>& all) {
-  return list_field<bytes, decltype(&data_field)>{all, bounds::attachments_max, 4, &data_field};
+inline auto attachments_field(std::vector<bytes>& items) {
+  return list_field<bytes, decltype(&data_field)>{items, bounds::attachments_max, 4, &data_field};
 }
 
 /// Describes a list of items that the archives can already read and write.
 template <class Item>
-auto list_of(std::vector<Item>& all, std::size_t count_max, std::size_t item_bytes_min) {
-  const auto each = [](Item& item) -> Item& { return item; };
-  return list_field<Item, decltype(each)>{all, count_max, item_bytes_min, each};
+auto list_of(std::vector<Item>& items, std::size_t count_max, std::size_t item_bytes_min) {
+  const auto field_of = [](Item& item) -> Item& { return item; };
+  return list_field<Item, decltype(field_of)>{items, count_max, item_bytes_min, field_of};
 }
 
 template <class Archive>
-void serialize(Archive& io, selection& m) {
-  io(rooms_field(m.rooms), rooms_field(m.except));
+void serialize(Archive& io, selection& body) {
+  io(rooms_field(body.rooms), rooms_field(body.except));
 }
 
 template <class Archive>
-void serialize(Archive& io, event_image& m) {
-  io(name_field(m.nsp), m.is_volatile, m.compress, data_field(m.json),
-     attachments_field(m.attachments));
+void serialize(Archive& io, event_image& body) {
+  io(name_field(body.nsp), body.is_volatile, body.compress, data_field(body.json),
+     attachments_field(body.attachments));
 }
 
 template <class Archive>
-void serialize(Archive& io, broadcast& m) {
-  io(m.image, m.to);
-  if (io.since(2)) io(name_field(m.from));
-  if (io.since(6)) io(m.serial);
+void serialize(Archive& io, broadcast& body) {
+  io(body.image, body.to);
+  if (io.since(2)) io(name_field(body.from));
+  if (io.since(6)) io(body.serial);
 }
 
 template <class Archive>
-void serialize(Archive& io, broadcast_ack& m) {
-  io(m.request, timeout_field{m.timeout}, m.image, m.to);
-  if (io.since(2)) io(name_field(m.from));
+void serialize(Archive& io, broadcast_ack& body) {
+  io(body.request, timeout_field{body.timeout}, body.image, body.to);
+  if (io.since(2)) io(name_field(body.from));
 }
 
 template <class Archive>
-void serialize(Archive& io, ack_expect& m) {
-  io(m.request, m.count);
+void serialize(Archive& io, ack_expect& body) {
+  io(body.request, body.count);
 }
 
 template <class Archive>
-void serialize(Archive& io, ack_answer& m) {
-  io(m.request, m.socket, data_field(m.json), attachments_field(m.attachments));
+void serialize(Archive& io, ack_answer& body) {
+  io(body.request, body.socket, data_field(body.json), attachments_field(body.attachments));
 }
 
 template <class Archive>
-void serialize(Archive& io, ack_left& m) {
-  io(m.request, m.socket);
+void serialize(Archive& io, ack_left& body) {
+  io(body.request, body.socket);
 }
 
 template <class Archive>
-void serialize(Archive& io, sockets_join& m) {
-  io(name_field(m.nsp), m.which, rooms_field(m.rooms));
-  if (io.since(6)) io(time_field{m.issued_at});
+void serialize(Archive& io, sockets_join& body) {
+  io(name_field(body.nsp), body.which, rooms_field(body.rooms));
+  if (io.since(6)) io(time_field{body.issued_at});
 }
 
 template <class Archive>
-void serialize(Archive& io, sockets_leave& m) {
-  io(name_field(m.nsp), m.which, rooms_field(m.rooms));
-  if (io.since(6)) io(time_field{m.issued_at}, m.serial);
+void serialize(Archive& io, sockets_leave& body) {
+  io(name_field(body.nsp), body.which, rooms_field(body.rooms));
+  if (io.since(6)) io(time_field{body.issued_at}, body.serial);
 }
 
 template <class Archive>
-void serialize(Archive& io, sockets_disconnect& m) {
-  io(name_field(m.nsp), m.which, m.close);
-  if (io.since(6)) io(time_field{m.issued_at}, m.serial);
+void serialize(Archive& io, sockets_disconnect& body) {
+  io(name_field(body.nsp), body.which, body.close);
+  if (io.since(6)) io(time_field{body.issued_at}, body.serial);
 }
 
 template <class Archive>
-void serialize(Archive& io, sockets_close& m) {
-  io(name_field(m.nsp), m.which);
-  if (io.since(6)) io(time_field{m.issued_at}, m.serial);
+void serialize(Archive& io, sockets_close& body) {
+  io(name_field(body.nsp), body.which);
+  if (io.since(6)) io(time_field{body.issued_at}, body.serial);
 }
 
 template <class Archive>
-void serialize(Archive& io, fetch_sockets& m) {
-  io(m.request, name_field(m.nsp), m.which);
-  if (io.since(6)) io(m.limit, m.with_handshakes);
+void serialize(Archive& io, fetch_sockets& body) {
+  io(body.request, name_field(body.nsp), body.which);
+  if (io.since(6)) io(body.limit, body.with_handshakes);
 }
 
 template <class Archive>
-void serialize(Archive& io, found_socket& m) {
-  io(m.id, rooms_field(m.rooms), data_field(m.data_json), data_field(m.handshake_json));
+void serialize(Archive& io, found_socket& body) {
+  io(body.id, rooms_field(body.rooms), data_field(body.data_json), data_field(body.handshake_json));
 }
 
 template <class Archive>
-void serialize(Archive& io, sockets_found& m) {
-  io(m.request, m.part, m.last, list_of(m.sockets, bounds::found_sockets_max, 32));
-  if (io.since(6)) io(m.omitted);
-  io.check(m.part <= bounds::parts_max);
+void serialize(Archive& io, sockets_found& body) {
+  io(body.request, body.part, body.last, list_of(body.sockets, bounds::found_sockets_max, 32));
+  if (io.since(6)) io(body.omitted);
+  io.check(body.part <= bounds::parts_max);
 }
 
 template <class Archive>
-void serialize(Archive& io, server_emit& m) {
-  io(m.image);
+void serialize(Archive& io, server_emit& body) {
+  io(body.image);
 }
 
 template <class Archive>
-void serialize(Archive& io, server_emit_ack& m) {
-  io(m.request, timeout_field{m.timeout}, m.image);
+void serialize(Archive& io, server_emit_ack& body) {
+  io(body.request, timeout_field{body.timeout}, body.image);
 }
 
 template <class Archive>
-void serialize(Archive& io, server_answer& m) {
-  io(m.request, data_field(m.json), attachments_field(m.attachments));
+void serialize(Archive& io, server_answer& body) {
+  io(body.request, data_field(body.json), attachments_field(body.attachments));
 }
 
 template <class Archive>
-void serialize(Archive& io, count_sockets& m) {
-  io(m.request, name_field(m.nsp), m.which);
-  if (io.since(5)) io(m.purpose);
+void serialize(Archive& io, count_sockets& body) {
+  io(body.request, name_field(body.nsp), body.which);
+  if (io.since(5)) io(body.purpose);
   // A later version may know more purposes.
   if constexpr (Archive::is_loading::value) {
-    if (m.purpose > count_purpose::with_connecting) m.purpose = count_purpose::count;
+    if (body.purpose > count_purpose::with_connecting) body.purpose = count_purpose::count;
   }
 }
 
 template <class Archive>
-void serialize(Archive& io, socket_count& m) {
-  io(m.request, m.count);
-  if (io.since(5)) io(rooms_field(m.unconfirmed));
+void serialize(Archive& io, socket_count& body) {
+  io(body.request, body.count);
+  if (io.since(5)) io(rooms_field(body.unconfirmed));
 }
 
 template <class Archive>
-void serialize(Archive& io, request_refusal& m) {
-  io(m.request, name_field(m.reason));
+void serialize(Archive& io, request_refusal& body) {
+  io(body.request, name_field(body.reason));
 }
 
 template <class Archive>
-void serialize(Archive& io, forward_request& m) {
-  io(m.stream, name_field(m.engine), m.session, data_field(m.head), data_field(m.body));
+void serialize(Archive& io, forward_request& body) {
+  io(body.stream, name_field(body.engine), body.session, data_field(body.head),
+     data_field(body.body));
 }
 
 template <class Archive>
-void serialize(Archive& io, forward_answer& m) {
-  io(m.stream, name_field(m.engine), m.status, m.compressible, data_field(m.head),
-     data_field(m.body));
+void serialize(Archive& io, forward_answer& body) {
+  io(body.stream, name_field(body.engine), body.status, body.compressible, data_field(body.head),
+     data_field(body.body));
 }
 
 template <class Archive>
-void serialize(Archive& io, forward_data& m) {
-  io(m.stream, name_field(m.engine), m.to_session, data_field(m.payload));
+void serialize(Archive& io, forward_data& body) {
+  io(body.stream, name_field(body.engine), body.to_session, data_field(body.payload));
 }
 
 template <class Archive>
-void serialize(Archive& io, forward_credit& m) {
-  io(m.stream, name_field(m.engine), m.to_session, m.total_bytes);
+void serialize(Archive& io, forward_credit& body) {
+  io(body.stream, name_field(body.engine), body.to_session, body.total_bytes);
 }
 
 template <class Archive>
-void serialize(Archive& io, forward_close& m) {
-  io(m.stream, name_field(m.engine), m.to_session, m.at_once);
+void serialize(Archive& io, forward_close& body) {
+  io(body.stream, name_field(body.engine), body.to_session, body.at_once);
 }
 
 template <class Archive>
-void serialize(Archive& io, layer_message& m) {
-  io(m.whose, data_field(m.payload));
-  if (io.since(6)) io(time_field{m.issued_at}, m.is_for_actor);
+void serialize(Archive& io, layer_message& body) {
+  io(body.owner, data_field(body.payload));
+  if (io.since(6)) io(time_field{body.issued_at}, body.is_for_actor);
 }
 
 template <class Archive>
-void serialize(Archive& io, fetch_rooms& m) {
-  io(m.request, name_field(m.nsp));
+void serialize(Archive& io, fetch_rooms& body) {
+  io(body.request, name_field(body.nsp));
 }
 
 template <class Archive>
-void serialize(Archive& io, rooms_found& m) {
-  io(m.request, m.part, m.last, rooms_field(m.rooms));
-  io.check(m.part <= bounds::parts_max);
+void serialize(Archive& io, rooms_found& body) {
+  io(body.request, body.part, body.last, rooms_field(body.rooms));
+  io.check(body.part <= bounds::parts_max);
 }
 
 template <class Archive>
-void serialize(Archive& io, room_watched& m) {
-  io(name_field(m.nsp), text_field<std::string>{m.room, bounds::room_bytes_max});
+void serialize(Archive& io, room_watched& body) {
+  io(name_field(body.nsp), text_field<std::string>{body.room, bounds::room_bytes_max});
 }
 
 template <class Archive>
-void serialize(Archive& io, gap_marker& m) {
-  io(m.affects_clients);
+void serialize(Archive& io, gap_marker& body) {
+  io(body.affects_clients);
 }
 
 template <class Archive>
-void serialize(Archive& io, relayed_frame& m) {
-  io(m.id, data_field(m.content));
+void serialize(Archive& io, relayed_frame& body) {
+  io(body.id, data_field(body.content));
 }
 
 template <class Archive>
-void serialize(Archive& io, relay_group& m) {
-  io(list_of(m.frames, bounds::relay_items_max, 4), list_of(m.streams, bounds::relay_items_max, 8));
+void serialize(Archive& io, relay_group& body) {
+  io(list_of(body.frames, bounds::relay_items_max, 4),
+     list_of(body.streams, bounds::relay_items_max, 8));
 }
 
 template <class Archive>
-void serialize(Archive& io, forward_frames& m) {
-  io(name_field(m.engine), m.oldest_id, list_of(m.frames, bounds::relay_items_max, 12),
-     list_of(m.groups, bounds::relay_items_max, 8));
+void serialize(Archive& io, forward_frames& body) {
+  io(name_field(body.engine), body.oldest_id, list_of(body.frames, bounds::relay_items_max, 12),
+     list_of(body.groups, bounds::relay_items_max, 8));
 }
 
 template <class Archive>
-void serialize(Archive& io, service_list::entry& m) {
-  io(name_field(m.name), m.leaving);
+void serialize(Archive& io, service_list::entry& body) {
+  io(name_field(body.name), body.leaving);
 }
 
 template <class Archive>
-void serialize(Archive& io, service_list& m) {
-  io(m.asks, list_of(m.services, bounds::services_max, 5));
-  if (io.since(6)) io(m.serial);
+void serialize(Archive& io, service_list& body) {
+  io(body.asks, list_of(body.services, bounds::services_max, 5));
+  if (io.since(6)) io(body.serial);
 }
 
 template <class Archive>
-void serialize(Archive& io, service_data& m) {
-  io(name_field(m.service), m.total_bytes, m.offset, data_field(m.payload));
+void serialize(Archive& io, service_data& body) {
+  io(name_field(body.service), body.total_bytes, body.offset, data_field(body.payload));
 }
 
 template <class Archive>
-void serialize(Archive& io, barrier_request& m) {
-  io(name_field(m.nsp), m.source.high, m.source.low, m.source_number, m.target_number);
+void serialize(Archive& io, barrier_request& body) {
+  io(name_field(body.nsp), body.source.high, body.source.low, body.source_number,
+     body.target_number);
 }
 
 template <class Archive>
-void serialize(Archive& io, barrier& m) {
-  io(name_field(m.nsp), m.number);
-  if (io.since(6)) io(m.serial);
+void serialize(Archive& io, barrier& body) {
+  io(name_field(body.nsp), body.number);
+  if (io.since(6)) io(body.serial);
 }
 
 struct node_field {
@@ -258,67 +261,68 @@ struct node_field {
 };
 
 template <class Archive>
-void serialize(Archive& io, node_field& m) {
-  io(m.id.high, m.id.low);
+void serialize(Archive& io, node_field& body) {
+  io(body.id.high, body.id.low);
 }
 
 template <class Archive>
-void serialize(Archive& io, member_list& m) {
-  const auto each = [](node_id& id) { return node_field{id}; };
-  io(m.has_joined, list_field<node_id, decltype(each)>{m.members, bounds::members_max, 16, each});
+void serialize(Archive& io, member_list& body) {
+  const auto field_of = [](node_id& id) { return node_field{id}; };
+  io(body.has_joined,
+     list_field<node_id, decltype(field_of)>{body.members, bounds::members_max, 16, field_of});
 }
 
 template <class Archive>
-void serialize(Archive& io, earlier_events& m) {
-  io(time_field{m.issued_at});
+void serialize(Archive& io, earlier_events& body) {
+  io(time_field{body.issued_at});
 }
 
 template <class Archive>
-void serialize(Archive& io, rooms_skipped::entry& m) {
-  io(m.room, time_field{m.issued_at});
+void serialize(Archive& io, rooms_skipped::entry& body) {
+  io(body.room, time_field{body.issued_at});
 }
 
 template <class Archive>
-void serialize(Archive& io, rooms_skipped& m) {
-  io(list_of(m.rooms, bounds::rooms_max, 16));
+void serialize(Archive& io, rooms_skipped& body) {
+  io(list_of(body.rooms, bounds::rooms_max, 16));
 }
 
 template <class Archive>
-void serialize(Archive& io, source_ended& m) {
-  io(node_field{m.source}, m.is_certain);
+void serialize(Archive& io, source_ended& body) {
+  io(node_field{body.source}, body.is_certain);
 }
 
 template <class Archive>
-void serialize(Archive& io, cursor_query& m) {
-  io(name_field(m.nsp), m.number, m.after, m.through,
-     list_of(m.room_keys, bounds::message_bytes_max / 8, 8));
+void serialize(Archive& io, cursor_query& body) {
+  io(name_field(body.nsp), body.number, body.after, body.through,
+     list_of(body.room_keys, bounds::message_bytes_max / 8, 8));
 }
 
 template <class Archive>
-void serialize(Archive& io, cursor_answer& m) {
-  io(name_field(m.nsp), m.number, m.lacks_events, m.lacks_removals, m.serial);
+void serialize(Archive& io, cursor_answer& body) {
+  io(name_field(body.nsp), body.number, body.lacks_events, body.lacks_removals, body.serial);
 }
 
 template <class Archive>
-void serialize(Archive& io, credit& m) {
-  io(m.session, m.position, m.lost, m.dropped, m.free_bytes);
+void serialize(Archive& io, credit& body) {
+  io(body.session, body.position, body.lost, body.dropped, body.free_bytes);
 }
 
 template <class Archive>
-void serialize(Archive& io, heartbeat& m) {
-  io(m.session, m.position, m.position_bytes);
-  if (io.since(3)) io(m.cause);
+void serialize(Archive& io, heartbeat& body) {
+  io(body.session, body.position, body.position_bytes);
+  if (io.since(3)) io(body.cause);
   if (io.since(6)) {
-    io(time_field{m.sent_at}, m.resets, m.stale_before, m.held_lost_before, m.actor_lost_before,
-       m.missed_removal);
+    io(time_field{body.sent_at}, body.resets, body.stale_before, body.held_lost_before,
+       body.actor_lost_before, body.missed_removal);
   }
   // A later version may know more causes.
-  if constexpr (Archive::is_loading::value) m.cause = std::min(m.cause, gap_cause::reset);
+  if constexpr (Archive::is_loading::value) body.cause = std::min(body.cause, gap_cause::reset);
 }
 
 template <class Archive>
-void serialize(Archive& io, directory_head& m) {
-  io(m.change);
+void serialize(Archive& io, directory_head& body) {
+  io(body.change);
 }
 
 }  // namespace gossamer::cluster

@@ -12,8 +12,8 @@ namespace gossamer::cluster {
 namespace {
 
 template <class Each>
-void for_each_lane(lane_set lanes, Each each) {
-  for (; lanes != 0; lanes &= lanes - 1) each(static_cast<std::size_t>(std::countr_zero(lanes)));
+void for_each_lane(lane_set lanes, Each visit) {
+  for (; lanes != 0; lanes &= lanes - 1) visit(static_cast<std::size_t>(std::countr_zero(lanes)));
 }
 
 }  // namespace
@@ -47,38 +47,43 @@ std::uint64_t incoming_link::advance_over(std::uint64_t position, std::uint64_t 
   return missing;
 }
 
-result<incoming_link::arrival> incoming_link::accept(batch b, time_point now) {
-  arrival in;
-  const std::uint64_t end = b.head.sequence + b.count;
-  if (!adopt(b.head.session) || end <= expected_) {
-    counters_.duplicates += b.count;
-    return in;
+result<incoming_link::arrival> incoming_link::accept(batch decoded, time_point now) {
+  arrival accepted;
+  const std::uint64_t end = decoded.head.sequence + decoded.count;
+  if (!adopt(decoded.head.session) || end <= expected_) {
+    counters_.duplicates += decoded.count;
+    return accepted;
   }
   // Senders of earlier versions never resend, so what is missing is lost.
-  if (b.head.sequence > expected_ && b.head.version >= version_resuming) return errc::out_of_order;
-  counters_.skipped += b.skipped_count;
-  in.lost = advance_over(b.head.sequence, b.head.bytes_before);
-  if (b.count == 0) return in;
-  counters_.duplicates += std::erase_if(
-      b.messages, [this](const numbered_message& m) { return m.sequence < expected_; });
+  if (decoded.head.sequence > expected_ && decoded.head.version >= version_resuming)
+    return errc::out_of_order;
+  counters_.skipped += decoded.skipped_count;
+  accepted.lost = advance_over(decoded.head.sequence, decoded.head.bytes_before);
+  if (decoded.count == 0) return accepted;
+  counters_.duplicates += std::erase_if(decoded.messages, [this](const numbered_message& numbered) {
+    return numbered.sequence < expected_;
+  });
   std::size_t fresh_bytes = 0;
-  for (const numbered_message& m : b.messages) fresh_bytes += m.size_bytes;
+  for (const numbered_message& numbered : decoded.messages) fresh_bytes += numbered.size_bytes;
   // One message may be larger than the window if nothing else is in flight.
   if (outstanding_bytes_ != 0 && outstanding_bytes_ + fresh_bytes > settings_.window_bytes) {
     return errc::over_window;
   }
   const bool was_handed_over = assigned_ == expected_;
   const std::size_t outstanding_before = outstanding_bytes_;
-  for (const numbered_message& m : b.messages) {
-    if (is_bookkeeping(m.what)) continue;
-    outstanding_.emplace_hint(outstanding_.end(), m.sequence, unhandled_message{m.size_bytes});
-    outstanding_bytes_ += m.size_bytes;
+  for (const numbered_message& numbered : decoded.messages) {
+    if (is_bookkeeping(numbered.content)) continue;
+    outstanding_.emplace_hint(outstanding_.end(), numbered.sequence,
+                              unhandled_message{numbered.size_bytes});
+    outstanding_bytes_ += numbered.size_bytes;
   }
-  in.messages = std::move(b.messages);
+  accepted.messages = std::move(decoded.messages);
   expected_ = end;
-  expected_bytes_ = std::max(expected_bytes_ + fresh_bytes, b.head.bytes_before + b.size_bytes);
-  counters_.received += in.messages.size();
-  if (outstanding_bytes_ != outstanding_before || b.skipped_count != 0 || in.lost != 0) {
+  expected_bytes_ =
+      std::max(expected_bytes_ + fresh_bytes, decoded.head.bytes_before + decoded.size_bytes);
+  counters_.received += accepted.messages.size();
+  if (outstanding_bytes_ != outstanding_before || decoded.skipped_count != 0 ||
+      accepted.lost != 0) {
     report_by(now + settings_.report_after);
   } else if (was_handed_over) {
     handed_over();
@@ -86,27 +91,27 @@ result<incoming_link::arrival> incoming_link::accept(batch b, time_point now) {
   if (outstanding_bytes_ > settings_.window_bytes / 2) {
     forgive_at_ = std::min(forgive_at_, now + settings_.lane_timeout);
   }
-  return in;
+  return accepted;
 }
 
-incoming_link::news incoming_link::heard(const heartbeat& q) {
-  if (q.position >= position_max || q.position_bytes >= position_max || !adopt(q.session))
+incoming_link::news incoming_link::heard(const heartbeat& beat) {
+  if (beat.position >= position_max || beat.position_bytes >= position_max || !adopt(beat.session))
     return {};
   // The sender may wait, so answer at once. Its next message may need the whole window.
   report_at_ = forgive_at_ = time_point::min();
-  news found;
-  if (expected_ < std::min(q.position, q.actor_lost_before)) found.worst = retention::actor;
-  if (expected_ < std::min(q.position, q.held_lost_before)) found.worst = retention::held;
-  found.is_reset = q.resets > resets_;
-  resets_ = std::max(resets_, q.resets);
-  stale_before_ = std::max(stale_before_, q.stale_before);
-  found.lost = advance_over(q.position, q.position_bytes);
-  return found;
+  news losses;
+  if (expected_ < std::min(beat.position, beat.actor_lost_before)) losses.worst = retention::actor;
+  if (expected_ < std::min(beat.position, beat.held_lost_before)) losses.worst = retention::held;
+  losses.is_reset = beat.resets > resets_;
+  resets_ = std::max(resets_, beat.resets);
+  stale_before_ = std::max(stale_before_, beat.stale_before);
+  losses.lost = advance_over(beat.position, beat.position_bytes);
+  return losses;
 }
 
 bool incoming_link::is_stalled(std::size_t lane, time_point now) const {
-  const backlog& b = backlogs_[lane];
-  return b.size_bytes != 0 && now - b.moved_at >= settings_.lane_timeout;
+  const backlog& lane_backlog = backlogs_[lane];
+  return lane_backlog.size_bytes != 0 && now - lane_backlog.moved_at >= settings_.lane_timeout;
 }
 
 bool incoming_link::has_space(std::size_t lane, std::size_t size, time_point now) const {
@@ -119,47 +124,49 @@ bool incoming_link::has_space(std::size_t lane, std::size_t size, time_point now
 void incoming_link::forgive(time_point now) {
   const bool sender_waits = forgive_at_ == time_point::min();
   const std::size_t kept_bytes = sender_waits ? 0 : settings_.window_bytes / 2;
-  lane_set still = 0;
+  lane_set stalled_lanes = 0;
   for (std::size_t lane = 0; lane < backlogs_.size(); ++lane) {
-    if (is_stalled(lane, now)) still |= lane_set{1} << lane;
+    if (is_stalled(lane, now)) stalled_lanes |= lane_set{1} << lane;
   }
-  std::vector<unhandled_message*> theirs;
-  std::size_t their_bytes = 0;
-  for (auto& [sequence, m] : outstanding_) {
-    if (m.forgiven || m.lanes == 0 || (m.lanes & ~still) != 0) continue;
-    theirs.push_back(&m);
-    their_bytes += m.size_bytes;
+  std::vector<unhandled_message*> stalled_messages;
+  std::size_t stalled_bytes = 0;
+  for (auto& [sequence, unhandled] : outstanding_) {
+    if (unhandled.forgiven || unhandled.lanes == 0 || (unhandled.lanes & ~stalled_lanes) != 0)
+      continue;
+    stalled_messages.push_back(&unhandled);
+    stalled_bytes += unhandled.size_bytes;
   }
-  for (auto m = theirs.begin(); their_bytes > kept_bytes; ++m) {
-    (*m)->forgiven = true;
-    their_bytes -= (*m)->size_bytes;
-    outstanding_bytes_ -= (*m)->size_bytes;
+  for (auto unhandled = stalled_messages.begin(); stalled_bytes > kept_bytes; ++unhandled) {
+    (*unhandled)->forgiven = true;
+    stalled_bytes -= (*unhandled)->size_bytes;
+    outstanding_bytes_ -= (*unhandled)->size_bytes;
     report_by(now);
   }
 }
 
-lane_set incoming_link::assign(const message_place& place, lane_set to, priority how,
+lane_set incoming_link::assign(const message_place& place, lane_set lanes, priority urgency,
                                time_point now, std::size_t count) {
-  const auto at = outstanding_.find(place.sequence);
-  if (place.session != session_ || at == outstanding_.end() || at->second.lanes != 0) return to;
-  unhandled_message& m = at->second;
-  auto next = std::next(at);
+  const auto entry = outstanding_.find(place.sequence);
+  if (place.session != session_ || entry == outstanding_.end() || entry->second.lanes != 0)
+    return lanes;
+  unhandled_message& unhandled = entry->second;
+  auto next = std::next(entry);
   for (std::size_t i = 1; i < count && next != outstanding_.end(); ++i) {
-    m.size_bytes += next->second.size_bytes;
+    unhandled.size_bytes += next->second.size_bytes;
     next = outstanding_.erase(next);
   }
-  for_each_lane(to, [&](std::size_t lane) {
-    if (how != priority::control && !has_space(lane, m.size_bytes, now)) return;
-    m.lanes |= lane_set{1} << lane;
+  for_each_lane(lanes, [&](std::size_t lane) {
+    if (urgency != priority::control && !has_space(lane, unhandled.size_bytes, now)) return;
+    unhandled.lanes |= lane_set{1} << lane;
   });
-  const lane_set allowed = m.lanes;
+  const lane_set allowed = unhandled.lanes;
   for_each_lane(allowed, [&](std::size_t lane) {
-    backlog& b = backlogs_[lane];
-    if (b.size_bytes == 0) b.moved_at = now;
-    b.size_bytes += m.size_bytes;
+    backlog& lane_backlog = backlogs_[lane];
+    if (lane_backlog.size_bytes == 0) lane_backlog.moved_at = now;
+    lane_backlog.size_bytes += unhandled.size_bytes;
   });
-  if (allowed != 0) held_bytes_ += m.size_bytes;
-  if (allowed != to) {
+  if (allowed != 0) held_bytes_ += unhandled.size_bytes;
+  if (allowed != lanes) {
     dropped_ += count;
     counters_.dropped += count;
     report_by(now + settings_.report_after);
@@ -168,48 +175,48 @@ lane_set incoming_link::assign(const message_place& place, lane_set to, priority
   return allowed;
 }
 
-void incoming_link::consumed(const message_place& place, time_point now, lane_set by) {
-  const auto at = outstanding_.find(place.sequence);
-  if (place.session == session_ && at != outstanding_.end()) release(at, by, now);
+void incoming_link::consumed(const message_place& place, time_point now, lane_set lanes) {
+  const auto entry = outstanding_.find(place.sequence);
+  if (place.session == session_ && entry != outstanding_.end()) release(entry, lanes, now);
 }
 
 void incoming_link::consumed_through(const message_place& place, lane_index lane, time_point now) {
   if (place.session != session_) return;
   std::uint64_t& next = backlogs_[static_cast<std::size_t>(lane)].next;
-  auto at = outstanding_.lower_bound(next);
-  while (at != outstanding_.end() && at->first <= place.sequence) {
-    const auto one = at++;
-    if ((one->second.lanes & set_of(lane)) != 0) release(one, set_of(lane), now);
+  auto entry = outstanding_.lower_bound(next);
+  while (entry != outstanding_.end() && entry->first <= place.sequence) {
+    const auto current = entry++;
+    if ((current->second.lanes & set_of(lane)) != 0) release(current, set_of(lane), now);
   }
   next = std::max(next, place.sequence + 1);
 }
 
-void incoming_link::release(outstanding_map::iterator at, lane_set by, time_point now) {
-  unhandled_message& m = at->second;
-  const bool held = m.lanes != 0;
-  for_each_lane(m.lanes & by, [&](std::size_t lane) {
-    backlogs_[lane].size_bytes -= m.size_bytes;
+void incoming_link::release(outstanding_map::iterator entry, lane_set lanes, time_point now) {
+  unhandled_message& unhandled = entry->second;
+  const bool was_assigned = unhandled.lanes != 0;
+  for_each_lane(unhandled.lanes & lanes, [&](std::size_t lane) {
+    backlogs_[lane].size_bytes -= unhandled.size_bytes;
     backlogs_[lane].moved_at = now;
   });
-  m.lanes &= ~by;
-  if (m.lanes != 0) return;
-  if (held) held_bytes_ -= m.size_bytes;
-  if (!m.forgiven) outstanding_bytes_ -= m.size_bytes;
-  outstanding_.erase(at);
+  unhandled.lanes &= ~lanes;
+  if (unhandled.lanes != 0) return;
+  if (was_assigned) held_bytes_ -= unhandled.size_bytes;
+  if (!unhandled.forgiven) outstanding_bytes_ -= unhandled.size_bytes;
+  outstanding_.erase(entry);
   report_by(now + settings_.report_after);
 }
 
 std::optional<credit> incoming_link::due(time_point now) {
   if (now >= forgive_at_) {
     forgive(now);
-    const bool tight = outstanding_bytes_ > settings_.window_bytes / 2;
-    forgive_at_ = tight ? now + settings_.lane_timeout / 2 : time_point::max();
+    const bool is_tight = outstanding_bytes_ > settings_.window_bytes / 2;
+    forgive_at_ = is_tight ? now + settings_.lane_timeout / 2 : time_point::max();
   }
   const std::uint64_t free_bytes = expected_bytes_ - outstanding_bytes_;
-  const bool much =
+  const bool has_freed_much =
       free_bytes - reported_bytes_ >= std::max<std::size_t>(settings_.window_bytes / 4, 1);
   if (session_ == 0) report_at_ = time_point::max();
-  if (session_ == 0 || (!much && now < report_at_)) return std::nullopt;
+  if (session_ == 0 || (!has_freed_much && now < report_at_)) return std::nullopt;
   reported_bytes_ = free_bytes;
   report_at_ = assigned_ == expected_ ? time_point::max() : now + settings_.report_after;
   return credit{session_, assigned_, assigned_lost_, dropped_, free_bytes};

@@ -56,7 +56,7 @@ struct message_place {
 struct arrived_message {
   node_id from;
   message_place place;
-  message what;
+  message content;
   std::uint64_t head = 0;
   std::size_t size_bytes = 0;
 };
@@ -75,7 +75,7 @@ class incoming_link {
     std::vector<numbered_message> messages;
     std::uint64_t lost = 0;  // missing messages before these
   };
-  [[nodiscard]] result<arrival> accept(batch b, time_point now);
+  [[nodiscard]] result<arrival> accept(batch decoded, time_point now);
   /// What a heartbeat says that this end did not know.
   struct news {
     std::uint64_t lost = 0;  // messages of any kind
@@ -84,16 +84,16 @@ class incoming_link {
     retention worst = retention::transient;
   };
   /// Handles a heartbeat; call it before `accept` for the same batch.
-  [[nodiscard]] news heard(const heartbeat& q);
+  [[nodiscard]] news heard(const heartbeat& beat);
   /// True for a message from before the sender's last reset.
   [[nodiscard]] bool is_stale(std::uint64_t sequence) const { return sequence < stale_before_; }
   /// The message is for these lanes. Returns those that may get it now. The others hold too much;
   /// for them it is dropped. Control messages are never dropped. So many messages from `place` on,
   /// none of them assigned yet, count as that one message from now on.
-  [[nodiscard]] lane_set assign(const message_place& place, lane_set to, priority how,
+  [[nodiscard]] lane_set assign(const message_place& place, lane_set lanes, priority urgency,
                                 time_point now, std::size_t count = 1);
-  /// Reports that the lanes in `by` have handled the message. By default all lanes have.
-  void consumed(const message_place& place, time_point now, lane_set by = ~lane_set{0});
+  /// Reports that the lanes in `lanes` have handled the message. By default all lanes have.
+  void consumed(const message_place& place, time_point now, lane_set lanes = ~lane_set{0});
   /// The lane has handled this message, and all earlier ones that it got.
   void consumed_through(const message_place& place, lane_index lane, time_point now);
   /// Call it when the owner gets the accepted messages, and assigns them before the next `due`.
@@ -127,8 +127,8 @@ class incoming_link {
   [[nodiscard]] bool is_stalled(std::size_t lane, time_point now) const;
   [[nodiscard]] bool has_space(std::size_t lane, std::size_t size, time_point now) const;
   void forgive(time_point now);
-  void release(outstanding_map::iterator at, lane_set by, time_point now);
-  void report_by(time_point when) { report_at_ = std::min(report_at_, when); }
+  void release(outstanding_map::iterator entry, lane_set lanes, time_point now);
+  void report_by(time_point deadline) { report_at_ = std::min(report_at_, deadline); }
 
   link_settings settings_;
   std::uint64_t session_ = 0;         // 0: none yet

@@ -251,7 +251,7 @@ enum class layer : std::uint8_t { membership = 1, directory = 2, actors = 3 };
 /// Bytes of another layer, which keep their position in the order of the link. The wire format
 /// calls this `carried`.
 struct layer_message {
-  layer whose = layer::directory;
+  layer owner = layer::directory;
   bytes payload;
   time_point issued_at{};
   /// Since version 6: a message of the program, not the actor layer's own names and views.

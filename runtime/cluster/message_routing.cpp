@@ -15,104 +15,104 @@ constexpr bool is_removal = is_one_of<T, sockets_leave, sockets_disconnect, sock
 
 }  // namespace
 
-std::string* scoped_name_of(message& m) {
+std::string* scoped_name_of(message& content) {
   return std::visit(
-      [](auto& it) -> std::string* {
-        if constexpr (requires { it.image.nsp; }) {
-          return &it.image.nsp;
-        } else if constexpr (requires { it.nsp; }) {
-          return &it.nsp;
-        } else if constexpr (requires { it.engine; }) {
-          return &it.engine;
-        } else if constexpr (requires { it.service; }) {
-          return &it.service;
+      [](auto& body) -> std::string* {
+        if constexpr (requires { body.image.nsp; }) {
+          return &body.image.nsp;
+        } else if constexpr (requires { body.nsp; }) {
+          return &body.nsp;
+        } else if constexpr (requires { body.engine; }) {
+          return &body.engine;
+        } else if constexpr (requires { body.service; }) {
+          return &body.service;
         } else {
           return nullptr;
         }
       },
-      m);
+      content);
 }
 
-bool is_for_sessions(const message& m) {
+bool is_for_sessions(const message& content) {
   return std::visit(
-      [](const auto& it) {
+      [](const auto& body) {
         return requires {
-          it.engine;
+          body.engine;
         };
       },
-      m);
+      content);
 }
 
-bool is_answer_with_data(const message& m) {
+bool is_answer_with_data(const message& content) {
   return std::visit(
       []<class Kind>(const Kind&) {
         return is_one_of<Kind, sockets_found, rooms_found, ack_answer, server_answer>;
       },
-      m);
+      content);
 }
 
-bool is_bookkeeping(const message& m) {
-  const auto* const frame = std::get_if<layer_message>(&m);
-  return frame != nullptr
-             ? frame->whose == layer::directory
-             : std::holds_alternative<barrier_request>(m) || std::holds_alternative<barrier>(m);
+bool is_bookkeeping(const message& content) {
+  const auto* const frame = std::get_if<layer_message>(&content);
+  return frame != nullptr ? frame->owner == layer::directory
+                          : std::holds_alternative<barrier_request>(content) ||
+                                std::holds_alternative<barrier>(content);
 }
 
-std::optional<request_refusal> refusal_of(const message& m, std::string_view reason) {
+std::optional<request_refusal> refusal_of(const message& content, std::string_view reason) {
   return std::visit(
-      [&](const auto& it) -> std::optional<request_refusal> {
+      [&](const auto& body) -> std::optional<request_refusal> {
         if constexpr (
-            requires { it.request; } && !requires { it.reason; }) {
-          return request_refusal{it.request, std::string(reason)};
+            requires { body.request; } && !requires { body.reason; }) {
+          return request_refusal{body.request, std::string(reason)};
         } else {
           return std::nullopt;
         }
       },
-      m);
+      content);
 }
 
-std::optional<message> denial_of(const message& m) {
-  if (const auto* const asked = std::get_if<forward_request>(&m)) {
-    return forward_close{asked->stream, asked->engine, false, false};
+std::optional<message> denial_of(const message& content) {
+  if (const auto* const request = std::get_if<forward_request>(&content)) {
+    return forward_close{request->stream, request->engine, false, false};
   }
-  auto no = refusal_of(m, "no such server on this node");
-  if (!no) return std::nullopt;
-  return std::move(*no);
+  auto refusal = refusal_of(content, "no such server on this node");
+  if (!refusal) return std::nullopt;
+  return std::move(*refusal);
 }
 
-const selection* selection_of(const message& m) {
-  const auto* const count = std::get_if<count_sockets>(&m);
+const selection* selection_of(const message& content) {
+  const auto* const count = std::get_if<count_sockets>(&content);
   if (count != nullptr && count->only_confirms() && count->which.rooms.empty()) {
     return nullptr;
   }
   return std::visit(
-      [](const auto& it) -> const selection* {
+      [](const auto& body) -> const selection* {
         // A node without members in the rooms needs a removal too, because a late join may add
         // some.
-        if constexpr (requires { it.to.rooms; }) {
-          return &it.to;
-        } else if constexpr (!is_removal<std::decay_t<decltype(it)>> &&
-                             requires { it.which.rooms; }) {
-          return &it.which;
-        } else if constexpr (std::is_same_v<std::decay_t<decltype(it)>, fetch_rooms>) {
-          static const selection all;
-          return &all;
+        if constexpr (requires { body.to.rooms; }) {
+          return &body.to;
+        } else if constexpr (!is_removal<std::decay_t<decltype(body)>> &&
+                             requires { body.which.rooms; }) {
+          return &body.which;
+        } else if constexpr (std::is_same_v<std::decay_t<decltype(body)>, fetch_rooms>) {
+          static const selection all_sockets;
+          return &all_sockets;
         } else {
           return nullptr;
         }
       },
-      m);
+      content);
 }
 
-retention retention_of(const message& m) {
+retention retention_of(const message& content) {
   return std::visit(
-      []<class Kind>(const Kind& it) {
+      []<class Kind>(const Kind& body) {
         if constexpr (is_one_of<Kind, broadcast, server_emit>) {
-          return it.image.is_volatile ? retention::transient : retention::held;
+          return body.image.is_volatile ? retention::transient : retention::held;
         } else if constexpr (is_one_of<Kind, layer_message>) {
-          return it.is_for_actor ? retention::actor : retention::transient;
+          return body.is_for_actor ? retention::actor : retention::transient;
         } else if constexpr (is_one_of<Kind, gap_marker>) {
-          return it.affects_clients ? retention::held : retention::actor;
+          return body.affects_clients ? retention::held : retention::actor;
         } else if constexpr (is_one_of<Kind, sockets_join, sockets_leave, sockets_disconnect,
                                        sockets_close, earlier_events, rooms_skipped,
                                        source_ended>) {
@@ -121,45 +121,45 @@ retention retention_of(const message& m) {
           return retention::transient;
         }
       },
-      m);
+      content);
 }
 
-time_point* issue_time_of(message& m) {
+time_point* issue_time_of(message& content) {
   return std::visit(
-      [](auto& it) -> time_point* {
-        if constexpr (requires { it.issued_at; }) return &it.issued_at;
+      [](auto& body) -> time_point* {
+        if constexpr (requires { body.issued_at; }) return &body.issued_at;
         return nullptr;
       },
-      m);
+      content);
 }
 
-std::uint64_t* serial_of(message& m) {
-  const auto* const event = std::get_if<broadcast>(&m);
+std::uint64_t* serial_of(message& content) {
+  const auto* const event = std::get_if<broadcast>(&content);
   if (event != nullptr && event->image.is_volatile) return nullptr;
   return std::visit(
-      [](auto& it) -> std::uint64_t* {
-        if constexpr (requires { it.serial; }) return &it.serial;
+      [](auto& body) -> std::uint64_t* {
+        if constexpr (requires { body.serial; }) return &body.serial;
         return nullptr;
       },
-      m);
+      content);
 }
 
-std::uint64_t removal_serial_of(const message& m) {
+std::uint64_t removal_serial_of(const message& content) {
   return std::visit(
-      []<class Kind>(const Kind& it) -> std::uint64_t {
-        if constexpr (is_removal<Kind>) return it.serial;
+      []<class Kind>(const Kind& body) -> std::uint64_t {
+        if constexpr (is_removal<Kind>) return body.serial;
         return 0;
       },
-      m);
+      content);
 }
 
-const selection* removal_selection_of(const message& m) {
+const selection* removal_selection_of(const message& content) {
   return std::visit(
-      []<class Kind>(const Kind& it) -> const selection* {
-        if constexpr (is_removal<Kind>) return &it.which;
+      []<class Kind>(const Kind& body) -> const selection* {
+        if constexpr (is_removal<Kind>) return &body.which;
         return nullptr;
       },
-      m);
+      content);
 }
 
 }  // namespace gossamer::cluster

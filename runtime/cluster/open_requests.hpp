@@ -50,7 +50,7 @@ template <class Outcome>
 struct open_request {
   time_point deadline;
   std::size_t kept_bytes = 0;
-  requester<Outcome> by;
+  requester<Outcome> caller;
 };
 
 /// `Request` derives from open_request. `Outcome` is its result.
@@ -62,40 +62,40 @@ class open_requests {
   explicit open_requests(request_limits limits) : limits_(limits) {}
 
   /// `id` must be new.
-  [[nodiscard]] result<place> open(request_id id, time_point deadline, requester<Outcome> by) {
+  [[nodiscard]] result<place> open(request_id id, time_point deadline, requester<Outcome> caller) {
     if (open_.size() >= limits_.requests_max) return errc::too_many_requests;
-    const auto [at, fresh] = open_.try_emplace(id);
-    GOSSAMER_CHECK(fresh);
-    at->second.deadline = deadline;
-    at->second.by = std::move(by);
+    const auto [entry, is_new] = open_.try_emplace(id);
+    GOSSAMER_CHECK(is_new);
+    entry->second.deadline = deadline;
+    entry->second.caller = std::move(caller);
     deadlines_.emplace(deadline, id);
-    return at;
+    return entry;
   }
   [[nodiscard]] std::optional<place> find(request_id id) {
-    const auto at = open_.find(id);
-    return at == open_.end() ? std::nullopt : std::optional(at);
+    const auto entry = open_.find(id);
+    return entry == open_.end() ? std::nullopt : std::optional(entry);
   }
   /// Counts bytes of stored answers. False if there is no space for them.
-  [[nodiscard]] bool keep(place at, std::size_t size_bytes) {
+  [[nodiscard]] bool keep(place entry, std::size_t size_bytes) {
     if (size_bytes > limits_.bytes_max - kept_bytes_) return false;
-    at->second.kept_bytes += size_bytes;
+    entry->second.kept_bytes += size_bytes;
     kept_bytes_ += size_bytes;
     return true;
   }
-  void forget(place at) {
-    kept_bytes_ -= at->second.kept_bytes;
-    deadlines_.erase({at->second.deadline, at->first});
-    open_.erase(at);
+  void forget(place entry) {
+    kept_bytes_ -= entry->second.kept_bytes;
+    deadlines_.erase({entry->second.deadline, entry->first});
+    open_.erase(entry);
   }
-  void finish(place at, Outcome outcome) {
-    finished_.push_back({std::move(outcome), std::move(at->second.by.done)});
-    forget(at);
+  void finish(place entry, Outcome outcome) {
+    finished_.push_back({std::move(outcome), std::move(entry->second.caller.done)});
+    forget(entry);
   }
 
   /// Ends the requests of this owner without an outcome.
   void abandon(const void* owner) {
-    for_each([&](place at) {
-      if (at->second.by.owner == owner) forget(at);
+    for_each([&](place entry) {
+      if (entry->second.caller.owner == owner) forget(entry);
     });
   }
   /// A request whose time is over.
@@ -106,13 +106,14 @@ class open_requests {
   /// Calls `visit(place)` for each request. It may end that request.
   template <class Visit>
   void for_each(Visit&& visit) {
-    for (auto at = open_.begin(); at != open_.end();) visit(std::exchange(at, std::next(at)));
+    for (auto entry = open_.begin(); entry != open_.end();)
+      visit(std::exchange(entry, std::next(entry)));
   }
-  /// The same, but only for one request if `only` names it.
+  /// The same, but only for one request if `only_request` names it.
   template <class Visit>
-  void for_each(std::optional<request_id> only, Visit&& visit) {
-    if (!only) return for_each(visit);
-    if (const auto at = find(*only)) visit(*at);
+  void for_each(std::optional<request_id> only_request, Visit&& visit) {
+    if (!only_request) return for_each(visit);
+    if (const auto entry = find(*only_request)) visit(*entry);
   }
 
   [[nodiscard]] std::vector<finished_request<Outcome>> take_finished() {

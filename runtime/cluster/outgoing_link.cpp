@@ -24,31 +24,32 @@ void outgoing_link::open(std::uint8_t version, std::uint64_t window_bytes) {
   heartbeat_at_ = time_point::min();
 }
 
-error_code outgoing_link::push(bytes record, std::uint64_t head, priority how, time_point now,
+error_code outgoing_link::push(bytes record, std::uint64_t head, priority urgency, time_point now,
                                retention kind, std::uint64_t removal) {
   const bool is_behind = resuming_ || flying_bytes() + queued_bytes() > window_bytes();
-  if (how == priority::optional && queued_count() != 0 && is_behind) {
+  if (urgency == priority::optional && queued_count() != 0 && is_behind) {
     ++counters_.dropped;
     return errc::dropped;
   }
-  const bool is_urgent = how != priority::paced && how != priority::deferred;
+  const bool is_urgent = urgency != priority::paced && urgency != priority::deferred;
   // The peer may be silent about the other messages until the next heartbeat.
   const bool begins_wait =
-      kept_.empty() || (is_urgent && confirmed_ >= urgent_end_ && !is_stalled(now));
+      queue_.empty() || (is_urgent && confirmed_ >= urgent_end_ && !is_stalled(now));
   if (begins_wait && !gap_is_unconfirmed_) progress_at_ = now;
   end_bytes_ += record.size();
-  kept_.push_back({std::move(record), head, removal});
+  queue_.push_back({std::move(record), head, removal});
   if (kind == retention::held) held_end_ = end();
   if (kind == retention::actor) actor_end_ = end();
   if (is_urgent) urgent_end_ = end();
-  if (how != priority::deferred || queued_bytes() >= settings_.batch_bytes)
+  if (urgency != priority::deferred || queued_bytes() >= settings_.batch_bytes)
     send_by(time_point::min());
   return {};
 }
 
 std::optional<std::uint64_t> outgoing_link::first_removal() const {
-  const auto found = std::ranges::find_if(kept_, [](const entry& one) { return one.removal != 0; });
-  return found == kept_.end() ? std::nullopt : std::optional(found->removal);
+  const auto found =
+      std::ranges::find_if(queue_, [](const entry& queued) { return queued.removal != 0; });
+  return found == queue_.end() ? std::nullopt : std::optional(found->removal);
 }
 
 // -- batches --------------------------------------------------------------------------------------
@@ -56,7 +57,7 @@ std::optional<std::uint64_t> outgoing_link::first_removal() const {
 /// A message that is larger than the window may be sent alone.
 bool outgoing_link::can_send() const {
   if (resuming_ || queued_count() == 0) return false;
-  const std::size_t size = kept_[next_ - confirmed_].record.size();
+  const std::size_t size = queue_[next_ - confirmed_].record.size();
   return flying_bytes() == 0 || flying_bytes() + size <= window_bytes();
 }
 
@@ -67,8 +68,8 @@ bool outgoing_link::needs_credit() const {
          flying_bytes() <= window_bytes() / 4;
 }
 
-bytes outgoing_link::record_of(const message& m) const {
-  auto record = encode(m, version_);
+bytes outgoing_link::record_of(const message& content) const {
+  auto record = encode(content, version_);
   GOSSAMER_CHECK(record.has_value());
   return std::move(*record);
 }
@@ -93,15 +94,15 @@ void outgoing_link::add_messages(batch_parts& parts) {
   const std::uint64_t begin_bytes = next_bytes_;
   std::uint64_t depends_on = 0;
   while (can_send() && parts.size() + 2 <= bounds::batch_messages_max) {
-    const entry& one = kept_[next_ - confirmed_];
+    const entry& queued = queue_[next_ - confirmed_];
     const std::size_t size = next_bytes_ - begin_bytes;
-    if (size != 0 && size + one.record.size() > settings_.batch_bytes) break;
-    if (one.head != depends_on) parts.push_back(record_of(directory_head{one.head}));
-    depends_on = one.head;
-    parts.push_back(one.record);
+    if (size != 0 && size + queued.record.size() > settings_.batch_bytes) break;
+    if (queued.head != depends_on) parts.push_back(record_of(directory_head{queued.head}));
+    depends_on = queued.head;
+    parts.push_back(queued.record);
     if (next_ < sent_) ++counters_.resent;
     sent_ = std::max(sent_, ++next_);
-    next_bytes_ += one.record.size();
+    next_bytes_ += queued.record.size();
   }
 }
 
@@ -133,29 +134,29 @@ bool outgoing_link::has_only_paced(time_point now) const {
 
 // -- what the peer and the connection do ----------------------------------------------------------
 
-std::uint64_t outgoing_link::granted(const credit& c, time_point now) {
+std::uint64_t outgoing_link::granted(const credit& grant, time_point now) {
   // Never trust a peer's numbers.
-  if (c.session != session_ || c.position > sent_ || c.free_bytes > end_bytes_ ||
-      c.dropped > c.position) {
+  if (grant.session != session_ || grant.position > sent_ || grant.free_bytes > end_bytes_ ||
+      grant.dropped > grant.position) {
     ++counters_.odd_credits;
     return 0;
   }
-  if (c.position > confirmed_ || c.free_bytes > free_bytes_) progress_at_ = now;
-  if (c.position >= confirmed_ && std::exchange(gap_is_unconfirmed_, false)) progress_at_ = now;
-  acknowledged_ = std::max(acknowledged_, c.position);
-  for (; confirmed_ < c.position; ++confirmed_) {
-    confirmed_bytes_ += kept_.front().record.size();
-    kept_.pop_front();
+  if (grant.position > confirmed_ || grant.free_bytes > free_bytes_) progress_at_ = now;
+  if (grant.position >= confirmed_ && std::exchange(gap_is_unconfirmed_, false)) progress_at_ = now;
+  acknowledged_ = std::max(acknowledged_, grant.position);
+  for (; confirmed_ < grant.position; ++confirmed_) {
+    confirmed_bytes_ += queue_.front().record.size();
+    queue_.pop_front();
   }
   next_ = std::max(next_, confirmed_);
   next_bytes_ = std::max(next_bytes_, confirmed_bytes_);
-  free_bytes_ = std::max(free_bytes_, c.free_bytes);
+  free_bytes_ = std::max(free_bytes_, grant.free_bytes);
   // Earlier heartbeats may have found no connection, and the peer needs one before any message.
   if (std::exchange(resuming_, false)) heartbeat_at_ = time_point::min();
-  const std::uint64_t newly = c.dropped - std::min(c.dropped, reported_dropped_);
-  reported_dropped_ = c.dropped;
-  counters_.dropped_there += newly;
-  return newly;
+  const std::uint64_t newly_dropped = grant.dropped - std::min(grant.dropped, reported_dropped_);
+  reported_dropped_ = grant.dropped;
+  counters_.dropped_there += newly_dropped;
+  return newly_dropped;
 }
 
 void outgoing_link::connection_lost() {
@@ -175,31 +176,31 @@ void outgoing_link::reset() {
 // Events must not push a removal out of the queue, or its sockets would get the later events. So
 // after an overflow the commands are queued again, if they fill at most half of the queue. A
 // command that was sent may have arrived, so it stays only if the peer would not run it twice.
-std::uint64_t outgoing_link::discard(gap_cause why) {
+std::uint64_t outgoing_link::discard(gap_cause cause) {
   std::deque<entry> commands;
   std::size_t command_bytes = 0;
-  if (why == gap_cause::overflow && version_ >= version_holding) {
-    for (std::size_t i = 0; i < kept_.size(); ++i) {
-      const entry& one = kept_[i];
+  if (cause == gap_cause::overflow && version_ >= version_holding) {
+    for (std::size_t i = 0; i < queue_.size(); ++i) {
+      const entry& queued = queue_[i];
       const bool is_unsent = confirmed_ + i >= sent_;
-      if (one.removal != 0 || (is_unsent && is_command(one.record)))
-        command_bytes += commands.emplace_back(one).record.size();
+      if (queued.removal != 0 || (is_unsent && is_command(queued.record)))
+        command_bytes += commands.emplace_back(queued).record.size();
     }
   }
   // The limit of all links together can end a queue that is below its own limit.
   const std::size_t space = std::min<std::size_t>(
-      settings_.queue_bytes_max, end_bytes_ - confirmed_bytes_ + kept_.size() * entry_bytes);
+      settings_.queue_bytes_max, end_bytes_ - confirmed_bytes_ + queue_.size() * entry_bytes);
   if (command_bytes + commands.size() * entry_bytes > space / 2) commands.clear();
-  const std::uint64_t count = kept_.size() - commands.size();
+  const std::uint64_t count = queue_.size() - commands.size();
   counters_.discarded += count;
   has_lost_held_ |= held_end_ > sent_;
-  if (owed_end() > confirmed_ || version_ < version_holding) losses_.cause = why;
+  if (owed_end() > confirmed_ || version_ < version_holding) losses_.cause = cause;
   losses_.held_lost_before = held_end_;
   losses_.actor_lost_before = actor_end_;
   confirmed_ = next_ = sent_ = end() + 1;  // one number is never used
   confirmed_bytes_ = next_bytes_ = end_bytes_;
-  kept_ = std::move(commands);
-  if (!kept_.empty()) {
+  queue_ = std::move(commands);
+  if (!queue_.empty()) {
     end_bytes_ += command_bytes;
     held_end_ = urgent_end_ = end();
     send_by(time_point::min());
@@ -212,7 +213,7 @@ std::uint64_t outgoing_link::discard(gap_cause why) {
 // -- progress -------------------------------------------------------------------------------------
 
 bool outgoing_link::is_stalled(time_point now) const {
-  return !kept_.empty() && now - progress_at_ >= settings_.stalled_after;
+  return !queue_.empty() && now - progress_at_ >= settings_.stalled_after;
 }
 
 std::size_t outgoing_link::pressure(time_point now) const {

@@ -51,7 +51,7 @@ class outgoing_link {
   /// Queues an encoded message, which depends on the change `head` of this node's directory.
   /// `removal` is the serial of a removal, or 0. The peer ignores a second copy of a removal.
   /// Errors: errc::dropped, for an optional message.
-  [[nodiscard]] error_code push(bytes record, std::uint64_t head, priority how, time_point now,
+  [[nodiscard]] error_code push(bytes record, std::uint64_t head, priority urgency, time_point now,
                                 retention kind = retention::held, std::uint64_t removal = 0);
   /// The deferred messages so far must be sent by this time.
   void send_by(time_point deadline) { send_at_ = std::min(send_at_, deadline); }
@@ -63,7 +63,7 @@ class outgoing_link {
   /// See `heartbeat::missed_removal`.
   void set_missed_removal(std::uint64_t serial) { losses_.missed_removal = serial; }
   /// Adds the newest credit for the other direction to the next batch.
-  void attach(const credit& c) { attached_ = c; }
+  void attach(const credit& grant) { attached_ = grant; }
   /// The batches to send now, in order.
   [[nodiscard]] std::vector<batch_parts> flush(time_point now);
   /// When to call `flush` next.
@@ -73,7 +73,7 @@ class outgoing_link {
   [[nodiscard]] time_point heartbeat_at() const { return heartbeat_at_; }
 
   /// Handles credit from the peer. Returns how many more messages it reports as dropped.
-  [[nodiscard]] std::uint64_t granted(const credit& c, time_point now);
+  [[nodiscard]] std::uint64_t granted(const credit& grant, time_point now);
   /// The peer's machine takes bytes, although a whole message may not have arrived yet.
   void progressed(time_point now) { progress_at_ = now; }
 
@@ -86,7 +86,7 @@ class outgoing_link {
   /// Gives up all messages, and returns their number. The peer learns which kinds it lacks. A peer
   /// before `version_holding` sees a gap even if there are none. After an overflow, the commands
   /// that are repeatable or were never sent stay, if they fill at most half of the queue.
-  std::uint64_t discard(gap_cause why);
+  std::uint64_t discard(gap_cause cause);
 
   /// True if the peer has answered on this connection, and has confirmed one of the messages that
   /// the last connection lost. A path may carry heartbeats, but no large packets.
@@ -111,12 +111,12 @@ class outgoing_link {
   [[nodiscard]] std::uint64_t unconfirmed() const { return next_ - confirmed_; }
   /// The size of the last of those messages. There must be one.
   [[nodiscard]] std::size_t last_sent_bytes() const {
-    return kept_[unconfirmed() - 1].record.size();
+    return queue_[unconfirmed() - 1].record.size();
   }
   /// The numbers of the next message to be confirmed, sent, and pushed.
   [[nodiscard]] std::uint64_t confirmed() const { return confirmed_; }
   [[nodiscard]] std::uint64_t next() const { return next_; }
-  [[nodiscard]] std::uint64_t end() const { return confirmed_ + kept_.size(); }
+  [[nodiscard]] std::uint64_t end() const { return confirmed_ + queue_.size(); }
   /// The number that follows the last message whose loss would be a gap.
   [[nodiscard]] std::uint64_t owed_end() const { return std::max(held_end_, actor_end_); }
   /// The peer has all messages before this number, or knows that it lacks them.
@@ -142,7 +142,7 @@ class outgoing_link {
   }
   [[nodiscard]] bool can_send() const;
   [[nodiscard]] bool needs_credit() const;
-  [[nodiscard]] bytes record_of(const message& m) const;
+  [[nodiscard]] bytes record_of(const message& content) const;
   void add_link_records(batch_parts& parts, time_point now);
   void add_messages(batch_parts& parts);
 
@@ -150,7 +150,7 @@ class outgoing_link {
   std::uint8_t version_;
   std::uint64_t session_;
   std::optional<std::uint64_t> window_bytes_;
-  std::deque<entry> kept_;  // from `confirmed_` on
+  std::deque<entry> queue_;  // from `confirmed_` on
 
   // Each position is a message's number, and the bytes of all messages before it.
   std::uint64_t confirmed_ = 0;  // all before it have arrived or were discarded

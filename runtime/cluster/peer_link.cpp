@@ -7,18 +7,18 @@
 
 namespace gossamer::cluster {
 
-bool peer_link::meet(const hello& its) {
-  if (its.asks) greet_at_ = time_point::min();
-  return !std::exchange(its_hello_, its).has_value();
+bool peer_link::meet(const hello& greeting) {
+  if (greeting.asks) greet_at_ = time_point::min();
+  return !std::exchange(peer_hello_, greeting).has_value();
 }
 
-bool peer_link::can_read(const known_versions& own) const {
-  return !its_hello_ || common_version(own, its_hello_->versions).has_value();
+bool peer_link::can_read(const known_versions& own_versions) const {
+  return !peer_hello_ || common_version(own_versions, peer_hello_->versions).has_value();
 }
 
 bool peer_link::greets(const link_settings& settings, time_point now) {
   if (now < greet_at_) return false;
-  greet_at_ = its_hello_ ? time_point::max() : now + settings.heartbeat_interval;
+  greet_at_ = peer_hello_ ? time_point::max() : now + settings.heartbeat_interval;
   return true;
 }
 

@@ -18,11 +18,11 @@ namespace gossamer::cluster {
 class peer_link {
  public:
   // Hello.
-  [[nodiscard]] const std::optional<hello>& its_hello() const { return its_hello_; }
+  [[nodiscard]] const std::optional<hello>& peer_hello() const { return peer_hello_; }
   /// Stores the peer's hello. True if it is the first one.
-  [[nodiscard]] bool meet(const hello& its);
+  [[nodiscard]] bool meet(const hello& greeting);
   /// False if the peer's hello has none of these versions.
-  [[nodiscard]] bool can_read(const known_versions& own) const;
+  [[nodiscard]] bool can_read(const known_versions& own_versions) const;
   /// True if this node must send its hello now. It repeats the hello until it has the peer's,
   /// because a hello can be lost, or arrive before the peer knows this node.
   [[nodiscard]] bool greets(const link_settings& settings, time_point now);
@@ -59,7 +59,7 @@ class peer_link {
   [[nodiscard]] time_point wake() const;
 
  private:
-  std::optional<hello> its_hello_;
+  std::optional<hello> peer_hello_;
   time_point greet_at_ = time_point::min();
   std::optional<link_health> health_;
   std::optional<time_point> hold_until_;

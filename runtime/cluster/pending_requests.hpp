@@ -58,22 +58,22 @@ class pending_requests {
  public:
   explicit pending_requests(request_limits limits = {}) : open_(limits) {}
 
-  /// Waits for one answer from each of `asked`. The request is complete at once if `asked` is
+  /// Waits for one answer from each of `targets`. The request is complete at once if `targets` is
   /// empty. `id` must be new.
-  [[nodiscard]] error_code start(request_id id, std::span<const member> asked, duration timeout,
-                                 time_point now, requester<request_outcome> by = {});
+  [[nodiscard]] error_code start(request_id id, std::span<const member> targets, duration timeout,
+                                 time_point now, requester<request_outcome> caller = {});
 
   /// Part number `part` of a member's answer. `size_bytes` is its size on the wire; the size of the
   /// object is added.
-  void answer(request_id id, const node_id& from, std::uint32_t part, bool last, message what,
+  void answer(request_id id, const node_id& sender, std::uint32_t part, bool last, message content,
               std::size_t size_bytes);
   /// The member will not answer, because it refused or could not be asked. False if this does not
   /// wait for it.
-  bool refuse(request_id id, const node_id& from);
-  /// With `only`, this concerns no other request.
-  void member_gone(const node_id& who, std::optional<request_id> only = {});
+  bool refuse(request_id id, const node_id& sender);
+  /// With `only_request`, this concerns no other request.
+  void member_gone(const node_id& peer_id, std::optional<request_id> only_request = {});
   /// No request waits for this member any longer, and each names it as missing.
-  void member_silent(const node_id& who);
+  void member_silent(const node_id& peer_id);
   void expire(time_point now);
   /// Ends the requests of this owner without an outcome.
   void abandon(const void* owner) { open_.abandon(owner); }
@@ -95,8 +95,8 @@ class pending_requests {
  private:
   enum class state : std::uint8_t { waiting, answered, missing, gone };
   struct asked_member {
-    member who;
-    state now = state::waiting;
+    member identity;
+    state status = state::waiting;
     std::vector<message> parts;
   };
   struct request : open_request<request_outcome> {
@@ -105,8 +105,8 @@ class pending_requests {
   };
   using open_set = open_requests<request, request_outcome>;
 
-  void settle(open_set::place at, asked_member& m, state as);
-  void finish(open_set::place at, bool timed_out);
+  void settle(open_set::place entry, asked_member& target, state new_state);
+  void finish(open_set::place entry, bool timed_out);
 
   open_set open_;
   request_counters counters_;

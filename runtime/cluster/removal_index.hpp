@@ -26,19 +26,20 @@ class removal_index {
   /// True if a removal with a serial in (`after`, `through`] may have selected one of these keys.
   [[nodiscard]] bool selects(std::span<const std::uint64_t> keys, std::uint64_t after,
                              std::uint64_t through) const {
-    const auto has = [&](std::uint64_t key) {
+    const auto was_selected = [&](std::uint64_t key) {
       const auto next = by_key_.upper_bound({key, after});
       return next != by_key_.end() && *next <= entry(key, through);
     };
-    return after < std::min(forgotten_, through) || has(any_key) || std::ranges::any_of(keys, has);
+    return after < std::min(forgotten_, through) || was_selected(any_key) ||
+           std::ranges::any_of(keys, was_selected);
   }
 
  private:
   using entry = std::pair<std::uint64_t, std::uint64_t>;  // a key and a serial
   static constexpr std::uint64_t any_key = 0;
 
-  void add(entry one) {
-    if (by_key_.insert(one).second) by_age_.push_back(one);
+  void add(entry removal) {
+    if (by_key_.insert(removal).second) by_age_.push_back(removal);
     if (by_age_.size() <= keys_max) return;
     forgotten_ = std::max(forgotten_, by_age_.front().second);
     by_key_.erase(by_age_.front());

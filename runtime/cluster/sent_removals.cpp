@@ -12,13 +12,13 @@ void sent_removals::add(std::uint64_t serial, bytes record) {
 
 std::vector<message> sent_removals::from(std::uint64_t serial) const {
   const bytes head = encode_head({version_max, 1, 0, 0}, 1);
-  std::vector<message> found;
-  for (const auto& [its_serial, record] : records_) {
-    if (its_serial < serial) continue;
-    if (auto read = decode(std::string(head.view()).append(record.view())))
-      found.push_back(std::move(read->messages.at(0).what));
+  std::vector<message> removals;
+  for (const auto& [record_serial, record] : records_) {
+    if (record_serial < serial) continue;
+    if (auto decoded = decode(std::string(head.view()).append(record.view())))
+      removals.push_back(std::move(decoded->messages.at(0).content));
   }
-  return found;
+  return removals;
 }
 
 }  // namespace gossamer::cluster

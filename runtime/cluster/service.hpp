@@ -78,8 +78,8 @@ struct roster {
 
   /// The peer with this id, or null if the roster does not have it.
   [[nodiscard]] const peer* find(const node_id& id) const {
-    const auto at = std::ranges::lower_bound(peers, id, {}, &peer::id);
-    return at != peers.end() && at->id == id ? &*at : nullptr;
+    const auto entry = std::ranges::lower_bound(peers, id, {}, &peer::id);
+    return entry != peers.end() && entry->id == id ? &*entry : nullptr;
   }
   [[nodiscard]] bool any(service_state state) const {
     return std::ranges::find(peers, state, &peer::state) != peers.end();
@@ -96,10 +96,10 @@ class service {
  public:
   virtual ~service() = default;
   /// Called once at the start, and after each change of the roster.
-  virtual void on_roster(const roster& now) = 0;
-  virtual void on_message(const node_id& from, bytes message) = 0;
-  /// Called when messages to or from node `who` are lost.
-  virtual void on_lost(const node_id& who) = 0;
+  virtual void on_roster(const roster& members) = 0;
+  virtual void on_message(const node_id& sender, bytes message) = 0;
+  /// Called when messages to or from node `peer_id` are lost.
+  virtual void on_lost(const node_id& peer_id) = 0;
   /// This process has stood still, so other nodes may have served without it. The call comes before
   /// any message that has waited.
   virtual void on_pause() {}
@@ -123,17 +123,17 @@ class service_channel {
  public:
   virtual ~service_channel() = default;
   /// Offers a service until the server ends.
-  virtual void serve(std::string_view name, const std::shared_ptr<service>& what) = 0;
+  virtual void serve(std::string_view name, const std::shared_ptr<service>& provider) = 0;
   /// Tells the other nodes that the server of this service stops.
   virtual void set_leaving(std::string_view name) = 0;
-  /// Does nothing if `to` is no other member. `message` has at most `service_bytes_max` bytes.
-  virtual void send(std::string_view name, const node_id& to, bytes message) = 0;
+  /// Does nothing if `target` is no other member. `message` has at most `service_bytes_max` bytes.
+  virtual void send(std::string_view name, const node_id& target, bytes message) = 0;
   /// The members that may have sockets in the room. Runs on: the service lane.
   [[nodiscard]] virtual std::vector<node_id> nodes_with(std::string_view nsp,
                                                         std::string_view room) = 0;
   /// Converts a time of that member's steady clock to this node's. The result is empty if the time
   /// or the clock is unknown. Runs on: the service lane.
-  [[nodiscard]] virtual time_point to_local(const node_id& of, time_point remote) const = 0;
+  [[nodiscard]] virtual time_point to_local(const node_id& peer_id, time_point remote) const = 0;
   /// Calls `on_pause` of all services if that is due. Runs on: the service lane.
   virtual void notice_pause() = 0;
   /// The time after which this process has stood still, unless the service lane runs before.

@@ -34,9 +34,9 @@ class session_channel {
   class receiver {
    public:
     /// Gets the messages whose names begin with `forward`.
-    virtual void receive(const node_id& from, message what) = 0;
+    virtual void receive(const node_id& sender, message content) = 0;
     /// The node has gone, or messages from and to it may be lost. `tags` shows it already.
-    virtual void lost(const node_id& who) = 0;
+    virtual void lost(const node_id& peer_id) = 0;
     /// Gets the response to `seek`: the other nodes that may have the session.
     virtual void found(std::uint64_t number, std::vector<node_id> nodes) = 0;
 
@@ -45,9 +45,9 @@ class session_channel {
   };
   virtual ~session_channel() = default;
 
-  /// Messages of other nodes go to `to` from now on. With null, this returns when no call of the
-  /// former receiver runs any more.
-  virtual void set_sessions(receiver* to) = 0;
+  /// Messages of other nodes go to `handler` from now on. With null, this returns when no call of
+  /// the former receiver runs any more.
+  virtual void set_sessions(receiver* handler) = 0;
   /// True if the cluster has no other members.
   [[nodiscard]] virtual bool is_alone() const noexcept = 0;
   /// Which nodes own which tags. Null before the node has started.
@@ -59,11 +59,11 @@ class session_channel {
   /// Looks up which nodes have published this session, and passes them to `receiver::found`.
   virtual void seek(std::string_view group, std::string_view id, std::uint64_t number) = 0;
 
-  /// Sends a message to node `to`, after all that this thread has sent before. A node may send to
-  /// itself.
-  virtual void send_to(const node_id& to, message what) = 0;
-  /// The bytes of this channel's messages that wait for the link to node `to`.
-  [[nodiscard]] virtual std::size_t backlog_for(const node_id& to) const = 0;
+  /// Sends a message to node `target`, after all that this thread has sent before. A node may send
+  /// to itself.
+  virtual void send_to(const node_id& target, message content) = 0;
+  /// The bytes of this channel's messages that wait for the link to node `target`.
+  [[nodiscard]] virtual std::size_t backlog_for(const node_id& target) const = 0;
 };
 
 }  // namespace gossamer::cluster

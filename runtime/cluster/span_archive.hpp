@@ -33,16 +33,16 @@ class archive_state {
 
   /// True if the bytes have the fields that this version added.
   [[nodiscard]] bool since(std::uint8_t version) const { return version_ >= version; }
-  [[nodiscard]] bool failed() const { return failed_; }
+  [[nodiscard]] bool failed() const { return has_failed_; }
   /// False once any check has failed.
   bool check(bool holds) {
-    failed_ = failed_ || !holds;
-    return !failed_;
+    has_failed_ = has_failed_ || !holds;
+    return !has_failed_;
   }
 
  private:
   std::uint8_t version_;
-  bool failed_ = false;
+  bool has_failed_ = false;
 };
 
 /// Only counts bytes until `write_to`, so that a record is written once, into its own memory.
@@ -51,19 +51,19 @@ class span_writer : public cereal::OutputArchive<span_writer, cereal::AllowEmpty
  public:
   explicit span_writer(std::uint8_t version) : OutputArchive(this), archive_state(version) {}
 
-  /// Starts again at `to`, which must have space for all that follows.
-  void write_to(char* to) {
-    to_ = to;
+  /// Starts again at `output`, which must have space for all that follows.
+  void write_to(char* output) {
+    output_ = output;
     size_ = 0;
   }
   void put(const void* data, std::size_t size) {
-    if (to_ != nullptr && size != 0) std::memcpy(to_ + size_, data, size);
+    if (output_ != nullptr && size != 0) std::memcpy(output_ + size_, data, size);
     size_ += size;
   }
   [[nodiscard]] std::size_t size() const { return size_; }
 
  private:
-  char* to_ = nullptr;
+  char* output_ = nullptr;
   std::size_t size_ = 0;
 };
 
@@ -78,9 +78,9 @@ class span_reader : public cereal::InputArchive<span_reader, cereal::AllowEmptyC
   /// Takes the next `size` bytes. If fewer are left, the reader fails and the result is empty.
   std::string_view take(std::size_t size) {
     if (!check(size <= rest_.size())) return {};
-    const std::string_view taken = rest_.substr(0, size);
+    const std::string_view front = rest_.substr(0, size);
     rest_.remove_prefix(size);
-    return taken;
+    return front;
   }
   [[nodiscard]] std::size_t left() const { return rest_.size(); }
 
@@ -97,16 +97,16 @@ namespace gossamer::cluster {
 // -- integers, flags, timeouts and ids ------------------------------------------------------------
 
 template <std::integral T>
-void save(span_writer& out, const T& value) {
-  out.put(&value, sizeof value);
+void save(span_writer& writer, const T& value) {
+  writer.put(&value, sizeof value);
 }
 
 template <std::integral T>
-void load(span_reader& in, T& value) {
-  const std::string_view from = in.take(sizeof value);
-  if (from.empty()) return;
-  if (in.check(!std::same_as<T, bool> || static_cast<std::uint8_t>(from[0]) <= 1)) {
-    std::memcpy(&value, from.data(), sizeof value);
+void load(span_reader& reader, T& value) {
+  const std::string_view input = reader.take(sizeof value);
+  if (input.empty()) return;
+  if (reader.check(!std::same_as<T, bool> || static_cast<std::uint8_t>(input[0]) <= 1)) {
+    std::memcpy(&value, input.data(), sizeof value);
   }
 }
 
@@ -115,15 +115,15 @@ struct timeout_field {
   milliseconds& value;
 };
 
-inline void save(span_writer& out, const timeout_field& field) {
-  const auto kept = std::clamp(field.value, milliseconds(0), bounds::timeout_max);
-  out(static_cast<std::uint32_t>(kept.count()));
+inline void save(span_writer& writer, const timeout_field& field) {
+  const auto timeout = std::clamp(field.value, milliseconds(0), bounds::timeout_max);
+  writer(static_cast<std::uint32_t>(timeout.count()));
 }
 
-inline void load(span_reader& in, timeout_field& field) {
-  std::uint32_t plain = 0;
-  in(plain);
-  if (in.check(plain <= bounds::timeout_max.count())) field.value = milliseconds(plain);
+inline void load(span_reader& reader, timeout_field& field) {
+  std::uint32_t count = 0;
+  reader(count);
+  if (reader.check(count <= bounds::timeout_max.count())) field.value = milliseconds(count);
 }
 
 /// Microseconds of a steady clock in eight bytes.
@@ -131,28 +131,28 @@ struct time_field {
   time_point& value;
 };
 
-inline void save(span_writer& out, const time_field& field) {
+inline void save(span_writer& writer, const time_field& field) {
   using std::chrono::microseconds;
-  out(std::int64_t{std::chrono::floor<microseconds>(field.value.time_since_epoch()).count()});
+  writer(std::int64_t{std::chrono::floor<microseconds>(field.value.time_since_epoch()).count()});
 }
 
-inline void load(span_reader& in, time_field& field) {
-  std::int64_t plain = 0;
-  in(plain);
-  const std::chrono::microseconds read(plain);
-  if (in.check(-bounds::time_max <= read && read <= bounds::time_max))
-    field.value = time_point(read);
-}
-
-template <std::derived_from<short_id> Id>
-void save(span_writer& out, const Id& id) {
-  if (out.check(short_id::looks_like(id.text()))) out.put(id.text().data(), short_id::length);
+inline void load(span_reader& reader, time_field& field) {
+  std::int64_t count = 0;
+  reader(count);
+  const std::chrono::microseconds time(count);
+  if (reader.check(-bounds::time_max <= time && time <= bounds::time_max))
+    field.value = time_point(time);
 }
 
 template <std::derived_from<short_id> Id>
-void load(span_reader& in, Id& id) {
-  const auto parsed = Id::parse(in.take(short_id::length));
-  if (in.check(parsed.has_value())) id = *parsed;
+void save(span_writer& writer, const Id& id) {
+  if (writer.check(short_id::looks_like(id.text()))) writer.put(id.text().data(), short_id::length);
+}
+
+template <std::derived_from<short_id> Id>
+void load(span_reader& reader, Id& id) {
+  const auto parsed = Id::parse(reader.take(short_id::length));
+  if (reader.check(parsed.has_value())) id = *parsed;
 }
 
 // -- texts and lists ------------------------------------------------------------------------------
@@ -165,17 +165,17 @@ struct text_field {
 };
 
 template <class Text>
-void save(span_writer& out, const text_field<Text>& field) {
-  if (!out.check(field.value.size() <= field.size_max)) return;
-  out(static_cast<std::uint32_t>(field.value.size()));
-  out.put(field.value.data(), field.value.size());
+void save(span_writer& writer, const text_field<Text>& field) {
+  if (!writer.check(field.value.size() <= field.size_max)) return;
+  writer(static_cast<std::uint32_t>(field.value.size()));
+  writer.put(field.value.data(), field.value.size());
 }
 
 template <class Text>
-void load(span_reader& in, text_field<Text>& field) {
+void load(span_reader& reader, text_field<Text>& field) {
   std::uint32_t size = 0;
-  in(size);
-  if (in.check(size <= field.size_max)) field.value = Text(in.take(size));
+  reader(size);
+  if (reader.check(size <= field.size_max)) field.value = Text(reader.take(size));
 }
 
 /// `field_of(item)` is what the archive gets for an item. `item_bytes_min` is the smallest size of
@@ -189,19 +189,20 @@ struct list_field {
 };
 
 template <class Item, class FieldOf>
-void save(span_writer& out, const list_field<Item, FieldOf>& field) {
-  if (!out.check(field.items.size() <= field.count_max)) return;
-  out(static_cast<std::uint32_t>(field.items.size()));
-  for (Item& item : field.items) out(field.field_of(item));
+void save(span_writer& writer, const list_field<Item, FieldOf>& field) {
+  if (!writer.check(field.items.size() <= field.count_max)) return;
+  writer(static_cast<std::uint32_t>(field.items.size()));
+  for (Item& item : field.items) writer(field.field_of(item));
 }
 
 template <class Item, class FieldOf>
-void load(span_reader& in, list_field<Item, FieldOf>& field) {
+void load(span_reader& reader, list_field<Item, FieldOf>& field) {
   std::uint32_t count = 0;
-  in(count);
-  if (!in.check(count <= field.count_max && count <= in.left() / field.item_bytes_min)) return;
+  reader(count);
+  if (!reader.check(count <= field.count_max && count <= reader.left() / field.item_bytes_min))
+    return;
   field.items.reserve(count);
-  while (count-- != 0 && !in.failed()) in(field.field_of(field.items.emplace_back()));
+  while (count-- != 0 && !reader.failed()) reader(field.field_of(field.items.emplace_back()));
 }
 
 }  // namespace gossamer::cluster

@@ -25,14 +25,14 @@ struct clock_reading {
 
 class wall_clocks {
  public:
-  void sample(const node_id& of, std::uint64_t its_wall, time_point at);
+  void sample(const node_id& member_id, std::uint64_t member_wall, time_point steady_time);
   /// Forgets the members that have ended.
   void keep(const roster& members);
   /// O(1).
   [[nodiscard]] clock_reading read(std::uint64_t own_wall, time_point now) const;
 
   /// A wall time without the steady time of the same moment. It changes only if the clock is set.
-  [[nodiscard]] static std::int64_t base_of(std::uint64_t wall, time_point at);
+  [[nodiscard]] static std::int64_t base_of(std::uint64_t wall, time_point steady_time);
 
  private:
   std::vector<std::pair<std::int64_t, node_id>> bases_;  // ascending

@@ -30,13 +30,13 @@ class watched_rooms {
   static constexpr duration interval = milliseconds(100);
   static constexpr std::size_t rooms_max = 16'384;
 
-  void hear(const room_watched& what, time_point now);
+  void hear(const room_watched& watch, time_point now);
   [[nodiscard]] bool empty() const { return rooms_.empty(); }
 
   struct change {
     std::string nsp;
     std::string room;
-    std::int32_t by = 0;
+    std::int32_t delta = 0;
   };
   using size_function = std::function<std::size_t(const std::string& nsp, const std::string& room)>;
   /// What has changed since the last call, by `size_of` and by rooms that nobody watches any more.
@@ -45,7 +45,7 @@ class watched_rooms {
  private:
   struct state {
     time_point until;
-    std::size_t told = 0;
+    std::size_t reported_size = 0;
   };
   std::map<std::pair<std::string, std::string>, state> rooms_;  // by namespace and name
 };

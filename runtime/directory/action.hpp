@@ -53,7 +53,7 @@ enum class notice_kind : std::uint8_t {
 
 struct notice {
   notice_kind kind;
-  node_id about;
+  node_id peer_id;
 };
 
 struct actions {

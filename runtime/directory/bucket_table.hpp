@@ -35,43 +35,45 @@ class bucket_table {
     return const_cast<Value*>(std::as_const(*this).find(key));
   }
   [[nodiscard]] const Value* find(std::uint64_t key) const {
-    const bucket& b = buckets_[bucket_of(key)];
-    if (b.size == 0) return nullptr;
-    for (std::uint32_t i = b.home(key);; i = b.after(i)) {
-      if (b.entries[i].key == key) return &b.entries[i].value;
-      if (b.entries[i].key == 0) return nullptr;
+    const bucket& table = buckets_[bucket_of(key)];
+    if (table.size == 0) return nullptr;
+    for (std::uint32_t i = table.home(key);; i = table.after(i)) {
+      if (table.entries[i].key == key) return &table.entries[i].value;
+      if (table.entries[i].key == 0) return nullptr;
     }
   }
 
   /// The value for `key`, which is created if there is none.
   Value& insert(std::uint64_t key) {
     GOSSAMER_CHECK(key != 0);
-    if (Value* known = find(key)) return *known;
-    bucket& b = buckets_[bucket_of(key)];
-    if (5ULL * (b.size + 1) > 4ULL * b.capacity) resize(b, b.capacity + b.capacity * 7 / 20 + 4);
+    if (Value* existing = find(key)) return *existing;
+    bucket& table = buckets_[bucket_of(key)];
+    if (5ULL * (table.size + 1) > 4ULL * table.capacity)
+      resize(table, table.capacity + table.capacity * 7 / 20 + 4);
     ++size_;
-    return b.place(key).value;
+    return table.place(key).value;
   }
 
   void erase(std::uint64_t key) {
-    bucket& b = buckets_[bucket_of(key)];
-    if (b.size == 0) return;
-    std::uint32_t i = b.home(key);
-    for (; b.entries[i].key != key; i = b.after(i)) {
-      if (b.entries[i].key == 0) return;
+    bucket& table = buckets_[bucket_of(key)];
+    if (table.size == 0) return;
+    std::uint32_t i = table.home(key);
+    for (; table.entries[i].key != key; i = table.after(i)) {
+      if (table.entries[i].key == 0) return;
     }
-    b.close_gap(i);
-    --b.size;
+    table.close_gap(i);
+    --table.size;
     --size_;
-    if (4ULL * b.size < b.capacity) resize(b, b.size == 0 ? 0 : b.size * 3 / 2 + 4);
+    if (4ULL * table.size < table.capacity)
+      resize(table, table.size == 0 ? 0 : table.size * 3 / 2 + 4);
   }
 
   /// Calls `visit(key, value&)` for all entries of one bucket. It must not insert or erase.
   template <class Visit>
   void for_each(std::size_t bucket_number, Visit&& visit) const {
-    const bucket& b = buckets_[bucket_number];
-    for (std::uint32_t i = 0; i < b.capacity; ++i) {
-      if (b.entries[i].key != 0) visit(b.entries[i].key, b.entries[i].value);
+    const bucket& table = buckets_[bucket_number];
+    for (std::uint32_t i = 0; i < table.capacity; ++i) {
+      if (table.entries[i].key != 0) visit(table.entries[i].key, table.entries[i].value);
     }
   }
 
@@ -79,17 +81,17 @@ class bucket_table {
   /// false.
   template <class Keep>
   void retain(std::size_t bucket_number, Keep&& keep) {
-    bucket& b = buckets_[bucket_number];
-    bucket kept;
-    for (std::uint32_t i = 0; i < b.capacity; ++i) {
-      entry& e = b.entries[i];
-      if (e.key != 0 && !keep(e.key, e.value)) e.key = 0;
-      if (e.key != 0) ++kept.size;
+    bucket& table = buckets_[bucket_number];
+    bucket survivors;
+    for (std::uint32_t i = 0; i < table.capacity; ++i) {
+      entry& item = table.entries[i];
+      if (item.key != 0 && !keep(item.key, item.value)) item.key = 0;
+      if (item.key != 0) ++survivors.size;
     }
-    if (kept.size == b.size) return;
-    size_ -= b.size - kept.size;
-    b.size = kept.size;
-    resize(b, b.size == 0 ? 0 : b.size * 3 / 2 + 4);
+    if (survivors.size == table.size) return;
+    size_ -= table.size - survivors.size;
+    table.size = survivors.size;
+    resize(table, table.size == 0 ? 0 : table.size * 3 / 2 + 4);
   }
 
  private:
@@ -119,9 +121,10 @@ class bucket_table {
     /// Moves later entries back into `gap` where their hash allows it.
     void close_gap(std::uint32_t gap) {
       for (std::uint32_t i = after(gap); entries[i].key != 0; i = after(i)) {
-        const std::uint32_t wanted = home(entries[i].key);
-        const bool between = gap < i ? gap < wanted && wanted <= i : gap < wanted || wanted <= i;
-        if (between) continue;
+        const std::uint32_t home_index = home(entries[i].key);
+        const bool is_between =
+            gap < i ? gap < home_index && home_index <= i : gap < home_index || home_index <= i;
+        if (is_between) continue;
         entries[gap] = std::move(entries[i]);
         gap = i;
       }
@@ -129,15 +132,15 @@ class bucket_table {
     }
   };
 
-  static void resize(bucket& b, std::uint32_t capacity) {
+  static void resize(bucket& table, std::uint32_t capacity) {
     bucket larger;
     larger.capacity = capacity;
     if (capacity != 0) larger.entries = std::make_unique<entry[]>(capacity);
-    for (std::uint32_t i = 0; i < b.capacity; ++i) {
-      if (b.entries[i].key == 0) continue;
-      larger.place(b.entries[i].key).value = std::move(b.entries[i].value);
+    for (std::uint32_t i = 0; i < table.capacity; ++i) {
+      if (table.entries[i].key == 0) continue;
+      larger.place(table.entries[i].key).value = std::move(table.entries[i].value);
     }
-    b = std::move(larger);
+    table = std::move(larger);
   }
 
   bucket buckets_[bucket_count];

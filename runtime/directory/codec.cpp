@@ -29,207 +29,210 @@ constexpr unsigned hash_bytes = 8;
 /// In the section of its bucket, a room's hash omits the first byte, which is the bucket's number.
 constexpr unsigned short_hash_bytes = 7;
 
-std::string begin(type t) {
-  std::string out;
-  put_u8(out, version_max);
-  put_u8(out, static_cast<std::uint8_t>(t));
-  return out;
+std::string begin(type message_type) {
+  std::string output;
+  put_u8(output, version_max);
+  put_u8(output, static_cast<std::uint8_t>(message_type));
+  return output;
 }
 
-void put_op(std::string& out, const op& o) {
-  put_u8(out, static_cast<std::uint8_t>(o.kind));
-  put_fixed(out, o.key, hash_bytes);
-  if (o.kind == op_kind::count) put_varint(out, o.value);
+void put_op(std::string& output, const op& change) {
+  put_u8(output, static_cast<std::uint8_t>(change.kind));
+  put_fixed(output, change.key, hash_bytes);
+  if (change.kind == op_kind::count) put_varint(output, change.value);
 }
 
 /// Fails the reader for key 0, which is never used, and for unknown kinds.
-op take_op(reader& in) {
-  const std::uint8_t kind = in.u8();
-  op o{in.fixed(hash_bytes), 0, static_cast<op_kind>(kind)};
-  if (kind < 1 || kind > 5 || o.key == 0) in.fail();
-  if (o.kind == op_kind::count) o.value = static_cast<std::uint32_t>(in.varint(number32_max));
-  return o;
+op take_op(reader& input) {
+  const std::uint8_t kind = input.u8();
+  op change{input.fixed(hash_bytes), 0, static_cast<op_kind>(kind)};
+  if (kind < 1 || kind > 5 || change.key == 0) input.fail();
+  if (change.kind == op_kind::count)
+    change.value = static_cast<std::uint32_t>(input.varint(number32_max));
+  return change;
 }
 
-std::uint32_t take_u32(reader& in) {
-  return static_cast<std::uint32_t>(in.fixed(4));
+std::uint32_t take_u32(reader& input) {
+  return static_cast<std::uint32_t>(input.fixed(4));
 }
 
 // The message `update`: changes of the rooms and counts of one node.
 
-std::string encoded(const update& m) {
-  std::string out = begin(type::update);
-  put_fixed(out, m.epoch, 8);
-  put_fixed(out, m.round, 4);
-  put_varint(out, m.first);
-  put_u8(out, (m.more ? flag_more : 0) | (m.ask ? flag_ask : 0));
-  put_varint(out, m.ops.size());
-  for (const op& o : m.ops) put_op(out, o);
-  return out;
+std::string encoded(const update& content) {
+  std::string output = begin(type::update);
+  put_fixed(output, content.epoch, 8);
+  put_fixed(output, content.round, 4);
+  put_varint(output, content.first);
+  put_u8(output, (content.more ? flag_more : 0) | (content.ask ? flag_ask : 0));
+  put_varint(output, content.ops.size());
+  for (const op& change : content.ops) put_op(output, change);
+  return output;
 }
 
-update take_update(reader& in) {
-  update m{in.fixed(8), take_u32(in), in.varint(sequence_max), false, false, {}};
-  if (m.first == 0) in.fail();
-  const std::uint8_t flags = in.u8();
-  m.more = (flags & flag_more) != 0;
-  m.ask = (flags & flag_ask) != 0;
-  const std::size_t count = in.varint(update_ops_max);
-  if (count > in.left() / (1 + hash_bytes)) in.fail();
-  if (in.failed()) return m;
-  m.ops.reserve(count);
-  for (std::size_t i = 0; i < count && !in.failed(); ++i) m.ops.push_back(take_op(in));
-  return m;
+update take_update(reader& input) {
+  update content{input.fixed(8), take_u32(input), input.varint(sequence_max), false, false, {}};
+  if (content.first == 0) input.fail();
+  const std::uint8_t flags = input.u8();
+  content.more = (flags & flag_more) != 0;
+  content.ask = (flags & flag_ask) != 0;
+  const std::size_t count = input.varint(update_ops_max);
+  if (count > input.left() / (1 + hash_bytes)) input.fail();
+  if (input.failed()) return content;
+  content.ops.reserve(count);
+  for (std::size_t i = 0; i < count && !input.failed(); ++i) content.ops.push_back(take_op(input));
+  return content;
 }
 
 // The message `part`: a piece of a sync, with the sections of some buckets.
 
-void put_section(std::string& out, const section& s) {
-  put_varint(out, s.bucket);
-  put_u8(out, s.fresh ? flag_fresh : 0);
-  put_varint(out, s.ops.size());
-  for (const op& o : s.ops) {
-    if (s.bucket == extras_bucket) {
-      put_op(out, o);
+void put_section(std::string& output, const section& bucket_section) {
+  put_varint(output, bucket_section.bucket);
+  put_u8(output, bucket_section.fresh ? flag_fresh : 0);
+  put_varint(output, bucket_section.ops.size());
+  for (const op& change : bucket_section.ops) {
+    if (bucket_section.bucket == extras_bucket) {
+      put_op(output, change);
     } else {
-      put_fixed(out, o.key, short_hash_bytes);
+      put_fixed(output, change.key, short_hash_bytes);
     }
   }
 }
 
 /// The extras bucket may only hold counts.
-op take_extra(reader& in) {
-  const op o = take_op(in);
-  if (o.kind != op_kind::count || o.value == 0) in.fail();
-  return o;
+op take_extra(reader& input) {
+  const op change = take_op(input);
+  if (change.kind != op_kind::count || change.value == 0) input.fail();
+  return change;
 }
 
-section take_section(reader& in) {
-  section s{static_cast<std::uint32_t>(in.varint(extras_bucket)), (in.u8() & flag_fresh) != 0, {}};
-  const bool extras = s.bucket == extras_bucket;
-  const std::size_t count = in.varint(frame_bytes_max);
-  if (count > in.left() / (extras ? 1 + hash_bytes : short_hash_bytes)) in.fail();
-  if (in.failed()) return s;
-  s.ops.reserve(count);
-  for (std::size_t i = 0; i < count && !in.failed(); ++i) {
+section take_section(reader& input) {
+  section bucket_section{
+      static_cast<std::uint32_t>(input.varint(extras_bucket)), (input.u8() & flag_fresh) != 0, {}};
+  const bool extras = bucket_section.bucket == extras_bucket;
+  const std::size_t count = input.varint(frame_bytes_max);
+  if (count > input.left() / (extras ? 1 + hash_bytes : short_hash_bytes)) input.fail();
+  if (input.failed()) return bucket_section;
+  bucket_section.ops.reserve(count);
+  for (std::size_t i = 0; i < count && !input.failed(); ++i) {
     if (extras) {
-      s.ops.push_back(take_extra(in));
+      bucket_section.ops.push_back(take_extra(input));
       continue;
     }
-    const std::uint64_t top = static_cast<std::uint64_t>(s.bucket) << 56U;
-    s.ops.push_back({top | in.fixed(short_hash_bytes), 0, op_kind::room_on});
-    if (s.ops.back().key == 0) in.fail();
+    const std::uint64_t top = static_cast<std::uint64_t>(bucket_section.bucket) << 56U;
+    bucket_section.ops.push_back({top | input.fixed(short_hash_bytes), 0, op_kind::room_on});
+    if (bucket_section.ops.back().key == 0) input.fail();
   }
-  return s;
+  return bucket_section;
 }
 
-std::string encoded(const part& m) {
-  std::string out = begin(type::part);
-  put_fixed(out, m.epoch, 8);
-  put_fixed(out, m.round, 4);
-  put_varint(out, m.index);
-  put_varint(out, m.seq);
-  put_u8(out, m.last ? flag_last : 0);
-  put_varint(out, m.sections.size());
-  for (const section& s : m.sections) put_section(out, s);
-  return out;
+std::string encoded(const part& content) {
+  std::string output = begin(type::part);
+  put_fixed(output, content.epoch, 8);
+  put_fixed(output, content.round, 4);
+  put_varint(output, content.index);
+  put_varint(output, content.seq);
+  put_u8(output, content.last ? flag_last : 0);
+  put_varint(output, content.sections.size());
+  for (const section& bucket_section : content.sections) put_section(output, bucket_section);
+  return output;
 }
 
-part take_part(reader& in) {
-  part m{in.fixed(8),
-         take_u32(in),
-         static_cast<std::uint32_t>(in.varint(number32_max)),
-         in.varint(sequence_max),
-         false,
-         {}};
-  m.last = (in.u8() & flag_last) != 0;
-  const std::size_t count = in.varint(digest_count);
-  for (std::size_t i = 0; i < count && !in.failed(); ++i) m.sections.push_back(take_section(in));
-  return m;
+part take_part(reader& input) {
+  part content{input.fixed(8),
+               take_u32(input),
+               static_cast<std::uint32_t>(input.varint(number32_max)),
+               input.varint(sequence_max),
+               false,
+               {}};
+  content.last = (input.u8() & flag_last) != 0;
+  const std::size_t count = input.varint(digest_count);
+  for (std::size_t i = 0; i < count && !input.failed(); ++i)
+    content.sections.push_back(take_section(input));
+  return content;
 }
 
 // digest, want, ack
 
-std::string encoded(const digest& m) {
-  std::string out = begin(type::digest);
-  put_fixed(out, m.epoch, 8);
-  put_varint(out, m.seq);
-  put_fixed(out, m.root, 8);
-  return out;
+std::string encoded(const digest& content) {
+  std::string output = begin(type::digest);
+  put_fixed(output, content.epoch, 8);
+  put_varint(output, content.seq);
+  put_fixed(output, content.root, 8);
+  return output;
 }
 
-digest take_digest(reader& in) {
-  return {in.fixed(8), in.varint(sequence_max), in.fixed(8)};
+digest take_digest(reader& input) {
+  return {input.fixed(8), input.varint(sequence_max), input.fixed(8)};
 }
 
-std::string encoded(const change_request& m) {
-  std::string out = begin(type::want);
-  put_fixed(out, m.epoch, 8);
-  put_fixed(out, m.round, 4);
-  put_varint(out, m.seq);
-  put_u8(out, (m.damaged ? flag_damaged : 0) | (m.digests ? flag_digests : 0));
-  if (!m.digests) return out;
-  for (const std::uint64_t d : *m.digests) put_fixed(out, d, 8);
-  return out;
+std::string encoded(const change_request& content) {
+  std::string output = begin(type::want);
+  put_fixed(output, content.epoch, 8);
+  put_fixed(output, content.round, 4);
+  put_varint(output, content.seq);
+  put_u8(output, (content.damaged ? flag_damaged : 0) | (content.digests ? flag_digests : 0));
+  if (!content.digests) return output;
+  for (const std::uint64_t bucket_digest : *content.digests) put_fixed(output, bucket_digest, 8);
+  return output;
 }
 
-change_request take_change_request(reader& in) {
-  change_request m{in.fixed(8), take_u32(in), in.varint(sequence_max), false, {}};
-  const std::uint8_t flags = in.u8();
-  m.damaged = (flags & flag_damaged) != 0;
-  if ((flags & flag_digests) == 0) return m;
-  m.digests.emplace();
-  for (std::uint64_t& d : *m.digests) d = in.fixed(8);
-  return m;
+change_request take_change_request(reader& input) {
+  change_request content{input.fixed(8), take_u32(input), input.varint(sequence_max), false, {}};
+  const std::uint8_t flags = input.u8();
+  content.damaged = (flags & flag_damaged) != 0;
+  if ((flags & flag_digests) == 0) return content;
+  content.digests.emplace();
+  for (std::uint64_t& bucket_digest : *content.digests) bucket_digest = input.fixed(8);
+  return content;
 }
 
-std::string encoded(const ack& m) {
-  std::string out = begin(type::ack);
-  put_fixed(out, m.epoch, 8);
-  put_varint(out, m.seq);
-  put_fixed(out, m.round, 4);
-  put_varint(out, m.parts);
-  return out;
+std::string encoded(const ack& content) {
+  std::string output = begin(type::ack);
+  put_fixed(output, content.epoch, 8);
+  put_varint(output, content.seq);
+  put_fixed(output, content.round, 4);
+  put_varint(output, content.parts);
+  return output;
 }
 
-ack take_ack(reader& in) {
-  return {in.fixed(8), in.varint(sequence_max), take_u32(in),
-          static_cast<std::uint32_t>(in.varint(number32_max))};
+ack take_ack(reader& input) {
+  return {input.fixed(8), input.varint(sequence_max), take_u32(input),
+          static_cast<std::uint32_t>(input.varint(number32_max))};
 }
 
-result<message> take_body(std::uint8_t t, reader& in) {
-  switch (static_cast<type>(t)) {
-    case type::update: return message(take_update(in));
-    case type::part: return message(take_part(in));
-    case type::digest: return message(take_digest(in));
-    case type::want: return message(take_change_request(in));
-    case type::ack: return message(take_ack(in));
+result<message> take_body(std::uint8_t message_type, reader& input) {
+  switch (static_cast<type>(message_type)) {
+    case type::update: return message(take_update(input));
+    case type::part: return message(take_part(input));
+    case type::digest: return message(take_digest(input));
+    case type::want: return message(take_change_request(input));
+    case type::ack: return message(take_ack(input));
   }
   return errc::unknown_type;
 }
 
 }  // namespace
 
-std::string encode(const message& m) {
-  return std::visit([](const auto& known) { return encoded(known); }, m);
+std::string encode(const message& content) {
+  return std::visit([](const auto& body) { return encoded(body); }, content);
 }
 
 result<message> decode(std::string_view frame) {
   if (frame.size() > frame_bytes_max) return errc::too_large;
-  reader in(frame);
-  const std::uint8_t version = in.u8();
-  if (in.failed()) return errc::malformed;
+  reader input(frame);
+  const std::uint8_t version = input.u8();
+  if (input.failed()) return errc::malformed;
   if (version < version_min || version > version_max) return errc::wrong_version;
-  const std::uint8_t t = in.u8();
-  if (in.failed()) return errc::malformed;
-  result<message> m = take_body(t, in);
-  if (m && in.failed()) return errc::malformed;
-  return m;
+  const std::uint8_t message_type = input.u8();
+  if (input.failed()) return errc::malformed;
+  result<message> content = take_body(message_type, input);
+  if (content && input.failed()) return errc::malformed;
+  return content;
 }
 
-std::size_t encoded_bytes(const op& o, std::uint32_t bucket) {
+std::size_t encoded_bytes(const op& change, std::uint32_t bucket) {
   if (bucket != extras_bucket) return short_hash_bytes;
-  return 1 + hash_bytes + (o.kind == op_kind::count ? 5 : 0);
+  return 1 + hash_bytes + (change.kind == op_kind::count ? 5 : 0);
 }
 
 }  // namespace gossamer::directory

@@ -22,10 +22,10 @@ inline constexpr std::size_t update_ops_max = 4096;
 inline constexpr std::uint8_t version_min = 1;
 inline constexpr std::uint8_t version_max = 1;
 
-[[nodiscard]] std::string encode(const message& m);
+[[nodiscard]] std::string encode(const message& content);
 [[nodiscard]] result<message> decode(std::string_view frame);
 
 /// The size of one change in a section, which is needed to fill a part up to its limit.
-[[nodiscard]] std::size_t encoded_bytes(const op& o, std::uint32_t bucket);
+[[nodiscard]] std::size_t encoded_bytes(const op& change, std::uint32_t bucket);
 
 }  // namespace gossamer::directory

@@ -15,10 +15,10 @@ inline constexpr std::size_t extras_bucket = bucket_count;
 inline constexpr std::size_t digest_count = bucket_count + 1;
 
 /// splitmix64's finisher.
-[[nodiscard]] inline std::uint64_t mixed(std::uint64_t x) {
-  x = (x ^ (x >> 30U)) * 0xbf58476d1ce4e5b9U;
-  x = (x ^ (x >> 27U)) * 0x94d049bb133111ebU;
-  return x ^ (x >> 31U);
+[[nodiscard]] inline std::uint64_t mixed(std::uint64_t bits) {
+  bits = (bits ^ (bits >> 30U)) * 0xbf58476d1ce4e5b9U;
+  bits = (bits ^ (bits >> 27U)) * 0x94d049bb133111ebU;
+  return bits ^ (bits >> 31U);
 }
 
 class bucket_digests {
@@ -26,22 +26,22 @@ class bucket_digests {
   using numbers = std::array<std::uint64_t, digest_count>;
 
   /// Call it when a room is added or removed.
-  void toggle_room(std::uint64_t hash) { of_[bucket_of(hash)] ^= hash; }
+  void toggle_room(std::uint64_t hash) { by_bucket_[bucket_of(hash)] ^= hash; }
   void toggle_count(std::uint64_t key, std::uint32_t value) {
-    of_[extras_bucket] ^= mixed(key ^ mixed(value));
+    by_bucket_[extras_bucket] ^= mixed(key ^ mixed(value));
   }
-  void clear(std::size_t bucket) { of_[bucket] = 0; }
+  void clear(std::size_t bucket) { by_bucket_[bucket] = 0; }
 
-  [[nodiscard]] const numbers& all() const { return of_; }
+  [[nodiscard]] const numbers& all() const { return by_bucket_; }
   [[nodiscard]] std::uint64_t root() const {
     std::uint64_t sum = 0;
-    for (const std::uint64_t d : of_) sum = mixed(sum ^ d) + 0x9e3779b97f4a7c15U;
+    for (const std::uint64_t d : by_bucket_) sum = mixed(sum ^ d) + 0x9e3779b97f4a7c15U;
     return sum;
   }
   bool operator==(const bucket_digests&) const = default;
 
  private:
-  numbers of_{};
+  numbers by_bucket_{};
 };
 
 }  // namespace gossamer::directory

@@ -8,8 +8,8 @@ namespace gossamer::directory {
 
 namespace {
 
-std::string_view text_of(errc e) {
-  switch (e) {
+std::string_view text_of(errc error) {
+  switch (error) {
     case errc::malformed: return "malformed directory message";
     case errc::too_large: return "directory message with too many bytes";
     case errc::wrong_version: return "unknown version of the directory protocol";

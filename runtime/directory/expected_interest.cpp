@@ -5,21 +5,21 @@
 
 namespace gossamer::directory {
 
-void expected_interest::expect(time_point now, const node_id& who, std::uint64_t room) {
+void expected_interest::expect(time_point now, const node_id& peer_id, std::uint64_t room) {
   expire(now);
   const time_point until = now + lasts_;
   if (order_.size() >= max_) {
-    everything_[who] = until;
+    everything_[peer_id] = until;
     return;
   }
-  order_.push_back({until, room, who});
-  std::vector<expectation>& there = rooms_[room];
-  const auto known =
-      std::find_if(there.begin(), there.end(), [&](const expectation& e) { return e.who == who; });
-  if (known == there.end()) {
-    there.push_back({who, until});
+  order_.push_back({until, room, peer_id});
+  std::vector<expectation>& expectations = rooms_[room];
+  const auto entry = std::find_if(expectations.begin(), expectations.end(),
+                                  [&](const expectation& e) { return e.peer_id == peer_id; });
+  if (entry == expectations.end()) {
+    expectations.push_back({peer_id, until});
   } else {
-    known->until = until;
+    entry->until = until;
   }
 }
 
@@ -34,22 +34,22 @@ void expected_interest::expire(time_point now) {
   std::erase_if(everything_, [now](const auto& e) { return e.second <= now; });
 }
 
-void expected_interest::forget(const node_id& who) {
-  everything_.erase(who);
-  std::erase_if(order_, [&](const end& e) { return e.who == who; });
+void expected_interest::forget(const node_id& peer_id) {
+  everything_.erase(peer_id);
+  std::erase_if(order_, [&](const end& e) { return e.peer_id == peer_id; });
   for (auto room = rooms_.begin(); room != rooms_.end();) {
-    std::erase_if(room->second, [&](const expectation& e) { return e.who == who; });
+    std::erase_if(room->second, [&](const expectation& e) { return e.peer_id == peer_id; });
     room = room->second.empty() ? rooms_.erase(room) : std::next(room);
   }
 }
 
-void expected_interest::who(std::span<const room_key> rooms,
-                            const std::function<void(const node_id&)>& visit) const {
+void expected_interest::for_each_node(std::span<const room_key> rooms,
+                                      const std::function<void(const node_id&)>& visit) const {
   for (const auto& [id, until] : everything_) visit(id);
   for (const room_key& room : rooms) {
     const auto found = rooms_.find(room.hash);
     if (found == rooms_.end()) continue;
-    for (const expectation& e : found->second) visit(e.who);
+    for (const expectation& entry : found->second) visit(entry.peer_id);
   }
 }
 

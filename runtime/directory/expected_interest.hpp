@@ -31,26 +31,27 @@ class expected_interest {
   expected_interest(duration lasts, std::size_t expectations_max)
       : lasts_(lasts), max_(expectations_max) {}
 
-  void expect(time_point now, const node_id& who, std::uint64_t room);
+  void expect(time_point now, const node_id& peer_id, std::uint64_t room);
   void expire(time_point now);
   /// Call it when this boot has gone for good.
-  void forget(const node_id& who);
+  void forget(const node_id& peer_id);
 
   /// Calls `visit` for each node that is expected in any of `rooms`, perhaps more than once.
-  void who(std::span<const room_key> rooms, const std::function<void(const node_id&)>& visit) const;
+  void for_each_node(std::span<const room_key> rooms,
+                     const std::function<void(const node_id&)>& visit) const;
   [[nodiscard]] bool empty() const { return order_.empty() && everything_.empty(); }
   [[nodiscard]] std::size_t size() const { return order_.size(); }
   [[nodiscard]] time_point next_expiry() const;
 
  private:
   struct expectation {
-    node_id who;
+    node_id peer_id;
     time_point until;
   };
   struct end {
     time_point until;
     std::uint64_t room;
-    node_id who;
+    node_id peer_id;
   };
 
   duration lasts_;

@@ -8,11 +8,12 @@ namespace gossamer::directory {
 
 /// The text begins with the size of the first part, so that different pairs never give the same
 /// text.
-std::uint64_t key_maker::make(kind k, std::string_view first, std::string_view second) const {
+std::uint64_t key_maker::make(kind key_kind, std::string_view first,
+                              std::string_view second) const {
   constexpr std::size_t head_bytes = 5;
   boost::container::small_vector<char, 256> text(head_bytes + first.size() + second.size(),
                                                  boost::container::default_init);
-  text[0] = static_cast<char>(k);
+  text[0] = static_cast<char>(key_kind);
   for (std::size_t i = 1; i < head_bytes; ++i)
     text[i] = static_cast<char>((first.size() >> (8 * (i - 1))) & 0xffU);
   first.copy(text.data() + head_bytes, first.size());
@@ -22,16 +23,16 @@ std::uint64_t key_maker::make(kind k, std::string_view first, std::string_view s
 }
 
 room_key key_maker::room(std::string_view nsp, std::string_view name) const {
-  room_key made{make(kind::room, nsp, name), {}};
-  if (const auto id = socket_id::parse(name)) made.hint = id->tag();
-  return made;
+  room_key key{make(kind::room, nsp, name), {}};
+  if (const auto id = socket_id::parse(name)) key.hint = id->tag();
+  return key;
 }
 
 std::uint64_t key_maker::nsp(std::string_view name) const {
   return make(kind::nsp, name, {});
 }
-std::uint64_t key_maker::total(std::string_view what) const {
-  return make(kind::total, what, {});
+std::uint64_t key_maker::total(std::string_view name) const {
+  return make(kind::total, name, {});
 }
 
 }  // namespace gossamer::directory

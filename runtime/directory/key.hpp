@@ -33,11 +33,12 @@ class key_maker {
   /// The key of a node's interest in a namespace, and of the count of its sockets there.
   [[nodiscard]] std::uint64_t nsp(std::string_view name) const;
   /// The key of a count that is summed over the whole cluster, such as the number of all sockets.
-  [[nodiscard]] std::uint64_t total(std::string_view what) const;
+  [[nodiscard]] std::uint64_t total(std::string_view name) const;
 
  private:
   enum class kind : char { room = 'r', nsp = 'n', total = 't' };
-  [[nodiscard]] std::uint64_t make(kind k, std::string_view first, std::string_view second) const;
+  [[nodiscard]] std::uint64_t make(kind key_kind, std::string_view first,
+                                   std::string_view second) const;
 
   key_secret secret_;
 };

@@ -4,31 +4,32 @@
 
 namespace gossamer::directory {
 
-void local_interest::mark(std::uint64_t hash, room& r) {
-  if (r.dirty) return;
-  r.dirty = true;
+void local_interest::mark(std::uint64_t hash, room& state) {
+  if (state.dirty) return;
+  state.dirty = true;
   dirty_.push_back(hash);
 }
 
-void local_interest::forget_if_unused(std::uint64_t hash, const room& r) {
-  if (r.members == 0 && !r.published && !r.dirty && !r.lingering) rooms_.erase(hash);
+void local_interest::forget_if_unused(std::uint64_t hash, const room& state) {
+  if (state.members == 0 && !state.published && !state.dirty && !state.lingering)
+    rooms_.erase(hash);
 }
 
 void local_interest::join(std::uint64_t hash) {
-  room& r = rooms_.insert(hash);
-  ++r.members;
-  if (!r.published) mark(hash, r);
+  room& state = rooms_.insert(hash);
+  ++state.members;
+  if (!state.published) mark(hash, state);
 }
 
 void local_interest::leave(std::uint64_t hash, time_point now) {
-  room* r = rooms_.find(hash);
-  GOSSAMER_CHECK(r != nullptr && r->members > 0);
-  --r->members;
+  room* state = rooms_.find(hash);
+  GOSSAMER_CHECK(state != nullptr && state->members > 0);
+  --state->members;
   // Only a published room lingers.
-  if (r->members > 0 || !r->published) return;
-  r->left_at = stamp(now);
-  if (r->lingering) return;
-  r->lingering = true;
+  if (state->members > 0 || !state->published) return;
+  state->left_at = stamp(now);
+  if (state->lingering) return;
+  state->lingering = true;
   lingering_.push_back({now + hysteresis_, hash});
 }
 
@@ -38,35 +39,35 @@ void local_interest::expire(time_point now) {
   while (!lingering_.empty() && lingering_.front().due <= now) {
     const std::uint64_t hash = lingering_.front().hash;
     lingering_.pop_front();
-    room* r = rooms_.find(hash);
-    GOSSAMER_CHECK(r != nullptr && r->lingering);
-    const milliseconds since(stamp(now) - r->left_at);
-    if (r->members == 0 && since < hysteresis_) {
+    room* state = rooms_.find(hash);
+    GOSSAMER_CHECK(state != nullptr && state->lingering);
+    const milliseconds since(stamp(now) - state->left_at);
+    if (state->members == 0 && since < hysteresis_) {
       lingering_.push_back({now + hysteresis_ - since, hash});
       continue;
     }
-    r->lingering = false;
-    if (r->members == 0) mark(hash, *r);
+    state->lingering = false;
+    if (state->members == 0) mark(hash, *state);
   }
 }
 
 bool local_interest::has_members(std::uint64_t hash) const {
-  const room* r = rooms_.find(hash);
-  return r != nullptr && r->members > 0;
+  const room* state = rooms_.find(hash);
+  return state != nullptr && state->members > 0;
 }
 
 bool local_interest::published(std::uint64_t hash) const {
-  const room* r = rooms_.find(hash);
-  return r != nullptr && r->published;
+  const room* state = rooms_.find(hash);
+  return state != nullptr && state->published;
 }
 
 std::vector<std::uint64_t> local_interest::published_in(std::size_t bucket) const {
-  std::vector<std::uint64_t> found;
-  found.reserve(rooms_.size(bucket));
-  rooms_.for_each(bucket, [&](std::uint64_t hash, const room& r) {
-    if (r.published) found.push_back(hash);
+  std::vector<std::uint64_t> hashes;
+  hashes.reserve(rooms_.size(bucket));
+  rooms_.for_each(bucket, [&](std::uint64_t hash, const room& state) {
+    if (state.published) hashes.push_back(hash);
   });
-  return found;
+  return hashes;
 }
 
 }  // namespace gossamer::directory

@@ -40,15 +40,15 @@ class local_interest {
   template <class Publish>
   void flush(bucket_digests& digests, Publish&& publish) {
     for (const std::uint64_t hash : dirty_) {
-      room* r = rooms_.find(hash);
-      if (r == nullptr) continue;
-      r->dirty = false;
-      if (wanted(*r) != r->published) {
-        r->published = !r->published;
+      room* state = rooms_.find(hash);
+      if (state == nullptr) continue;
+      state->dirty = false;
+      if (is_wanted(*state) != state->published) {
+        state->published = !state->published;
         digests.toggle_room(hash);
-        publish(op{hash, 0, r->published ? op_kind::room_on : op_kind::room_off});
+        publish(op{hash, 0, state->published ? op_kind::room_on : op_kind::room_off});
       }
-      forget_if_unused(hash, *r);
+      forget_if_unused(hash, *state);
     }
     dirty_.clear();
   }
@@ -71,14 +71,14 @@ class local_interest {
     std::uint64_t hash;
   };
 
-  [[nodiscard]] static bool wanted(const room& r) {
-    return r.members > 0 || (r.published && r.lingering);
+  [[nodiscard]] static bool is_wanted(const room& state) {
+    return state.members > 0 || (state.published && state.lingering);
   }
   [[nodiscard]] std::uint32_t stamp(time_point now) const {
     return static_cast<std::uint32_t>((now - began_) / milliseconds(1));
   }
-  void mark(std::uint64_t hash, room& r);
-  void forget_if_unused(std::uint64_t hash, const room& r);
+  void mark(std::uint64_t hash, room& state);
+  void forget_if_unused(std::uint64_t hash, const room& state);
 
   duration hysteresis_;
   time_point began_;

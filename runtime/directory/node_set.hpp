@@ -19,9 +19,9 @@ class node_set {
   }
 
   [[nodiscard]] static node_set only(std::size_t slot) {
-    node_set made;
-    made.add(slot);
-    return made;
+    node_set nodes;
+    nodes.add(slot);
+    return nodes;
   }
 
   bool operator==(const node_set&) const = default;

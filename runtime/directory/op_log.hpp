@@ -28,10 +28,10 @@ class op_log {
   [[nodiscard]] bool reaches_back_to(std::uint64_t seq) const {
     return seq >= forgotten_ && seq <= head();
   }
-  [[nodiscard]] const op& at(std::uint64_t seq) const { return ops_[seq - forgotten_ - 1].what; }
+  [[nodiscard]] const op& at(std::uint64_t seq) const { return ops_[seq - forgotten_ - 1].change; }
   /// When the change was published.
   [[nodiscard]] time_point time_of(std::uint64_t seq) const {
-    return ops_[seq - forgotten_ - 1].at;
+    return ops_[seq - forgotten_ - 1].published_at;
   }
 
   /// The number of the last change that has added this room, or 0 if it is not here.
@@ -44,15 +44,15 @@ class op_log {
   [[nodiscard]] std::uint64_t last_join() const { return last_join_; }
   /// The same among the changes that were published by that time, or 0 if none of them is here.
   [[nodiscard]] std::uint64_t last_join_by(time_point until) const {
-    const auto later = std::ranges::upper_bound(ops_, until, {}, &entry::at);
+    const auto later = std::ranges::upper_bound(ops_, until, {}, &entry::published_at);
     return later == ops_.begin() ? 0 : std::prev(later)->last_join;
   }
 
-  void push(const op& o, time_point now) {
-    if (o.kind == op_kind::room_on) joins_[o.key] = last_join_ = head() + 1;
-    ops_.push_back({o, now, last_join_});
+  void push(const op& change, time_point now) {
+    if (change.kind == op_kind::room_on) joins_[change.key] = last_join_ = head() + 1;
+    ops_.push_back({change, now, last_join_});
     if (ops_.size() <= window_) return;
-    if (last_join(ops_.front().what.key) == forgotten_ + 1) joins_.erase(ops_.front().what.key);
+    if (last_join(ops_.front().change.key) == forgotten_ + 1) joins_.erase(ops_.front().change.key);
     ops_.pop_front();
     ++forgotten_;
   }
@@ -65,8 +65,8 @@ class op_log {
 
  private:
   struct entry {
-    op what;
-    time_point at;
+    op change;
+    time_point published_at;
     std::uint64_t last_join = 0;
   };
 

@@ -18,10 +18,10 @@ class own_counts {
  public:
   explicit own_counts(std::size_t counts_max) : counts_max_(counts_max) {}
 
-  void adjust(std::uint64_t key, std::int32_t by);
+  void adjust(std::uint64_t key, std::int32_t delta);
 
   /// Appends a change for each count that differs from its published value.
-  void flush(std::vector<op>& out, bucket_digests& digests);
+  void flush(std::vector<op>& changes, bucket_digests& digests);
 
   [[nodiscard]] std::uint32_t value(std::uint64_t key) const;
   /// All published counts, as changes.

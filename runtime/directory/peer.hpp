@@ -18,7 +18,7 @@ struct read_state {
   std::uint64_t applied = 0;  // all changes up to this one
   std::uint64_t needed = 0;   // data has arrived that was sent after this change
   /// True if the table is complete up to `applied`. (After change 0 it is empty.)
-  bool whole = true;
+  bool is_complete = true;
   /// True if the peer has answered the last request over the current link.
   bool attached = false;
   /// True if the peer has no more changes that wait to be sent.
@@ -36,7 +36,7 @@ struct read_state {
   time_point acked_at = time_point::min();
 
   [[nodiscard]] bool synced() const {
-    return slot.has_value() && whole && attached && current && applied >= needed;
+    return slot.has_value() && is_complete && attached && current && applied >= needed;
   }
 };
 
@@ -63,8 +63,8 @@ struct write_state {
 };
 
 struct peer {
-  member about;
-  bool up = true;
+  member identity;
+  bool is_up = true;
   time_point purge_at = time_point::max();  // if dead
   time_point digest_at;
   bool too_large = false;

@@ -36,61 +36,62 @@ bool remote_interest::sweep(std::size_t buckets) {
   return sweeping();
 }
 
-bool remote_interest::apply(std::size_t slot, const op& o) {
-  slot_state& s = *slots_[slot];
-  switch (o.kind) {
-    case op_kind::room_on: return set_room(slot, o.key, true);
-    case op_kind::room_off: return set_room(slot, o.key, false);
-    case op_kind::count: return set_count(s, o.key, o.value);
+bool remote_interest::apply(std::size_t slot, const op& change) {
+  slot_state& state = *slots_[slot];
+  switch (change.kind) {
+    case op_kind::room_on: return set_room(slot, change.key, true);
+    case op_kind::room_off: return set_room(slot, change.key, false);
+    case op_kind::count: return set_count(state, change.key, change.value);
   }
   return true;
 }
 
-bool remote_interest::set_room(std::size_t slot, std::uint64_t hash, bool on) {
+bool remote_interest::set_room(std::size_t slot, std::uint64_t hash, bool is_interested) {
   auto& page = pages_[slot / node_set::page_slots];
   const std::uint64_t bit = node_set::bit_of(slot);
-  std::uint64_t* who = page.find(hash);
-  if (on == (who != nullptr && (*who & bit) != 0)) return true;
-  if (who == nullptr) {
+  std::uint64_t* slot_bits = page.find(hash);
+  if (is_interested == (slot_bits != nullptr && (*slot_bits & bit) != 0)) return true;
+  if (slot_bits == nullptr) {
     if (rooms() >= bounds_.rooms_max) return false;
-    who = &(page.insert(hash) = 0);
+    slot_bits = &(page.insert(hash) = 0);
   }
-  *who ^= bit;
-  if (*who == 0) page.erase(hash);
+  *slot_bits ^= bit;
+  if (*slot_bits == 0) page.erase(hash);
   slots_[slot]->digests.toggle_room(hash);
   return true;
 }
 
-bool remote_interest::set_count(slot_state& s, std::uint64_t key, std::uint32_t value) {
-  const auto known = s.counts.find(key);
-  if (known == s.counts.end() && value != 0 && s.counts.size() >= bounds_.counts_max) return false;
-  if (known != s.counts.end()) {
-    s.digests.toggle_count(key, known->second);
-    if (s.counting) take_from_sum(key, known->second);
-    s.counts.erase(known);
+bool remote_interest::set_count(slot_state& state, std::uint64_t key, std::uint32_t value) {
+  const auto entry = state.counts.find(key);
+  if (entry == state.counts.end() && value != 0 && state.counts.size() >= bounds_.counts_max)
+    return false;
+  if (entry != state.counts.end()) {
+    state.digests.toggle_count(key, entry->second);
+    if (state.counting) take_from_sum(key, entry->second);
+    state.counts.erase(entry);
   }
   if (value == 0) return true;
-  s.counts.emplace(key, value);
-  s.digests.toggle_count(key, value);
-  if (s.counting) add_to_sum(key, value);
+  state.counts.emplace(key, value);
+  state.digests.toggle_count(key, value);
+  if (state.counting) add_to_sum(key, value);
   return true;
 }
 
 void remote_interest::clear(std::size_t slot, std::size_t bucket) {
-  slot_state& s = *slots_[slot];
+  slot_state& state = *slots_[slot];
   if (bucket == extras_bucket) {
-    clear_counts(s);
+    clear_counts(state);
   } else {
     clear_bits(slot / node_set::page_slots, bucket, node_set::bit_of(slot));
   }
-  s.digests.clear(bucket);
+  state.digests.clear(bucket);
 }
 
 void remote_interest::clear_bits(std::size_t page, std::size_t bucket, std::uint64_t bits) {
   if (bits == 0 || pages_[page].size(bucket) == 0) return;
-  pages_[page].retain(bucket, [bits](std::uint64_t, std::uint64_t& who) {
-    who &= ~bits;
-    return who != 0;
+  pages_[page].retain(bucket, [bits](std::uint64_t, std::uint64_t& slot_bits) {
+    slot_bits &= ~bits;
+    return slot_bits != 0;
   });
 }
 
@@ -100,19 +101,19 @@ std::size_t remote_interest::rooms() const {
   return sum;
 }
 
-void remote_interest::clear_counts(slot_state& s) {
-  if (s.counting) {
-    for (const auto& [key, value] : s.counts) take_from_sum(key, value);
+void remote_interest::clear_counts(slot_state& state) {
+  if (state.counting) {
+    for (const auto& [key, value] : state.counts) take_from_sum(key, value);
   }
-  s.counts.clear();
+  state.counts.clear();
 }
 
-void remote_interest::set_counting(std::size_t slot, bool on) {
-  slot_state& s = *slots_[slot];
-  if (s.counting == on) return;
-  s.counting = on;
-  for (const auto& [key, value] : s.counts) {
-    if (on) {
+void remote_interest::set_counting(std::size_t slot, bool is_counting) {
+  slot_state& state = *slots_[slot];
+  if (state.counting == is_counting) return;
+  state.counting = is_counting;
+  for (const auto& [key, value] : state.counts) {
+    if (is_counting) {
       add_to_sum(key, value);
     } else {
       take_from_sum(key, value);

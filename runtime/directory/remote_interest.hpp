@@ -33,7 +33,7 @@ class remote_interest {
     std::size_t slots_max;
   };
 
-  explicit remote_interest(bounds b) : bounds_(b) {}
+  explicit remote_interest(bounds limits) : bounds_(limits) {}
 
   /// Nothing if no slot is free.
   [[nodiscard]] std::optional<std::size_t> take_slot();
@@ -43,12 +43,12 @@ class remote_interest {
   [[nodiscard]] bool sweeping() const { return buckets_to_sweep_ != 0; }
 
   /// False if a limit does not allow the change.
-  [[nodiscard]] bool apply(std::size_t slot, const op& o);
+  [[nodiscard]] bool apply(std::size_t slot, const op& change);
   /// Removes the slot's entries from one bucket (`extras_bucket`: its counts).
   void clear(std::size_t slot, std::size_t bucket);
 
   /// Includes the counts of this slot in sums, or excludes them, for a dead node.
-  void set_counting(std::size_t slot, bool on);
+  void set_counting(std::size_t slot, bool is_counting);
   [[nodiscard]] std::uint64_t sum(std::uint64_t key) const {
     const auto found = sums_.find(key);
     return found == sums_.end() ? 0 : found->second;
@@ -58,12 +58,12 @@ class remote_interest {
     return std::exchange(changed_sums_, {});
   }
 
-  [[nodiscard]] node_set who(std::uint64_t hash) const {
-    node_set found;
+  [[nodiscard]] node_set interested_in(std::uint64_t hash) const {
+    node_set nodes;
     for (std::size_t i = 0; i < pages_.size(); ++i) {
-      if (const std::uint64_t* const bits = pages_[i].find(hash)) found.add_page(i, *bits);
+      if (const std::uint64_t* const bits = pages_[i].find(hash)) nodes.add_page(i, *bits);
     }
-    return found;
+    return nodes;
   }
   [[nodiscard]] const bucket_digests& digests(std::size_t slot) const {
     return slots_[slot]->digests;
@@ -77,10 +77,10 @@ class remote_interest {
     bool counting = false;
   };
 
-  [[nodiscard]] bool set_room(std::size_t slot, std::uint64_t hash, bool on);
-  [[nodiscard]] bool set_count(slot_state& s, std::uint64_t key, std::uint32_t value);
+  [[nodiscard]] bool set_room(std::size_t slot, std::uint64_t hash, bool is_interested);
+  [[nodiscard]] bool set_count(slot_state& state, std::uint64_t key, std::uint32_t value);
   void clear_bits(std::size_t page, std::size_t bucket, std::uint64_t bits);
-  void clear_counts(slot_state& s);
+  void clear_counts(slot_state& state);
   void add_to_sum(std::uint64_t key, std::uint32_t value);
   void take_from_sum(std::uint64_t key, std::uint32_t value);
 

@@ -53,15 +53,15 @@ enum class joiner : std::uint8_t {
 class room_directory {
  public:
   /// `random` must outlive the object.
-  room_directory(const settings& s, const member& self, random_source& random, time_point now);
+  room_directory(const settings& config, const member& self, random_source& random, time_point now);
 
   // Events on this node.
-  [[nodiscard]] actions join(time_point now, const room_key& room, joiner who);
+  [[nodiscard]] actions join(time_point now, const room_key& room, joiner kind);
   /// Call it only after a `join` of the same kind.
-  [[nodiscard]] actions leave(time_point now, const room_key& room, joiner who);
+  [[nodiscard]] actions leave(time_point now, const room_key& room, joiner kind);
   /// Changes one of this node's counts: the sockets of a namespace or room, or a total. The change
   /// may have happened `age` ago.
-  [[nodiscard]] actions adjust(time_point now, std::uint64_t key, std::int32_t by,
+  [[nodiscard]] actions adjust(time_point now, std::uint64_t key, std::int32_t delta,
                                duration age = {});
   /// Publishes all changes now. With `ask`, the peers that lack a join must acknowledge at once
   /// (see `has` and `last_join`).
@@ -73,28 +73,29 @@ class room_directory {
 
   // Events elsewhere.
   [[nodiscard]] actions tick(time_point now);
-  [[nodiscard]] actions receive(time_point now, const node_id& from, std::string_view frame);
+  [[nodiscard]] actions receive(time_point now, const node_id& sender, std::string_view frame);
   /// The connection broke or was replaced, so frames may be missing in both directions.
   [[nodiscard]] actions link_lost(time_point now, const node_id& peer);
   /// Frames of the peer were lost although the link still holds. Requests its stream again.
   [[nodiscard]] actions frames_lost(time_point now, const node_id& peer);
-  /// Data from `from` has arrived that was sent when its `head()` was `seq`.
-  [[nodiscard]] actions depends(time_point now, const node_id& from, std::uint64_t seq);
-  [[nodiscard]] actions member_changed(time_point now, member_change change, const member& about);
+  /// Data from `sender` has arrived that was sent when its `head()` was `seq`.
+  [[nodiscard]] actions depends(time_point now, const node_id& sender, std::uint64_t seq);
+  [[nodiscard]] actions member_changed(time_point now, member_change change,
+                                       const member& identity);
   /// Call it every 30 s. Peers that are not in `living` count as dead, and missing ones are added.
   [[nodiscard]] actions reconcile(time_point now, std::span<const member> living);
 
-  /// Call it when you tell the nodes `who` to let sockets join `rooms`. They count as interested in
-  /// these rooms for `settings::expected_for`, so that a broadcast after that message reaches them
-  /// too.
-  [[nodiscard]] actions expect(time_point now, std::span<const node_id> who,
+  /// Call it when you tell the nodes `nodes` to let sockets join `rooms`. They count as interested
+  /// in these rooms for `settings::expected_for`, so that a broadcast after that message reaches
+  /// them too.
+  [[nodiscard]] actions expect(time_point now, std::span<const node_id> nodes,
                                std::span<const room_key> rooms);
 
   // Queries. Any number of threads may use them at the same time, as long as no thread changes the
   // object.
-  /// Replaces `out` by the other nodes that must get a message to any of `rooms`: each once, in any
-  /// order.
-  void targets(std::span<const room_key> rooms, std::vector<node_id>& out) const;
+  /// Replaces `nodes` by the other nodes that must get a message to any of `rooms`: each once, in
+  /// any order.
+  void targets(std::span<const room_key> rooms, std::vector<node_id>& nodes) const;
   /// Why `targets` contains this node, or that it does not. For people.
   enum class cause : std::uint8_t {
     none,      // it has no members in these rooms
@@ -144,52 +145,55 @@ class room_directory {
   static constexpr std::size_t buckets_per_sweep = 16;
 
   // room_directory.cpp: events, timers, output
-  /// With `only`, the event has set no timer of another peer, and the wake may be too early.
-  [[nodiscard]] actions finish(time_point now, const peer* only = nullptr);
+  /// With `only_peer`, the event has set no timer of another peer, and the wake may be too early.
+  [[nodiscard]] actions finish(time_point now, const peer* only_peer = nullptr);
   [[nodiscard]] actions finish_local(time_point now);
-  [[nodiscard]] bool enters(const room_key& room, joiner who, bool joins);
+  [[nodiscard]] bool enters_directory(const room_key& room, joiner kind, bool joins);
   void publish(time_point now, bool ask = false);
   void plan_flush(time_point now);
-  void run_peer(peer& p, time_point now);
-  void post(const peer& p, const message& m, time_point deadline = time_point::min());
-  void tell(notice_kind kind, const peer& p) { out_.notices.push_back({kind, p.about.id}); }
+  void run_peer(peer& peer_state, time_point now);
+  void post(const peer& peer_state, const message& content,
+            time_point deadline = time_point::min());
+  void add_notice(notice_kind kind, const peer& peer_state) {
+    actions_.notices.push_back({kind, peer_state.identity.id});
+  }
 
   // room_directory_members.cpp
-  void meet(time_point now, const member& about);
-  void come_back(time_point now, peer& p, const member& about);
-  void lose(time_point now, peer& p);
+  void meet(time_point now, const member& identity);
+  void come_back(time_point now, peer& peer_state, const member& identity);
+  void lose(time_point now, peer& peer_state);
   void purge(const node_id& id);
-  void forget_a_dead();
-  void place(time_point now, peer& p);
+  void purge_oldest_dead();
+  void place(time_point now, peer& peer_state);
   void place_waiting(time_point now);
-  void unplace(peer& p);
-  void refresh(peer& p);
-  void set_tags(peer& p, const std::vector<node_tag>& tags);
+  void unplace(peer& peer_state);
+  void refresh(peer& peer_state);
+  void set_tags(peer& peer_state, const std::vector<node_tag>& tags);
 
   // room_directory_reader.cpp
-  void ask(peer& p, time_point now);
-  void on(const update& m, peer& p, time_point now);
-  void on(const part& m, peer& p, time_point now);
-  void on(const digest& m, peer& p, time_point now);
-  void progressed(peer& p, time_point now, time_point ack_deadline);
-  void send_ack(peer& p, time_point now);
-  [[nodiscard]] bool take(peer& p, const op& o);
-  [[nodiscard]] bool take(peer& p, const section& s);
+  void ask(peer& peer_state, time_point now);
+  void on(const update& incoming, peer& peer_state, time_point now);
+  void on(const part& incoming, peer& peer_state, time_point now);
+  void on(const digest& incoming, peer& peer_state, time_point now);
+  void progressed(peer& peer_state, time_point now, time_point ack_deadline);
+  void send_ack(peer& peer_state, time_point now);
+  [[nodiscard]] bool take(peer& peer_state, const op& change);
+  [[nodiscard]] bool take(peer& peer_state, const section& bucket_section);
 
   // room_directory_writer.cpp
-  void on(const change_request& m, peer& p, time_point now);
-  void on(const ack& m, peer& p, time_point now);
+  void on(const change_request& request, peer& peer_state, time_point now);
+  void on(const ack& incoming, peer& peer_state, time_point now);
   void find_late_peers(time_point now);
-  void filter_again(peer& p);
-  void serve(peer& p);
-  void show_gap(peer& p);
-  void send_updates(peer& p);
-  [[nodiscard]] time_point deadline_of(const update& m, const write_state& w) const;
-  void send_update(peer& p, std::size_t count, bool more);
-  void send_parts(peer& p);
-  void send_some_parts(peer& p, sync_job& job);
-  void send_part(peer& p, sync_job& job, part& filled, bool last);
-  void send_digest(peer& p, time_point now);
+  void filter_again(peer& peer_state);
+  void serve(peer& peer_state);
+  void show_gap(peer& peer_state);
+  void send_updates(peer& peer_state);
+  [[nodiscard]] time_point deadline_of(const update& outgoing, const write_state& writes) const;
+  void send_update(peer& peer_state, std::size_t count, bool has_more);
+  void send_parts(peer& peer_state);
+  void send_some_parts(peer& peer_state, sync_job& job);
+  void send_part(peer& peer_state, sync_job& job, part& next_part, bool last);
+  void send_digest(peer& peer_state, time_point now);
   [[nodiscard]] std::vector<op> content(std::uint32_t bucket) const;
 
   settings settings_;
@@ -215,7 +219,7 @@ class room_directory {
   std::unordered_map<std::uint32_t, node_set> by_tag_;
 
   counters counters_;
-  actions out_;
+  actions actions_;
   std::uint32_t next_round_;
   update last_update_;  // without round, and its bytes, because most peers get the same
   bytes last_update_bytes_;
@@ -225,7 +229,7 @@ class room_directory {
   time_point counts_deadline_ = never;  // of the counts that have changed
   struct published_counts {
     std::uint64_t seq = 0;
-    time_point at = time_point::min();
+    time_point published_at = time_point::min();
     time_point deadline = never;
   };
   published_counts last_counts_;

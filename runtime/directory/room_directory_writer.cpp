@@ -6,134 +6,143 @@
 
 namespace gossamer::directory {
 
-void room_directory::on(const change_request& m, peer& p, time_point now) {
+void room_directory::on(const change_request& request, peer& peer_state, time_point now) {
   // So that the answer contains everything up to now.
   if (flush_at_ != never) publish(now);
-  if (m.seq <= log_.head()) p.confirmed = std::max(p.confirmed, m.seq);
-  p.writes = write_state{};
-  write_state& w = p.writes;
-  w.serving = true;
-  if (!m.damaged && log_.reaches_back_to(m.seq)) {
-    w.sent = w.acked = m.seq;
-    w.answers = m.round;
-    w.must_tell = true;
-    serve(p);
+  if (request.seq <= log_.head())
+    peer_state.confirmed = std::max(peer_state.confirmed, request.seq);
+  peer_state.writes = write_state{};
+  write_state& writes = peer_state.writes;
+  writes.serving = true;
+  if (!request.damaged && log_.reaches_back_to(request.seq)) {
+    writes.sent = writes.acked = request.seq;
+    writes.answers = request.round;
+    writes.must_tell = true;
+    serve(peer_state);
     return;
   }
   ++counters_.syncs_sent;
   // The parts describe the state after this change, so continue the stream from here.
-  w.sent = w.acked = log_.head();
-  w.sync.emplace();
-  w.sync->round = m.round;
+  writes.sent = writes.acked = log_.head();
+  writes.sync.emplace();
+  writes.sync->round = request.round;
   // In reverse order, because parts take buckets from the end.
   for (std::uint32_t bucket = digest_count; bucket-- > 0;) {
-    const std::uint64_t theirs = m.digests ? (*m.digests)[bucket] : 0;
-    if (digests_.all()[bucket] != theirs) w.sync->buckets.push_back(bucket);
+    const std::uint64_t peer_digest = request.digests ? (*request.digests)[bucket] : 0;
+    if (digests_.all()[bucket] != peer_digest) writes.sync->buckets.push_back(bucket);
   }
-  serve(p);
+  serve(peer_state);
 }
 
-void room_directory::on(const ack& m, peer& p, time_point) {
-  if (m.seq <= log_.head()) p.confirmed = std::max(p.confirmed, m.seq);
-  write_state& w = p.writes;
-  if (!w.serving) return;
-  if (m.seq <= w.sent) w.acked = std::max(w.acked, m.seq);
-  if (w.sync && m.round == w.sync->round) {
-    w.sync->acked = std::max(w.sync->acked, std::min(m.parts, w.sync->sent));
+void room_directory::on(const ack& incoming, peer& peer_state, time_point) {
+  if (incoming.seq <= log_.head())
+    peer_state.confirmed = std::max(peer_state.confirmed, incoming.seq);
+  write_state& writes = peer_state.writes;
+  if (!writes.serving) return;
+  if (incoming.seq <= writes.sent) writes.acked = std::max(writes.acked, incoming.seq);
+  if (writes.sync && incoming.round == writes.sync->round) {
+    writes.sync->acked = std::max(writes.sync->acked, std::min(incoming.parts, writes.sync->sent));
   }
-  serve(p);
+  serve(peer_state);
 }
 
 /// A peer that does not filter needs no change, so joins need not wait for it. This is for single
 /// sick peers: if many are late, the cause is probably this node, and more traffic would not help.
 void room_directory::find_late_peers(time_point now) {
-  const auto is_unfiltered = [](const auto& one) {
-    return one.second.up && one.second.unfiltered_from;
+  const auto is_unfiltered = [](const auto& entry) {
+    return entry.second.is_up && entry.second.unfiltered_from;
   };
   const auto count_max = static_cast<std::ptrdiff_t>(std::max<std::size_t>(peers_.size() / 4, 1));
   const std::uint64_t old_join = log_.last_join_by(now - settings_.late_after);
-  for (auto& [id, p] : peers_) {
-    if (!p.up || p.confirmed >= old_join || !log_.reaches_back_to(p.confirmed)) continue;
-    if (!p.unfiltered_from) {
+  for (auto& [id, peer_state] : peers_) {
+    if (!peer_state.is_up || peer_state.confirmed >= old_join ||
+        !log_.reaches_back_to(peer_state.confirmed))
+      continue;
+    if (!peer_state.unfiltered_from) {
       if (std::ranges::count_if(peers_, is_unfiltered) >= count_max) continue;
-      p.unfiltered_from = log_.head() + 1;
+      peer_state.unfiltered_from = log_.head() + 1;
     }
-    p.unfiltered_until = now + settings_.unfiltered_for;
+    peer_state.unfiltered_until = now + settings_.unfiltered_for;
   }
 }
 
-void room_directory::filter_again(peer& p) {
-  p.unfiltered_from.reset();
-  p.unfiltered_until = never;
-  serve(p);
+void room_directory::filter_again(peer& peer_state) {
+  peer_state.unfiltered_from.reset();
+  peer_state.unfiltered_until = never;
+  serve(peer_state);
 }
 
 /// Sends the peer everything that the credit allows.
-void room_directory::serve(peer& p) {
-  write_state& w = p.writes;
-  if (!p.up || !w.serving) return;
-  if (!log_.reaches_back_to(w.sent)) {
+void room_directory::serve(peer& peer_state) {
+  write_state& writes = peer_state.writes;
+  if (!peer_state.is_up || !writes.serving) return;
+  if (!log_.reaches_back_to(writes.sent)) {
     ++counters_.overflows;
-    tell(notice_kind::overflowed, p);
-    show_gap(p);
+    add_notice(notice_kind::overflowed, peer_state);
+    show_gap(peer_state);
     return;
   }
-  send_updates(p);
-  if (!w.sync) return;
-  send_parts(p);
-  send_updates(p);
+  send_updates(peer_state);
+  if (!writes.sync) return;
+  send_parts(peer_state);
+  send_updates(peer_state);
 }
 
 /// The peer will see the gap and ask for what it lacks. Then it gets changes, or a sync if they are
 /// too old. The number is one higher than the next change, so a peer that has everything asks too.
-void room_directory::show_gap(peer& p) {
-  p.writes = write_state{};
-  post(p, update{epoch_, 0, log_.head() + 2, true, false, {}});
+void room_directory::show_gap(peer& peer_state) {
+  peer_state.writes = write_state{};
+  post(peer_state, update{epoch_, 0, log_.head() + 2, true, false, {}});
 }
 
-void room_directory::send_updates(peer& p) {
-  write_state& w = p.writes;
+void room_directory::send_updates(peer& peer_state) {
+  write_state& writes = peer_state.writes;
   const std::uint64_t credit =
-      settings_.in_flight - std::min<std::uint64_t>(settings_.in_flight, w.sent - w.acked);
-  const std::uint64_t waiting = log_.head() - w.sent;
-  const bool more = waiting > credit || p.unfiltered_from.has_value();
+      settings_.in_flight -
+      std::min<std::uint64_t>(settings_.in_flight, writes.sent - writes.acked);
+  const std::uint64_t waiting = log_.head() - writes.sent;
+  const bool has_more = waiting > credit || peer_state.unfiltered_from.has_value();
   std::uint64_t left = std::min(waiting, credit);
   // The peer already knows everything that this update would say.
-  if (left == 0 && !w.must_tell && more == w.told_more) return;
+  if (left == 0 && !writes.must_tell && has_more == writes.told_more) return;
   do {
     const std::uint64_t count = std::min<std::uint64_t>(left, settings_.ops_per_update);
     left -= count;
-    send_update(p, count, more || left > 0);
+    send_update(peer_state, count, has_more || left > 0);
   } while (left > 0);
-  w.must_tell = w.must_ask = false;
-  w.told_more = more;
+  writes.must_tell = writes.must_ask = false;
+  writes.told_more = has_more;
 }
 
 /// A peer that learns late of a leave only sends some events in vain.
-time_point room_directory::deadline_of(const update& m, const write_state& w) const {
-  if (w.must_tell || m.more || w.told_more || m.first <= log_.last_join()) return time_point::min();
-  return m.first <= last_counts_.seq ? last_counts_.deadline : never;
+time_point room_directory::deadline_of(const update& outgoing, const write_state& writes) const {
+  if (writes.must_tell || outgoing.more || writes.told_more || outgoing.first <= log_.last_join())
+    return time_point::min();
+  return outgoing.first <= last_counts_.seq ? last_counts_.deadline : never;
 }
 
 /// Most peers need the same update, so they share its bytes.
-void room_directory::send_update(peer& p, std::size_t count, bool more) {
-  write_state& w = p.writes;
-  update m{epoch_, std::exchange(w.answers, 0), w.sent + 1, more, w.must_ask, {}};
-  const update& l = last_update_;
-  const bool same = !last_update_bytes_.empty() && m.round == 0 && l.first == m.first &&
-                    l.ops.size() == count && l.more == more && l.ask == m.ask;
-  const time_point deadline = deadline_of(m, w);
-  w.sent += count;
+void room_directory::send_update(peer& peer_state, std::size_t count, bool has_more) {
+  write_state& writes = peer_state.writes;
+  update outgoing{
+      epoch_, std::exchange(writes.answers, 0), writes.sent + 1, has_more, writes.must_ask, {}};
+  const update& previous = last_update_;
+  const bool is_same = !last_update_bytes_.empty() && outgoing.round == 0 &&
+                       previous.first == outgoing.first && previous.ops.size() == count &&
+                       previous.more == has_more && previous.ask == outgoing.ask;
+  const time_point deadline = deadline_of(outgoing, writes);
+  writes.sent += count;
   ++counters_.updates_sent;
-  if (same) {
-    out_.sends.push_back({p.about.id, last_update_bytes_, deadline});
+  if (is_same) {
+    actions_.sends.push_back({peer_state.identity.id, last_update_bytes_, deadline});
     return;
   }
-  for (std::uint64_t seq = m.first; seq < m.first + count; ++seq) m.ops.push_back(log_.at(seq));
-  post(p, m, deadline);
-  if (m.round != 0) return;
-  last_update_ = std::move(m);
-  last_update_bytes_ = out_.sends.back().frame;
+  for (std::uint64_t seq = outgoing.first; seq < outgoing.first + count; ++seq)
+    outgoing.ops.push_back(log_.at(seq));
+  post(peer_state, outgoing, deadline);
+  if (outgoing.round != 0) return;
+  last_update_ = std::move(outgoing);
+  last_update_bytes_ = actions_.sends.back().frame;
 }
 
 std::vector<op> room_directory::content(std::uint32_t bucket) const {
@@ -145,67 +154,68 @@ std::vector<op> room_directory::content(std::uint32_t bucket) const {
   return rooms;
 }
 
-void room_directory::send_parts(peer& p) {
-  sync_job& job = *p.writes.sync;
+void room_directory::send_parts(peer& peer_state) {
+  sync_job& job = *peer_state.writes.sync;
   bool last = job.buckets.empty() && job.sent == 0;
   if (last) {
     part nothing;
-    send_part(p, job, nothing, true);
+    send_part(peer_state, job, nothing, true);
   }
   while (!last && job.sent - job.acked < settings_.parts_in_flight) {
-    send_some_parts(p, job);
+    send_some_parts(peer_state, job);
     last = job.buckets.empty();
   }
   if (!last) return;
-  p.writes.sync.reset();
-  p.writes.must_tell = true;
+  peer_state.writes.sync.reset();
+  peer_state.writes.must_tell = true;
 }
 
 /// Sends one part with several complete buckets, or all parts of one large bucket together, so that
 /// they describe the same state.
-void room_directory::send_some_parts(peer& p, sync_job& job) {
-  part filled;
+void room_directory::send_some_parts(peer& peer_state, sync_job& job) {
+  part next_part;
   std::size_t size = 0;
   do {
     const std::uint32_t bucket = job.buckets.back();
     job.buckets.pop_back();
-    section s{bucket, true, {}};
-    for (const op& o : content(bucket)) {
-      const std::size_t more = encoded_bytes(o, bucket);
-      if (size > 0 && size + more > settings_.part_bytes) {
-        if (!s.ops.empty()) filled.sections.push_back(std::exchange(s, {bucket, false, {}}));
-        send_part(p, job, filled, false);
+    section bucket_section{bucket, true, {}};
+    for (const op& change : content(bucket)) {
+      const std::size_t change_bytes = encoded_bytes(change, bucket);
+      if (size > 0 && size + change_bytes > settings_.part_bytes) {
+        if (!bucket_section.ops.empty())
+          next_part.sections.push_back(std::exchange(bucket_section, {bucket, false, {}}));
+        send_part(peer_state, job, next_part, false);
         size = 0;
       }
-      size += more;
-      s.ops.push_back(o);
+      size += change_bytes;
+      bucket_section.ops.push_back(change);
     }
-    filled.sections.push_back(std::move(s));
+    next_part.sections.push_back(std::move(bucket_section));
   } while (!job.buckets.empty() && size < settings_.part_bytes);
-  send_part(p, job, filled, job.buckets.empty());
+  send_part(peer_state, job, next_part, job.buckets.empty());
 }
 
-void room_directory::send_part(peer& p, sync_job& job, part& filled, bool last) {
-  filled.epoch = epoch_;
-  filled.round = job.round;
-  filled.index = job.sent++;
-  filled.seq = log_.head();
-  filled.last = last;
-  post(p, std::exchange(filled, {}));
+void room_directory::send_part(peer& peer_state, sync_job& job, part& next_part, bool last) {
+  next_part.epoch = epoch_;
+  next_part.round = job.round;
+  next_part.index = job.sent++;
+  next_part.seq = log_.head();
+  next_part.last = last;
+  post(peer_state, std::exchange(next_part, {}));
   ++counters_.parts_sent;
 }
 
 /// Sends no digest while changes are in flight to the peer, because the peer would think that they
 /// are lost. But if there was no ack since the last time, they are lost.
-void room_directory::send_digest(peer& p, time_point now) {
+void room_directory::send_digest(peer& peer_state, time_point now) {
   const auto quarter = static_cast<std::uint64_t>((settings_.digest_interval / 4).count());
   const duration jitter(static_cast<duration::rep>(random_.below(2 * quarter + 1)));
-  p.digest_at = now + settings_.digest_interval * 3 / 4 + jitter;
-  write_state& w = p.writes;
-  const std::uint64_t progress = w.acked + (w.sync ? w.sync->acked + 1 : 0);
-  const bool busy = w.serving && (w.sync || w.sent < log_.head());
-  const bool moving = std::exchange(w.progress, progress) != progress;
-  if (!busy || !moving) post(p, digest{epoch_, log_.head(), digests_.root()});
+  peer_state.digest_at = now + settings_.digest_interval * 3 / 4 + jitter;
+  write_state& writes = peer_state.writes;
+  const std::uint64_t progress = writes.acked + (writes.sync ? writes.sync->acked + 1 : 0);
+  const bool is_busy = writes.serving && (writes.sync || writes.sent < log_.head());
+  const bool is_moving = std::exchange(writes.progress, progress) != progress;
+  if (!is_busy || !is_moving) post(peer_state, digest{epoch_, log_.head(), digests_.root()});
 }
 
 }  // namespace gossamer::directory

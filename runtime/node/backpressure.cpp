@@ -6,10 +6,10 @@
 
 namespace gossamer::node {
 
-bool backpressure::admit(std::size_t size_bytes, cluster::priority how) {
+bool backpressure::admit(std::size_t size_bytes, cluster::priority urgency) {
   const std::size_t waiting = waiting_bytes();
   source_scope* const source =
-      how == cluster::priority::optional ? nullptr : source_scope::current();
+      urgency == cluster::priority::optional ? nullptr : source_scope::current();
   const bool is_charged = source != nullptr && waiting > bytes_max_ / 2;
   if (is_charged) {
     source->charge(size_bytes, reliefs_);
@@ -17,9 +17,10 @@ bool backpressure::admit(std::size_t size_bytes, cluster::priority how) {
   }
   if (waiting >= bytes_max_ + (source == nullptr ? 0 : headroom_bytes_ / 2)) {
     // The service lane has no clients, so it cannot slow down by not reading from them.
-    const bool can_pause = how != cluster::priority::optional && lane::current_group() != nullptr;
+    const bool can_pause =
+        urgency != cluster::priority::optional && lane::current_group() != nullptr;
     const bool pauses = can_pause && feeders_.pause(*lane::current());
-    const bool is_refused = how != cluster::priority::control &&
+    const bool is_refused = urgency != cluster::priority::control &&
                             (!can_pause || waiting >= bytes_max_ + headroom_bytes_);
     if (!is_charged && (pauses || is_refused)) ++slowed_;
     if (is_refused) return false;

@@ -34,7 +34,7 @@ class backpressure {
       : bytes_max_(limits.queue_bytes_max), headroom_bytes_(limits.headroom_bytes) {}
 
   /// False if the data must not be sent. Otherwise it counts until `passed_on` or `withdraw`.
-  [[nodiscard]] bool admit(std::size_t size_bytes, cluster::priority how);
+  [[nodiscard]] bool admit(std::size_t size_bytes, cluster::priority urgency);
   /// The data will not be sent after all.
   void withdraw(std::size_t size_bytes);
   /// The data is with the links, and counts until the next `settle`. Runs on: the service lane.

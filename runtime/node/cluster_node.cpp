@@ -21,23 +21,23 @@ using membership::notice_kind;
 
 namespace {
 
-core_settings core_settings_of(const cluster_settings& from, node_network& network) {
-  core_settings made;
-  auto& own = made.membership;
-  own.name = from.name;
-  own.timing = from.timing;
-  own.is_replacement = from.predecessor.has_value();
-  own.metadata = own.is_replacement ? as_replacement(from.version) : from.version;
-  own.metadata += domain_metadata(from.zone, from.host);
-  if (from.only_emits) own.metadata += emitter_metadata;
-  made.members_min = from.members_min;
-  own.versions = from.versions;
-  made.rooms = from.rooms;
-  made.messages.link = from.link;
-  made.messages.versions = from.message_versions;
-  made.join_time = from.join_time;
-  network.complete(made);
-  return made;
+core_settings core_settings_of(const cluster_settings& settings, node_network& network) {
+  core_settings config;
+  auto& gossip = config.membership;
+  gossip.name = settings.name;
+  gossip.timing = settings.timing;
+  gossip.is_replacement = settings.predecessor.has_value();
+  gossip.metadata = gossip.is_replacement ? as_replacement(settings.version) : settings.version;
+  gossip.metadata += domain_metadata(settings.zone, settings.host);
+  if (settings.only_emits) gossip.metadata += emitter_metadata;
+  config.members_min = settings.members_min;
+  gossip.versions = settings.versions;
+  config.rooms = settings.rooms;
+  config.messages.link = settings.link;
+  config.messages.versions = settings.message_versions;
+  config.join_time = settings.join_time;
+  network.complete(config);
+  return config;
 }
 
 }  // namespace
@@ -45,17 +45,17 @@ core_settings core_settings_of(const cluster_settings& from, node_network& netwo
 // -- start and end --------------------------------------------------------------------------------
 
 cluster_node::cluster_node(lane_group& lanes, cluster_settings settings,
-                           std::unique_ptr<node_network> network, listeners tell,
+                           std::unique_ptr<node_network> network, listeners callbacks,
                            std::shared_ptr<node_signals> signals)
     : lanes_(lanes),
       home_(lanes.service()),
       settings_(std::move(settings)),
-      tell_(std::move(tell)),
+      callbacks_(std::move(callbacks)),
       signals_(std::move(signals)),
       started_at_(home_.now()),
       network_(std::move(network)),
       core_(*network_, *this, core_settings_of(settings_, *network_), home_.random(), started_at_),
-      pulse_(lanes, settings_.lane_dead, [this](const auto& found) { on_lanes(found); }),
+      pulse_(lanes, settings_.lane_dead, [this](const auto& pulse) { on_lanes(pulse); }),
       met_at_(started_at_) {
   network_->start(*this);
   core().start(started_at_);
@@ -89,34 +89,35 @@ void cluster_node::detach(const std::shared_ptr<node_port>& port) {
   std::erase(ports_, port);
 }
 
-void cluster_node::handled(const cluster::receipt& of) {
-  core().exchange().consumed(of.from, of.place, home_.now());
+void cluster_node::handled(const cluster::receipt& receipt) {
+  core().exchange().consumed(receipt.from, receipt.place, home_.now());
 }
 
-void cluster_node::report_gap(const node_id& from, gap_cause why, bool affects_clients) {
-  const gap what{why, core_.name_of(from), affects_clients};
-  for (const auto& port : ports_) port->report(what);
+void cluster_node::report_gap(const node_id& sender, gap_cause cause, bool affects_clients) {
+  const gap loss{cause, core_.name_of(sender), affects_clients};
+  for (const auto& port : ports_) port->report(loss);
 }
 
 std::shared_ptr<const cluster::tag_owners> cluster_node::tags() const {
-  auto all = std::make_shared<cluster::tag_owners>();
-  all->self = self().id;
-  all->met_at = met_at_;
-  const auto each_tag = [](const membership::member_record& of, const auto& visit) {
-    visit(of.tag.value);
-    for (const node_tag former : of.former_tags) visit(former.value);
+  auto owners = std::make_shared<cluster::tag_owners>();
+  owners->self = self().id;
+  owners->met_at = met_at_;
+  const auto each_tag = [](const membership::member_record& record, const auto& visit) {
+    visit(record.tag.value);
+    for (const node_tag former : record.former_tags) visit(former.value);
   };
-  each_tag(self(), [&](std::uint32_t tag) { all->own.insert(tag); });
-  for (const auto* m : core_.swim().live()) {
-    each_tag(m->record, [&](std::uint32_t tag) { all->others[tag].push_back(m->record.id); });
+  each_tag(self(), [&](std::uint32_t tag) { owners->own.insert(tag); });
+  for (const auto* peer : core_.swim().live()) {
+    each_tag(peer->record,
+             [&](std::uint32_t tag) { owners->others[tag].push_back(peer->record.id); });
   }
-  return all;
+  return owners;
 }
 
 void cluster_node::publish_tags() {
   tags_changed_ = false;
-  const auto all = tags();
-  for (const auto& port : ports_) port->set_tags(all);
+  const auto owners = tags();
+  for (const auto& port : ports_) port->set_tags(owners);
 }
 
 // -- turns ----------------------------------------------------------------------------------------
@@ -134,7 +135,7 @@ void cluster_node::on_timer(time_point now) {
 void cluster_node::catch_up() {
   for (const auto& port : ports_) port->poll(home_.now());
   on_timer(home_.now());
-  tell_.changed();
+  callbacks_.changed();
 }
 
 void cluster_node::flush() {
@@ -152,32 +153,32 @@ void cluster_node::flush() {
   signals_->pressure.settle(core_.exchange().pressure(), now);
   signals_->pause_deadline = core_.swim().pause_deadline();
   for (const auto& port : ports_) port->follow_node();
-  if (std::pair(core_.has_joined(), core_.is_joining()) != before) tell_.changed();
+  if (std::pair(core_.has_joined(), core_.is_joining()) != before) callbacks_.changed();
   if (!has_left_) home_.arm(*this, core_.wake());
 }
 
-void cluster_node::on_lanes(const lane_pulse::state& found) {
-  for (const stuck_lane& each : hanging_lanes(lanes_, settings_.lane_dead / 2)) {
-    if (each.index != found.dead) continue;
+void cluster_node::on_lanes(const lane_pulse::state& pulse) {
+  for (const stuck_lane& stuck : hanging_lanes(lanes_, settings_.lane_dead / 2)) {
+    if (stuck.index != pulse.dead) continue;
     home_.log().error("handler '{}' has held lane {} for {}: for the others this node is down",
-                      each.handler, static_cast<unsigned>(each.index),
-                      rough_time(std::chrono::duration_cast<seconds>(each.blocked_for)));
+                      stuck.handler, static_cast<unsigned>(stuck.index),
+                      rough_time(std::chrono::duration_cast<seconds>(stuck.blocked_for)));
   }
-  network_->lanes_changed(found.fresh, found.dead.has_value());
-  core().set_unwell(home_.now(), found.dead.has_value());
-  if (found.dead && settings_.when_unfit) settings_.when_unfit();
+  network_->lanes_changed(pulse.fresh, pulse.dead.has_value());
+  core().set_unwell(home_.now(), pulse.dead.has_value());
+  if (pulse.dead && settings_.when_unfit) settings_.when_unfit();
 }
 
 // -- what the core reports ------------------------------------------------------------------------
 
-void cluster_node::on_member(const membership::notice& n) {
-  log_member(n);
+void cluster_node::on_member(const membership::notice& notice) {
+  log_member(notice);
   tags_changed_ = true;
-  switch (n.kind) {
+  switch (notice.kind) {
     case notice_kind::up: met_at_ = home_.now(); [[fallthrough]];
     case notice_kind::down:
     case notice_kind::left:
-    case notice_kind::replaced: network_->member_changed(n.subject.endpoint); break;
+    case notice_kind::replaced: network_->member_changed(notice.subject.endpoint); break;
     case notice_kind::left_cluster:
       has_left_ = !core_.swim().name_holder();
       if (left_) std::exchange(left_, nullptr)();
@@ -190,174 +191,179 @@ void cluster_node::on_member(const membership::notice& n) {
   for (const auto& port : ports_) {
     port->follow_node();
     core_.gaps().published(port->published_alone_at());
-    if (n.kind == notice_kind::up) port->greet(n.subject.id);
+    if (notice.kind == notice_kind::up) port->greet(notice.subject.id);
   }
-  tell_.member(n);
-  tell_.changed();
+  callbacks_.member(notice);
+  callbacks_.changed();
 }
 
-void cluster_node::on_directory(const directory::actions& done) {
-  for (const auto key : done.recounted) {
+void cluster_node::on_directory(const directory::actions& orders) {
+  for (const auto key : orders.recounted) {
     const auto sum = core_.directory().count_elsewhere(key);
     for (const auto& port : ports_) port->set_count(key, sum);
   }
 }
 
-void cluster_node::on_link(const cluster::link_notice& n) {
-  count_dropped(n);
-  log_link(n);
-  if (n.what == link_event::missed) tell_.missed(n.peer);
-  if (n.what == link_event::gap) report_gap(n.peer, n.cause, n.affects_clients);
-  if (n.what == link_event::missing || n.what == link_event::restored) tell_.changed();
+void cluster_node::on_link(const cluster::link_notice& notice) {
+  count_dropped(notice);
+  log_link(notice);
+  if (notice.kind == link_event::missed) callbacks_.missed(notice.peer);
+  if (notice.kind == link_event::gap) report_gap(notice.peer, notice.cause, notice.affects_clients);
+  if (notice.kind == link_event::missing || notice.kind == link_event::restored)
+    callbacks_.changed();
 }
 
-void cluster_node::on_lost(const node_id& who) {
+void cluster_node::on_lost(const node_id& peer_id) {
   publish_tags();
-  for (const auto& port : ports_) port->lose(who);
+  for (const auto& port : ports_) port->lose(peer_id);
 }
 
-void cluster_node::on_other_scope(const node_id& who, std::string_view its_scope) {
-  if (!log_limiter_.allows(fmt::format("scope {}", its_scope), home_.now())) return;
+void cluster_node::on_other_scope(const node_id& peer_id, std::string_view peer_scope) {
+  if (!log_limiter_.allows(fmt::format("scope {}", peer_scope), home_.now())) return;
   home_.log().warn(
       "cluster: {} has another path or cluster_scope, {}, so no events pass between it and this "
       "node",
-      core_.name_of(who), its_scope);
+      core_.name_of(peer_id), peer_scope);
 }
 
-void cluster_node::on_message(cluster::exchange_effects::delivery d) {
-  const cluster::receipt of = cluster::receipt_of(d);
-  if (const auto* const marker = std::get_if<cluster::gap_marker>(&d.what)) {
-    report_gap(d.from, gap_cause::refused, marker->affects_clients);
-    return handled(of);
+void cluster_node::on_message(cluster::exchange_effects::delivery delivery) {
+  const cluster::receipt receipt = cluster::receipt_of(delivery);
+  if (const auto* const marker = std::get_if<cluster::gap_marker>(&delivery.content)) {
+    report_gap(delivery.from, gap_cause::refused, marker->affects_clients);
+    return handled(receipt);
   }
-  if (const std::string* const name = scoped_name_of(d.what)) {
+  if (const std::string* const name = scoped_name_of(delivery.content)) {
     for (const auto& port : ports_) {
-      if (port->serves(*name)) return port->deliver(of, std::move(d.what));
+      if (port->serves(*name)) return port->deliver(receipt, std::move(delivery.content));
     }
-  } else if (tell_.message) {
-    return tell_.message(of, std::move(d.what));
+  } else if (callbacks_.message) {
+    return callbacks_.message(receipt, std::move(delivery.content));
   }
-  core_.decline(home_.now(), of,
-                d.what);  // The message is for a server that only other nodes have.
+  core_.decline(home_.now(), receipt,
+                delivery.content);  // The message is for a server that only other nodes have.
 }
 
 void cluster_node::on_events(std::span<cluster::arrived_message> events) {
   for (const auto& port : ports_) {
-    if (port->serves(*scoped_name_of(events.front().what))) return port->deliver(events);
+    if (port->serves(*scoped_name_of(events.front().content))) return port->deliver(events);
   }
   listener::on_events(events);
 }
 
 // -- the view and the log -------------------------------------------------------------------------
 
-member_view cluster_node::view_of(const membership::member& m) const {
-  member_view seen{m.record, m.state, m.since, m.round_trip};
-  seen.linked = core_.exchange().state_of(m.record.id) == cluster::link_state::working;
-  seen.queued_bytes = core_.exchange().queued_bytes(m.record.id);
-  if (const auto* const out = core_.exchange().outgoing(m.record.id)) {
-    seen.credit_bytes =
-        out->window_bytes() > out->flying_bytes() ? out->window_bytes() - out->flying_bytes() : 0;
+member_view cluster_node::view_of(const membership::member& peer) const {
+  member_view description{peer.record, peer.state, peer.since, peer.round_trip};
+  description.linked = core_.exchange().state_of(peer.record.id) == cluster::link_state::working;
+  description.queued_bytes = core_.exchange().queued_bytes(peer.record.id);
+  if (const auto* const link = core_.exchange().outgoing(peer.record.id)) {
+    description.credit_bytes = link->window_bytes() > link->flying_bytes()
+                                   ? link->window_bytes() - link->flying_bytes()
+                                   : 0;
   }
-  if (const auto* const sent = core_.exchange().sent_to(m.record.id)) {
-    seen.dropped = sent->dropped;
-    seen.resent = sent->resent;
+  if (const auto* const sent = core_.exchange().sent_to(peer.record.id)) {
+    description.dropped = sent->dropped;
+    description.resent = sent->resent;
   }
-  if (const auto lost = dropped_.find(m.record.name); lost != dropped_.end()) {
-    seen.dropped += lost->second;
+  if (const auto lost = dropped_.find(peer.record.name); lost != dropped_.end()) {
+    description.dropped += lost->second;
   }
-  if (only_emits(m.record)) seen.dropped = 0;  // It has no receivers that could miss them.
-  return seen;
+  if (only_emits(peer.record))
+    description.dropped = 0;  // It has no receivers that could miss them.
+  return description;
 }
 
 cluster_view cluster_node::view() const {
-  cluster_view all;
-  all.at = home_.now();
-  all.health = core_.swim().health();
-  all.membership = core_.swim().counted();
-  if (const auto* const yields = core_.yields()) all.yields_to = yields->record.name;
-  all.refutations = core_.refutations();
-  all.slowed = signals_->pressure.slowed();
-  all.has_joined = core_.has_joined();
-  all.is_joining = core_.is_joining();
-  all.missing = core_.missing();
-  all.members_min = settings_.members_min;
-  if (const auto holder = core_.swim().name_holder()) all.name_holder = holder->text();
+  cluster_view snapshot;
+  snapshot.taken_at = home_.now();
+  snapshot.health = core_.swim().health();
+  snapshot.membership = core_.swim().counted();
+  if (const auto* const yields = core_.yields()) snapshot.yields_to = yields->record.name;
+  snapshot.refutations = core_.refutations();
+  snapshot.slowed = signals_->pressure.slowed();
+  snapshot.has_joined = core_.has_joined();
+  snapshot.is_joining = core_.is_joining();
+  snapshot.missing = core_.missing();
+  snapshot.members_min = settings_.members_min;
+  if (const auto holder = core_.swim().name_holder()) snapshot.name_holder = holder->text();
   std::set<std::string_view> reached{self().name};  // A node and its replacement count once.
-  for (const auto* m : core_.swim().live()) {
-    all.members.push_back(view_of(*m));
-    if (!core_.exchange().is_held(m->record.id) && !only_emits(m->record))
-      reached.insert(m->record.name);
+  for (const auto* peer : core_.swim().live()) {
+    snapshot.members.push_back(view_of(*peer));
+    if (!core_.exchange().is_held(peer->record.id) && !only_emits(peer->record))
+      reached.insert(peer->record.name);
   }
-  all.reached_count = reached.size();
+  snapshot.reached_count = reached.size();
   for (const node_id& id : core_.swim().gone())
-    all.members.push_back(view_of(*core_.swim().find(id)));
+    snapshot.members.push_back(view_of(*core_.swim().find(id)));
   // Of boots that have ended, only the newest one of its name says something, and only if no other
   // is alive.
-  const auto has_ended = [](const member_view& one) {
-    return one.state == membership::status::dead || one.state == membership::status::left;
+  const auto has_ended = [](const member_view& entry) {
+    return entry.state == membership::status::dead || entry.state == membership::status::left;
   };
-  std::sort(all.members.begin(), all.members.end(), [&](const auto& a, const auto& b) {
+  std::sort(snapshot.members.begin(), snapshot.members.end(), [&](const auto& a, const auto& b) {
     return std::tuple(std::string_view(a.record.name), has_ended(a), b.record.epoch) <
            std::tuple(std::string_view(b.record.name), has_ended(b), a.record.epoch);
   });
-  const auto replaced = std::unique(
-      all.members.begin(), all.members.end(), [&](const auto& earlier, const auto& one) {
-        return earlier.record.name == one.record.name && has_ended(one);
-      });
-  all.members.erase(replaced, all.members.end());
-  std::erase_if(all.members,
-                [&](const auto& one) { return one.record.name == self().name && has_ended(one); });
-  network_->describe(all);
-  member_view own{self(), membership::status::alive, started_at_};
-  own.linked = true;
-  all.members.insert(all.members.begin(), std::move(own));
-  return all;
+  const auto replaced =
+      std::unique(snapshot.members.begin(), snapshot.members.end(),
+                  [&](const auto& earlier, const auto& entry) {
+                    return earlier.record.name == entry.record.name && has_ended(entry);
+                  });
+  snapshot.members.erase(replaced, snapshot.members.end());
+  std::erase_if(snapshot.members, [&](const auto& entry) {
+    return entry.record.name == self().name && has_ended(entry);
+  });
+  network_->describe(snapshot);
+  member_view own_view{self(), membership::status::alive, started_at_};
+  own_view.linked = true;
+  snapshot.members.insert(snapshot.members.begin(), std::move(own_view));
+  return snapshot;
 }
 
-void cluster_node::count_dropped(const cluster::link_notice& n) {
+void cluster_node::count_dropped(const cluster::link_notice& notice) {
   constexpr std::size_t names_max = 1024;
-  if (n.count == 0) return;
+  if (notice.count == 0) return;
   if (dropped_.size() >= names_max) dropped_.erase(dropped_.begin());
-  dropped_[core_.name_of(n.peer)] += n.count;
+  dropped_[core_.name_of(notice.peer)] += notice.count;
 }
 
-void cluster_node::log_member(const membership::notice& n) {
-  log_line line = log_line_of(n);
-  if (n.kind == notice_kind::name_conflict && is_replacement(n.subject.metadata)) {
+void cluster_node::log_member(const membership::notice& notice) {
+  log_line line = log_line_of(notice);
+  if (notice.kind == notice_kind::name_conflict && is_replacement(notice.subject.metadata)) {
     line = {log_level::info, "the replacement of this node has joined"};
   }
-  has_lacked_name_ |= n.kind == notice_kind::name_taken;
-  if (n.kind == notice_kind::renewed && std::exchange(has_lacked_name_, false)) {
+  has_lacked_name_ |= notice.kind == notice_kind::name_taken;
+  if (notice.kind == notice_kind::renewed && std::exchange(has_lacked_name_, false)) {
     line = {log_level::info, "the node with this name has gone, so this node joins again"};
   }
   // A node without its name forgets the others, which have not left.
-  if (core_.swim().name_holder() && n.kind == notice_kind::left) return;
+  if (core_.swim().name_holder() && notice.kind == notice_kind::left) return;
   home_.log().write(line.level, "cluster: {}", line.text);
 }
 
-void cluster_node::log_link(const cluster::link_notice& n) {
-  const auto* const m = core_.swim().find(n.peer);
+void cluster_node::log_link(const cluster::link_notice& notice) {
+  const auto* const peer = core_.swim().find(notice.peer);
   // Nobody waits for the last messages between nodes that part.
-  if (has_left_ || self().leaving || m == nullptr || m->record.leaving ||
-      m->state == membership::status::left)
+  if (has_left_ || self().leaving || peer == nullptr || peer->record.leaving ||
+      peer->state == membership::status::left)
     return;
-  const std::string& name = m->record.name;
+  const std::string& name = peer->record.name;
   const auto& log = home_.log();
   // While a peer is overloaded, losses would be logged several times a second.
-  const auto is_worth_logging = [&](std::string_view what) {
-    return n.count != 0 && log_limiter_.allows(fmt::format("{} {}", what, name), home_.now());
+  const auto is_worth_logging = [&](std::string_view topic) {
+    return notice.count != 0 && log_limiter_.allows(fmt::format("{} {}", topic, name), home_.now());
   };
-  if (n.what == link_event::missing) {
+  if (notice.kind == link_event::missing) {
     log.warn("cluster: no working link to {} at {}, although it is a member", name,
-             m->record.endpoint.text());
-  } else if (n.what == link_event::restored) {
+             peer->record.endpoint.text());
+  } else if (notice.kind == link_event::restored) {
     log.info("cluster: the link to {} works again", name);
-  } else if (n.what == link_event::discarded && is_worth_logging("discarded")) {
+  } else if (notice.kind == link_event::discarded && is_worth_logging("discarded")) {
     log.warn("cluster: {} messages for {} were discarded ({}); it gets a gap if it lacks an event",
-             n.count, name, text(n.cause));
-  } else if (n.what == link_event::dropped && is_worth_logging("dropped")) {
-    log.warn("cluster: {} events did not reach all clients of {}: a handler holds a lane", n.count,
-             name);
+             notice.count, name, text(notice.cause));
+  } else if (notice.kind == link_event::dropped && is_worth_logging("dropped")) {
+    log.warn("cluster: {} events did not reach all clients of {}: a handler holds a lane",
+             notice.count, name);
   }
 }
 

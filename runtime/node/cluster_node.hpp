@@ -57,7 +57,7 @@ class cluster_node final : private node_core::listener, private flushable, priva
 
   /// Starts the node. `lanes` must outlive it.
   cluster_node(lane_group& lanes, cluster_settings settings, std::unique_ptr<node_network> network,
-               listeners tell, std::shared_ptr<node_signals> signals);
+               listeners callbacks, std::shared_ptr<node_signals> signals);
   /// Closes the ports that are still attached.
   // NOLINTNEXTLINE(bugprone-exception-escape): its messages are never valueless variants
   ~cluster_node() override;
@@ -77,9 +77,9 @@ class cluster_node final : private node_core::listener, private flushable, priva
   [[nodiscard]] const std::vector<std::shared_ptr<node_port>>& ports() const { return ports_; }
 
   /// Gives the sender of a message its credit back.
-  void handled(const cluster::receipt& of);
+  void handled(const cluster::receipt& receipt);
   /// Tells all servers that messages of that member are lost on this node.
-  void report_gap(const node_id& from, gap_cause why, bool affects_clients);
+  void report_gap(const node_id& sender, gap_cause cause, bool affects_clients);
   /// Announces that this node leaves, and calls `done` when the others have had time to hear it.
   void leave(std::function<void()> done);
   /// Does at once the periodic work that publishes counts and confirmations. The test kit calls it,
@@ -87,29 +87,29 @@ class cluster_node final : private node_core::listener, private flushable, priva
   void catch_up();
 
  private:
-  void on_lanes(const lane_pulse::state& found);
+  void on_lanes(const lane_pulse::state& pulse);
   void flush() override;
   void on_timer(time_point now) override;
 
-  void on_member(const membership::notice& n) override;
-  void on_directory(const directory::actions& done) override;
-  void on_link(const cluster::link_notice& n) override;
-  void on_lost(const node_id& who) override;
-  void on_other_scope(const node_id& who, std::string_view its_scope) override;
-  void on_message(cluster::exchange_effects::delivery d) override;
+  void on_member(const membership::notice& notice) override;
+  void on_directory(const directory::actions& orders) override;
+  void on_link(const cluster::link_notice& notice) override;
+  void on_lost(const node_id& peer_id) override;
+  void on_other_scope(const node_id& peer_id, std::string_view peer_scope) override;
+  void on_message(cluster::exchange_effects::delivery delivery) override;
   void on_events(std::span<cluster::arrived_message> events) override;
 
-  [[nodiscard]] member_view view_of(const membership::member& m) const;
-  void log_member(const membership::notice& n);
-  void log_link(const cluster::link_notice& n);
-  void count_dropped(const cluster::link_notice& n);
+  [[nodiscard]] member_view view_of(const membership::member& peer) const;
+  void log_member(const membership::notice& notice);
+  void log_link(const cluster::link_notice& notice);
+  void count_dropped(const cluster::link_notice& notice);
   [[nodiscard]] std::shared_ptr<const cluster::tag_owners> tags() const;
   void publish_tags();
 
   lane_group& lanes_;
   lane& home_;
   const cluster_settings settings_;
-  const listeners tell_;
+  const listeners callbacks_;
   const std::shared_ptr<node_signals> signals_;
   const time_point started_at_;
   std::unique_ptr<node_network> network_;

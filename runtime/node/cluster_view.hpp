@@ -30,7 +30,7 @@ struct member_view {
 
 /// All that a node knows about its cluster, at one moment.
 struct cluster_view {
-  time_point at;
+  time_point taken_at;
   std::vector<member_view> members;  // this node first, and then the others by name
   std::size_t health = 0;            // 0: good; see membership::local_health
   membership::counters membership;

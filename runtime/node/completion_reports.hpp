@@ -26,38 +26,39 @@ class completion_reports {
   explicit completion_reports(std::size_t lanes) : lanes_(lanes) {}
 
   /// The lane has handled this message, and all earlier ones of its node.
-  void add(lane_index lane, const cluster::receipt& of) {
-    of_lane& mine = lanes_[static_cast<std::size_t>(lane)];
-    const std::lock_guard lock(mine.mutex);
-    if (mine.last.empty()) reporting_ |= cluster::set_of(lane);
-    const auto found = std::ranges::find(mine.last, of.from, &cluster::receipt::from);
-    (found == mine.last.end() ? mine.last.emplace_back() : *found) = of;
+  void add(lane_index lane, const cluster::receipt& receipt) {
+    of_lane& reports = lanes_[static_cast<std::size_t>(lane)];
+    const std::lock_guard lock(reports.mutex);
+    if (reports.last.empty()) reporting_ |= cluster::set_of(lane);
+    const auto found = std::ranges::find(reports.last, receipt.from, &cluster::receipt::from);
+    (found == reports.last.end() ? reports.last.emplace_back() : *found) = receipt;
   }
 
   /// All lanes are done with the message. True if `collect` should run now.
-  [[nodiscard]] bool add_whole(const cluster::receipt& of) {
-    const std::size_t size = of.size_bytes;
-    (void)whole_.push(cluster::receipt(of));
-    const std::size_t before = whole_bytes_.fetch_add(size);
+  [[nodiscard]] bool add_finished(const cluster::receipt& receipt) {
+    const std::size_t size = receipt.size_bytes;
+    (void)finished_.push(cluster::receipt(receipt));
+    const std::size_t before = finished_bytes_.fetch_add(size);
     return before < urgent_bytes && before + size >= urgent_bytes;
   }
 
-  /// Calls `by_lane(receipt, lane)` and `whole(receipt)` for the reports. Runs on: the service
-  /// lane.
+  /// Calls `on_lane_report(receipt, lane)` and `on_finished(receipt)` for the reports. Runs on: the
+  /// service lane.
   template <class ByLane, class Whole>
-  void collect(ByLane by_lane, Whole whole) {
+  void collect(ByLane on_lane_report, Whole on_finished) {
     for (cluster::lane_set rest = reporting_.exchange(0); rest != 0; rest &= rest - 1) {
       const auto index = static_cast<std::size_t>(std::countr_zero(rest));
-      taken_.clear();
+      collected_.clear();
       {
         const std::lock_guard lock(lanes_[index].mutex);
-        taken_.swap(lanes_[index].last);
+        collected_.swap(lanes_[index].last);
       }
-      for (const cluster::receipt& of : taken_) by_lane(of, static_cast<lane_index>(index));
+      for (const cluster::receipt& receipt : collected_)
+        on_lane_report(receipt, static_cast<lane_index>(index));
     }
-    whole_bytes_ = 0;
-    whole_.take(taken_);
-    for (const cluster::receipt& of : taken_) whole(of);
+    finished_bytes_ = 0;
+    finished_.take(collected_);
+    for (const cluster::receipt& receipt : collected_) on_finished(receipt);
   }
 
  private:
@@ -68,9 +69,9 @@ class completion_reports {
 
   std::vector<of_lane> lanes_;
   std::atomic<cluster::lane_set> reporting_{0};  // lanes whose `last` is not empty
-  handoff_queue<cluster::receipt> whole_;
-  std::atomic<std::size_t> whole_bytes_{0};
-  std::vector<cluster::receipt> taken_;
+  handoff_queue<cluster::receipt> finished_;
+  std::atomic<std::size_t> finished_bytes_{0};
+  std::vector<cluster::receipt> collected_;
 };
 
 }  // namespace gossamer::node

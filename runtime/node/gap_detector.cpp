@@ -9,23 +9,23 @@ namespace gossamer::node {
 using cluster::priority;
 using membership::member_record;
 
-void gap_detector::report(const node_id& source, gap_cause why) {
-  found_.push_back({source, cluster::link_event::gap, 0, why});
+void gap_detector::report(const node_id& source, gap_cause cause) {
+  gaps_.push_back({source, cluster::link_event::gap, 0, cause});
 }
 
-bool gap_detector::receive(time_point now, const node_id& from, const cluster::message& what) {
-  if (const auto* const earlier = std::get_if<cluster::earlier_events>(&what)) {
-    if (first_client_at_ <= earlier->issued_at) report(from, gap_cause::partition);
-  } else if (const auto* const skipped = std::get_if<cluster::rooms_skipped>(&what)) {
-    if (had_joined(now, from, *skipped)) report(from, gap_cause::unreachable);
-  } else if (const auto* const ended = std::get_if<cluster::source_ended>(&what)) {
+bool gap_detector::receive(time_point now, const node_id& sender, const cluster::message& message) {
+  if (const auto* const earlier = std::get_if<cluster::earlier_events>(&message)) {
+    if (first_client_at_ <= earlier->issued_at) report(sender, gap_cause::partition);
+  } else if (const auto* const skipped = std::get_if<cluster::rooms_skipped>(&message)) {
+    if (had_joined(now, sender, *skipped)) report(sender, gap_cause::unreachable);
+  } else if (const auto* const ended = std::get_if<cluster::source_ended>(&message)) {
     // A source that is linked to this node reports its losses itself.
     if (core_.exchange().state_of(ended->source) != cluster::link_state::working ||
         ended->is_certain) {
       report_ended(ended->source);
     }
-  } else if (const auto* const query = std::get_if<cluster::cursor_query>(&what)) {
-    (void)core_.exchange().send(from, answer(from, *query), priority::control, now);
+  } else if (const auto* const query = std::get_if<cluster::cursor_query>(&message)) {
+    (void)core_.exchange().send(sender, answer(sender, *query), priority::control, now);
   } else {
     return false;
   }
@@ -34,20 +34,21 @@ bool gap_detector::receive(time_point now, const node_id& from, const cluster::m
 
 // -- meetings -------------------------------------------------------------------------------------
 
-void gap_detector::met(time_point now, const node_id& who) {
-  complete_after_.try_emplace(who, serial_);
-  if (!known_until_.try_emplace(who, now).second || published_at_ == time_point::min()) return;
-  (void)core_.exchange().send(who, cluster::earlier_events{published_at_}, priority::control, now);
+void gap_detector::met(time_point now, const node_id& peer_id) {
+  complete_after_.try_emplace(peer_id, serial_);
+  if (!known_until_.try_emplace(peer_id, now).second || published_at_ == time_point::min()) return;
+  (void)core_.exchange().send(peer_id, cluster::earlier_events{published_at_}, priority::control,
+                              now);
 }
 
 // -- sessions that have moved ---------------------------------------------------------------------
 
-void gap_detector::count(cluster::message& m, bool is_filtered,
+void gap_detector::count(cluster::message& message, bool is_filtered,
                          std::span<const std::uint64_t> removed) {
-  std::uint64_t* const serial = serial_of(m);
+  std::uint64_t* const serial = serial_of(message);
   if (serial == nullptr) return;
   *serial = ++serial_;
-  if (!std::holds_alternative<cluster::broadcast>(m)) {
+  if (!std::holds_alternative<cluster::broadcast>(message)) {
     removals_.add(serial_, removed);
   } else if (!is_filtered) {
     unfiltered_.add(serial_);
@@ -56,23 +57,24 @@ void gap_detector::count(cluster::message& m, bool is_filtered,
 
 // A peer that is up gets everything after the current serial. For a peer that is down, such a
 // serial is known only when it is met again.
-void gap_detector::discarded(const node_id& to) {
-  complete_after_.erase(to);
-  if (core_.exchange().is_up(to)) complete_after_[to] = serial_;
+void gap_detector::discarded(const node_id& target) {
+  complete_after_.erase(target);
+  if (core_.exchange().is_up(target)) complete_after_[target] = serial_;
 }
 
-cluster::cursor_answer gap_detector::answer(const node_id& from,
+cluster::cursor_answer gap_detector::answer(const node_id& sender,
                                             const cluster::cursor_query& query) const {
-  const auto complete = complete_after_.find(from);
+  const auto complete = complete_after_.find(sender);
   const std::uint64_t through =
       std::max(query.through, complete == complete_after_.end() ? serial_ : complete->second);
   bool lacks_events = forgotten_serial_ > query.after || unfiltered_.has_any(query.after, through);
   const std::set<std::uint64_t> rooms(query.room_keys.begin(), query.room_keys.end());
-  for (auto one = filtered_.rbegin(); !lacks_events && one != filtered_.rend(); ++one) {
-    if (one->last_serial <= query.after) break;
-    const bool was_early = std::max(one->first_serial, query.after + 1) <= through;
-    const bool was_sent = std::ranges::count(one->to, static_cast<std::uint32_t>(from.low)) != 0;
-    lacks_events = (was_early || !was_sent) && rooms.contains(one->room);
+  for (auto event = filtered_.rbegin(); !lacks_events && event != filtered_.rend(); ++event) {
+    if (event->last_serial <= query.after) break;
+    const bool was_early = std::max(event->first_serial, query.after + 1) <= through;
+    const bool was_sent =
+        std::ranges::count(event->targets, static_cast<std::uint32_t>(sender.low)) != 0;
+    lacks_events = (was_early || !was_sent) && rooms.contains(event->room);
   }
   return {query.nsp, query.number, lacks_events,
           removals_.selects(query.room_keys, query.after, through), serial_};
@@ -81,61 +83,62 @@ cluster::cursor_answer gap_detector::answer(const node_id& from,
 // -- filtered rooms -------------------------------------------------------------------------------
 
 void gap_detector::filtered(time_point now, std::span<const directory::room_key> rooms,
-                            std::span<const node_id> to) {
+                            std::span<const node_id> targets) {
   filtered_event next{0, now, {}, serial_, serial_};
-  for (const node_id& id : to) next.to.push_back(static_cast<std::uint32_t>(id.low));
+  for (const node_id& id : targets) next.targets.push_back(static_cast<std::uint32_t>(id.low));
   for (const directory::room_key& room : rooms) {
     next.room = room.hash;
     if (!filtered_.empty() && filtered_.back().room == next.room &&
-        filtered_.back().to == next.to) {
-      filtered_.back().at = now;
+        filtered_.back().targets == next.targets) {
+      filtered_.back().issued_at = now;
       filtered_.back().last_serial = serial_;
       continue;
     }
     filtered_.push_back(next);
     if (filtered_.size() <= filtered_max) continue;
-    forgotten_until_ = filtered_.front().at;
+    forgotten_until_ = filtered_.front().issued_at;
     forgotten_serial_ = filtered_.front().last_serial;
     filtered_.pop_front();
   }
 }
 
-void gap_detector::heard_interest(time_point now, const node_id& from, time_point issued_at) {
+void gap_detector::heard_interest(time_point now, const node_id& sender, time_point issued_at) {
   // This covers the wait of a join for its publication, and the error of the converted time.
   constexpr milliseconds margin{100};
   // An older release sends no times, and holds no events.
   if (issued_at == time_point{}) return;
-  if (now - issued_at >= timeouts::late_join()) return report_skipped(now, from);
-  time_point& until = known_until_[from];
+  if (now - issued_at >= timeouts::late_join()) return report_skipped(now, sender);
+  time_point& until = known_until_[sender];
   until = std::max(until, issued_at - margin);
 }
 
-void gap_detector::report_skipped(time_point now, const node_id& to) {
-  const auto found = known_until_.find(to);
+void gap_detector::report_skipped(time_point now, const node_id& target) {
+  const auto found = known_until_.find(target);
   if (found == known_until_.end()) return;
   const time_point since = std::exchange(found->second, now);
   std::map<std::uint64_t, time_point> latest;
   if (forgotten_until_ >= since) latest[0] = forgotten_until_;
-  for (auto one = filtered_.rbegin(); one != filtered_.rend() && one->at >= since; ++one) {
-    if (std::ranges::count(one->to, static_cast<std::uint32_t>(to.low)) == 0)
-      latest.try_emplace(one->room, one->at);
+  for (auto event = filtered_.rbegin(); event != filtered_.rend() && event->issued_at >= since;
+       ++event) {
+    if (std::ranges::count(event->targets, static_cast<std::uint32_t>(target.low)) == 0)
+      latest.try_emplace(event->room, event->issued_at);
   }
   if (latest.empty()) return;
   cluster::rooms_skipped skipped;
-  for (const auto& [room, at] : latest) skipped.rooms.push_back({room, at});
-  (void)core_.exchange().send(to, skipped, priority::control, now);
+  for (const auto& [room, issued_at] : latest) skipped.rooms.push_back({room, issued_at});
+  (void)core_.exchange().send(target, skipped, priority::control, now);
 }
 
-bool gap_detector::had_joined(time_point now, const node_id& from,
+bool gap_detector::had_joined(time_point now, const node_id& sender,
                               const cluster::rooms_skipped& skipped) const {
-  const auto joins = core_.directory().unconfirmed_joins(from, now - timeouts::late_join());
+  const auto joins = core_.directory().unconfirmed_joins(sender, now - timeouts::late_join());
   if (!joins) return true;
   time_point first = time_point::max();
-  for (const auto& [room, at] : *joins) first = std::min(first, at);
-  return std::ranges::any_of(skipped.rooms, [&](const auto& one) {
-    if (one.room == 0) return first <= one.issued_at;
-    const auto join = joins->find(one.room);
-    return join != joins->end() && join->second <= one.issued_at;
+  for (const auto& [room, joined_at] : *joins) first = std::min(first, joined_at);
+  return std::ranges::any_of(skipped.rooms, [&](const auto& skipped_room) {
+    if (skipped_room.room == 0) return first <= skipped_room.issued_at;
+    const auto join = joins->find(skipped_room.room);
+    return join != joins->end() && join->second <= skipped_room.issued_at;
   });
 }
 
@@ -156,8 +159,8 @@ void gap_detector::abandoned_by(time_point now, const member_record& source) {
   if (has_unsent(source.metadata)) core_.services().ended_holding(source.id);
   const cluster::source_ended notice{source.id, core_.exchange().incoming(source.id) == nullptr};
   // The exchange remembers a limited number of members that are down.
-  const auto is_forgotten = [this](const auto& one) {
-    return core_.exchange().incoming(one.first) == nullptr;
+  const auto is_forgotten = [this](const auto& entry) {
+    return core_.exchange().incoming(entry.first) == nullptr;
   };
   std::erase_if(known_until_, is_forgotten);
   std::erase_if(complete_after_, is_forgotten);
@@ -168,9 +171,9 @@ void gap_detector::abandoned_by(time_point now, const member_record& source) {
   }
 }
 
-void gap_detector::ended_silently(const member_record& who) {
+void gap_detector::ended_silently(const member_record& record) {
   if (silently_ended_.size() == ended_max) silently_ended_.pop_front();
-  silently_ended_.push_back(who.name);
+  silently_ended_.push_back(record.name);
 }
 
 // If the next boot has run apart from this node, then the silence was a partition and no crash. The

@@ -45,52 +45,52 @@ class gap_detector {
 
   // What happens on this node.
   void client_arrived(time_point now) { first_client_at_ = std::min(first_client_at_, now); }
-  void published(time_point at) { published_at_ = std::max(published_at_, at); }
+  void published(time_point time) { published_at_ = std::max(published_at_, time); }
   /// Gives a held message its serial, if it has one. See `node_core::publish` for `removed`.
-  void count(cluster::message& m, bool is_filtered, std::span<const std::uint64_t> removed);
+  void count(cluster::message& message, bool is_filtered, std::span<const std::uint64_t> removed);
   [[nodiscard]] std::uint64_t serial() const { return serial_; }
-  /// The last counted message, which is for these rooms, has gone only to the nodes `to`.
+  /// The last counted message, which is for these rooms, has gone only to the nodes `targets`.
   void filtered(time_point now, std::span<const directory::room_key> rooms,
-                std::span<const node_id> to);
+                std::span<const node_id> targets);
 
   // What happens to peers.
   /// The peer is new, or was down.
-  void met(time_point now, const node_id& who);
+  void met(time_point now, const node_id& peer_id);
   /// Messages for the peer were given up.
-  void discarded(const node_id& to);
+  void discarded(const node_id& target);
   /// A frame of the peer's directory has arrived. Call it before the directory answers.
-  void heard_interest(time_point now, const node_id& from, time_point issued_at);
+  void heard_interest(time_point now, const node_id& sender, time_point issued_at);
   /// Joins of the peer may be on their way. Call it before the directory asks for them.
-  void report_skipped(time_point now, const node_id& to);
+  void report_skipped(time_point now, const node_id& target);
   /// The peer will not send what it holds: it has ended, or its hold is over.
   void abandoned_by(time_point now, const membership::member_record& source);
   /// The peer was replaced while it could not tell this node what it held.
-  void ended_silently(const membership::member_record& who);
+  void ended_silently(const membership::member_record& record);
   /// Call it when the link to the peer has begun to work.
   void linked(const node_id& id);
   /// Call it for each message. False if the message is not for the detector.
-  bool receive(time_point now, const node_id& from, const cluster::message& what);
-  /// `from` may be this node. Its sessions then count as lacking all messages so far.
-  [[nodiscard]] cluster::cursor_answer answer(const node_id& from,
+  bool receive(time_point now, const node_id& sender, const cluster::message& message);
+  /// `sender` may be this node. Its sessions then count as lacking all messages so far.
+  [[nodiscard]] cluster::cursor_answer answer(const node_id& sender,
                                               const cluster::cursor_query& query) const;
 
   /// The gaps that were found since the last call.
-  [[nodiscard]] std::vector<cluster::link_notice> take() { return std::exchange(found_, {}); }
+  [[nodiscard]] std::vector<cluster::link_notice> take() { return std::exchange(gaps_, {}); }
 
  private:
   static constexpr std::size_t ended_max = 1024;
 
   struct filtered_event {
     std::uint64_t room = 0;
-    time_point at;
-    boost::container::small_vector<std::uint32_t, 2> to;  // the low bits of the ids
+    time_point issued_at;
+    boost::container::small_vector<std::uint32_t, 2> targets;  // the low bits of the ids
     std::uint64_t first_serial = 0;
     std::uint64_t last_serial = 0;
   };
 
-  void report(const node_id& source, gap_cause why);
+  void report(const node_id& source, gap_cause cause);
   void report_ended(const node_id& source);
-  [[nodiscard]] bool had_joined(time_point now, const node_id& from,
+  [[nodiscard]] bool had_joined(time_point now, const node_id& sender,
                                 const cluster::rooms_skipped& skipped) const;
 
   node_core& core_;
@@ -108,7 +108,7 @@ class gap_detector {
   std::map<node_id, std::uint64_t> complete_after_;
   std::deque<node_id> ended_;               // sources whose gap is reported
   std::deque<std::string> silently_ended_;  // names, until their next boot is linked
-  std::vector<cluster::link_notice> found_;
+  std::vector<cluster::link_notice> gaps_;
 };
 
 }  // namespace gossamer::node

@@ -18,18 +18,19 @@ class interest_confirmations {
  public:
   using names = std::vector<std::string>;
 
-  void add(time_point now, cluster::requester<names> by) {
-    waiting_.push_back({std::nullopt, now + timeouts::publication(), std::move(by)});
+  void add(time_point now, cluster::requester<names> requester) {
+    waiting_.push_back({std::nullopt, now + timeouts::publication(), std::move(requester)});
   }
   /// Destroys the requesters of this owner, without calling them.
   void abandon(const void* owner) {
-    std::erase_if(waiting_, [owner](const caller& one) { return one.by.owner == owner; });
+    std::erase_if(waiting_,
+                  [owner](const caller& waiter) { return waiter.requester.owner == owner; });
   }
   [[nodiscard]] bool has_unasked() const { return !waiting_.empty() && !waiting_.back().head; }
   /// The peers have been asked to confirm the directory up to this change.
   void set_asked(std::uint64_t head) {
-    for (auto one = waiting_.rbegin(); one != waiting_.rend() && !one->head; ++one)
-      one->head = head;
+    for (auto waiter = waiting_.rbegin(); waiter != waiting_.rend() && !waiter->head; ++waiter)
+      waiter->head = head;
   }
 
   /// Calls the requesters that need not wait. `lacking(head, is_late)` returns the members that
@@ -38,13 +39,13 @@ class interest_confirmations {
   void finish(time_point now, const Lacking& lacking) {
     while (!waiting_.empty() && waiting_.front().head) {
       const auto head = waiting_.front().head;
-      const std::optional<names> found = lacking(*head, now >= waiting_.front().until);
-      if (!found) return;
+      const std::optional<names> unconfirmed = lacking(*head, now >= waiting_.front().until);
+      if (!unconfirmed) return;
       do {
-        const auto done = std::move(waiting_.front().by.done);
+        const auto done = std::move(waiting_.front().requester.done);
         waiting_.pop_front();
-        done(*found);
-      } while (found->empty() && !waiting_.empty() && waiting_.front().head == head);
+        done(*unconfirmed);
+      } while (unconfirmed->empty() && !waiting_.empty() && waiting_.front().head == head);
     }
   }
 
@@ -58,7 +59,7 @@ class interest_confirmations {
   struct caller {
     std::optional<std::uint64_t> head;  // It is empty until the peers have been asked.
     time_point until;
-    cluster::requester<names> by;
+    cluster::requester<names> requester;
   };
 
   std::deque<caller> waiting_;

@@ -5,8 +5,8 @@
 
 namespace gossamer::node {
 
-void join_rule::hear(const node_id& from, cluster::member_list list) {
-  if (!has_joined_) lists_[from] = std::move(list);
+void join_rule::hear(const node_id& sender, cluster::member_list list) {
+  if (!has_joined_) lists_[sender] = std::move(list);
 }
 
 void join_rule::update(const membership::swim& members, const cluster::exchange& links,
@@ -28,8 +28,8 @@ bool join_rule::is_linked_to_all(const membership::swim& members, const cluster:
     return id == members.self().id || members.find(id) != nullptr;
   };
   bool has_joined_member = false;
-  for (const auto* m : members.live()) {
-    const node_id& id = m->record.id;
+  for (const auto* peer : members.live()) {
+    const node_id& id = peer->record.id;
     if (refusing.contains(id)) continue;
     if (id == members.twin() || links.state_of(id) != cluster::link_state::working) return false;
     if (links.outgoing(id)->version() < cluster::version_holding) {
@@ -41,9 +41,9 @@ bool join_rule::is_linked_to_all(const membership::swim& members, const cluster:
     has_joined_member |= list->second.has_joined;
   }
   // This takes the square of the members, so it comes last.
-  return has_joined_member && std::ranges::all_of(lists_, [&](const auto& one) {
-           return refusing.contains(one.first) || !links.is_up(one.first) ||
-                  std::ranges::all_of(one.second.members, is_known);
+  return has_joined_member && std::ranges::all_of(lists_, [&](const auto& entry) {
+           return refusing.contains(entry.first) || !links.is_up(entry.first) ||
+                  std::ranges::all_of(entry.second.members, is_known);
          });
 }
 
@@ -51,9 +51,9 @@ bool join_rule::is_linked_to_all(const membership::swim& members, const cluster:
 cluster::member_list join_rule::own_list(const membership::swim& members) const {
   cluster::member_list list{has_joined_, {}};
   if (!has_joined_) return list;
-  for (const auto* m : members.live()) {
-    if (m->state == membership::status::alive && !m->record.leaving)
-      list.members.push_back(m->record.id);
+  for (const auto* peer : members.live()) {
+    if (peer->state == membership::status::alive && !peer->record.leaving)
+      list.members.push_back(peer->record.id);
   }
   return list;
 }

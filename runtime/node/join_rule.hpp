@@ -29,7 +29,7 @@ class join_rule {
   join_rule(bool has_seeds, duration search_time, time_point now)
       : search_time_(search_time), search_until_(has_seeds ? now + search_time : now) {}
 
-  void hear(const node_id& from, cluster::member_list list);
+  void hear(const node_id& sender, cluster::member_list list);
   /// Members in `refusing` refuse connections, and are not awaited.
   void update(const membership::swim& members, const cluster::exchange& links,
               const std::set<node_id>& refusing, time_point now);

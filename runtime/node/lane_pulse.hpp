@@ -28,8 +28,8 @@ class lane_pulse final : private timer {
     /// A lane that has not turned for `dead_after`.
     std::optional<lane_index> dead;
   };
-  /// Calls `tell` when the state changes. `lanes` must outlive the object.
-  lane_pulse(lane_group& lanes, duration dead_after, std::function<void(const state&)> tell);
+  /// Calls `on_change` when the state changes. `lanes` must outlive the object.
+  lane_pulse(lane_group& lanes, duration dead_after, std::function<void(const state&)> on_change);
 
  private:
   // Shared with tokens that are still in a queue when this object ends.
@@ -43,7 +43,7 @@ class lane_pulse final : private timer {
 
   lane_group& lanes_;
   duration dead_after_;
-  std::function<void(const state&)> tell_;
+  std::function<void(const state&)> on_change_;
   std::shared_ptr<turns> turns_;
   std::vector<time_point> posted_;  // the last token of each lane
   time_point due_;

@@ -18,37 +18,40 @@ std::string clock_text(seconds ahead) {
                      ahead < seconds(0) ? "behind" : "ahead");
 }
 
-std::string refused(const notice& n, const std::string& who) {
-  switch (n.reason) {
+std::string refused(const notice& change, const std::string& member_text) {
+  switch (change.reason) {
     case refusal::clock:
-      return fmt::format("clock of {} is {}: refused until one of the two clocks is corrected", who,
-                         clock_text(n.clock_ahead));
+      return fmt::format("clock of {} is {}: refused until one of the two clocks is corrected",
+                         member_text, clock_text(change.clock_ahead));
     case refusal::epoch:
       return fmt::format("{} refused: its boot epoch is damaged; remove its cluster_state_dir",
-                         who);
+                         member_text);
     case refusal::versions:
-      return fmt::format("{} refused: no common protocol version; update the older node", who);
-    case refusal::full: return fmt::format("{} refused: this node has too many members", who);
+      return fmt::format("{} refused: no common protocol version; update the older node",
+                         member_text);
+    case refusal::full:
+      return fmt::format("{} refused: this node has too many members", member_text);
     case refusal::other: break;
   }
-  return fmt::format("{} refused", who);
+  return fmt::format("{} refused", member_text);
 }
 
-std::string refused_by(const notice& n, const std::string& who) {
-  switch (n.reason) {
+std::string refused_by(const notice& change, const std::string& member_text) {
+  switch (change.reason) {
     case refusal::clock:
-      return fmt::format("{} refuses this node: this clock is {}; correct one of the two", who,
-                         clock_text(-n.clock_ahead));
+      return fmt::format("{} refuses this node: this clock is {}; correct one of the two",
+                         member_text, clock_text(-change.clock_ahead));
     case refusal::epoch:
       return fmt::format(
-          "{} refuses this node: its boot epoch is damaged; remove cluster_state_dir", who);
+          "{} refuses this node: its boot epoch is damaged; remove cluster_state_dir", member_text);
     case refusal::versions:
       return fmt::format("{} refuses this node: no common protocol version; update the older node",
-                         who);
-    case refusal::full: return fmt::format("{} refuses this node: it has too many members", who);
+                         member_text);
+    case refusal::full:
+      return fmt::format("{} refuses this node: it has too many members", member_text);
     case refusal::other: break;
   }
-  return fmt::format("{} refuses this node", who);
+  return fmt::format("{} refuses this node", member_text);
 }
 
 }  // namespace
@@ -59,25 +62,30 @@ std::string rough_time(seconds time) {
   return fmt::format("{} s", time.count());
 }
 
-log_line log_line_of(const notice& n) {
-  const std::string name = links::printable(n.subject.name);
-  const std::string at = n.subject.endpoint.text();
-  const std::string who = fmt::format("{} at {}", name, at);
-  switch (n.kind) {
-    case notice_kind::up: return {log_level::info, fmt::format("member {} is up", who)};
+log_line log_line_of(const notice& change) {
+  const std::string name = links::printable(change.subject.name);
+  const std::string address_text = change.subject.endpoint.text();
+  const std::string member_text = fmt::format("{} at {}", name, address_text);
+  switch (change.kind) {
+    case notice_kind::up: return {log_level::info, fmt::format("member {} is up", member_text)};
     case notice_kind::suspected:
-      return {log_level::warn, fmt::format("member {} is suspect: it does not answer probes", who)};
+      return {log_level::warn,
+              fmt::format("member {} is suspect: it does not answer probes", member_text)};
     case notice_kind::recovered:
-      return {log_level::info, fmt::format("member {} answers again", who)};
+      return {log_level::info, fmt::format("member {} answers again", member_text)};
     case notice_kind::down:
       return {log_level::warn,
-              fmt::format("member {} is down: nobody could reach it, and it did not object", who)};
+              fmt::format("member {} is down: nobody could reach it, and it did not object",
+                          member_text)};
     case notice_kind::found_down:
-      return {log_level::info, fmt::format("member {} is down, as another node reports", who)};
-    case notice_kind::left: return {log_level::info, fmt::format("member {} has left", who)};
+      return {log_level::info,
+              fmt::format("member {} is down, as another node reports", member_text)};
+    case notice_kind::left:
+      return {log_level::info, fmt::format("member {} has left", member_text)};
     case notice_kind::replaced:
-      return {log_level::info, fmt::format("member {} was restarted", who)};
-    case notice_kind::updated: return {log_level::debug, fmt::format("member {} has changed", who)};
+      return {log_level::info, fmt::format("member {} was restarted", member_text)};
+    case notice_kind::updated:
+      return {log_level::debug, fmt::format("member {} has changed", member_text)};
     case notice_kind::joined:
       return {log_level::info, fmt::format("{} has joined the cluster", name)};
     case notice_kind::refuted:
@@ -94,25 +102,25 @@ log_line log_line_of(const notice& n) {
     case notice_kind::name_conflict:
       return {log_level::error,
               fmt::format("the node at {} has this node's name, {}: give each its own cluster_name",
-                          at, name)};
+                          address_text, name)};
     case notice_kind::name_taken:
       return {log_level::error,
               fmt::format(
                   "the name {} belongs to the node at {}, so this node is unready and stays out "
                   "until that one has gone: give it another cluster_name",
-                  name, at)};
+                  name, address_text)};
     case notice_kind::address_contest:
       return {log_level::error,
               fmt::format("another process says that it is at {} too: do two nodes have the same "
                           "cluster_advertise?",
-                          at)};
+                          address_text)};
     case notice_kind::udp_blocked:
       return {log_level::warn,
               fmt::format("members answer on links, but not by UDP: does a firewall block UDP port "
                           "{}?",
-                          n.subject.endpoint.port)};
-    case notice_kind::refused: return {log_level::warn, refused(n, who)};
-    case notice_kind::refused_by: return {log_level::warn, refused_by(n, who)};
+                          change.subject.endpoint.port)};
+    case notice_kind::refused: return {log_level::warn, refused(change, member_text)};
+    case notice_kind::refused_by: return {log_level::warn, refused_by(change, member_text)};
   }
   return {};
 }

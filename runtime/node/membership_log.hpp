@@ -16,7 +16,7 @@ struct log_line {
 };
 
 /// Names of other nodes are in the text, with `?` for control characters.
-[[nodiscard]] log_line log_line_of(const membership::notice& n);
+[[nodiscard]] log_line log_line_of(const membership::notice& change);
 
 /// `2 h`, `90 s`: whole hours from two hours on, whole minutes from two minutes on.
 [[nodiscard]] std::string rough_time(seconds time);

@@ -22,19 +22,20 @@ constexpr duration reconcile_interval = seconds(30);
 /// Checks that look at all peers run at most this often.
 constexpr duration scan_interval = milliseconds(100);
 
-membership::settings membership_settings(const core_settings& of) {
-  auto made = of.membership;
-  made.hold_time = of.messages.link.hold_time;
-  return made;
+membership::settings membership_settings(const core_settings& settings) {
+  auto adjusted = settings.membership;
+  adjusted.hold_time = settings.messages.link.hold_time;
+  return adjusted;
 }
 
 /// What the directory knows of a member must outlast the member's hold.
-directory::settings directory_settings(const core_settings& of) {
-  auto made = of.rooms;
-  const duration hold = of.messages.link.hold_time + 2 * of.messages.link.reconnect_within;
-  made.dead_hold = std::max(made.dead_hold, hold);
-  made.expected_for = std::max(made.expected_for, hold);
-  return made;
+directory::settings directory_settings(const core_settings& settings) {
+  auto adjusted = settings.rooms;
+  const duration hold =
+      settings.messages.link.hold_time + 2 * settings.messages.link.reconnect_within;
+  adjusted.dead_hold = std::max(adjusted.dead_hold, hold);
+  adjusted.expected_for = std::max(adjusted.expected_for, hold);
+  return adjusted;
 }
 
 std::optional<member_change> change_of(notice_kind kind) {
@@ -50,24 +51,26 @@ std::optional<member_change> change_of(notice_kind kind) {
   }
 }
 
-directory::member directory_member(const member_record& r) {
-  directory::member m{r.id, r.epoch, {r.tag}};
-  m.tags.insert(m.tags.end(), r.former_tags.begin(), r.former_tags.end());
-  m.awaits_all_acks = !domain_of(r).is_announced;
-  return m;
+directory::member directory_member(const member_record& record) {
+  directory::member identity{record.id, record.epoch, {record.tag}};
+  identity.tags.insert(identity.tags.end(), record.former_tags.begin(), record.former_tags.end());
+  identity.awaits_all_acks = !domain_of(record).is_announced;
+  return identity;
 }
 
 /// How many of the first messages are broadcasts of one link session to one namespace.
-std::size_t leading_events(std::span<const cluster::arrived_message> all) {
-  const cluster::arrived_message& first = all.front();
-  const auto* const first_event = std::get_if<cluster::broadcast>(&first.what);
+std::size_t leading_events(std::span<const cluster::arrived_message> arrivals) {
+  const cluster::arrived_message& first = arrivals.front();
+  const auto* const first_event = std::get_if<cluster::broadcast>(&first.content);
   if (first_event == nullptr) return 0;
-  const auto other = std::ranges::find_if_not(all, [&](const cluster::arrived_message& one) {
-    const auto* const event = std::get_if<cluster::broadcast>(&one.what);
-    return event != nullptr && one.from == first.from && one.head == first.head &&
-           one.place.session == first.place.session && event->image.nsp == first_event->image.nsp;
-  });
-  return static_cast<std::size_t>(other - all.begin());
+  const auto other =
+      std::ranges::find_if_not(arrivals, [&](const cluster::arrived_message& arrival) {
+        const auto* const event = std::get_if<cluster::broadcast>(&arrival.content);
+        return event != nullptr && arrival.from == first.from && arrival.head == first.head &&
+               arrival.place.session == first.place.session &&
+               event->image.nsp == first_event->image.nsp;
+      });
+  return static_cast<std::size_t>(other - arrivals.begin());
 }
 
 }  // namespace
@@ -114,18 +117,18 @@ bool node_core::has_flushed() {
     last_sent_ = link_ends();
     exchange_.ask_for_credit();
   }
-  return std::ranges::all_of(*last_sent_, [this](const auto& one) {
-    const auto* const out = exchange_.outgoing(one.first);
-    return out == nullptr || out->confirmed() >= one.second.all || refusing_.contains(one.first) ||
-           unlinked_.contains(one.first);
+  return std::ranges::all_of(*last_sent_, [this](const auto& entry) {
+    const auto* const link = exchange_.outgoing(entry.first);
+    return link == nullptr || link->confirmed() >= entry.second.pushed ||
+           refusing_.contains(entry.first) || unlinked_.contains(entry.first);
   });
 }
 
 std::map<node_id, node_core::link_end> node_core::link_ends() const {
   std::map<node_id, link_end> ends;
   for (const node_id& id : others()) {
-    const auto* const out = exchange_.outgoing(id);
-    ends[id] = {out->end(), out->owed_end()};
+    const auto* const link = exchange_.outgoing(id);
+    ends[id] = {link->end(), link->owed_end()};
   }
   return ends;
 }
@@ -135,8 +138,8 @@ void node_core::leave(time_point now) {
   auto unsent = exchange_.unreached(unsent_named_max / 2);
   if (!last_sent_) last_sent_ = link_ends();
   for (const auto& [id, end] : *last_sent_) {
-    const auto* const out = exchange_.outgoing(id);
-    if (out != nullptr && out->acknowledged() < end.owed && std::ranges::count(unsent, id) == 0)
+    const auto* const link = exchange_.outgoing(id);
+    if (link != nullptr && link->acknowledged() < end.owed && std::ranges::count(unsent, id) == 0)
       unsent.push_back(id);
   }
   if (std::exchange(unsent_, unsent) != unsent) publish_metadata(now);
@@ -150,88 +153,89 @@ void node_core::say_goodbye_if_due(time_point now) {
   execute(now, swim_.leave(now));
 }
 
-void node_core::receive_packet(time_point now, const address& from, std::string_view packet,
-                               membership::channel via) {
-  execute(now, swim_.receive(now, from, packet, via));
+void node_core::receive_packet(time_point now, const address& source, std::string_view packet,
+                               membership::channel channel) {
+  execute(now, swim_.receive(now, source, packet, channel));
 }
 
-const membership::member* node_core::living_at(const address& at) const {
-  const auto* m = swim_.holder(at);
-  return m != nullptr && m->is_live() ? m : nullptr;
+const membership::member* node_core::living_at(const address& endpoint) const {
+  const auto* peer = swim_.holder(endpoint);
+  return peer != nullptr && peer->is_live() ? peer : nullptr;
 }
 
 void node_core::execute(time_point now, const membership::actions& orders) {
   swim_wake_ = orders.wake;
   transport_.transmit(orders);
-  for (const membership::notice& n : orders.notices) on_member(now, n);
+  for (const membership::notice& notice : orders.notices) on_member(now, notice);
 }
 
-void node_core::on_member(time_point now, const membership::notice& n) {
-  const member_record& r = n.subject;
-  const bool is_met = n.kind == notice_kind::up || n.kind == notice_kind::found_down;
-  if (is_met) exchange_.member_up({r.id, r.name}, now, now >= apart_from_);
-  if (const auto change = change_of(n.kind)) {
-    execute(now, directory_.member_changed(now, *change, directory_member(r)));
+void node_core::on_member(time_point now, const membership::notice& notice) {
+  const member_record& record = notice.subject;
+  const bool is_met = notice.kind == notice_kind::up || notice.kind == notice_kind::found_down;
+  if (is_met) exchange_.member_up({record.id, record.name}, now, now >= apart_from_);
+  if (const auto change = change_of(notice.kind)) {
+    execute(now, directory_.member_changed(now, *change, directory_member(record)));
   }
-  switch (n.kind) {
-    case notice_kind::up: refusing_.erase(r.id); [[fallthrough]];
+  switch (notice.kind) {
+    case notice_kind::up: refusing_.erase(record.id); [[fallthrough]];
     case notice_kind::suspected:
-    case notice_kind::recovered: update_ended(r.id); break;
+    case notice_kind::recovered: update_ended(record.id); break;
     case notice_kind::found_down:
-    case notice_kind::down: on_down(now, r.id); break;
+    case notice_kind::down: on_down(now, record.id); break;
     case notice_kind::left:
-    case notice_kind::replaced: on_gone(now, n); break;
+    case notice_kind::replaced: on_gone(now, notice); break;
     case notice_kind::renewed:
       own_updates_ = 0;
       exchange_.renewed(now);
       services_.merged();
-      execute(now, directory_.renew(now, r.id, r.epoch));
+      execute(now, directory_.renew(now, record.id, record.epoch));
       [[fallthrough]];
-    case notice_kind::tag_changed: directory_.add_tag(r.tag); break;
+    case notice_kind::tag_changed: directory_.add_tag(record.tag); break;
     default: break;
   }
   services_.members_changed();
-  listener_.on_member(n);
+  listener_.on_member(notice);
   // The listener may just have reported what was published while this node was alone.
-  if (is_met) gaps_.met(now, r.id);
-  if (is_met) services_.met(r.id, now);
-  if (n.kind == notice_kind::up) send_member_list(now, {&r.id, 1});
-  if (n.kind == notice_kind::down || n.kind == notice_kind::left || n.kind == notice_kind::replaced)
-    lose(r.id);
+  if (is_met) gaps_.met(now, record.id);
+  if (is_met) services_.met(record.id, now);
+  if (notice.kind == notice_kind::up) send_member_list(now, {&record.id, 1});
+  if (notice.kind == notice_kind::down || notice.kind == notice_kind::left ||
+      notice.kind == notice_kind::replaced)
+    lose(record.id);
 }
 
-void node_core::on_down(time_point now, const node_id& who) {
-  const auto* const m = swim_.find(who);
-  const time_point since = m == nullptr ? now : m->since;
-  gaps_.report_skipped(now, who);
-  update_ended(who);
-  exchange_.member_down(who, since);
-  metadata_changed_ |= unlinked_.erase(who) != 0;
-  taken_over_.insert(who);
+void node_core::on_down(time_point now, const node_id& peer_id) {
+  const auto* const peer = swim_.find(peer_id);
+  const time_point since = peer == nullptr ? now : peer->since;
+  gaps_.report_skipped(now, peer_id);
+  update_ended(peer_id);
+  exchange_.member_down(peer_id, since);
+  metadata_changed_ |= unlinked_.erase(peer_id) != 0;
+  taken_over_.insert(peer_id);
 }
 
-void node_core::on_gone(time_point now, const membership::notice& n) {
-  const node_id& who = n.subject.id;
-  const bool was_down = exchange_.incoming(who) != nullptr && !exchange_.is_up(who);
-  if (n.kind == notice_kind::replaced && (was_down || exchange_.is_held(who)))
-    gaps_.ended_silently(n.subject);
+void node_core::on_gone(time_point now, const membership::notice& notice) {
+  const node_id& peer_id = notice.subject.id;
+  const bool was_down = exchange_.incoming(peer_id) != nullptr && !exchange_.is_up(peer_id);
+  if (notice.kind == notice_kind::replaced && (was_down || exchange_.is_held(peer_id)))
+    gaps_.ended_silently(notice.subject);
   // It may have served behind a partition until its end.
-  if (taken_over_.erase(who) != 0 || was_down) services_.merged();
-  exchange_.member_gone(who);
-  metadata_changed_ |= unlinked_.erase(who) != 0;
-  refusing_.erase(who);
+  if (taken_over_.erase(peer_id) != 0 || was_down) services_.merged();
+  exchange_.member_gone(peer_id);
+  metadata_changed_ |= unlinked_.erase(peer_id) != 0;
+  refusing_.erase(peer_id);
   // A node without its name forgets the others, which have not ended.
-  if (!swim_.name_holder()) gaps_.abandoned_by(now, n.subject);
+  if (!swim_.name_holder()) gaps_.abandoned_by(now, notice.subject);
 }
 
-void node_core::update_ended(const node_id& who) {
-  const auto* const m = swim_.find(who);
-  if (m == nullptr) return;
-  exchange_.set_ended(who, has_ended(*m));
+void node_core::update_ended(const node_id& peer_id) {
+  const auto* const peer = swim_.find(peer_id);
+  if (peer == nullptr) return;
+  exchange_.set_ended(peer_id, has_ended(*peer));
   services_.members_changed();
-  if (has_ended(*m)) {
-    taken_over_.insert(who);
-  } else if (m->is_live() && taken_over_.erase(who) != 0) {
+  if (has_ended(*peer)) {
+    taken_over_.insert(peer_id);
+  } else if (peer->is_live() && taken_over_.erase(peer_id) != 0) {
     services_.merged();
   }
 }
@@ -240,22 +244,23 @@ std::vector<std::string> node_core::missing() const {
   std::vector<std::string> names;
   for (const auto* const ids : {&unlinked_, &exchange_.absent()}) {
     for (const node_id& id : *ids) {
-      const auto* const m = swim_.find(id);
-      if (m != nullptr && exchange_.is_held(id) && !has_ended(*m)) names.push_back(m->record.name);
+      const auto* const peer = swim_.find(id);
+      if (peer != nullptr && exchange_.is_held(id) && !has_ended(*peer))
+        names.push_back(peer->record.name);
     }
   }
   return names;
 }
 
-void node_core::lose(const node_id& who) {
-  listener_.on_lost(who);
-  services_.lost(who);
+void node_core::lose(const node_id& peer_id) {
+  listener_.on_lost(peer_id);
+  services_.lost(peer_id);
 }
 
-std::string node_core::name_of(const node_id& who) const {
-  if (who == self().id) return self().name;
-  const auto* const m = swim_.find(who);
-  return m == nullptr ? who.text() : m->record.name;
+std::string node_core::name_of(const node_id& peer_id) const {
+  if (peer_id == self().id) return self().name;
+  const auto* const peer = swim_.find(peer_id);
+  return peer == nullptr ? peer_id.text() : peer->record.name;
 }
 
 void node_core::check_joined(time_point now) {
@@ -265,97 +270,99 @@ void node_core::check_joined(time_point now) {
   if (has_joined() && !had_joined) send_member_list(now, others());
 }
 
-void node_core::send_member_list(time_point now, std::span<const node_id> to) {
-  (void)exchange_.send(to, join_rule_.own_list(swim_), cluster::priority::control, now);
+void node_core::send_member_list(time_point now, std::span<const node_id> targets) {
+  (void)exchange_.send(targets, join_rule_.own_list(swim_), cluster::priority::control, now);
 }
 
 // -- links ----------------------------------------------------------------------------------------
 
-void node_core::receive_batch(time_point now, const node_id& from, const node_id& to,
+void node_core::receive_batch(time_point now, const node_id& sender, const node_id& target,
                               std::string_view batch) {
-  if (to != self().id) return;  // for an earlier boot
-  const error_code failed = exchange_.receive(from, batch, now);
-  if (failed == cluster::errc::unknown_peer) return;
-  if (refusing_.erase(from) != 0) update_ended(from);
-  const auto* const m = failed ? swim_.find(from) : nullptr;
-  if (m != nullptr) transport_.close_link(m->record, failed);
+  if (target != self().id) return;  // for an earlier boot
+  const error_code error = exchange_.receive(sender, batch, now);
+  if (error == cluster::errc::unknown_peer) return;
+  if (refusing_.erase(sender) != 0) update_ended(sender);
+  const auto* const peer = error ? swim_.find(sender) : nullptr;
+  if (peer != nullptr) transport_.close_link(peer->record, error);
 }
 
-void node_core::link_opened(time_point now, const address& at) {
-  if (const auto* m = living_at(at)) exchange_.connection_opened(m->record.id, now);
+void node_core::link_opened(time_point now, const address& endpoint) {
+  if (const auto* peer = living_at(endpoint)) exchange_.connection_opened(peer->record.id, now);
 }
 
-void node_core::link_alive(time_point now, const address& at) {
-  if (const auto* m = living_at(at)) execute(now, swim_.link_heard(now, m->record.id));
+void node_core::link_alive(time_point now, const address& endpoint) {
+  if (const auto* peer = living_at(endpoint)) execute(now, swim_.link_heard(now, peer->record.id));
 }
 
-void node_core::link_transferred(time_point now, const address& at, bool incoming, bool outgoing) {
-  const auto* const m = living_at(at);
-  if (m == nullptr) return;
-  exchange_.transferred(m->record.id, incoming, outgoing, now);
-  if (outgoing) services_.delivered_to(m->record.id);
+void node_core::link_transferred(time_point now, const address& endpoint, bool incoming,
+                                 bool outgoing) {
+  const auto* const peer = living_at(endpoint);
+  if (peer == nullptr) return;
+  exchange_.transferred(peer->record.id, incoming, outgoing, now);
+  if (outgoing) services_.delivered_to(peer->record.id);
 }
 
-void node_core::link_broken(time_point now, const address& at) {
-  const auto* m = living_at(at);
-  if (m == nullptr) return;
-  const node_id id = m->record.id;
+void node_core::link_broken(time_point now, const address& endpoint) {
+  const auto* peer = living_at(endpoint);
+  if (peer == nullptr) return;
+  const node_id id = peer->record.id;
   execute(now, swim_.link_broken(now, id));
   exchange_.connection_lost(id, now);
   gaps_.report_skipped(now, id);
   execute(now, directory_.link_lost(now, id));
 }
 
-void node_core::link_refused(time_point now, const address& at) {
-  execute(now, swim_.connection_refused(now, at));
-  const auto* const m = swim_.holder(at);
-  if (m == nullptr) return;
-  if (!m->is_live() && !exchange_.is_held(m->record.id)) return;
-  refusing_.insert(m->record.id);
-  update_ended(m->record.id);
+void node_core::link_refused(time_point now, const address& endpoint) {
+  execute(now, swim_.connection_refused(now, endpoint));
+  const auto* const peer = swim_.holder(endpoint);
+  if (peer == nullptr) return;
+  if (!peer->is_live() && !exchange_.is_held(peer->record.id)) return;
+  refusing_.insert(peer->record.id);
+  update_ended(peer->record.id);
 }
 
-void node_core::on_link(time_point now, const cluster::link_notice& n) {
-  const auto* const m = swim_.find(n.peer);
-  const bool lives = m != nullptr && m->is_live();
-  switch (n.what) {
+void node_core::on_link(time_point now, const cluster::link_notice& notice) {
+  const auto* const peer = swim_.find(notice.peer);
+  const bool is_live = peer != nullptr && peer->is_live();
+  switch (notice.kind) {
     case link_event::timed_out:
-      if (!lives) break;
-      transport_.close_link(m->record, {});
+      if (!is_live) break;
+      transport_.close_link(peer->record, {});
       break;
     case link_event::missing:
-      if (lives && !only_emits(m->record)) metadata_changed_ |= unlinked_.insert(n.peer).second;
+      if (is_live && !only_emits(peer->record))
+        metadata_changed_ |= unlinked_.insert(notice.peer).second;
       break;
-    case link_event::restored: metadata_changed_ |= unlinked_.erase(n.peer) != 0; break;
+    case link_event::restored: metadata_changed_ |= unlinked_.erase(notice.peer) != 0; break;
     case link_event::hold_ended:
-      if (m != nullptr) gaps_.abandoned_by(now, m->record);
-      if (lives) break;
-      taken_over_.erase(n.peer);
-      refusing_.erase(n.peer);
+      if (peer != nullptr) gaps_.abandoned_by(now, peer->record);
+      if (is_live) break;
+      taken_over_.erase(notice.peer);
+      refusing_.erase(notice.peer);
       services_.merged();  // It may have served behind a partition, and ended there.
       break;
-    case link_event::discarded: gaps_.discarded(n.peer); [[fallthrough]];
+    case link_event::discarded: gaps_.discarded(notice.peer); [[fallthrough]];
     case link_event::reset:
     case link_event::missed:
-      if (exchange_.is_up(n.peer)) restart_protocols(now, n);
+      if (exchange_.is_up(notice.peer)) restart_protocols(now, notice);
       break;
     case link_event::dropped:
     case link_event::gap: break;
   }
-  listener_.on_link(n);
+  listener_.on_link(notice);
 }
 
 /// Messages to or from a member are lost, so everything that runs over its link begins anew.
-void node_core::restart_protocols(time_point now, const cluster::link_notice& n) {
-  gaps_.report_skipped(now, n.peer);
-  if (n.what == link_event::missed) {
-    execute(now, directory_.frames_lost(now, n.peer));
+void node_core::restart_protocols(time_point now, const cluster::link_notice& notice) {
+  gaps_.report_skipped(now, notice.peer);
+  if (notice.kind == link_event::missed) {
+    execute(now, directory_.frames_lost(now, notice.peer));
     services_.merged();  // The member may have taken this node for down.
   } else {
-    execute(now, directory_.link_lost(now, n.peer));
-    send_member_list(now, {&n.peer, 1});
+    execute(now, directory_.link_lost(now, notice.peer));
+    send_member_list(now, {&notice.peer, 1});
   }
-  lose(n.peer);
+  lose(notice.peer);
 }
 
 void node_core::update_unsent(time_point now) {
@@ -375,9 +382,9 @@ void node_core::publish_metadata(time_point now) {
 
 const membership::member* node_core::yields() const {
   for (const node_id& id : unlinked_) {
-    const auto* const m = swim_.find(id);
+    const auto* const peer = swim_.find(id);
     const bool is_unreachable = exchange_.state_of(id) == cluster::link_state::unreachable;
-    if (m != nullptr && is_unreachable && yields_to(self(), m->record)) return m;
+    if (peer != nullptr && is_unreachable && yields_to(self(), peer->record)) return peer;
   }
   return nullptr;
 }
@@ -385,9 +392,9 @@ const membership::member* node_core::yields() const {
 // -- this node's rooms ----------------------------------------------------------------------------
 
 void node_core::change_interest(time_point now, const directory::room_key& room,
-                                directory::joiner who, bool joined) {
+                                directory::joiner kind, bool joined) {
   interest_changed_ = true;
-  execute(now, joined ? directory_.join(now, room, who) : directory_.leave(now, room, who));
+  execute(now, joined ? directory_.join(now, room, kind) : directory_.leave(now, room, kind));
 }
 
 void node_core::publish_interest(time_point now) {
@@ -406,8 +413,9 @@ void node_core::flush_interest(time_point now) {
   if (std::exchange(interest_changed_, false)) execute(now, directory_.flush(now));
 }
 
-void node_core::when_published(time_point now, cluster::requester<std::vector<std::string>> by) {
-  confirmations_.add(now, std::move(by));
+void node_core::when_published(time_point now,
+                               cluster::requester<std::vector<std::string>> caller) {
+  confirmations_.add(now, std::move(caller));
   exchange_.set_waiting(confirmations_.size(), now);
 }
 
@@ -420,14 +428,14 @@ void node_core::ask_for_confirmations(time_point now) {
 
 void node_core::finish_publications(time_point now) {
   confirmations_.finish(now, [this](std::uint64_t head, bool is_late) {
-    const auto is_awaited = [&](const membership::member* m) {
-      return !directory_.has(m->record.id, head) && !exchange_.is_held(m->record.id);
+    const auto is_awaited = [&](const membership::member* peer) {
+      return !directory_.has(peer->record.id, head) && !exchange_.is_held(peer->record.id);
     };
     std::optional<interest_confirmations::names> names;
     if (!is_late && std::ranges::any_of(swim_.live(), is_awaited)) return names;
     names = missing();
-    for (const auto* m : swim_.live()) {
-      if (is_awaited(m)) names->push_back(m->record.name);
+    for (const auto* peer : swim_.live()) {
+      if (is_awaited(peer)) names->push_back(peer->record.name);
     }
     return names;
   });
@@ -437,7 +445,7 @@ void node_core::finish_publications(time_point now) {
 
 std::vector<node_id> node_core::others() const {
   std::vector<node_id> ids;
-  for (const auto* m : swim_.live()) ids.push_back(m->record.id);
+  for (const auto* peer : swim_.live()) ids.push_back(peer->record.id);
   return ids;
 }
 
@@ -474,14 +482,14 @@ std::vector<node_id> node_core::to_ask(time_point now, std::span<const directory
   return ids;
 }
 
-error_code node_core::send(time_point now, std::span<const node_id> to, const cluster::message& m,
-                           cluster::priority how) {
+error_code node_core::send(time_point now, std::span<const node_id> targets,
+                           const cluster::message& message, cluster::priority urgency) {
   error_code unsent;
-  for (const auto& [id, why] : exchange_.send(to, m, how, now)) {
-    if (why != cluster::errc::too_large && why != cluster::errc::malformed) continue;
-    unsent = why;
+  for (const auto& [id, error] : exchange_.send(targets, message, urgency, now)) {
+    if (error != cluster::errc::too_large && error != cluster::errc::malformed) continue;
+    unsent = error;
     // The requester of a response gets a refusal instead.
-    if (how == cluster::priority::optional || refusal_of(m, {})) continue;
+    if (urgency == cluster::priority::optional || refusal_of(message, {})) continue;
     (void)exchange_.send(id, cluster::gap_marker{}, cluster::priority::control, now);
   }
   return unsent;
@@ -489,30 +497,33 @@ error_code node_core::send(time_point now, std::span<const node_id> to, const cl
 
 result<std::vector<node_id>> node_core::publish(time_point now,
                                                 std::span<const directory::room_key> rooms,
-                                                cluster::message& m, cluster::priority how,
+                                                cluster::message& message,
+                                                cluster::priority urgency,
                                                 std::span<const std::uint64_t> removed) {
-  std::vector<node_id> to = interested(now, rooms);
-  if (how != cluster::priority::optional && retention_of(m) == cluster::retention::held) {
+  std::vector<node_id> targets = interested(now, rooms);
+  if (urgency != cluster::priority::optional && retention_of(message) == cluster::retention::held) {
     if (now >= silent_check_at_) {
       silent_check_at_ = now + scan_interval;
       silent_ = exchange_.silent_since(now - silent_after_);
     }
     for (const node_id& id : silent_) {
-      if (exchange_.is_up(id) && std::ranges::count(to, id) == 0) to.push_back(id);
+      if (exchange_.is_up(id) && std::ranges::count(targets, id) == 0) targets.push_back(id);
     }
-    const bool is_filtered = to.size() < swim_.live().size();
-    to.insert(to.end(), exchange_.absent().begin(), exchange_.absent().end());
+    const bool is_filtered = targets.size() < swim_.live().size();
+    targets.insert(targets.end(), exchange_.absent().begin(), exchange_.absent().end());
     gaps_.published(now);
-    gaps_.count(m, is_filtered, removed);
-    if (is_filtered) gaps_.filtered(now, rooms, to);
+    gaps_.count(message, is_filtered, removed);
+    if (is_filtered) gaps_.filtered(now, rooms, targets);
   }
-  if (const error_code unsent = send(now, to, m, how)) return unsent;
-  return to;
+  if (const error_code unsent = send(now, targets, message, urgency)) return unsent;
+  return targets;
 }
 
-void node_core::decline(time_point now, const cluster::receipt& of, const cluster::message& what) {
-  if (const auto no = denial_of(what)) send(now, {&of.from, 1}, *no, cluster::priority::control);
-  exchange_.consumed(of.from, of.place, now);
+void node_core::decline(time_point now, const cluster::receipt& receipt,
+                        const cluster::message& message) {
+  if (const auto denial = denial_of(message))
+    send(now, {&receipt.from, 1}, *denial, cluster::priority::control);
+  exchange_.consumed(receipt.from, receipt.place, now);
 }
 
 void node_core::abandon(const void* owner) {
@@ -525,12 +536,12 @@ void node_core::abandon(const void* owner) {
 void node_core::execute(time_point now, const directory::actions& orders) {
   directory_wake_ = orders.wake;
   exchange_.set_directory_head(directory_.head());
-  for (const directory::send& s : orders.sends) {
+  for (const directory::send& order : orders.sends) {
     // A frame without a deadline has no time either, or the peer would take its wait for a fault.
-    const time_point issued_at = s.deadline == time_point::max() ? time_point{} : now;
-    const cluster::layer_message frame{cluster::layer::directory, s.frame, issued_at};
+    const time_point issued_at = order.deadline == time_point::max() ? time_point{} : now;
+    const cluster::layer_message frame{cluster::layer::directory, order.frame, issued_at};
     // It fails only for a node that is no member, or that can read nothing of this one.
-    (void)exchange_.send_by(s.to, frame, s.deadline, now);
+    (void)exchange_.send_by(order.to, frame, order.deadline, now);
   }
   listener_.on_directory(orders);
 }
@@ -548,7 +559,7 @@ void node_core::tick(time_point now, std::uint64_t wall_microseconds, bool datag
   if (now >= reconcile_at_) {
     reconcile_at_ = now + reconcile_interval;
     std::vector<directory::member> living;
-    for (const auto* m : swim_.live()) living.push_back(directory_member(m->record));
+    for (const auto* peer : swim_.live()) living.push_back(directory_member(peer->record));
     execute(now, directory_.reconcile(now, living));
   }
 }
@@ -569,13 +580,13 @@ void node_core::settle(time_point now) {
 void node_core::settle_exchange(time_point now) {
   while (exchange_.wake() <= now) {
     auto orders = exchange_.take(now);
-    for (const cluster::link_notice& n : orders.notices) on_link(now, n);
+    for (const cluster::link_notice& notice : orders.notices) on_link(now, notice);
     if (orders.has_missed_removals) services_.missed_removals();
     deliver_all(now, orders.deliveries);
-    for (auto& one : orders.requests) one.call_requester();
-    for (auto& one : orders.acks) one.call_requester();
-    for (const auto& b : orders.batches) {
-      if (const auto* m = swim_.find(b.to)) transport_.transmit(m->record, b.parts);
+    for (auto& request : orders.requests) request.call_requester();
+    for (auto& request : orders.acks) request.call_requester();
+    for (const auto& batch : orders.batches) {
+      if (const auto* peer = swim_.find(batch.to)) transport_.transmit(peer->record, batch.parts);
     }
   }
   report_gaps();
@@ -583,40 +594,41 @@ void node_core::settle_exchange(time_point now) {
 }
 
 void node_core::report_gaps() {
-  for (const cluster::link_notice& n : gaps_.take()) listener_.on_link(n);
+  for (const cluster::link_notice& notice : gaps_.take()) listener_.on_link(notice);
 }
 
-void node_core::deliver_all(time_point now, std::span<cluster::arrived_message> all) {
-  while (!all.empty()) {
-    const std::span events = all.first(leading_events(all));
+void node_core::deliver_all(time_point now, std::span<cluster::arrived_message> arrivals) {
+  while (!arrivals.empty()) {
+    const std::span events = arrivals.first(leading_events(arrivals));
     if (events.empty()) {
-      deliver(now, std::move(all.front()));
+      deliver(now, std::move(arrivals.front()));
     } else {
       const cluster::arrived_message& last = events.back();
       if (last.head != 0) execute(now, directory_.depends(now, last.from, last.head));
       report_gaps();  // A gap comes before the events that follow it.
       listener_.on_events(events);
     }
-    all = all.subspan(std::max<std::size_t>(events.size(), 1));
+    arrivals = arrivals.subspan(std::max<std::size_t>(events.size(), 1));
   }
 }
 
-void node_core::deliver(time_point now, cluster::exchange_effects::delivery d) {
-  const auto* const frame = std::get_if<cluster::layer_message>(&d.what);
-  if (frame != nullptr && frame->whose == cluster::layer::directory) {
-    gaps_.heard_interest(now, d.from, frame->issued_at);
-    execute(now, directory_.receive(now, d.from, frame->payload.view()));
-    return exchange_.consumed(d.from, d.place, now);
+void node_core::deliver(time_point now, cluster::exchange_effects::delivery delivery) {
+  const auto* const frame = std::get_if<cluster::layer_message>(&delivery.content);
+  if (frame != nullptr && frame->owner == cluster::layer::directory) {
+    gaps_.heard_interest(now, delivery.from, frame->issued_at);
+    execute(now, directory_.receive(now, delivery.from, frame->payload.view()));
+    return exchange_.consumed(delivery.from, delivery.place, now);
   }
-  if (d.head != 0) execute(now, directory_.depends(now, d.from, d.head));
-  if (auto* const list = std::get_if<cluster::member_list>(&d.what)) {
-    join_rule_.hear(d.from, std::move(*list));
-    gaps_.linked(d.from);
-  } else if (!gaps_.receive(now, d.from, d.what) && !services_.receive(d.from, d.what, now)) {
+  if (delivery.head != 0) execute(now, directory_.depends(now, delivery.from, delivery.head));
+  if (auto* const list = std::get_if<cluster::member_list>(&delivery.content)) {
+    join_rule_.hear(delivery.from, std::move(*list));
+    gaps_.linked(delivery.from);
+  } else if (!gaps_.receive(now, delivery.from, delivery.content) &&
+             !services_.receive(delivery.from, delivery.content, now)) {
     report_gaps();  // A gap comes before the events that follow it.
-    return listener_.on_message(std::move(d));
+    return listener_.on_message(std::move(delivery));
   }
-  exchange_.consumed(d.from, d.place, now);
+  exchange_.consumed(delivery.from, delivery.place, now);
 }
 
 time_point node_core::wake() const {

@@ -59,11 +59,11 @@ class node_core {
     /// Sends the datagrams, and the packets for links.
     virtual void transmit(const membership::actions& orders) = 0;
     /// The batch may be lost if there is no link.
-    virtual void transmit(const membership::member_record& to,
+    virtual void transmit(const membership::member_record& target,
                           const cluster::batch_parts& batch) = 0;
-    /// Closes the connection to this member, and reports that with `link_broken`. `why` is empty
+    /// Closes the connection to this member, and reports that with `link_broken`. `error` is empty
     /// if it was silent.
-    virtual void close_link(const membership::member_record& to, error_code why) = 0;
+    virtual void close_link(const membership::member_record& target, error_code error) = 0;
 
    protected:
     ~transport() = default;
@@ -73,20 +73,20 @@ class node_core {
   class listener {
    public:
     /// The directory and the exchange know of the change already.
-    virtual void on_member(const membership::notice& n) = 0;
+    virtual void on_member(const membership::notice& notice) = 0;
     /// The core has sent the frames.
     virtual void on_directory(const directory::actions& done) = 0;
-    virtual void on_link(const cluster::link_notice& n) = 0;
+    virtual void on_link(const cluster::link_notice& notice) = 0;
     /// This member has gone, or messages to or from it are lost, so its streams cannot continue.
-    virtual void on_lost(const node_id& who) = 0;
+    virtual void on_lost(const node_id& peer_id) = 0;
     /// No server of this member has the scope of one here. Called once for each member.
     virtual void on_other_scope(const node_id& /*who*/, std::string_view /*its_scope*/) {}
     /// Gets the messages that are neither for the directory nor for a service. Report each one to
     /// the exchange when it is consumed.
-    virtual void on_message(cluster::exchange_effects::delivery d) = 0;
+    virtual void on_message(cluster::exchange_effects::delivery delivery) = 0;
     /// The same for consecutive broadcasts of one node to one namespace.
     virtual void on_events(std::span<cluster::arrived_message> events) {
-      for (auto& one : events) on_message(std::move(one));
+      for (auto& event : events) on_message(std::move(event));
     }
 
    protected:
@@ -110,25 +110,25 @@ class node_core {
   void leave(time_point now);
 
   // What arrives.
-  void receive_packet(time_point now, const membership::address& from, std::string_view packet,
-                      membership::channel via);
-  /// `from` and `to` are the boots that the link frame names.
-  void receive_batch(time_point now, const node_id& from, const node_id& to,
+  void receive_packet(time_point now, const membership::address& source, std::string_view packet,
+                      membership::channel channel);
+  /// `sender` and `target` are the boots that the link frame names.
+  void receive_batch(time_point now, const node_id& sender, const node_id& target,
                      std::string_view batch);
 
   // The link to the node at this address.
-  void link_opened(time_point now, const membership::address& at);
+  void link_opened(time_point now, const membership::address& endpoint);
   /// Something has arrived, and all lanes of that node had turned lately.
-  void link_alive(time_point now, const membership::address& at);
+  void link_alive(time_point now, const membership::address& endpoint);
   /// See `cluster::exchange::transferred`.
-  void link_transferred(time_point now, const membership::address& at, bool incoming,
+  void link_transferred(time_point now, const membership::address& endpoint, bool incoming,
                         bool outgoing);
-  void link_broken(time_point now, const membership::address& at);
+  void link_broken(time_point now, const membership::address& endpoint);
   /// Its machine refuses connections, so the process has ended.
-  void link_refused(time_point now, const membership::address& at);
+  void link_refused(time_point now, const membership::address& endpoint);
 
   // This node's rooms.
-  void change_interest(time_point now, const directory::room_key& room, directory::joiner who,
+  void change_interest(time_point now, const directory::room_key& room, directory::joiner kind,
                        bool joined);
   /// Tells the members of the changes at once. After many calls in 10 ms, and between the rounds of
   /// a busy node, the rest is told together.
@@ -137,7 +137,7 @@ class node_core {
   void flush_interest(time_point now);
   /// Calls the requester when all living members have confirmed this node's rooms, or after a
   /// second, with the names of those that have not. Held members are named without a wait.
-  void when_published(time_point now, cluster::requester<std::vector<std::string>> by);
+  void when_published(time_point now, cluster::requester<std::vector<std::string>> caller);
 
   // Messages to members.
   [[nodiscard]] std::vector<node_id> others() const;
@@ -154,17 +154,17 @@ class node_core {
   /// Sends after everything that was sent to these members before.
   /// Errors: too_large, malformed. The members then get a gap, unless the message is optional or
   /// belongs to a request.
-  error_code send(time_point now, std::span<const node_id> to, const cluster::message& m,
-                  cluster::priority how);
+  error_code send(time_point now, std::span<const node_id> targets, const cluster::message& message,
+                  cluster::priority urgency);
   /// Sends an event or a command to the `interested` members. A held message also goes to the
   /// members that are silent or down, and gets its serial. Do not call it while the node
   /// `is_joining`. Returns the receivers. Errors: those of `send`.
   /// `removed` has the keys of the rooms that a removal selects.
   result<std::vector<node_id>> publish(time_point now, std::span<const directory::room_key> rooms,
-                                       cluster::message& m, cluster::priority how,
+                                       cluster::message& message, cluster::priority urgency,
                                        std::span<const std::uint64_t> removed = {});
   /// Consumes a message for which this node has no server. A request is refused.
-  void decline(time_point now, const cluster::receipt& of, const cluster::message& what);
+  void decline(time_point now, const cluster::receipt& receipt, const cluster::message& message);
   /// Destroys the requesters of this owner, without calling them.
   void abandon(const void* owner);
 
@@ -178,8 +178,8 @@ class node_core {
   [[nodiscard]] time_point wake() const;
 
   /// See `listener::on_other_scope`.
-  void report_other_scope(const node_id& who, std::string_view its_scope) {
-    listener_.on_other_scope(who, its_scope);
+  void report_other_scope(const node_id& peer_id, std::string_view peer_scope) {
+    listener_.on_other_scope(peer_id, peer_scope);
   }
   /// Executes what a call of `directory()` has returned.
   void execute(time_point now, const directory::actions& orders);
@@ -193,10 +193,10 @@ class node_core {
   [[nodiscard]] const membership::swim& swim() const { return swim_; }
   [[nodiscard]] const membership::member_record& self() const { return swim_.self(); }
   /// Null if no member has this address.
-  [[nodiscard]] const membership::member* living_at(const membership::address& at) const;
+  [[nodiscard]] const membership::member* living_at(const membership::address& endpoint) const;
 
-  /// `who` may be this node. The result is the id as text if the node is unknown.
-  [[nodiscard]] std::string name_of(const node_id& who) const;
+  /// `peer_id` may be this node. The result is the id as text if the node is unknown.
+  [[nodiscard]] std::string name_of(const node_id& peer_id) const;
 
   /// The verdict of join_rule.hpp at the last `settle`. Readiness, key owners and services follow
   /// it.
@@ -216,33 +216,33 @@ class node_core {
   /// partial_partition.hpp.
   [[nodiscard]] const membership::member* yields() const;
   /// True for a member that answers no probes, and whose machine refuses connections.
-  [[nodiscard]] bool has_ended(const membership::member& m) const {
-    return m.state != membership::status::alive && refusing_.contains(m.record.id);
+  [[nodiscard]] bool has_ended(const membership::member& peer) const {
+    return peer.state != membership::status::alive && refusing_.contains(peer.record.id);
   }
   /// Grows when others may have taken this node for dead.
   [[nodiscard]] std::uint64_t refutations() const { return self().incarnation - own_updates_; }
 
  private:
   struct link_end {
-    std::uint64_t all = 0;
+    std::uint64_t pushed = 0;
     std::uint64_t owed = 0;  // see `outgoing_link::owed_end`
   };
 
   [[nodiscard]] std::map<node_id, link_end> link_ends() const;
   void say_goodbye_if_due(time_point now);
-  void restart_protocols(time_point now, const cluster::link_notice& n);
+  void restart_protocols(time_point now, const cluster::link_notice& notice);
   void report_gaps();
   void execute(time_point now, const membership::actions& orders);
-  void on_member(time_point now, const membership::notice& n);
-  void on_down(time_point now, const node_id& who);
-  void on_gone(time_point now, const membership::notice& n);
-  void update_ended(const node_id& who);
-  void send_member_list(time_point now, std::span<const node_id> to);
+  void on_member(time_point now, const membership::notice& notice);
+  void on_down(time_point now, const node_id& peer_id);
+  void on_gone(time_point now, const membership::notice& notice);
+  void update_ended(const node_id& peer_id);
+  void send_member_list(time_point now, std::span<const node_id> targets);
   void update_unsent(time_point now);
-  void on_link(time_point now, const cluster::link_notice& n);
-  void deliver_all(time_point now, std::span<cluster::arrived_message> all);
-  void deliver(time_point now, cluster::exchange_effects::delivery d);
-  void lose(const node_id& who);
+  void on_link(time_point now, const cluster::link_notice& notice);
+  void deliver_all(time_point now, std::span<cluster::arrived_message> arrivals);
+  void deliver(time_point now, cluster::exchange_effects::delivery delivery);
+  void lose(const node_id& peer_id);
   void settle_exchange(time_point now);
   void check_joined(time_point now);
   void ask_for_confirmations(time_point now);

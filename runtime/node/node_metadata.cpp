@@ -23,9 +23,9 @@ std::string short_id(const node_id& id) {
 }
 
 std::string_view value_in(std::string_view metadata, std::string_view key) {
-  const std::size_t at = metadata.find(key);
-  if (at == std::string_view::npos) return {};
-  metadata.remove_prefix(at + key.size());
+  const std::size_t offset = metadata.find(key);
+  if (offset == std::string_view::npos) return {};
+  metadata.remove_prefix(offset + key.size());
   return metadata.substr(0, metadata.find(' '));
 }
 
@@ -33,14 +33,14 @@ std::string_view value_in(std::string_view metadata, std::string_view key) {
 
 std::string metadata_of(std::string_view version, std::size_t unlinked,
                         std::span<const node_id> unsent) {
-  std::string made(version);
-  if (unlinked != 0) made += fmt::format("{}{}", unlinked_key, unlinked);
-  if (unsent.empty()) return made;
-  made += unsent_key;
-  if (unsent.size() > unsent_named_max) return made.append(all_members);
-  for (const node_id& id : unsent) made += short_id(id) + ',';
-  made.pop_back();
-  return made;
+  std::string metadata(version);
+  if (unlinked != 0) metadata += fmt::format("{}{}", unlinked_key, unlinked);
+  if (unsent.empty()) return metadata;
+  metadata += unsent_key;
+  if (unsent.size() > unsent_named_max) return metadata.append(all_members);
+  for (const node_id& id : unsent) metadata += short_id(id) + ',';
+  metadata.pop_back();
+  return metadata;
 }
 
 std::string domain_metadata(std::string_view zone, std::string_view host) {
@@ -50,13 +50,13 @@ std::string domain_metadata(std::string_view zone, std::string_view host) {
 
 cluster::failure_domain domain_of(const membership::member_record& node) {
   const std::string_view digits = value_in(node.metadata, domain_key);
-  std::uint64_t both = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), both, 16);
-  auto host = static_cast<std::uint32_t>(both);
+  std::uint64_t zone_and_host = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), zone_and_host, 16);
+  auto host = static_cast<std::uint32_t>(zone_and_host);
   if (host == 0)
     host = domain_hash(
         {reinterpret_cast<const char*>(node.endpoint.ip.data()), node.endpoint.ip.size()});
-  return {static_cast<std::uint32_t>(both >> 32U), host, !digits.empty()};
+  return {static_cast<std::uint32_t>(zone_and_host >> 32U), host, !digits.empty()};
 }
 
 std::string as_replacement(std::string_view version) {
@@ -82,9 +82,9 @@ bool has_unsent(std::string_view metadata) {
   return !value_in(metadata, unsent_key).empty();
 }
 
-bool has_unsent_for(std::string_view metadata, const node_id& who) {
-  const std::string_view named = value_in(metadata, unsent_key);
-  return named == all_members || named.find(short_id(who)) != std::string_view::npos;
+bool has_unsent_for(std::string_view metadata, const node_id& peer_id) {
+  const std::string_view short_ids = value_in(metadata, unsent_key);
+  return short_ids == all_members || short_ids.find(short_id(peer_id)) != std::string_view::npos;
 }
 
 }  // namespace gossamer::node

@@ -30,7 +30,7 @@ inline constexpr std::size_t unsent_named_max = 32;
 [[nodiscard]] std::string_view version_in(std::string_view metadata);
 [[nodiscard]] std::size_t unlinked_in(std::string_view metadata);
 [[nodiscard]] bool has_unsent(std::string_view metadata);
-[[nodiscard]] bool has_unsent_for(std::string_view metadata, const node_id& who);
+[[nodiscard]] bool has_unsent_for(std::string_view metadata, const node_id& peer_id);
 
 /// Follows the `version` of a node that only emits, such as the child of a Node job. Such a node
 /// counts towards no minimum, gets no requests, and makes no other node unready.

@@ -35,7 +35,7 @@ class node_network : public node_core::transport {
   /// Reports the datagrams that wait. False if some are left for a later turn.
   [[nodiscard]] virtual bool read_datagrams() = 0;
   /// The member at this address has come or gone.
-  virtual void member_changed(const membership::address& at) = 0;
+  virtual void member_changed(const membership::address& endpoint) = 0;
   /// Reports whether all lanes have turned lately, and whether one counts as dead.
   virtual void lanes_changed(bool all_turn, bool one_is_dead) = 0;
   /// Adds the state of the connections and of the keys.

@@ -41,9 +41,8 @@ class pending_handler {
   }
 
   void call(Outcome outcome) {
-    (void)first_->post([done = std::exchange(done_, nullptr), with = std::move(outcome)]() mutable {
-      done(std::move(with));
-    });
+    (void)first_->post([done = std::exchange(done_, nullptr),
+                        answer = std::move(outcome)]() mutable { done(std::move(answer)); });
   }
 
  private:
@@ -55,13 +54,14 @@ bool caller_has_joined() {
   return source_scope::current() != nullptr && source_scope::current()->has_joined_room;
 }
 
-std::size_t data_bytes_of(const message& m) {
+std::size_t data_bytes_of(const message& content) {
   return std::visit(
-      [](const auto& it) {
-        if constexpr (requires { it.image.size_bytes(); }) return sizeof m + it.image.size_bytes();
-        return sizeof m;
+      [](const auto& body) {
+        if constexpr (requires { body.image.size_bytes(); })
+          return sizeof content + body.image.size_bytes();
+        return sizeof content;
       },
-      m);
+      content);
 }
 
 }  // namespace
@@ -76,29 +76,30 @@ node_port::node_port(lane_group& lanes, std::string scope, std::string_view labe
       signals_(std::move(signals)),
       reports_(lanes.size()),
       backlogs_(
-          *service_, [this](const node_id& to) { return node_->state().exchange().outgoing(to); },
-          [this](const node_id& to, const message& m) {
-            return transmit({&to, 1}, m, priority::control);
+          *service_,
+          [this](const node_id& target) { return node_->state().exchange().outgoing(target); },
+          [this](const node_id& target, const message& content) {
+            return transmit({&target, 1}, content, priority::control);
           }) {}
 
 std::string node_port::scoped(std::string_view nsp) const {
-  std::string all;
-  all.reserve(scope_.size() + 1 + nsp.size());
-  all += scope_;
-  all += after_scope;
-  all += nsp;
-  return all;
+  std::string name;
+  name.reserve(scope_.size() + 1 + nsp.size());
+  name += scope_;
+  name += after_scope;
+  name += nsp;
+  return name;
 }
 
-bool node_port::push(command&& what, urgency how) {
-  const handoff pushed = queue_.push(std::move(what));
-  const bool ends_spacing = how != urgency::spaced && may_space_ && may_space_.exchange(false);
+bool node_port::push(command&& order, urgency wake) {
+  const handoff pushed = queue_.push(std::move(order));
+  const bool ends_spacing = wake != urgency::spaced && may_space_ && may_space_.exchange(false);
   if (pushed == handoff::first || ends_spacing) {
     (void)service_->post_after_turn([self = shared_from_this()] { self->run(); });
   } else {
     service_->wake_after_turn();
   }
-  if (how == urgency::now) service_->wake_now();
+  if (wake == urgency::now) service_->wake_now();
   return pushed != handoff::closed;
 }
 
@@ -113,19 +114,19 @@ void node_port::socket_changed(std::string_view nsp, bool joined) {
 }
 
 void node_port::room_changed(std::string_view nsp, std::optional<std::string_view> room,
-                             directory::joiner who, bool joined) {
+                             directory::joiner kind, bool joined) {
   const std::string name = scoped(nsp);
   const room_key key = room ? keys_.room(name, *room) : room_key{keys_.nsp(name), {}};
   if (auto* const source = source_scope::current())
-    source->has_joined_room |= joined && who == joiner::members;
-  push(interest{key, who, joined});
+    source->has_joined_room |= joined && kind == joiner::members;
+  push(interest{key, kind, joined});
 }
 
 cluster::adapter::count node_port::read(std::uint64_t key,
                                         std::optional<cluster::room_watched> room) {
-  auto found = counts_.get(key, room);
-  if (found != nullptr) push(count_watch{key, std::move(room)});
-  return found;
+  auto counter = counts_.get(key, room);
+  if (counter != nullptr) push(count_watch{key, std::move(room)});
+  return counter;
 }
 
 cluster::adapter::count node_port::sockets_elsewhere(std::string_view nsp) {
@@ -152,70 +153,71 @@ bool node_port::publishes_alone() noexcept {
   return alone_;
 }
 
-error_code node_port::send(message what, priority how) {
-  if (std::string* const nsp = scoped_name_of(what)) *nsp = scoped(*nsp);
-  const std::size_t size = data_bytes_of(what);
-  if (!signals_->pressure.admit(size, how)) {
-    return how == priority::optional ? cluster::errc::dropped : cluster::errc::link_full;
+error_code node_port::send(message content, priority level) {
+  if (std::string* const nsp = scoped_name_of(content)) *nsp = scoped(*nsp);
+  const std::size_t size = data_bytes_of(content);
+  if (!signals_->pressure.admit(size, level)) {
+    return level == priority::optional ? cluster::errc::dropped : cluster::errc::link_full;
   }
-  const bool is_event = std::holds_alternative<cluster::broadcast>(what);
-  const urgency when = size >= urgent_message_bytes ? urgency::now
+  const bool is_event = std::holds_alternative<cluster::broadcast>(content);
+  const urgency wake = size >= urgent_message_bytes ? urgency::now
                        : is_event                   ? urgency::spaced
                                                     : urgency::after_turn;
-  if (push(outgoing_message{std::move(what), how, size}, when)) return {};
+  if (push(outgoing_message{std::move(content), level, size}, wake)) return {};
   signals_->pressure.withdraw(size);
   return cluster::errc::unknown_peer;
 }
 
-error_code node_port::ask(message what, duration timeout, outcome_handler done) {
-  if (std::string* const nsp = scoped_name_of(what)) *nsp = scoped(*nsp);
-  push(request{std::move(what), timeout, on_first_lane(std::move(done)), caller_has_joined()});
+error_code node_port::ask(message content, duration timeout, outcome_handler done) {
+  if (std::string* const nsp = scoped_name_of(content)) *nsp = scoped(*nsp);
+  push(request{std::move(content), timeout, on_first_lane(std::move(done)), caller_has_joined()});
   return {};
 }
 
-error_code node_port::ask(cluster::broadcast_ack what, acks_handler done) {
-  what.image.nsp = scoped(what.image.nsp);
-  const std::size_t size = sizeof what + what.image.size_bytes();
+error_code node_port::ask(cluster::broadcast_ack event, acks_handler done) {
+  event.image.nsp = scoped(event.image.nsp);
+  const std::size_t size = sizeof event + event.image.size_bytes();
   if (!signals_->pressure.admit(size, priority::data)) return cluster::errc::link_full;
-  if (!push(request_with_acks{std::move(what), on_first_lane(std::move(done)), size,
+  if (!push(request_with_acks{std::move(event), on_first_lane(std::move(done)), size,
                               caller_has_joined()})) {
     signals_->pressure.withdraw(size);
   }
   return {};
 }
 
-void node_port::send_to(const node_id& to, message what) {
-  if (std::string* const name = scoped_name_of(what)) *name = scoped(*name);
-  if (auto* const query = std::get_if<cluster::cursor_query>(&what)) {
+void node_port::send_to(const node_id& target, message content) {
+  if (std::string* const name = scoped_name_of(content)) *name = scoped(*name);
+  if (auto* const query = std::get_if<cluster::cursor_query>(&content)) {
     query->room_keys = {keys_.nsp(query->nsp)};
     for (const auto& room : query->rooms)
       query->room_keys.push_back(keys_.room(query->nsp, room).hash);
   }
-  if (is_for_sessions(what)) backlogs_.count_as_waiting(to, stream_backlog::bytes_of(what));
-  push(reply{to, std::move(what)});
+  if (is_for_sessions(content))
+    backlogs_.count_as_waiting(target, stream_backlog::bytes_of(content));
+  push(reply{target, std::move(content)});
 }
 
-void node_port::handled(const cluster::receipt& of, cluster::lane_set by) {
-  if (std::has_single_bit(by)) return reports_.add(lane_index(std::countr_zero(by)), of);
-  if (!reports_.add_whole(of)) return;
+void node_port::handled(const cluster::receipt& receipt, cluster::lane_set lanes) {
+  if (std::has_single_bit(lanes)) return reports_.add(lane_index(std::countr_zero(lanes)), receipt);
+  if (!reports_.add_finished(receipt)) return;
   (void)service_->post([self = shared_from_this()] { self->collect_reports(); });
 }
 
-void node_port::set_receiver(adapter::receiver* to) {
+void node_port::set_receiver(adapter::receiver* handler) {
   {
     const std::lock_guard lock(receiving_);
-    receiver_ = to;
+    receiver_ = handler;
   }
-  if (to == nullptr) push(server_ends{});
+  if (handler == nullptr) push(server_ends{});
 }
 
-void node_port::set_sessions(session_channel::receiver* to) {
+void node_port::set_sessions(session_channel::receiver* handler) {
   const std::lock_guard lock(receiving_);
-  sessions_ = to;
+  sessions_ = handler;
 }
 
-std::size_t node_port::backlog_for(const node_id& to) const {
-  return backlogs_.session_bytes(to);
+std::size_t node_port::backlog_for(const node_id& target) const {
+  return backlogs_.session_bytes(target);
 }
 
 void node_port::session_changed(std::string_view group, std::string_view id, bool opened) {
@@ -226,16 +228,16 @@ void node_port::seek(std::string_view nsp, std::string_view room, std::uint64_t 
   push(search{keys_.room(scoped(nsp), room), number});
 }
 
-void node_port::serve(std::string_view name, const std::shared_ptr<cluster::service>& what) {
-  push(service_change{scoped(name), what});
+void node_port::serve(std::string_view name, const std::shared_ptr<cluster::service>& service) {
+  push(service_change{scoped(name), service});
 }
 
 void node_port::set_leaving(std::string_view name) {
   push(service_change{scoped(name), nullptr});
 }
 
-void node_port::send(std::string_view name, const node_id& to, bytes payload) {
-  push(service_message{scoped(name), to, std::move(payload)});
+void node_port::send(std::string_view name, const node_id& target, bytes payload) {
+  push(service_message{scoped(name), target, std::move(payload)});
 }
 
 bool node_port::serves(std::string_view scoped_nsp) const {
@@ -281,19 +283,19 @@ void node_port::follow_node() {
   (void)service_->post([self = shared_from_this()] { self->execute_deferred(); });
 }
 
-void node_port::lose(const node_id& who) {
-  backlogs_.drop(who);
+void node_port::lose(const node_id& peer_id) {
+  backlogs_.drop(peer_id);
   const std::lock_guard lock(receiving_);
-  if (sessions_ != nullptr) sessions_->lost(who);
+  if (sessions_ != nullptr) sessions_->lost(peer_id);
 }
 
-void node_port::report(const gap& what) {
+void node_port::report(const gap& loss) {
   const std::lock_guard lock(receiving_);
-  if (receiver_ != nullptr) receiver_->missed(what);
+  if (receiver_ != nullptr) receiver_->missed(loss);
 }
 
-std::string node_port::name_of(const node_id& who) const {
-  return node_ == nullptr ? who.text() : node_->state().name_of(who);
+std::string node_port::name_of(const node_id& peer_id) const {
+  return node_ == nullptr ? peer_id.text() : node_->state().name_of(peer_id);
 }
 
 std::vector<node_id> node_port::nodes_with(std::string_view nsp, std::string_view room) {
@@ -302,9 +304,9 @@ std::vector<node_id> node_port::nodes_with(std::string_view nsp, std::string_vie
   return node_->core().interested(service_->now(), {&key, 1});
 }
 
-time_point node_port::to_local(const node_id& of, time_point remote) const {
+time_point node_port::to_local(const node_id& peer_id, time_point remote) const {
   if (node_ == nullptr) return {};
-  return node_->state().exchange().to_local(of, remote, service_->now());
+  return node_->state().exchange().to_local(peer_id, remote, service_->now());
 }
 
 void node_port::notice_pause() {
@@ -319,59 +321,60 @@ std::shared_ptr<const std::atomic<time_point>> node_port::pause_deadline() const
 void node_port::collect_reports() {
   if (node_ == nullptr) return;
   reports_.collect(
-      [this](const auto& of, lane_index by) {
-        node_->core().exchange().consumed_through(of.from, of.place, by, service_->now());
+      [this](const auto& receipt, lane_index reporter) {
+        node_->core().exchange().consumed_through(receipt.from, receipt.place, reporter,
+                                                  service_->now());
       },
-      [this](const auto& of) {
-        node_->handled(of);
-        unhandled_ -= of.count;
+      [this](const auto& receipt) {
+        node_->handled(receipt);
+        unhandled_ -= receipt.count;
       });
 }
 
-void node_port::deliver(const cluster::receipt& of, message&& what) {
-  if (std::string* const nsp = scoped_name_of(what)) nsp->erase(0, scope_.size() + 1);
-  if (const auto* const room = std::get_if<cluster::room_watched>(&what)) {
+void node_port::deliver(const cluster::receipt& receipt, message&& content) {
+  if (std::string* const nsp = scoped_name_of(content)) nsp->erase(0, scope_.size() + 1);
+  if (const auto* const room = std::get_if<cluster::room_watched>(&content)) {
     watching_.hear(*room, service_->now());
     arm_timer();
-    if (node_ != nullptr) node_->handled(of);
+    if (node_ != nullptr) node_->handled(receipt);
     return;
   }
-  if (const auto* const asked = std::get_if<cluster::broadcast_ack>(&what))
-    backlogs_.set_deadline(of.from, asked->request, service_->now() + asked->timeout);
+  if (const auto* const event = std::get_if<cluster::broadcast_ack>(&content))
+    backlogs_.set_deadline(receipt.from, event->request, service_->now() + event->timeout);
   const std::lock_guard lock(receiving_);
-  if (is_for_sessions(what)) {
+  if (is_for_sessions(content)) {
     if (sessions_ != nullptr) {
-      sessions_->receive(of.from, std::move(what));
-    } else if (auto no = denial_of(what)) {
-      send_to(of.from, std::move(*no));
+      sessions_->receive(receipt.from, std::move(content));
+    } else if (auto denial = denial_of(content)) {
+      send_to(receipt.from, std::move(*denial));
     }
-    if (node_ != nullptr) node_->handled(of);
+    if (node_ != nullptr) node_->handled(receipt);
     return;
   }
   if (receiver_ != nullptr) {
     if (unhandled_++ == 0) arm_timer();
-    receiver_->receive(of, std::move(what));
+    receiver_->receive(receipt, std::move(content));
   } else if (node_ != nullptr) {
-    node_->core().decline(service_->now(), of, what);
+    node_->core().decline(service_->now(), receipt, content);
   }
 }
 
 void node_port::deliver(std::span<cluster::arrived_message> events) {
-  for (auto& one : events) scoped_name_of(one.what)->erase(0, scope_.size() + 1);
+  for (auto& event : events) scoped_name_of(event.content)->erase(0, scope_.size() + 1);
   const std::lock_guard lock(receiving_);
   if (receiver_ != nullptr) {
     if (std::exchange(unhandled_, unhandled_ + events.size()) == 0) arm_timer();
     receiver_->receive_events(events);
   } else if (node_ != nullptr) {
-    for (const auto& one : events) node_->handled(cluster::receipt_of(one));
+    for (const auto& event : events) node_->handled(cluster::receipt_of(event));
   }
 }
 
-cluster::lane_set node_port::assign(const cluster::receipt& of, cluster::lane_set to,
-                                    priority how) {
-  return node_ == nullptr ? to
-                          : node_->core().exchange().assign(of.from, of.place, to, how,
-                                                            service_->now(), of.count);
+cluster::lane_set node_port::assign(const cluster::receipt& receipt, cluster::lane_set lanes,
+                                    priority level) {
+  return node_ == nullptr ? lanes
+                          : node_->core().exchange().assign(receipt.from, receipt.place, lanes,
+                                                            level, service_->now(), receipt.count);
 }
 
 /// Interest comes first, because all of it must be published before the messages. It does no harm
@@ -380,39 +383,40 @@ bool node_port::take_commands() {
   if (signals_->write_interval != duration::zero()) may_space_ = true;
   queue_.take(commands_);
   next_ = 0;
-  for (const command& each : commands_) {
-    if (const auto* p = std::get_if<socket_change>(&each)) execute(*p);
-    if (const auto* i = std::get_if<interest>(&each)) execute(*i);
+  for (const command& order : commands_) {
+    if (const auto* change = std::get_if<socket_change>(&order)) execute(*change);
+    if (const auto* room_change = std::get_if<interest>(&order)) execute(*room_change);
   }
   node_->core().publish_interest(service_->now());
   return !commands_.empty();
 }
 
-bool node_port::must_defer(const command& what) const {
+bool node_port::must_defer(const command& order) const {
   if (!awaits_join() && !node_->state().is_joining()) return false;
   // Volatile events and barriers only keep their place among the others.
-  if (const auto* const o = std::get_if<outgoing_message>(&what)) {
-    return awaits_join() || retention_of(o->what) == cluster::retention::held;
+  if (const auto* const outgoing = std::get_if<outgoing_message>(&order)) {
+    return awaits_join() || retention_of(outgoing->content) == cluster::retention::held;
   }
-  if (const auto* const r = std::get_if<reply>(&what)) {
-    return awaits_join() && std::holds_alternative<cluster::barrier>(r->what);
+  if (const auto* const direct = std::get_if<reply>(&order)) {
+    return awaits_join() && std::holds_alternative<cluster::barrier>(direct->content);
   }
-  return std::holds_alternative<request>(what) || std::holds_alternative<request_with_acks>(what) ||
-         std::holds_alternative<publication>(what);
+  return std::holds_alternative<request>(order) ||
+         std::holds_alternative<request_with_acks>(order) ||
+         std::holds_alternative<publication>(order);
 }
 
 void node_port::execute_deferred() {
-  for (command& each : std::exchange(deferred_, {})) execute_in_order(each);
+  for (command& order : std::exchange(deferred_, {})) execute_in_order(order);
 }
 
-void node_port::execute_in_order(command& what) {
+void node_port::execute_in_order(command& order) {
   std::visit(
-      [this]<class Kind>(Kind& one) {
+      [this]<class Kind>(Kind& body) {
         constexpr bool is_interest =
             std::is_same_v<Kind, socket_change> || std::is_same_v<Kind, interest>;
-        if constexpr (!is_interest) execute(one);
+        if constexpr (!is_interest) execute(body);
       },
-      what);
+      order);
 }
 
 void node_port::execute_until(std::size_t end) {
@@ -453,14 +457,16 @@ void node_port::run_after_interval() {
   });
 }
 
-void node_port::execute(const socket_change& p) {
-  node_->core().change_interest(service_->now(), {p.nsp, {}}, joiner::members, p.joined);
-  change_count(p.nsp, p.joined ? 1 : -1, std::max(service_->now() - p.at, duration::zero()));
-  if (p.joined) node_->core().gaps().client_arrived(service_->now());
+void node_port::execute(const socket_change& change) {
+  node_->core().change_interest(service_->now(), {change.nsp, {}}, joiner::members, change.joined);
+  change_count(change.nsp, change.joined ? 1 : -1,
+               std::max(service_->now() - change.changed_at, duration::zero()));
+  if (change.joined) node_->core().gaps().client_arrived(service_->now());
 }
 
-void node_port::execute(const interest& i) {
-  node_->core().change_interest(service_->now(), i.room, i.who, i.joined);
+void node_port::execute(const interest& room_change) {
+  node_->core().change_interest(service_->now(), room_change.room, room_change.kind,
+                                room_change.joined);
 }
 
 std::vector<room_key> node_port::keys_of(std::string_view nsp,
@@ -474,149 +480,156 @@ std::vector<room_key> node_port::keys_of(std::string_view nsp,
 
 std::vector<node_port::routing_reason> node_port::explain(
     std::string_view nsp, const std::vector<std::string>& rooms) const {
-  std::vector<routing_reason> all;
-  if (node_ == nullptr) return all;
+  std::vector<routing_reason> reasons;
+  if (node_ == nullptr) return reasons;
   const auto keys = keys_of(scoped(nsp), rooms);
-  for (const auto* m : node_->state().swim().live()) {
-    all.push_back({m->record.name, node_->state().directory().why(m->record.id, keys)});
+  for (const auto* peer : node_->state().swim().live()) {
+    reasons.push_back({peer->record.name, node_->state().directory().why(peer->record.id, keys)});
   }
-  return all;
+  return reasons;
 }
 
-std::vector<room_key> node_port::keys_of(message& m) const {
-  const cluster::selection* const which = selection_of(m);
-  return which == nullptr ? std::vector<room_key>() : keys_of(*scoped_name_of(m), which->rooms);
+std::vector<room_key> node_port::keys_of(message& content) const {
+  const cluster::selection* const selection = selection_of(content);
+  return selection == nullptr ? std::vector<room_key>()
+                              : keys_of(*scoped_name_of(content), selection->rooms);
 }
 
-void node_port::execute(publication& p) {
-  if (!has_ended_) node_->core().when_published(service_->now(), std::move(p.by));
+void node_port::execute(publication& waiter) {
+  if (!has_ended_) node_->core().when_published(service_->now(), std::move(waiter.caller));
 }
 
 void node_port::execute(server_ends) {
   has_ended_ = true;
-  std::erase_if(deferred_, [](const command& one) {
-    return std::holds_alternative<request>(one) || std::holds_alternative<publication>(one);
+  std::erase_if(deferred_, [](const command& order) {
+    return std::holds_alternative<request>(order) || std::holds_alternative<publication>(order);
   });
-  for (command& each : deferred_) {
-    if (auto* const r = std::get_if<request_with_acks>(&each)) r->by = {};
+  for (command& order : deferred_) {
+    if (auto* const query = std::get_if<request_with_acks>(&order)) query->caller = {};
   }
   node_->core().abandon(this);
   end_services();
 }
 
-void node_port::execute(service_change& s) {
+void node_port::execute(service_change& change) {
   if (has_ended_) return;
-  if (s.added == nullptr) return node_->core().services().set_leaving(s.name);
-  node_->core().services().add(s.name, std::move(s.added));
-  services_.push_back(std::move(s.name));
+  if (change.added == nullptr) return node_->core().services().set_leaving(change.name);
+  node_->core().services().add(change.name, std::move(change.added));
+  services_.push_back(std::move(change.name));
 }
 
-void node_port::execute(const service_message& m) {
+void node_port::execute(const service_message& outgoing) {
   // The receiver may ask for a barrier, which is right only if it knows this node's rooms.
   node_->core().flush_interest(service_->now());
-  node_->core().services().send(m.name, m.to, m.payload);
+  node_->core().services().send(outgoing.name, outgoing.target, outgoing.payload);
 }
 
-void node_port::log_unsent(error_code why) {
+void node_port::log_unsent(error_code error) {
   if (!log_limiter_.allows("size", service_->now())) return;
-  service_->log().warn("cluster: a message was not sent to other nodes: {}", why.message());
+  service_->log().warn("cluster: a message was not sent to other nodes: {}", error.message());
 }
 
-bool node_port::transmit(std::span<const node_id> to, const message& m, priority how) {
-  const error_code unsent = node_->core().send(service_->now(), to, m, how);
+bool node_port::transmit(std::span<const node_id> targets, const message& content, priority level) {
+  const error_code unsent = node_->core().send(service_->now(), targets, content, level);
   if (unsent) log_unsent(unsent);
   return !unsent;
 }
 
-void node_port::change_count(std::uint64_t key, std::int32_t by, duration age) {
+void node_port::change_count(std::uint64_t key, std::int32_t delta, duration age) {
   node_core& core = node_->core();
-  core.execute(service_->now(), core.directory().adjust(service_->now(), key, by, age));
+  core.execute(service_->now(), core.directory().adjust(service_->now(), key, delta, age));
 }
 
 void node_port::end_services() {
   for (const auto& name : std::exchange(services_, {})) node_->core().services().remove(name);
 }
 
-void node_port::execute(const count_watch& r) {
-  counts_.set(r.key, node_->state().directory().count_elsewhere(r.key));
-  if (!r.room) return;
-  transmit(node_->state().others(), *r.room, priority::control);
+void node_port::execute(const count_watch& count_request) {
+  counts_.set(count_request.key, node_->state().directory().count_elsewhere(count_request.key));
+  if (!count_request.room) return;
+  transmit(node_->state().others(), *count_request.room, priority::control);
   watching_.announced(service_->now());
   arm_timer();
 }
 
-void node_port::execute(const search& s) {
-  auto nodes = node_->core().interested(service_->now(), {&s.room, 1});
+void node_port::execute(const search& lookup) {
+  auto nodes = node_->core().interested(service_->now(), {&lookup.room, 1});
   const std::lock_guard lock(receiving_);
-  if (sessions_ != nullptr) sessions_->found(s.number, std::move(nodes));
+  if (sessions_ != nullptr) sessions_->found(lookup.number, std::move(nodes));
 }
 
-void node_port::execute(outgoing_message& o) {
-  signals_->pressure.passed_on(o.admitted_bytes);
-  has_executed_event_ |= std::holds_alternative<cluster::broadcast>(o.what);
+void node_port::execute(outgoing_message& outgoing) {
+  signals_->pressure.passed_on(outgoing.admitted_bytes);
+  has_executed_event_ |= std::holds_alternative<cluster::broadcast>(outgoing.content);
   node_core& core = node_->core();
   const time_point now = service_->now();
   std::vector<std::uint64_t> removed;
-  if (const auto* const which = removal_selection_of(o.what)) {
-    for (const room_key& key : keys_of(*scoped_name_of(o.what), which->rooms))
+  if (const auto* const selection = removal_selection_of(outgoing.content)) {
+    for (const room_key& key : keys_of(*scoped_name_of(outgoing.content), selection->rooms))
       removed.push_back(key.hash);
   }
-  const auto to = core.publish(now, keys_of(o.what), o.what, o.how, removed);
-  if (!to) return log_unsent(to.error());
-  const auto* const joining = std::get_if<cluster::sockets_join>(&o.what);
-  if (joining == nullptr || to->empty()) return;
-  core.execute(now, core.directory().expect(now, *to, keys_of(joining->nsp, joining->rooms)));
+  const auto targets =
+      core.publish(now, keys_of(outgoing.content), outgoing.content, outgoing.priority, removed);
+  if (!targets) return log_unsent(targets.error());
+  const auto* const joining = std::get_if<cluster::sockets_join>(&outgoing.content);
+  if (joining == nullptr || targets->empty()) return;
+  core.execute(now, core.directory().expect(now, *targets, keys_of(joining->nsp, joining->rooms)));
 }
 
-void node_port::execute(request& r) {
+void node_port::execute(request& query) {
   if (has_ended_) return;
   // A confirmation concerns only the nodes that have got the commands.
-  const auto* const count = std::get_if<cluster::count_sockets>(&r.what);
-  const std::vector<node_id> of =
+  const auto* const count = std::get_if<cluster::count_sockets>(&query.content);
+  const std::vector<node_id> targets =
       count != nullptr && count->only_confirms()
-          ? node_->core().interested(service_->now(), keys_of(r.what))
-          : node_->core().to_ask(service_->now(), keys_of(r.what), r.follows_join);
-  (void)node_->core().exchange().request(of, std::move(r.what), r.timeout, service_->now(),
-                                         std::move(r.by));
+          ? node_->core().interested(service_->now(), keys_of(query.content))
+          : node_->core().to_ask(service_->now(), keys_of(query.content), query.follows_join);
+  (void)node_->core().exchange().request(targets, std::move(query.content), query.timeout,
+                                         service_->now(), std::move(query.caller));
 }
 
-void node_port::execute(request_with_acks& r) {
-  signals_->pressure.passed_on(r.admitted_bytes);
+void node_port::execute(request_with_acks& query) {
+  signals_->pressure.passed_on(query.admitted_bytes);
   if (has_ended_) return;
-  const std::vector<node_id> to = node_->core().to_ask(
-      service_->now(), keys_of(r.what.image.nsp, r.what.to.rooms), r.follows_join);
-  (void)node_->core().exchange().request_acks(to, std::move(r.what), service_->now(),
-                                              std::move(r.by));
+  const std::vector<node_id> targets = node_->core().to_ask(
+      service_->now(), keys_of(query.content.image.nsp, query.content.to.rooms),
+      query.follows_join);
+  (void)node_->core().exchange().request_acks(targets, std::move(query.content), service_->now(),
+                                              std::move(query.caller));
 }
 
-void node_port::execute(reply& r) {
+void node_port::execute(reply& direct) {
   // The answers to these are right only if their sender knows this node's rooms. And who has found
   // sockets may emit to their rooms next.
-  if (std::holds_alternative<cluster::barrier_request>(r.what) ||
-      std::holds_alternative<cluster::sockets_found>(r.what) ||
-      std::holds_alternative<cluster::cursor_query>(r.what)) {
+  if (std::holds_alternative<cluster::barrier_request>(direct.content) ||
+      std::holds_alternative<cluster::sockets_found>(direct.content) ||
+      std::holds_alternative<cluster::cursor_query>(direct.content)) {
     node_->core().flush_interest(service_->now());
   }
-  if (auto* const own = std::get_if<cluster::barrier>(&r.what))
-    own->serial = node_->core().gaps().serial();
-  if (r.to == node_->self().id) {
-    if (const auto* const query = std::get_if<cluster::cursor_query>(&r.what))
-      r.what = node_->core().gaps().answer(r.to, *query);
-    if (is_for_sessions(r.what)) backlogs_.count_as_sent(r.to, stream_backlog::bytes_of(r.what));
-    return deliver({r.to, {}}, std::move(r.what));
+  if (auto* const barrier = std::get_if<cluster::barrier>(&direct.content))
+    barrier->serial = node_->core().gaps().serial();
+  if (direct.target == node_->self().id) {
+    if (const auto* const query = std::get_if<cluster::cursor_query>(&direct.content))
+      direct.content = node_->core().gaps().answer(direct.target, *query);
+    if (is_for_sessions(direct.content))
+      backlogs_.count_as_sent(direct.target, stream_backlog::bytes_of(direct.content));
+    return deliver({direct.target, {}}, std::move(direct.content));
   }
-  if (is_for_sessions(r.what)) return backlogs_.queue_for_session(r.to, std::move(r.what));
-  if (is_answer_with_data(r.what)) return backlogs_.queue_answer(r.to, std::move(r.what));
-  const bool is_paced = std::holds_alternative<cluster::barrier_request>(r.what) ||
-                        std::holds_alternative<cluster::barrier>(r.what);
-  if (!transmit({&r.to, 1}, r.what, is_paced ? priority::paced : priority::control))
-    backlogs_.refuse(r.to, r.what);
+  if (is_for_sessions(direct.content))
+    return backlogs_.queue_for_session(direct.target, std::move(direct.content));
+  if (is_answer_with_data(direct.content))
+    return backlogs_.queue_answer(direct.target, std::move(direct.content));
+  const bool is_paced = std::holds_alternative<cluster::barrier_request>(direct.content) ||
+                        std::holds_alternative<cluster::barrier>(direct.content);
+  if (!transmit({&direct.target, 1}, direct.content,
+                is_paced ? priority::paced : priority::control))
+    backlogs_.refuse(direct.target, direct.content);
 }
 
 // -- watched rooms --------------------------------------------------------------------------------
 
-void node_port::tell_watched(std::span<const node_id> whom) {
-  for (const auto& room : watching_.own_rooms()) transmit(whom, room, priority::control);
+void node_port::tell_watched(std::span<const node_id> targets) {
+  for (const auto& room : watching_.own_rooms()) transmit(targets, room, priority::control);
 }
 
 std::size_t node_port::size_of(std::string_view nsp, std::string_view room) {
@@ -633,8 +646,8 @@ void node_port::poll(time_point now) {
   }
   const auto changes = watching_.compare(
       now, [this](const auto& nsp, const auto& room) { return size_of(nsp, room); });
-  for (const auto& one : changes) {
-    change_count(keys_.room(scoped(one.nsp), one.room).hash, one.by,
+  for (const auto& change : changes) {
+    change_count(keys_.room(scoped(change.nsp), change.room).hash, change.delta,
                  cluster::watched_rooms::interval);
   }
   arm_timer();

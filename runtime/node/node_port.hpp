@@ -73,8 +73,8 @@ class node_port final : public cluster::adapter,
   [[nodiscard]] bool awaits_join() const { return !deferred_.empty(); }
   /// The node's members, or whether it has joined, may have changed. Runs on: the service lane.
   void follow_node();
-  /// `what` is for this scope. Runs on: the service lane.
-  void deliver(const cluster::receipt& of, cluster::message&& what);
+  /// `content` is for this scope. Runs on: the service lane.
+  void deliver(const cluster::receipt& receipt, cluster::message&& content);
   /// The same for broadcasts of one node to one namespace.
   void deliver(std::span<cluster::arrived_message> events);
 
@@ -83,32 +83,34 @@ class node_port final : public cluster::adapter,
   void poll(time_point now);
 
   /// There is a new member. Runs on: the service lane.
-  void greet(const node_id& who) { tell_watched({&who, 1}); }
+  void greet(const node_id& peer_id) { tell_watched({&peer_id, 1}); }
   /// A count of the other nodes has changed. Any thread.
   void set_count(std::uint64_t key, std::uint64_t value) { counts_.set(key, value); }
 
   /// The tags of all nodes have changed.
-  void set_tags(std::shared_ptr<const cluster::tag_owners> now) { tags_.store(std::move(now)); }
+  void set_tags(std::shared_ptr<const cluster::tag_owners> owners) {
+    tags_.store(std::move(owners));
+  }
   /// A member has gone, or messages to or from it are lost. Runs on: the service lane.
-  void lose(const node_id& who);
+  void lose(const node_id& peer_id);
   /// Runs on: the service lane.
-  void report(const gap& what);
+  void report(const gap& loss);
 
   /// The other members, and why a broadcast to these rooms reaches them or not. Without rooms: to
   /// the namespace. Runs on: the service lane.
   struct routing_reason {
     std::string name;
-    directory::room_directory::cause why{};
+    directory::room_directory::cause cause{};
   };
   [[nodiscard]] std::vector<routing_reason> explain(std::string_view nsp,
                                                     const std::vector<std::string>& rooms) const;
 
-  void set_receiver(adapter::receiver* to) override;
+  void set_receiver(adapter::receiver* handler) override;
   [[nodiscard]] std::shared_ptr<const cluster::tag_owners> tags() const override {
     return tags_.load();
   }
-  void set_sessions(session_channel::receiver* to) override;
-  [[nodiscard]] std::size_t backlog_for(const node_id& to) const override;
+  void set_sessions(session_channel::receiver* handler) override;
+  [[nodiscard]] std::size_t backlog_for(const node_id& target) const override;
   void session_changed(std::string_view group, std::string_view id, bool opened) override;
   void seek(std::string_view nsp, std::string_view room, std::uint64_t number) override;
   [[nodiscard]] bool is_alone() const noexcept override { return alone_; }
@@ -118,27 +120,27 @@ class node_port final : public cluster::adapter,
   [[nodiscard]] time_point published_alone_at() const { return published_alone_at_; }
   void socket_changed(std::string_view nsp, bool joined) override;
   void room_changed(std::string_view nsp, std::optional<std::string_view> room,
-                    directory::joiner who, bool joined) override;
+                    directory::joiner kind, bool joined) override;
   void when_published(published_handler done) override;
   [[nodiscard]] count sockets_elsewhere(std::string_view nsp) override;
   [[nodiscard]] count watch(std::string_view nsp, std::string_view room) override;
-  [[nodiscard]] error_code send(cluster::message what, cluster::priority how) override;
-  [[nodiscard]] error_code ask(cluster::message what, duration timeout,
+  [[nodiscard]] error_code send(cluster::message content, cluster::priority level) override;
+  [[nodiscard]] error_code ask(cluster::message content, duration timeout,
                                outcome_handler done) override;
-  [[nodiscard]] error_code ask(cluster::broadcast_ack what, acks_handler done) override;
-  void send_to(const node_id& to, cluster::message what) override;
-  [[nodiscard]] cluster::lane_set assign(const cluster::receipt& of, cluster::lane_set to,
-                                         cluster::priority how) override;
-  void handled(const cluster::receipt& of, cluster::lane_set by) override;
-  [[nodiscard]] std::string name_of(const node_id& who) const override;
+  [[nodiscard]] error_code ask(cluster::broadcast_ack event, acks_handler done) override;
+  void send_to(const node_id& target, cluster::message content) override;
+  [[nodiscard]] cluster::lane_set assign(const cluster::receipt& receipt, cluster::lane_set lanes,
+                                         cluster::priority level) override;
+  void handled(const cluster::receipt& receipt, cluster::lane_set lanes) override;
+  [[nodiscard]] std::string name_of(const node_id& peer_id) const override;
   [[nodiscard]] bool may_miss_messages() const override { return false; }
   [[nodiscard]] std::optional<node_id> other_origin() const override { return std::nullopt; }
-  void serve(std::string_view name, const std::shared_ptr<cluster::service>& what) override;
+  void serve(std::string_view name, const std::shared_ptr<cluster::service>& service) override;
   void set_leaving(std::string_view name) override;
-  void send(std::string_view name, const node_id& to, bytes payload) override;
+  void send(std::string_view name, const node_id& target, bytes payload) override;
   [[nodiscard]] std::vector<node_id> nodes_with(std::string_view nsp,
                                                 std::string_view room) override;
-  [[nodiscard]] time_point to_local(const node_id& of, time_point remote) const override;
+  [[nodiscard]] time_point to_local(const node_id& peer_id, time_point remote) const override;
   void notice_pause() override;
   [[nodiscard]] std::shared_ptr<const std::atomic<time_point>> pause_deadline() const override;
 
@@ -146,15 +148,15 @@ class node_port final : public cluster::adapter,
   struct socket_change {
     std::uint64_t nsp = 0;
     bool joined = false;
-    time_point at{};
+    time_point changed_at{};
   };
   struct interest {
     directory::room_key room;
-    directory::joiner who{};
+    directory::joiner kind{};
     bool joined = false;
   };
   struct publication {
-    cluster::requester<std::vector<std::string>> by;
+    cluster::requester<std::vector<std::string>> caller;
   };
   struct count_watch {
     std::uint64_t key = 0;
@@ -165,25 +167,25 @@ class node_port final : public cluster::adapter,
     std::uint64_t number = 0;
   };
   struct outgoing_message {
-    cluster::message what;
-    cluster::priority how{};
+    cluster::message content;
+    cluster::priority priority{};
     std::size_t admitted_bytes = 0;
   };
   struct request {
-    cluster::message what;
+    cluster::message content;
     duration timeout{};
-    cluster::requester<cluster::request_outcome> by;
+    cluster::requester<cluster::request_outcome> caller;
     bool follows_join = false;
   };
   struct request_with_acks {
-    cluster::broadcast_ack what;
-    cluster::requester<cluster::ack_outcome> by;
+    cluster::broadcast_ack content;
+    cluster::requester<cluster::ack_outcome> caller;
     std::size_t admitted_bytes = 0;
     bool follows_join = false;
   };
   struct reply {
-    node_id to;
-    cluster::message what;
+    node_id target;
+    cluster::message content;
   };
   struct service_change {
     std::string name;
@@ -191,7 +193,7 @@ class node_port final : public cluster::adapter,
   };
   struct service_message {
     std::string name;
-    node_id to;
+    node_id target;
     bytes payload;
   };
   struct server_ends {};
@@ -202,42 +204,43 @@ class node_port final : public cluster::adapter,
   enum class urgency : std::uint8_t { spaced, after_turn, now };
 
   /// False if the node has ended.
-  bool push(command&& what, urgency how = urgency::after_turn);
+  bool push(command&& order, urgency wake = urgency::after_turn);
   template <class Outcome>
   [[nodiscard]] cluster::requester<Outcome> on_first_lane(std::function<void(Outcome)> done) const;
   [[nodiscard]] std::string scoped(std::string_view nsp) const;
   /// Empty for a message to all nodes.
-  [[nodiscard]] std::vector<directory::room_key> keys_of(cluster::message& m) const;
+  [[nodiscard]] std::vector<directory::room_key> keys_of(cluster::message& content) const;
   [[nodiscard]] std::vector<directory::room_key> keys_of(
       std::string_view nsp, const std::vector<std::string>& rooms) const;
   void run();
   void run_after_interval();
   [[nodiscard]] bool take_commands();
   void execute_until(std::size_t end);
-  [[nodiscard]] bool must_defer(const command& what) const;
+  [[nodiscard]] bool must_defer(const command& order) const;
   void execute_deferred();
-  void execute_in_order(command& what);
-  void log_unsent(error_code why);
-  void execute(const socket_change& p);
-  void execute(const interest& i);
-  void execute(publication& p);
-  void execute(const count_watch& r);
-  void execute(const search& s);
-  void execute(outgoing_message& o);
-  void execute(request& r);
-  void execute(request_with_acks& r);
+  void execute_in_order(command& order);
+  void log_unsent(error_code error);
+  void execute(const socket_change& change);
+  void execute(const interest& room_change);
+  void execute(publication& waiter);
+  void execute(const count_watch& count_request);
+  void execute(const search& lookup);
+  void execute(outgoing_message& outgoing);
+  void execute(request& query);
+  void execute(request_with_acks& query);
   void execute(server_ends);
-  void execute(reply& r);
-  void execute(service_change& s);
-  void execute(const service_message& m);
+  void execute(reply& direct);
+  void execute(service_change& change);
+  void execute(const service_message& outgoing);
   /// Logs a message that is too large, and returns false for it.
-  bool transmit(std::span<const node_id> to, const cluster::message& m, cluster::priority how);
-  void change_count(std::uint64_t key, std::int32_t by, duration age);
+  bool transmit(std::span<const node_id> targets, const cluster::message& content,
+                cluster::priority level);
+  void change_count(std::uint64_t key, std::int32_t delta, duration age);
   void end_services();
   void collect_reports();
 
   [[nodiscard]] count read(std::uint64_t key, std::optional<cluster::room_watched> room);
-  void tell_watched(std::span<const node_id> whom);
+  void tell_watched(std::span<const node_id> targets);
   [[nodiscard]] std::size_t size_of(std::string_view nsp, std::string_view room);
   void on_timer(time_point now) override { poll(now); }
   void arm_timer();

@@ -7,10 +7,11 @@
 namespace gossamer::node {
 
 bool yields_to(const membership::member_record& self, const membership::member_record& other) {
-  const std::size_t ours = unlinked_in(self.metadata);
-  const std::size_t theirs = unlinked_in(other.metadata);
-  if (theirs == 0 || other.leaving) return false;
-  return std::tie(ours, self.name, self.id) > std::tie(theirs, other.name, other.id);
+  const std::size_t own_unlinked = unlinked_in(self.metadata);
+  const std::size_t other_unlinked = unlinked_in(other.metadata);
+  if (other_unlinked == 0 || other.leaving) return false;
+  return std::tie(own_unlinked, self.name, self.id) >
+         std::tie(other_unlinked, other.name, other.id);
 }
 
 }  // namespace gossamer::node

@@ -25,21 +25,21 @@ class port_backlogs {
   port_backlogs(lane& service, link_function link_to, send_function send);
 
   /// Acks for this request are dropped if they still wait after `until`.
-  void set_deadline(const node_id& from, cluster::request_id request, time_point until);
-  void queue_answer(const node_id& to, cluster::message&& answer);
+  void set_deadline(const node_id& sender, cluster::request_id request, time_point until);
+  void queue_answer(const node_id& target, cluster::message&& answer);
   /// Sends a refusal in place of an answer that is too large.
-  void refuse(const node_id& to, const cluster::message& answer);
+  void refuse(const node_id& target, const cluster::message& answer);
   /// The message must have been counted with `count_as_waiting`.
-  void queue_for_session(const node_id& to, cluster::message&& what);
+  void queue_for_session(const node_id& target, cluster::message&& message);
   /// Sends what fits on the links. Call it periodically while `has_waiting`.
   void send_all();
-  void drop(const node_id& to);
+  void drop(const node_id& target);
   [[nodiscard]] bool has_waiting() const { return has_waiting_; }
 
   // Session messages count from the moment when a lane gives them to the port. Any thread.
-  void count_as_waiting(const node_id& to, std::size_t size_bytes);
-  void count_as_sent(const node_id& to, std::size_t size_bytes);
-  [[nodiscard]] std::size_t session_bytes(const node_id& to) const;
+  void count_as_waiting(const node_id& target, std::size_t size_bytes);
+  void count_as_sent(const node_id& target, std::size_t size_bytes);
+  [[nodiscard]] std::size_t session_bytes(const node_id& target) const;
 
  private:
   /// The messages that wait for space on the link to one node.
@@ -49,7 +49,7 @@ class port_backlogs {
     stream_backlog sessions;
   };
   /// Sends what fits on the link, and drops everything if there is none.
-  void send_backlog(const node_id& to, peer_backlog& rest);
+  void send_backlog(const node_id& target, peer_backlog& backlog);
 
   lane& service_;
   const link_function link_to_;

@@ -37,7 +37,7 @@ class remote_counts {
   void forget_unread();
 
   std::mutex mutex_;
-  std::unordered_map<std::uint64_t, entry> all_;
+  std::unordered_map<std::uint64_t, entry> entries_;
   std::size_t rooms_ = 0;
   std::size_t forget_at_ = 64;  // entries
 };

@@ -56,8 +56,8 @@ void service_driver::notice_pause() const {
   if (nodes_ != nullptr) nodes_->notice_pause();
 }
 
-time_point service_driver::local_time(const node_id& of, time_point remote) const {
-  return nodes_ == nullptr ? time_point() : nodes_->to_local(of, remote);
+time_point service_driver::local_time(const node_id& peer_id, time_point remote) const {
+  return nodes_ == nullptr ? time_point() : nodes_->to_local(peer_id, remote);
 }
 
 std::vector<node_id> service_driver::nodes_with_room(std::string_view nsp,
@@ -86,8 +86,8 @@ void service_driver::give_up() {
   });
 }
 
-void service_driver::send(const node_id& to, bytes message) const {
-  if (nodes_ != nullptr) nodes_->send(name_, to, std::move(message));
+void service_driver::send(const node_id& target, bytes message) const {
+  if (nodes_ != nullptr) nodes_->send(name_, target, std::move(message));
 }
 
 void service_driver::set_leaving() const {

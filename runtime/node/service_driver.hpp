@@ -20,8 +20,8 @@ namespace gossamer::node {
 
 /// What no other node has taken from a service that leaves.
 struct leftover {
-  std::string what;      // such as `3 entities of game`
-  bool is_lost = false;  // These are last copies, and other members stay.
+  std::string description;  // such as `3 entities of game`
+  bool is_lost = false;     // These are last copies, and other members stay.
 };
 
 class service_driver : public cluster::service,
@@ -71,7 +71,7 @@ class service_driver : public cluster::service,
     return pause_deadline_ != nullptr && now > pause_deadline_->load();
   }
   /// See `service_channel`. Runs on: the service lane.
-  [[nodiscard]] time_point local_time(const node_id& of, time_point remote) const;
+  [[nodiscard]] time_point local_time(const node_id& peer_id, time_point remote) const;
   [[nodiscard]] std::vector<node_id> nodes_with_room(std::string_view nsp,
                                                      std::string_view room) const;
   /// For a service that is made before its node. Call it before `start`.
@@ -80,7 +80,7 @@ class service_driver : public cluster::service,
   /// One turn follows all requests that have come together.
   void request_turn();
   /// Runs on: the service lane.
-  void send(const node_id& to, bytes message) const;
+  void send(const node_id& target, bytes message) const;
   /// Tells the other nodes that this one stops. Runs on: the service lane.
   void set_leaving() const;
   /// Call it while the lanes run.

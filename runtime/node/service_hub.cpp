@@ -12,19 +12,20 @@ namespace gossamer::node {
 using cluster::priority;
 using cluster::service_state;
 
-void service_hub::add(const std::string& name, std::shared_ptr<cluster::service> what) {
-  own_[name] = {std::move(what)};
+void service_hub::add(const std::string& name, std::shared_ptr<cluster::service> service) {
+  own_services_[name] = {std::move(service)};
   is_stale_ = true;
   announce_to_all();
 }
 
 void service_hub::set_leaving(const std::string& name) {
-  const auto found = own_.find(name);
-  if (found != own_.end() && !std::exchange(found->second.leaving, true)) announce_to_all();
+  const auto found = own_services_.find(name);
+  if (found != own_services_.end() && !std::exchange(found->second.leaving, true))
+    announce_to_all();
 }
 
 void service_hub::remove(const std::string& name) {
-  if (own_.erase(name) != 0) announce_to_all();
+  if (own_services_.erase(name) != 0) announce_to_all();
 }
 
 void service_hub::set_joined(bool has_joined) {
@@ -34,105 +35,108 @@ void service_hub::set_joined(bool has_joined) {
 void service_hub::paused() {
   ++pauses_;
   merged();
-  for (const auto& [name, one] : own_) one.what->on_pause();
+  for (const auto& [name, offer] : own_services_) offer.service->on_pause();
 }
 
 cluster::service* service_hub::find(const std::string& name) const {
-  const auto found = own_.find(name);
-  return found == own_.end() ? nullptr : found->second.what.get();
+  const auto found = own_services_.find(name);
+  return found == own_services_.end() ? nullptr : found->second.service.get();
 }
 
-void service_hub::ended_holding(const node_id& who) {
+void service_hub::ended_holding(const node_id& peer_id) {
   constexpr std::size_t count_max = 64;
-  if (std::ranges::count(ended_holding_, who) != 0) return;
+  if (std::ranges::count(ended_holding_, peer_id) != 0) return;
   if (ended_holding_.size() == count_max) ended_holding_.erase(ended_holding_.begin());
-  ended_holding_.push_back(who);
+  ended_holding_.push_back(peer_id);
   is_stale_ = true;
 }
 
 // -- members --------------------------------------------------------------------------------------
 
 // The member has got no broadcast of this node yet, so the barriers are still in their place.
-void service_hub::met(const node_id& who, time_point now) {
+void service_hub::met(const node_id& peer_id, time_point now) {
   for (const auto& [source, barrier] : early_barriers_) {
-    if (source == who) (void)core_.exchange().send(who, barrier, priority::control, now);
+    if (source == peer_id) (void)core_.exchange().send(peer_id, barrier, priority::control, now);
   }
-  std::erase_if(early_barriers_, [&who](const auto& one) { return one.first == who; });
+  std::erase_if(early_barriers_, [&peer_id](const auto& entry) { return entry.first == peer_id; });
 }
 
-void service_hub::check_scope(const node_id& id, peer& one) {
-  if (one.has_other_scope || own_.empty() || !one.services || one.services->empty()) return;
+void service_hub::check_scope(const node_id& id, peer& peer_state) {
+  if (peer_state.has_other_scope || own_services_.empty() || !peer_state.services ||
+      peer_state.services->empty())
+    return;
   const auto scope_of = [](const auto& entry) {
     return std::string_view(entry.first).substr(0, entry.first.find(cluster::after_scope));
   };
-  if (std::ranges::find_first_of(*one.services, own_, {}, scope_of, scope_of) !=
-      one.services->end())
+  if (std::ranges::find_first_of(*peer_state.services, own_services_, {}, scope_of, scope_of) !=
+      peer_state.services->end())
     return;
-  one.has_other_scope = true;
-  core_.report_other_scope(id, scope_of(*one.services->begin()));
+  peer_state.has_other_scope = true;
+  core_.report_other_scope(id, scope_of(*peer_state.services->begin()));
 }
 
 void service_hub::follow_members() {
-  std::erase_if(peers_, [this](const auto& one) { return !core_.exchange().is_up(one.first); });
+  std::erase_if(peers_, [this](const auto& entry) { return !core_.exchange().is_up(entry.first); });
   const bool is_renewed = std::exchange(self_, core_.self().id) != core_.self().id;
   std::erase_if(tunnels_,
-                [&](const auto& one) { return is_renewed || !peers_.contains(one.first); });
+                [&](const auto& entry) { return is_renewed || !peers_.contains(entry.first); });
   awaits_lists_ = false;
-  for (const auto* m : core_.swim().live()) {
-    const auto* const link = core_.exchange().outgoing(m->record.id);
+  for (const auto* member : core_.swim().live()) {
+    const auto* const link = core_.exchange().outgoing(member->record.id);
     if (link == nullptr) continue;
-    const auto [at, is_new] = peers_.try_emplace(m->record.id);
-    peer& one = at->second;
-    one.domain = domain_of(m->record);
-    one.is_supported = link->version() >= cluster::version_services;
-    if (is_new || is_renewed) announce(one, true);
-    awaits_lists_ |= one.is_supported && !one.services;
-    check_scope(m->record.id, one);
+    const auto [entry, is_new] = peers_.try_emplace(member->record.id);
+    peer& peer_state = entry->second;
+    peer_state.domain = domain_of(member->record);
+    peer_state.is_supported = link->version() >= cluster::version_services;
+    if (is_new || is_renewed) announce(peer_state, true);
+    awaits_lists_ |= peer_state.is_supported && !peer_state.services;
+    check_scope(member->record.id, peer_state);
   }
   std::set<node_id> absent = core_.taken_over();
   // An absent member costs every session that moves a cursor, and few return after their hold.
   constexpr std::size_t given_up_max = 4;
   const std::size_t count_max = absent.size() + given_up_max;
-  const auto& gone = core_.swim().gone();
-  for (auto id = gone.rbegin(); id != gone.rend() && absent.size() < count_max; ++id) {
+  const auto& gone_ids = core_.swim().gone();
+  for (auto id = gone_ids.rbegin(); id != gone_ids.rend() && absent.size() < count_max; ++id) {
     if (!peers_.contains(*id) && core_.exchange().incoming(*id) != nullptr) absent.insert(*id);
   }
   absent_.assign(absent.begin(), absent.end());
 }
 
 cluster::roster service_hub::roster_for(const std::string& name) const {
-  cluster::roster made{self_, has_joined_, {}, merges_, absent_, ended_holding_, pauses_};
-  made.domain = domain_of(core_.self());
-  made.has_quorum = has_quorum_;
-  const auto note_held = [&](const membership::member* m) {
-    made.has_held = true;
-    made.has_silent |= m != nullptr && !m->record.leaving && !core_.has_ended(*m);
+  cluster::roster roster{self_, has_joined_, {}, merges_, absent_, ended_holding_, pauses_};
+  roster.domain = domain_of(core_.self());
+  roster.has_quorum = has_quorum_;
+  const auto note_held = [&](const membership::member* member) {
+    roster.has_held = true;
+    roster.has_silent |= member != nullptr && !member->record.leaving && !core_.has_ended(*member);
   };
   for (const node_id& id : core_.taken_over()) note_held(core_.swim().find(id));
-  const cluster::service* const of = find(name);
-  for (const auto& [id, one] : peers_) {
+  const cluster::service* const service = find(name);
+  for (const auto& [id, peer_state] : peers_) {
     const auto* const member = core_.swim().find(id);
     if (member == nullptr || core_.has_ended(*member)) continue;
-    if (of->is_relayed() && unreachable_.contains(id)) {
-      made.absent.insert(std::ranges::lower_bound(made.absent, id), id);
+    if (service->is_relayed() && unreachable_.contains(id)) {
+      roster.absent.insert(std::ranges::lower_bound(roster.absent, id), id);
       note_held(member);
       continue;
     }
-    auto state = one.is_supported ? service_state::unknown : service_state::unsupported;
-    const auto& services =
-        uses_tunnel(of, id) && tunnels_.at(id).services ? tunnels_.at(id).services : one.services;
+    auto state = peer_state.is_supported ? service_state::unknown : service_state::unsupported;
+    const auto& services = uses_tunnel(service, id) && tunnels_.at(id).services
+                               ? tunnels_.at(id).services
+                               : peer_state.services;
     if (services) {
       const auto found = services->find(name);
       state = found == services->end() ? service_state::absent
               : found->second          ? service_state::leaving
                                        : service_state::present;
     }
-    made.peers.push_back({id, state, one.first_serial, core_.exchange().missed_removal(id),
-                          member->record.tag, one.domain});
-    if (const std::size_t suffix = of->variant_suffix().size(); suffix != 0 && services)
-      made.peers.back().has_original = services->contains(name.substr(0, name.size() - suffix));
+    roster.peers.push_back({id, state, peer_state.first_serial, core_.exchange().missed_removal(id),
+                            member->record.tag, peer_state.domain});
+    if (const std::size_t suffix = service->variant_suffix().size(); suffix != 0 && services)
+      roster.peers.back().has_original = services->contains(name.substr(0, name.size() - suffix));
   }
-  return made;
+  return roster;
 }
 
 void service_hub::update_quorum() {
@@ -141,13 +145,14 @@ void service_hub::update_quorum() {
   quorum_check_at_ = now_ + interval;
   const auto silent = core_.exchange().silent_since(now_ - silence_max_);
   std::set<std::string_view> names{core_.self().name};  // A node and its replacement count once.
-  for (const auto* m : core_.swim().live()) {
-    if (only_emits(m->record)) continue;
-    const node_id& id = m->record.id;
-    const auto around = tunnels_.find(id);
+  for (const auto* member : core_.swim().live()) {
+    if (only_emits(member->record)) continue;
+    const node_id& id = member->record.id;
+    const auto tunnel_entry = tunnels_.find(id);
     if (is_linked(id) || (!core_.exchange().is_held(id) && std::ranges::count(silent, id) == 0) ||
-        (around != tunnels_.end() && around->second.stream.heard_at() > now_ - silence_max_))
-      names.insert(m->record.name);
+        (tunnel_entry != tunnels_.end() &&
+         tunnel_entry->second.stream.heard_at() > now_ - silence_max_))
+      names.insert(member->record.name);
   }
   const bool has_quorum = names.size() >= members_min_;
   is_stale_ |= std::exchange(has_quorum_, has_quorum) != has_quorum;
@@ -157,89 +162,90 @@ void service_hub::refresh() {
   update_quorum();
   if (!std::exchange(is_stale_, false) && !awaits_lists_) return;
   follow_members();
-  for (auto& [name, one] : own_) {
-    auto now = roster_for(name);
-    if (now != one.told) one.what->on_roster(one.told.emplace(std::move(now)));
+  for (auto& [name, offer] : own_services_) {
+    auto roster = roster_for(name);
+    if (roster != offer.last_roster)
+      offer.service->on_roster(offer.last_roster.emplace(std::move(roster)));
   }
 }
 
-void service_hub::lost(const node_id& who) {
+void service_hub::lost(const node_id& peer_id) {
   is_stale_ = true;
-  const auto found = peers_.find(who);
-  if (found == peers_.end()) return;
-  found->second.backlog = {};
-  transfers_.erase(who);
-  release_memory(found->second.unfinished);
-  announce(found->second, true);
-  if (!core_.exchange().is_up(who)) tunnels_.erase(who);
-  for (const auto& [name, one] : own_) {
-    if (!uses_tunnel(one.what.get(), who)) one.what->on_lost(who);
+  const auto peer_entry = peers_.find(peer_id);
+  if (peer_entry == peers_.end()) return;
+  peer_entry->second.backlog = {};
+  transfers_.erase(peer_id);
+  release_memory(peer_entry->second.unfinished);
+  announce(peer_entry->second, true);
+  if (!core_.exchange().is_up(peer_id)) tunnels_.erase(peer_id);
+  for (const auto& [name, offer] : own_services_) {
+    if (!uses_tunnel(offer.service.get(), peer_id)) offer.service->on_lost(peer_id);
   }
 }
 
 // -- sending --------------------------------------------------------------------------------------
 
-cluster::service_list service_hub::own_list(bool asks) const {
-  cluster::service_list list{asks, {}, core_.gaps().serial()};
-  for (const auto& [name, one] : own_) list.services.push_back({name, one.leaving});
+cluster::service_list service_hub::own_list(bool wants_answer) const {
+  cluster::service_list list{wants_answer, {}, core_.gaps().serial()};
+  for (const auto& [name, offer] : own_services_) list.services.push_back({name, offer.leaving});
   return list;
 }
 
-void service_hub::announce(peer& to, bool asks) {
-  if (!to.is_supported) return;
-  to.backlog.push(own_list(asks));
+void service_hub::announce(peer& peer_state, bool wants_answer) {
+  if (!peer_state.is_supported) return;
+  peer_state.backlog.push(own_list(wants_answer));
   has_backlog_ = true;
 }
 
 void service_hub::announce_to_all() {
-  for (auto& [id, one] : peers_) announce(one, false);
-  for (auto& [id, one] : tunnels_) announce(one);
+  for (auto& [id, peer_state] : peers_) announce(peer_state, false);
+  for (auto& [id, route] : tunnels_) announce(route);
 }
 
-void service_hub::send(const std::string& name, const node_id& to, const bytes& message) {
-  const auto found = peers_.find(to);
-  if (found == peers_.end() || message.size() > cluster::service_bytes_max) return;
+void service_hub::send(const std::string& name, const node_id& target, const bytes& message) {
+  const auto peer_entry = peers_.find(target);
+  if (peer_entry == peers_.end() || message.size() > cluster::service_bytes_max) return;
   const auto total = static_cast<std::uint32_t>(message.size());
-  const bool is_tunnelled = !tunnels_.empty() && uses_tunnel(find(name), to);
-  for (std::uint32_t at = 0; at < total; at += part_bytes_max) {
+  const bool is_tunnelled = !tunnels_.empty() && uses_tunnel(find(name), target);
+  for (std::uint32_t offset = 0; offset < total; offset += part_bytes_max) {
     auto part =
-        total <= part_bytes_max ? message : bytes(message.view().substr(at, part_bytes_max));
-    cluster::service_data next{name, total, at, std::move(part)};
+        total <= part_bytes_max ? message : bytes(message.view().substr(offset, part_bytes_max));
+    cluster::service_data next{name, total, offset, std::move(part)};
     if (is_tunnelled) {
-      push(tunnels_.at(to), next);
+      push(tunnels_.at(target), next);
     } else {
-      found->second.backlog.push(std::move(next));
+      peer_entry->second.backlog.push(std::move(next));
     }
   }
   has_backlog_ = true;
 }
 
-priority service_hub::priority_of(const cluster::message& what) const {
-  const auto* const part = std::get_if<cluster::service_data>(&what);
-  const auto sender = part == nullptr ? own_.end() : own_.find(part->service);
-  return sender != own_.end() && sender->second.what->is_paced() ? priority::paced
-                                                                 : priority::control;
+priority service_hub::priority_of(const cluster::message& message) const {
+  const auto* const part = std::get_if<cluster::service_data>(&message);
+  const auto sender = part == nullptr ? own_services_.end() : own_services_.find(part->service);
+  return sender != own_services_.end() && sender->second.service->is_paced() ? priority::paced
+                                                                             : priority::control;
 }
 
 void service_hub::note_handover() const {
-  for (const auto& [name, one] : own_) {
-    if (one.leaving) one.what->on_progress();
+  for (const auto& [name, offer] : own_services_) {
+    if (offer.leaving) offer.service->on_progress();
   }
 }
 
 // On a congested link, even the peer's acknowledgements of the parts may be late.
-void service_hub::delivered_to(const node_id& who) const {
-  if (transfers_.contains(who)) note_handover();
+void service_hub::delivered_to(const node_id& peer_id) const {
+  if (transfers_.contains(peer_id)) note_handover();
 }
 
 // On a slow link, the queues take more than the patience of a stop. So acknowledgements count.
 void service_hub::follow_transfers() {
-  for (auto at = transfers_.begin(); at != transfers_.end();) {
-    auto& ends = at->second;
-    const auto* const link = core_.exchange().outgoing(at->first);
+  for (auto entry = transfers_.begin(); entry != transfers_.end();) {
+    auto& ends = entry->second;
+    const auto* const link = core_.exchange().outgoing(entry->first);
     if (link == nullptr) ends.clear();
     for (; !ends.empty() && ends.front() <= link->acknowledged(); ends.pop_front()) note_handover();
-    at = ends.empty() ? transfers_.erase(at) : std::next(at);
+    entry = ends.empty() ? transfers_.erase(entry) : std::next(entry);
   }
 }
 
@@ -250,78 +256,78 @@ void service_hub::settle(time_point now) {
   settle_tunnels(now);
   follow_transfers();
   if (!std::exchange(has_backlog_, false)) return;
-  for (auto& [id, one] : peers_) {
+  for (auto& [id, peer_state] : peers_) {
     const auto* const link =
-        one.backlog.size_bytes() == 0 ? nullptr : core_.exchange().outgoing(id);
+        peer_state.backlog.size_bytes() == 0 ? nullptr : core_.exchange().outgoing(id);
     if (link == nullptr) continue;
-    (void)one.backlog.drain(*link, [&, &to = id](const cluster::message& next) {
-      (void)core_.exchange().send(to, next, priority_of(next), now);
-      if (stream_backlog::bytes_of(next) >= large_bytes) transfers_[to].push_back(link->end());
+    (void)peer_state.backlog.drain(*link, [&, &target = id](const cluster::message& next) {
+      (void)core_.exchange().send(target, next, priority_of(next), now);
+      if (stream_backlog::bytes_of(next) >= large_bytes) transfers_[target].push_back(link->end());
     });
-    has_backlog_ |= one.backlog.size_bytes() != 0;
+    has_backlog_ |= peer_state.backlog.size_bytes() != 0;
   }
 }
 
 // -- receiving ------------------------------------------------------------------------------------
 
-bool service_hub::receive(const node_id& from, const cluster::message& what, time_point now) {
-  if (const auto* const asked = std::get_if<cluster::barrier_request>(&what)) {
+bool service_hub::receive(const node_id& sender, const cluster::message& message, time_point now) {
+  if (const auto* const request = std::get_if<cluster::barrier_request>(&message)) {
     auto& links = core_.exchange();
     const std::uint64_t serial = core_.gaps().serial();
-    const cluster::barrier for_source{asked->nsp, asked->source_number, serial};
-    if (links.incoming(asked->source) != nullptr) {
-      (void)links.send(asked->source, for_source, priority::paced, now);
+    const cluster::barrier for_source{request->nsp, request->source_number, serial};
+    if (links.incoming(request->source) != nullptr) {
+      (void)links.send(request->source, for_source, priority::paced, now);
     } else {
       if (early_barriers_.size() == early_barriers_max) early_barriers_.pop_front();
-      early_barriers_.emplace_back(asked->source, for_source);
+      early_barriers_.emplace_back(request->source, for_source);
     }
-    (void)links.send(from, cluster::barrier{asked->nsp, asked->target_number, serial},
+    (void)links.send(sender, cluster::barrier{request->nsp, request->target_number, serial},
                      priority::paced, now);
     return true;
   }
-  const auto* const list = std::get_if<cluster::service_list>(&what);
-  const auto* const part = std::get_if<cluster::service_data>(&what);
+  const auto* const list = std::get_if<cluster::service_list>(&message);
+  const auto* const part = std::get_if<cluster::service_data>(&message);
   if (list == nullptr && part == nullptr) return false;
   now_ = now;
   update_unreachable(now);
   refresh();  // a service knows the sender's state before its message
-  const auto found = peers_.find(from);
-  if (found == peers_.end()) return true;
-  peer& sender = found->second;
+  const auto peer_entry = peers_.find(sender);
+  if (peer_entry == peers_.end()) return true;
+  peer& peer_state = peer_entry->second;
   if (list != nullptr) {
-    if (!sender.services) sender.first_serial = list->serial;
-    hear(sender, *list);
-    if (list->asks) announce(sender, false);
+    if (!peer_state.services) peer_state.first_serial = list->serial;
+    hear(peer_state, *list);
+    if (list->asks) announce(peer_state, false);
   } else if (part->service == tunnel_service) {
-    hear_packet(from, part->payload, now);
-  } else if (tunnels_.empty() || !uses_tunnel(find(part->service), from)) {
-    hear(from, sender, *part);
+    hear_packet(sender, part->payload, now);
+  } else if (tunnels_.empty() || !uses_tunnel(find(part->service), sender)) {
+    hear(sender, peer_state, *part);
   }
   return true;
 }
 
-void service_hub::hear(inbox& from, const cluster::service_list& list) {
-  auto& services = from.services.emplace();
-  for (const auto& one : list.services) services[one.name] = one.leaving;
+void service_hub::hear(inbox& path, const cluster::service_list& list) {
+  auto& services = path.services.emplace();
+  for (const auto& entry : list.services) services[entry.name] = entry.leaving;
   is_stale_ = true;
 }
 
-void service_hub::hear(const node_id& id, inbox& from, const cluster::service_data& part) {
-  cluster::service* const to = find(part.service);
-  if (to != nullptr && part.payload.size() != part.total_bytes) to->on_progress();
-  if (part.offset == 0) from.unfinished.clear();
+void service_hub::hear(const node_id& id, inbox& path, const cluster::service_data& part) {
+  cluster::service* const service = find(part.service);
+  if (service != nullptr && part.payload.size() != part.total_bytes) service->on_progress();
+  if (part.offset == 0) path.unfinished.clear();
   const std::size_t end = part.offset + part.payload.size();
-  if (part.offset != from.unfinished.size() || end > part.total_bytes ||
+  if (part.offset != path.unfinished.size() || end > part.total_bytes ||
       part.total_bytes > cluster::service_bytes_max) {
     return;  // its beginning is lost
   }
-  bytes whole = part.payload;
+  bytes message = part.payload;
   if (part.payload.size() != part.total_bytes) {
-    from.unfinished += part.payload.view();
+    path.unfinished += part.payload.view();
     if (end != part.total_bytes) return;
-    whole = bytes(std::exchange(from.unfinished, {}));
+    message = bytes(std::exchange(path.unfinished, {}));
   }
-  if (to != nullptr) to->on_message(id, std::move(whole));
+  if (service != nullptr) service->on_message(id, std::move(message));
 }
 
 }  // namespace gossamer::node

@@ -36,14 +36,14 @@ class service_hub {
   service_hub(node_core& core, std::size_t members_min, duration silence_max)
       : core_(core), members_min_(members_min), silence_max_(silence_max) {}
 
-  void add(const std::string& name, std::shared_ptr<cluster::service> what);
+  void add(const std::string& name, std::shared_ptr<cluster::service> service);
   void set_leaving(const std::string& name);
   void remove(const std::string& name);
-  /// Does nothing if `to` is no member. `message` has at most `service_bytes_max` bytes.
-  void send(const std::string& name, const node_id& to, const bytes& message);
+  /// Does nothing if `target` is no member. `message` has at most `service_bytes_max` bytes.
+  void send(const std::string& name, const node_id& target, const bytes& message);
 
   /// This member is new. Call it before anything is published to it.
-  void met(const node_id& who, time_point now);
+  void met(const node_id& peer_id, time_point now);
   /// A member or its link has changed.
   void members_changed() { is_stale_ = true; }
   /// See `roster::has_joined`.
@@ -61,13 +61,13 @@ class service_hub {
     refresh();
   }
   /// See `roster::ended_holding`.
-  void ended_holding(const node_id& who);
+  void ended_holding(const node_id& peer_id);
   /// This member's machine has taken bytes.
-  void delivered_to(const node_id& who) const;
+  void delivered_to(const node_id& peer_id) const;
   /// Messages to or from this member are lost.
-  void lost(const node_id& who);
+  void lost(const node_id& peer_id);
   /// False if the message is not for the hub.
-  bool receive(const node_id& from, const cluster::message& what, time_point now);
+  bool receive(const node_id& sender, const cluster::message& message, time_point now);
 
   /// Tells the services what has changed, and gives the links what they take.
   void settle(time_point now);
@@ -78,9 +78,9 @@ class service_hub {
 
  private:
   struct own_service {
-    std::shared_ptr<cluster::service> what;
+    std::shared_ptr<cluster::service> service;
     bool leaving = false;
-    std::optional<cluster::roster> told{};
+    std::optional<cluster::roster> last_roster{};
   };
   /// What has arrived from a peer on one path.
   struct inbox {
@@ -105,29 +105,29 @@ class service_hub {
 
   void refresh();
   void follow_members();
-  void check_scope(const node_id& id, peer& one);
+  void check_scope(const node_id& id, peer& peer_state);
   [[nodiscard]] cluster::roster roster_for(const std::string& name) const;
-  void announce(peer& to, bool asks);
+  void announce(peer& peer_state, bool wants_answer);
   void announce_to_all();
-  [[nodiscard]] cluster::priority priority_of(const cluster::message& what) const;
+  [[nodiscard]] cluster::priority priority_of(const cluster::message& message) const;
   void update_quorum();
-  [[nodiscard]] cluster::service_list own_list(bool asks) const;
+  [[nodiscard]] cluster::service_list own_list(bool wants_answer) const;
   [[nodiscard]] cluster::service* find(const std::string& name) const;
   /// Tells the services that leave of progress.
   void note_handover() const;
   void follow_transfers();
-  void hear(inbox& from, const cluster::service_list& list);
-  void hear(const node_id& id, inbox& from, const cluster::service_data& part);
+  void hear(inbox& path, const cluster::service_list& list);
+  void hear(const node_id& id, inbox& path, const cluster::service_data& part);
 
   // service_hub_tunnels.cpp has these.
-  [[nodiscard]] bool is_linked(const node_id& who) const;
-  [[nodiscard]] bool uses_tunnel(const cluster::service* of, const node_id& with) const;
-  tunnel& tunnel_to(const node_id& who);
-  void push(tunnel& to, const cluster::service_data& part);
-  void announce(tunnel& to);
+  [[nodiscard]] bool is_linked(const node_id& peer_id) const;
+  [[nodiscard]] bool uses_tunnel(const cluster::service* service, const node_id& peer_id) const;
+  tunnel& tunnel_to(const node_id& peer_id);
+  void push(tunnel& route, const cluster::service_data& part);
+  void announce(tunnel& route);
   void send_packet(const node_id& hop, const bytes& packet);
   void hear_packet(const node_id& hop, const bytes& packet, time_point now);
-  [[nodiscard]] std::vector<node_id> hops_to(const node_id& who) const;
+  [[nodiscard]] std::vector<node_id> hops_to(const node_id& peer_id) const;
   void settle_tunnels(time_point now);
   void update_unreachable(time_point now);
 
@@ -137,7 +137,7 @@ class service_hub {
   // The latest barriers for sources that this node, which may be new, has not met yet.
   std::deque<std::pair<node_id, cluster::barrier>> early_barriers_;
   node_id self_;
-  std::map<std::string, own_service> own_;
+  std::map<std::string, own_service> own_services_;
   std::map<node_id, peer> peers_;
   std::map<node_id, tunnel> tunnels_;
   /// The numbers on their links of the large parts that the peers have not acknowledged.

@@ -17,37 +17,40 @@ struct tunnel_message {
 };
 
 template <class Io>
-void fields(Io& io, tunnel_message& m) {
-  io(m.part.service, m.part.total_bytes, m.part.offset, m.part.payload, m.present, m.leaving);
+void fields(Io& io, tunnel_message& message) {
+  io(message.part.service, message.part.total_bytes, message.part.offset, message.part.payload,
+     message.present, message.leaving);
 }
 
 }  // namespace
 
-bool service_hub::is_linked(const node_id& who) const {
-  return core_.exchange().state_of(who) == cluster::link_state::working;
+bool service_hub::is_linked(const node_id& peer_id) const {
+  return core_.exchange().state_of(peer_id) == cluster::link_state::working;
 }
 
-bool service_hub::uses_tunnel(const cluster::service* of, const node_id& with) const {
-  const auto found = tunnels_.find(with);
-  return found != tunnels_.end() && found->second.stream.is_open() && of != nullptr &&
-         of->is_relayed();
+bool service_hub::uses_tunnel(const cluster::service* service, const node_id& peer_id) const {
+  const auto found = tunnels_.find(peer_id);
+  return found != tunnels_.end() && found->second.stream.is_open() && service != nullptr &&
+         service->is_relayed();
 }
 
-service_hub::tunnel& service_hub::tunnel_to(const node_id& who) {
-  if (!tunnels_.contains(who)) tunnels_.emplace(who, tunnel{{}, {self_, who, ++last_epoch_}});
-  return tunnels_.at(who);
+service_hub::tunnel& service_hub::tunnel_to(const node_id& peer_id) {
+  if (!tunnels_.contains(peer_id))
+    tunnels_.emplace(peer_id, tunnel{{}, {self_, peer_id, ++last_epoch_}});
+  return tunnels_.at(peer_id);
 }
 
-void service_hub::push(tunnel& to, const cluster::service_data& part) {
-  to.stream.push(wire::write_fields(tunnel_message{part}));
+void service_hub::push(tunnel& route, const cluster::service_data& part) {
+  route.stream.push(wire::write_fields(tunnel_message{part}));
   has_tunnel_backlog_ = true;
 }
 
-void service_hub::announce(tunnel& to) {
-  if (!to.stream.is_open()) return;
+void service_hub::announce(tunnel& route) {
+  if (!route.stream.is_open()) return;
   tunnel_message list;
-  for (const auto& [name, one] : own_) (one.leaving ? list.leaving : list.present).push_back(name);
-  to.stream.push(wire::write_fields(list));
+  for (const auto& [name, offer] : own_services_)
+    (offer.leaving ? list.leaving : list.present).push_back(name);
+  route.stream.push(wire::write_fields(list));
 }
 
 // The source of a dropped packet sends it again.
@@ -63,76 +66,78 @@ void service_hub::send_packet(const node_id& hop, const bytes& packet) {
 }
 
 void service_hub::hear_packet(const node_id& hop, const bytes& packet, time_point now) {
-  const auto in = wire::read_fields<tunnel_packet>(packet.view());
-  if (!in || !peers_.contains(in->source)) return;
-  if (in->target != self_) {
-    if (in->source == hop) send_packet(in->target, packet);
+  const auto incoming = wire::read_fields<tunnel_packet>(packet.view());
+  if (!incoming || !peers_.contains(incoming->source)) return;
+  if (incoming->target != self_) {
+    if (incoming->source == hop) send_packet(incoming->target, packet);
     return;
   }
   const auto [has_restarted, is_next, acknowledged_bytes] =
-      tunnel_to(in->source).stream.receive(hop, *in, is_linked(in->source), now);
+      tunnel_to(incoming->source).stream.receive(hop, *incoming, is_linked(incoming->source), now);
   if (acknowledged_bytes >= large_bytes) note_handover();
   if (has_restarted) {
-    announce(tunnel_to(in->source));
-    for (const auto& [name, one] : own_) {
-      if (one.what->is_relayed()) one.what->on_lost(in->source);
+    announce(tunnel_to(incoming->source));
+    for (const auto& [name, offer] : own_services_) {
+      if (offer.service->is_relayed()) offer.service->on_lost(incoming->source);
     }
   }
-  const auto read = is_next ? wire::read_fields<tunnel_message>(in->payload.view()) : std::nullopt;
-  if (!read) return;
+  const auto message =
+      is_next ? wire::read_fields<tunnel_message>(incoming->payload.view()) : std::nullopt;
+  if (!message) return;
   update_unreachable(now);
   refresh();
-  if (!read->part.service.empty()) return hear(in->source, tunnel_to(in->source), read->part);
+  if (!message->part.service.empty())
+    return hear(incoming->source, tunnel_to(incoming->source), message->part);
   cluster::service_list list;
-  for (const std::string& name : read->present) list.services.push_back({name, false});
-  for (const std::string& name : read->leaving) list.services.push_back({name, true});
-  hear(tunnel_to(in->source), list);
+  for (const std::string& name : message->present) list.services.push_back({name, false});
+  for (const std::string& name : message->leaving) list.services.push_back({name, true});
+  hear(tunnel_to(incoming->source), list);
 }
 
 // The releases that announce a domain know tunnels too.
-std::vector<node_id> service_hub::hops_to(const node_id& who) const {
-  if (is_linked(who)) return {who};
+std::vector<node_id> service_hub::hops_to(const node_id& peer_id) const {
+  if (is_linked(peer_id)) return {peer_id};
   std::vector<node_id> hops;
-  for (const auto& [id, one] : peers_) {
-    if (one.domain.is_announced && is_linked(id)) hops.push_back(id);
+  for (const auto& [id, peer_state] : peers_) {
+    if (peer_state.domain.is_announced && is_linked(id)) hops.push_back(id);
   }
   return hops;
 }
 
 void service_hub::settle_tunnels(time_point now) {
-  const auto is_relayed = [](const auto& one) { return one.second.what->is_relayed(); };
+  const auto is_relayed = [](const auto& entry) { return entry.second.service->is_relayed(); };
   for (const node_id& id : core_.unlinked()) {
     const auto found = peers_.find(id);
     if (found != peers_.end() && found->second.domain.is_announced &&
-        std::ranges::any_of(own_, is_relayed))
+        std::ranges::any_of(own_services_, is_relayed))
       tunnel_to(id);
   }
   wake_ = time_point::max();
   has_tunnel_backlog_ = false;
-  for (auto at = tunnels_.begin(); at != tunnels_.end();) {
-    service_tunnel& stream = at->second.stream;
+  for (auto entry = tunnels_.begin(); entry != tunnels_.end();) {
+    service_tunnel& stream = entry->second.stream;
     // A tunnel that this end does not need only answers.
-    const bool is_needed = stream.is_open() || core_.unlinked().contains(at->first);
-    const auto hops = is_needed ? hops_to(at->first) : std::vector<node_id>();
+    const bool is_needed = stream.is_open() || core_.unlinked().contains(entry->first);
+    const auto hops = is_needed ? hops_to(entry->first) : std::vector<node_id>();
     for (const auto& [hop, packet] : stream.take(hops, now))
       send_packet(hop, wire::write_fields(packet));
     wake_ = std::min(wake_, stream.wake());
     has_tunnel_backlog_ |= !stream.is_idle() && stream.heard_at() > now - silence_max_;
-    at = is_needed ? std::next(at) : tunnels_.erase(at);
+    entry = is_needed ? std::next(entry) : tunnels_.erase(entry);
   }
 }
 
 void service_hub::update_unreachable(time_point now) {
   if (tunnels_.empty() && unreachable_.empty()) return;
-  std::set<node_id> found;
-  for (const auto& [id, one] : tunnels_) {
+  std::set<node_id> nodes;
+  for (const auto& [id, route] : tunnels_) {
     if (core_.exchange().state_of(id) == cluster::link_state::unreachable &&
-        one.stream.heard_at() < now - timeouts::relay_search())
-      found.insert(id);
+        route.stream.heard_at() < now - timeouts::relay_search())
+      nodes.insert(id);
   }
-  if (!std::ranges::includes(found, unreachable_)) merged();
-  is_stale_ |= found != unreachable_;
-  unreachable_ = std::move(found);
+  if (!std::ranges::includes(nodes, unreachable_)) merged();
+  is_stale_ |= nodes != unreachable_;
+  unreachable_ = std::move(nodes);
 }
 
 }  // namespace gossamer::node

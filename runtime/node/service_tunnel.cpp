@@ -33,15 +33,15 @@ std::size_t service_tunnel::acknowledge(std::uint64_t end) {
   return size_bytes;
 }
 
-service_tunnel::arrival service_tunnel::receive(const node_id& hop, const tunnel_packet& in,
+service_tunnel::arrival service_tunnel::receive(const node_id& hop, const tunnel_packet& incoming,
                                                 bool is_linked, time_point now) {
   using enum tunnel_packet::kind;
   arrival result;
-  if (in.source_epoch < peer_epoch_) return result;
-  const bool is_current = in.target_epoch == epoch_;
-  const bool opens = !is_open_ && (in.is_open || (is_current && !is_linked));
+  if (incoming.source_epoch < peer_epoch_) return result;
+  const bool is_current = incoming.target_epoch == epoch_;
+  const bool opens = !is_open_ && (incoming.is_open || (is_current && !is_linked));
   is_open_ |= opens;
-  if (std::exchange(peer_epoch_, in.source_epoch) != in.source_epoch || opens) {
+  if (std::exchange(peer_epoch_, incoming.source_epoch) != incoming.source_epoch || opens) {
     result.has_restarted = is_open_;
     queue_.clear();
     acknowledged_ = expected_ = 0;
@@ -49,15 +49,16 @@ service_tunnel::arrival service_tunnel::receive(const node_id& hop, const tunnel
     rewind();
   }
   if (is_current) heard_at_ = now;
-  if (in.type <= data) {
-    result.is_next = is_open_ && is_current && in.type == data && in.number == expected_;
+  if (incoming.type <= data) {
+    result.is_next =
+        is_open_ && is_current && incoming.type == data && incoming.number == expected_;
     if (result.is_next) ++expected_;
-    answer_.emplace(hop, packet(in.number > expected_ ? nack : ack, expected_));
-    answer_->second.attempt = in.attempt;
+    answer_.emplace(hop, packet(incoming.number > expected_ ? nack : ack, expected_));
+    answer_->second.attempt = incoming.attempt;
   } else if (is_current) {
-    result.acknowledged_bytes = acknowledge(in.number);
+    result.acknowledged_bytes = acknowledge(incoming.number);
     if (hop == hop_) next_hop_at_ = now + timeouts::relay_answer();
-    if (in.type == nack && in.attempt == attempt_) rewind();
+    if (incoming.type == nack && incoming.attempt == attempt_) rewind();
   }
   return result;
 }

@@ -35,9 +35,9 @@ struct tunnel_packet {
 };
 
 template <class Io>
-void fields(Io& io, tunnel_packet& m) {
-  io(m.type, m.source, m.target, m.source_epoch, m.target_epoch, m.is_open, m.attempt, m.number,
-     m.payload);
+void fields(Io& io, tunnel_packet& packet) {
+  io(packet.type, packet.source, packet.target, packet.source_epoch, packet.target_epoch,
+     packet.is_open, packet.attempt, packet.number, packet.payload);
 }
 
 class service_tunnel {
@@ -58,7 +58,7 @@ class service_tunnel {
 
   /// The tunnel must be open.
   void push(bytes message);
-  [[nodiscard]] arrival receive(const node_id& hop, const tunnel_packet& in, bool is_linked,
+  [[nodiscard]] arrival receive(const node_id& hop, const tunnel_packet& incoming, bool is_linked,
                                 time_point now);
   /// Returns what is due. `hops` are the possible first hops, ascending.
   [[nodiscard]] std::vector<routed_packet> take(std::span<const node_id> hops, time_point now);

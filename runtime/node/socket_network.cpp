@@ -19,9 +19,10 @@ namespace {
 
 constexpr int port_tries = 16;
 
-discovery::seed_source predecessor_seed(address at) {
-  const bool is_any = net::kind_of(at) == net::address_kind::unspecified;
-  return *discovery::parse_seed_source(is_any ? fmt::format("127.0.0.1:{}", at.port) : at.text());
+discovery::seed_source predecessor_seed(address endpoint) {
+  const bool is_any = net::kind_of(endpoint) == net::address_kind::unspecified;
+  return *discovery::parse_seed_source(is_any ? fmt::format("127.0.0.1:{}", endpoint.port)
+                                              : endpoint.text());
 }
 
 std::string machine_name() {
@@ -41,9 +42,9 @@ socket_network::socket_network(lane& home, cluster_settings settings)
 
 net::checked<std::unique_ptr<socket_network>> socket_network::open(
     lane& home, cluster_settings settings, const links::carrier_factory& make_carrier) {
-  std::unique_ptr<socket_network> made(new socket_network(home, std::move(settings)));
-  if (auto wrong = made->bind(make_carrier)) return std::move(*wrong);
-  return made;
+  std::unique_ptr<socket_network> network(new socket_network(home, std::move(settings)));
+  if (auto error = network->bind(make_carrier)) return std::move(*error);
+  return network;
 }
 
 /// Both protocols use one port.
@@ -56,11 +57,12 @@ std::optional<net::setup_error> socket_network::bind(const links::carrier_factor
                               datagrams.error()};
     }
     gossip_ = std::move(*datagrams);
-    const auto own = net::advertised(gossip_->local(), settings_.advertise, net::route_addresses());
-    if (!own) return own.error();
-    advertised_ = *own;
+    const auto own_address =
+        net::advertised(gossip_->local(), settings_.advertise, net::route_addresses());
+    if (!own_address) return own_address.error();
+    advertised_ = *own_address;
     links::link_events& events = *this;
-    links_ = std::make_unique<links::node_links>(home_, events, *own, make_carrier,
+    links_ = std::make_unique<links::node_links>(home_, events, *own_address, make_carrier,
                                                  [this] { return identity(); });
     const auto bound = links_->listen(gossip_->local());
     if (bound) return std::nullopt;
@@ -76,12 +78,12 @@ void socket_network::complete(core_settings& settings) {
   if (!settings_.state_dir.empty()) {
     store_ = std::make_unique<discovery::peer_store>(home_, settings_.state_dir);
   }
-  auto& own = settings.membership;
-  if (own.name.empty()) own.name = fmt::format("{}:{}", machine_name(), advertised_.port);
-  own.endpoint = advertised_;
-  own.wall_microseconds = wall_microseconds();
-  own.epoch = store_ ? store_->begin_epoch(own.wall_microseconds)
-                     : membership::next_epoch(0, own.wall_microseconds);
+  auto& gossip = settings.membership;
+  if (gossip.name.empty()) gossip.name = fmt::format("{}:{}", machine_name(), advertised_.port);
+  gossip.endpoint = advertised_;
+  gossip.wall_microseconds = wall_microseconds();
+  gossip.epoch = store_ ? store_->begin_epoch(gossip.wall_microseconds)
+                        : membership::next_epoch(0, gossip.wall_microseconds);
   settings.expects_seeds = !settings_.join.empty() || settings_.predecessor.has_value() ||
                            (store_ && !store_->peers().empty());
 }
@@ -99,8 +101,8 @@ void socket_network::start(cluster_node& owner) {
       });
   if (const auto old = settings_.predecessor) {
     // If the predecessor crashes, refused connections tell its peers that it is not just cut off.
-    links_->listen_when_free(*old, [this, at = *old] {
-      return node_->state().has_joined() && node_->state().living_at(at) == nullptr;
+    links_->listen_when_free(*old, [this, endpoint = *old] {
+      return node_->state().has_joined() && node_->state().living_at(endpoint) == nullptr;
     });
   }
 }
@@ -126,68 +128,70 @@ links::link_attempt::identity socket_network::identity() const {
 
 // -- what arrives ---------------------------------------------------------------------------------
 
-void socket_network::on_datagram(const address& from, std::string_view bytes) {
+void socket_network::on_datagram(const address& source, std::string_view bytes) {
   const auto packet = envelope_.open(bytes);
-  if (packet) node_->core().receive_packet(home_.now(), from, *packet, channel::datagram);
+  if (packet) node_->core().receive_packet(home_.now(), source, *packet, channel::datagram);
 }
 
-void socket_network::on_packet(const address& from, std::string_view packet) {
-  node_->core().receive_packet(home_.now(), from, packet, channel::link);
+void socket_network::on_packet(const address& source, std::string_view packet) {
+  node_->core().receive_packet(home_.now(), source, packet, channel::link);
 }
 
-void socket_network::on_batch(const node_id& from, const node_id& to, std::string_view batch) {
-  node_->core().receive_batch(home_.now(), from, to, batch);
+void socket_network::on_batch(const node_id& sender, const node_id& target,
+                              std::string_view batch) {
+  node_->core().receive_batch(home_.now(), sender, target, batch);
 }
 
-void socket_network::on_alive(const address& from) {
-  node_->core().link_alive(home_.now(), from);
+void socket_network::on_alive(const address& source) {
+  node_->core().link_alive(home_.now(), source);
 }
 
-void socket_network::on_opened(const address& at) {
-  choose_key(at);
-  node_->core().link_opened(home_.now(), at);
+void socket_network::on_opened(const address& endpoint) {
+  choose_key(endpoint);
+  node_->core().link_opened(home_.now(), endpoint);
 }
 
-void socket_network::on_broken(const address& at) {
-  node_->core().link_broken(home_.now(), at);
+void socket_network::on_broken(const address& endpoint) {
+  node_->core().link_broken(home_.now(), endpoint);
 }
 
-void socket_network::on_refused(const address& at) {
-  node_->core().link_refused(home_.now(), at);
+void socket_network::on_refused(const address& endpoint) {
+  node_->core().link_refused(home_.now(), endpoint);
 }
 
-void socket_network::on_transfer(const address& at, bool incoming, bool outgoing) {
-  node_->core().link_transferred(home_.now(), at, incoming, outgoing);
+void socket_network::on_transfer(const address& endpoint, bool incoming, bool outgoing) {
+  node_->core().link_transferred(home_.now(), endpoint, incoming, outgoing);
 }
 
 // -- what the node asks for -----------------------------------------------------------------------
 
 void socket_network::transmit(const membership::actions& orders) {
-  for (const auto& each : orders.datagrams)
-    gossip_->send(each.destination, envelope_.seal(each.payload));
-  for (const auto& each : orders.reliables) links_->send_packet(each.destination, each.payload);
+  for (const auto& datagram : orders.datagrams)
+    gossip_->send(datagram.destination, envelope_.seal(datagram.payload));
+  for (const auto& packet : orders.reliables)
+    links_->send_packet(packet.destination, packet.payload);
 }
 
-void socket_network::transmit(const member_record& to, const cluster::batch_parts& batch) {
-  links_->send_batch(to.endpoint, node_->state().self().id, to.id, batch);
+void socket_network::transmit(const member_record& target, const cluster::batch_parts& batch) {
+  links_->send_batch(target.endpoint, node_->state().self().id, target.id, batch);
 }
 
-void socket_network::close_link(const member_record& to, error_code why) {
-  if (!why) {
-    if (!links_->time_out(to.endpoint)) return;
-    return home_.log().info("cluster: the link to {} is silent, and is opened again", to.name);
+void socket_network::close_link(const member_record& target, error_code error) {
+  if (!error) {
+    if (!links_->time_out(target.endpoint)) return;
+    return home_.log().info("cluster: the link to {} is silent, and is opened again", target.name);
   }
-  const auto level = why == cluster::errc::out_of_order ? log_level::debug : log_level::warn;
-  home_.log().write(level, "peer {} {}", to.endpoint.text(),
-                    node_->state().exchange().reason(to.id, why));
-  links_->close(to.endpoint);
+  const auto level = error == cluster::errc::out_of_order ? log_level::debug : log_level::warn;
+  home_.log().write(level, "peer {} {}", target.endpoint.text(),
+                    node_->state().exchange().reason(target.id, error));
+  links_->close(target.endpoint);
 }
 
-void socket_network::member_changed(const address& at) {
+void socket_network::member_changed(const address& endpoint) {
   const node_core& core = node_->state();
-  const bool lives = core.living_at(at) != nullptr;
-  if (!lives) choose_key(at);
-  links_->set_member(at, lives);
+  const bool is_live = core.living_at(endpoint) != nullptr;
+  if (!is_live) choose_key(endpoint);
+  links_->set_member(endpoint, is_live);
   discovery_->set_alone(core.swim().live().empty());
   // A node without its name forgets the others, which have not left.
   if (!core.swim().name_holder()) remember_members();
@@ -196,7 +200,7 @@ void socket_network::member_changed(const address& at) {
 void socket_network::remember_members() {
   if (!store_) return;
   std::vector<address> living;
-  for (const auto* m : node_->state().swim().live()) living.push_back(m->record.endpoint);
+  for (const auto* peer : node_->state().swim().live()) living.push_back(peer->record.endpoint);
   store_->keep(node_->state().self().epoch, std::move(living));
 }
 
@@ -212,16 +216,16 @@ void socket_network::describe(cluster_view& view) const {
     view.ticket_secrets.push_back(links::ticket_secret(key, settings_.label));
   }
   std::map<address, links::link_view> open_links;
-  for (const links::link_view& each : links_->view()) {
-    if (each.open) open_links.emplace(each.endpoint, each);
+  for (const links::link_view& link : links_->view()) {
+    if (link.open) open_links.emplace(link.endpoint, link);
   }
-  for (member_view& each : view.members) {
-    const bool lives =
-        each.state == membership::status::alive || each.state == membership::status::suspect;
-    const auto link = open_links.find(each.record.endpoint);
-    if (!lives || link == open_links.end()) continue;
-    each.is_legacy = link->second.is_legacy;
-    each.queued_bytes += link->second.unsent_bytes;
+  for (member_view& member : view.members) {
+    const bool is_live =
+        member.state == membership::status::alive || member.state == membership::status::suspect;
+    const auto link = open_links.find(member.record.endpoint);
+    if (!is_live || link == open_links.end()) continue;
+    member.is_legacy = link->second.is_legacy;
+    member.queued_bytes += link->second.unsent_bytes;
   }
 }
 
@@ -231,19 +235,20 @@ void socket_network::choose_key(const address& changed) {
   if (settings_.legacy_keys.empty()) return;
   const auto legacy = settings_.legacy_keys.find(settings_.keys.primary());
   if (legacy == settings_.legacy_keys.end()) return;
-  const membership::key_ring only(legacy->second);
-  const auto id =
-      links::link_keys(settings_.label, membership::encryption::required, only).ids().front();
+  const membership::key_ring legacy_ring(legacy->second);
+  const auto id = links::link_keys(settings_.label, membership::encryption::required, legacy_ring)
+                      .ids()
+                      .front();
   legacy_key_users_.erase(changed);
-  for (const links::link_view& each : links_->view()) {
-    const bool is_user = each.open && each.endpoint == changed && each.is_legacy && each.key == id;
+  for (const links::link_view& link : links_->view()) {
+    const bool is_user = link.open && link.endpoint == changed && link.is_legacy && link.key == id;
     if (is_user) legacy_key_users_.insert(changed);
   }
   const bool is_wanted = !legacy_key_users_.empty();
   const auto& usual = settings_.keys.primary();
   // An operator may have chosen another key, or removed one of the two.
-  if (keys().primary() != (is_wanted ? usual : only.primary())) return;
-  if (!keys().use(is_wanted ? only.primary() : usual) || !is_wanted) return;
+  if (keys().primary() != (is_wanted ? usual : legacy_ring.primary())) return;
+  if (!keys().use(is_wanted ? legacy_ring.primary() : usual) || !is_wanted) return;
   home_.log().info(
       "cluster: older nodes count the byte order mark or the blanks around the secret, so this "
       "node does too until they have left");

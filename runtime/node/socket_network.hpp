@@ -45,25 +45,26 @@ class socket_network final : public node_network,
   void start(cluster_node& owner) override;
   [[nodiscard]] std::uint64_t wall_microseconds() const override;
   [[nodiscard]] bool read_datagrams() override { return gossip_->drain(); }
-  void member_changed(const membership::address& at) override;
+  void member_changed(const membership::address& endpoint) override;
   void lanes_changed(bool all_turn, bool one_is_dead) override;
   void describe(cluster_view& view) const override;
   void transmit(const membership::actions& orders) override;
-  void transmit(const membership::member_record& to, const cluster::batch_parts& batch) override;
-  void close_link(const membership::member_record& to, error_code why) override;
+  void transmit(const membership::member_record& target,
+                const cluster::batch_parts& batch) override;
+  void close_link(const membership::member_record& target, error_code error) override;
 
  private:
   socket_network(lane& home, cluster_settings settings);
   [[nodiscard]] std::optional<net::setup_error> bind(const links::carrier_factory& make_carrier);
 
-  void on_datagram(const membership::address& from, std::string_view bytes) override;
-  void on_packet(const membership::address& from, std::string_view packet) override;
-  void on_batch(const node_id& from, const node_id& to, std::string_view batch) override;
-  void on_alive(const membership::address& from) override;
-  void on_opened(const membership::address& at) override;
-  void on_broken(const membership::address& at) override;
-  void on_refused(const membership::address& at) override;
-  void on_transfer(const membership::address& at, bool incoming, bool outgoing) override;
+  void on_datagram(const membership::address& source, std::string_view bytes) override;
+  void on_packet(const membership::address& source, std::string_view packet) override;
+  void on_batch(const node_id& sender, const node_id& target, std::string_view batch) override;
+  void on_alive(const membership::address& source) override;
+  void on_opened(const membership::address& endpoint) override;
+  void on_broken(const membership::address& endpoint) override;
+  void on_refused(const membership::address& endpoint) override;
+  void on_transfer(const membership::address& endpoint, bool incoming, bool outgoing) override;
 
   void remember_members();
   /// See `cluster_settings::legacy_keys`. Call it when the node at this address has changed.

@@ -24,39 +24,39 @@ class stream_backlog {
  public:
   static constexpr std::size_t share_bytes = 2U << 20U;
 
-  [[nodiscard]] static std::size_t bytes_of(const cluster::message& m) {
-    const auto data = [](const auto& it) -> std::size_t {
-      if constexpr (requires { it.body.size(); }) return it.body.size();
-      if constexpr (requires { it.payload.size(); }) return it.payload.size();
-      if constexpr (requires { it.groups.size(); }) {
+  [[nodiscard]] static std::size_t bytes_of(const cluster::message& message) {
+    const auto data_bytes = [](const auto& body) -> std::size_t {
+      if constexpr (requires { body.body.size(); }) return body.body.size();
+      if constexpr (requires { body.payload.size(); }) return body.payload.size();
+      if constexpr (requires { body.groups.size(); }) {
         std::size_t sum = 0;
-        for (const auto& frame : it.frames) sum += sizeof frame + frame.content.size();
-        for (const auto& group : it.groups)
+        for (const auto& frame : body.frames) sum += sizeof frame + frame.content.size();
+        for (const auto& group : body.groups)
           sum += 4 * group.frames.size() + 8 * group.streams.size();
         return sum;
       }
-      if constexpr (requires { it.attachments; }) {
-        std::size_t sum = it.json.size();
-        for (const auto& one : it.attachments) sum += one.size();
+      if constexpr (requires { body.attachments; }) {
+        std::size_t sum = body.json.size();
+        for (const auto& attachment : body.attachments) sum += attachment.size();
         return sum;
       }
-      if constexpr (requires { it.sockets; }) {
+      if constexpr (requires { body.sockets; }) {
         std::size_t sum = 0;
-        for (const auto& one : it.sockets)
-          sum +=
-              sizeof one + one.data_json.size() + one.handshake_json.size() + bytes_of(one.rooms);
+        for (const auto& socket : body.sockets)
+          sum += sizeof socket + socket.data_json.size() + socket.handshake_json.size() +
+                 bytes_of(socket.rooms);
         return sum;
       }
-      if constexpr (std::is_same_v<decltype(it), const cluster::rooms_found&>)
-        return bytes_of(it.rooms);
+      if constexpr (std::is_same_v<decltype(body), const cluster::rooms_found&>)
+        return bytes_of(body.rooms);
       return 0;
     };
-    return sizeof m + std::visit(data, m);
+    return sizeof message + std::visit(data_bytes, message);
   }
 
-  void push(cluster::message what) {
-    bytes_ += bytes_of(what);
-    waiting_.push_back(std::move(what));
+  void push(cluster::message message) {
+    bytes_ += bytes_of(message);
+    waiting_.push_back(std::move(message));
   }
 
   /// Gives messages to `send`, which puts them into the queue of `link`. Returns their bytes.

@@ -130,11 +130,11 @@ void cluster_node::say_last(time_point now, std::uint64_t room) {
 }
 
 void cluster_node::on_message(exchange_effects::delivery d) {
-  if (const auto* b = std::get_if<broadcast>(&d.what)) {
+  if (const auto* b = std::get_if<broadcast>(&d.content)) {
     const bool last = b->to.rooms.back() == last_mark;
     if (last) ++last_words_[std::stoull(b->to.rooms.at(0))];
   }
-  const auto* e = std::get_if<server_emit>(&d.what);
+  const auto* e = std::get_if<server_emit>(&d.content);
   if (e != nullptr && e->image.json.view() == join_this) {
     wire::reader in(e->image.attachments.at(0).view());
     const std::uint64_t room = in.fixed(8);

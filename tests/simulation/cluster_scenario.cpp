@@ -157,9 +157,9 @@ void cluster_scenario::heard_member(const cluster_node& who, const membership::n
 void cluster_scenario::heard_link(const cluster_node& who, const cluster::link_notice& n) {
   const std::size_t machine = who.boot().machine;
   world_->trace(fmt::format("n{} link to {:04x}: event {}, {}", machine, n.peer.low & 0xffffU,
-                            static_cast<int>(n.what), text(n.cause)));
+                            static_cast<int>(n.kind), text(n.cause)));
   if (const auto what = audit_->noticed(who, n); !what.empty()) wrong(who, what);
-  if (n.what != cluster::link_event::gap) return;
+  if (n.kind != cluster::link_event::gap) return;
   ++gaps_[machine];
   // The hold of a node that has crashed may end at any time.
   const bool is_needless = calm_ && running(n.peer) != nullptr;
@@ -168,11 +168,11 @@ void cluster_scenario::heard_link(const cluster_node& who, const cluster::link_n
 
 void cluster_scenario::heard_peer(const cluster_node& who, const directory::notice& n) {
   world_->trace(fmt::format("n{} directory: {} {:04x}", who.boot().machine, text_of(n.kind),
-                            n.about.low & 0xffffU));
+                            n.peer_id.low & 0xffffU));
   const bool step_back =
       n.kind == directory::notice_kind::lost_sync || n.kind == directory::notice_kind::mismatch;
   if (calm_ && step_back) wrong(who, fmt::format("{} in a calm cluster", text_of(n.kind)));
-  if (n.kind == directory::notice_kind::synced) check_synced(who, n.about);
+  if (n.kind == directory::notice_kind::synced) check_synced(who, n.peer_id);
 }
 
 /// When a table becomes trusted, it has everything that its owner had a second before it wrote the

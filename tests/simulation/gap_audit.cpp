@@ -76,11 +76,11 @@ void gap_audit::sample(const cluster_node& who) {
 
 std::string gap_audit::noticed(const cluster_node& who, const cluster::link_notice& n) {
   using cluster::link_event;
-  if (n.what == link_event::hold_ended) given_up_.insert(n.peer);
-  if (n.what != link_event::discarded && n.what != link_event::gap) return {};
+  if (n.kind == link_event::hold_ended) given_up_.insert(n.peer);
+  if (n.kind != link_event::discarded && n.kind != link_event::gap) return {};
   const cluster_node* const peer = running(n.peer);
   if (peer == nullptr || peer->swim().self().leaving || is_exempt(who, *peer)) return {};
-  if (n.what == link_event::gap) {
+  if (n.kind == link_event::gap) {
     if (may_have_gap(who, *peer, n.cause)) return {};
     return fmt::format("has a gap from n{} without a loss: {}", peer->boot().machine,
                        text(n.cause));

@@ -81,13 +81,13 @@ void handover_node::on_member(const membership::notice& n) {
 
 void handover_node::on_link(const cluster::link_notice& n) {
   heard_.link(*this, n);
-  if (n.what == cluster::link_event::gap && n.affects_clients) {
+  if (n.kind == cluster::link_event::gap && n.affects_clients) {
     sessions_->missed(n.cause == gap_cause::unreachable && lives(n.peer) && was_late_for(n.peer));
   }
 }
 
 void handover_node::on_message(cluster::exchange_effects::delivery d) {
-  sessions_->heard(d.from, d.what);
+  sessions_->heard(d.from, d.content);
   exchange().consumed(d.from, d.place, now());
 }
 

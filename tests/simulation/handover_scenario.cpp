@@ -185,10 +185,10 @@ void handover_scenario::heard_member(const handover_node& who, const membership:
 void handover_scenario::heard_link(const handover_node& who, const cluster::link_notice& n) {
   using cluster::link_event;
   world_->trace(fmt::format("n{} link to {:04x}: event {}, {}", who.boot().machine,
-                            n.peer.low & 0xffffU, static_cast<int>(n.what), text(n.cause)));
-  if (n.what == link_event::hold_ended) known_ends_.emplace(who.self(), n.peer);
-  const bool is_lost = n.what == link_event::reset || n.what == link_event::missed ||
-                       n.what == link_event::discarded;
+                            n.peer.low & 0xffffU, static_cast<int>(n.kind), text(n.cause)));
+  if (n.kind == link_event::hold_ended) known_ends_.emplace(who.self(), n.peer);
+  const bool is_lost = n.kind == link_event::reset || n.kind == link_event::missed ||
+                       n.kind == link_event::discarded;
   if (is_lost && !is_rolling_) calls_.lose_state("messages are lost");
 }
 

@@ -35,8 +35,8 @@ std::string ledger::heard(const node_id& from, const node_id& to, std::int64_t n
 
 void ledger::noticed(const node_id& at, const cluster::link_notice& n, time_point now) {
   account& a = accounts_[{n.peer, at}];
-  if (n.what == cluster::link_event::missed) a.reset_at = now;
-  if (n.what == cluster::link_event::gap && n.affects_clients) a.gap_at = now;
+  if (n.kind == cluster::link_event::missed) a.reset_at = now;
+  if (n.kind == cluster::link_event::gap && n.affects_clients) a.gap_at = now;
 }
 
 std::string ledger::settled(const node_id& from, const node_id& to) {

@@ -28,7 +28,7 @@ std::uint64_t count_of(const node_id& id) {
 // -- received messages ----------------------------------------------------------------------------
 
 void message_load::heard(exchange_effects::delivery d) {
-  hear(d.from, d.what);
+  hear(d.from, d.content);
   give_to_lanes(d);
 }
 
@@ -36,7 +36,7 @@ void message_load::heard(exchange_effects::delivery d) {
 /// must leave space for the others.
 void message_load::give_to_lanes(const exchange_effects::delivery& d) {
   const time_point now = node_.now();
-  const bool data = std::holds_alternative<broadcast>(d.what);
+  const bool data = std::holds_alternative<broadcast>(d.content);
   const lane_set to = 1 + node_.random().below((1U << lanes) - 1);
   auto& talk = node_.exchange();
   const auto* before = node_.exchange().incoming(d.from);

@@ -143,14 +143,14 @@ void message_load::member_changed(const membership::notice& n) {
 
 void message_load::link(const link_notice& n) {
   ledger_.noticed(node_.self(), n, node_.now());
-  if (n.what == link_event::gap) {
+  if (n.kind == link_event::gap) {
     from_[n.peer].gap = true;
     from_[n.peer].may_repeat |= n.cause == gap_cause::overflow || n.cause == gap_cause::partition ||
                                 n.cause == gap_cause::unreachable;
   }
-  if (n.what == link_event::hold_ended) down_.erase(n.peer);
-  if (n.what == link_event::restored) unlinked_.erase(n.peer);
-  if (n.what != link_event::missing) return;
+  if (n.kind == link_event::hold_ended) down_.erase(n.peer);
+  if (n.kind == link_event::restored) unlinked_.erase(n.peer);
+  if (n.kind != link_event::missing) return;
   unlinked_.insert(n.peer);
   stop_awaiting(n.peer, false);
 }

@@ -190,9 +190,9 @@ void room_load::audit_peers(time_point now) const {
   for (const auto& [id, p] : table.peers()) {
     const auto* m = swim.find(id);
     const bool dead = m != nullptr && m->state == membership::status::dead;
-    if (p.up != node_.lives(id)) wrong_("directory and membership disagree about a living node");
-    if (!p.up && !dead) wrong_("keeps the table of a node that left");
-    if (!p.up && p.purge_at > now + kept_for) {
+    if (p.is_up != node_.lives(id)) wrong_("directory and membership disagree about a living node");
+    if (!p.is_up && !dead) wrong_("keeps the table of a node that left");
+    if (!p.is_up && p.purge_at > now + kept_for) {
       wrong_("keeps the table of a dead node too long");
     }
   }

@@ -194,11 +194,11 @@ void scale_node::tick_tracker() {
 }
 
 void scale_node::on_message(cluster::exchange_effects::delivery d) {
-  if (const auto* const serial = serial_of(d.what)) cursors_.hear(d.from, *serial);
-  if (const auto* const event = std::get_if<cluster::broadcast>(&d.what)) {
+  if (const auto* const serial = serial_of(d.content)) cursors_.hear(d.from, *serial);
+  if (const auto* const event = std::get_if<cluster::broadcast>(&d.content)) {
     const std::string& room = event->to.rooms.at(0);
     if (std::stoul(room.substr(room.find(':') + 1)) == boot().machine) --tally_.awaited_count;
-  } else if (const auto* const mark = std::get_if<cluster::barrier>(&d.what)) {
+  } else if (const auto* const mark = std::get_if<cluster::barrier>(&d.content)) {
     later_.emplace_back([this, from = d.from, number = mark->number, serial = mark->serial] {
       handover_.barrier(from, number, 0, now(), {{from, serial}});
     });

@@ -240,7 +240,7 @@ void wired_node::damage_a_directory_frame(std::string& batch) {
   const auto read = cluster::decode(batch);
   if (!read) return;  // a hello
   for (const cluster::numbered_message& m : read->messages) {
-    const auto* const frame = std::get_if<cluster::layer_message>(&m.what);
+    const auto* const frame = std::get_if<cluster::layer_message>(&m.content);
     if (frame == nullptr) continue;
     const std::string_view payload = frame->payload.view();
     char& hit = batch.at(batch.rfind(payload) + env_.random().below(payload.size()));

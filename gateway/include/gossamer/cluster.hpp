@@ -105,7 +105,7 @@ class cluster_handle {
   /// node may have one actor with the name; a later one takes its place. The others know the name a
   /// moment later. Errors: throws std::invalid_argument for an empty handle, an actor of another
   /// node, a name that has not 1 to 256 bytes, and the 65,537th name of a node.
-  void register_actor(std::string_view name, const caf::actor& who);
+  void register_actor(std::string_view name, const caf::actor& actor);
   void unregister_actor(std::string_view name);
   /// The actor with this name: that of this node, or else one of another node, always the same
   /// while the same nodes have the name. Empty if nobody has it.

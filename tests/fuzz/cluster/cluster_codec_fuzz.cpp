@@ -16,7 +16,7 @@ namespace {
 
 std::vector<message> all_of(const batch& b) {
   std::vector<message> all = b.of_the_link;
-  for (const auto& m : b.messages) all.push_back(m.what);
+  for (const auto& m : b.messages) all.push_back(m.content);
   return all;
 }
 

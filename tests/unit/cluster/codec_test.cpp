@@ -43,7 +43,7 @@ std::vector<message> decoded_messages(std::string_view batch_bytes) {
   const auto b = decode(batch_bytes);
   EXPECT_TRUE(b.has_value()) << b.error().message();
   std::vector<message> all;
-  for (const auto& m : b->messages) all.push_back(m.what);
+  for (const auto& m : b->messages) all.push_back(m.content);
   for (const auto& m : b->of_the_link) all.push_back(m);
   return all;
 }

@@ -61,18 +61,18 @@ class Exchange : public ::testing::Test {
   }
   std::string heard_by(std::uint64_t at) {
     std::string all;
-    for (const auto& d : delivered_[at]) all += std::get<server_emit>(d.what).image.json.view();
+    for (const auto& d : delivered_[at]) all += std::get<server_emit>(d.content).image.json.view();
     return all;
   }
   std::vector<gap_cause> gaps_at(std::uint64_t at) {
     std::vector<gap_cause> causes;
     for (const link_notice& n : notices_[at]) {
-      if (n.what == link_event::gap) causes.push_back(n.cause);
+      if (n.kind == link_event::gap) causes.push_back(n.cause);
     }
     return causes;
   }
   std::ptrdiff_t count_at(std::uint64_t at, link_event what) {
-    return std::ranges::count(notices_[at], what, &link_notice::what);
+    return std::ranges::count(notices_[at], what, &link_notice::kind);
   }
   void take_down() { node(1).member_down(id(2), now_); }
   void bring_back() {
@@ -106,8 +106,9 @@ TEST_F(Exchange, SendsOneMessageToManyInOrder) {
   run();
   for (const std::uint64_t n : {2, 3}) {
     ASSERT_EQ(delivered_[n].size(), 2U);
-    EXPECT_EQ(delivered_[n][0].what, message(layer_message{layer::directory, bytes("interest")}));
-    EXPECT_EQ(delivered_[n][1].what, message(said));
+    EXPECT_EQ(delivered_[n][0].content,
+              message(layer_message{layer::directory, bytes("interest")}));
+    EXPECT_EQ(delivered_[n][1].content, message(said));
     EXPECT_EQ(delivered_[n][1].from, id(1));
   }
 }
@@ -144,7 +145,7 @@ TEST_F(Exchange, UsesTheNewestVersionThatBothKnow) {
     const auto read = decode(joined(b.parts));
     ASSERT_TRUE(read.has_value());
     EXPECT_EQ(read->head.version, b.to == id(2) ? 1 : version_max);
-    EXPECT_EQ(std::get<broadcast>(read->messages.at(0).what).from, b.to == id(2) ? "" : "x");
+    EXPECT_EQ(std::get<broadcast>(read->messages.at(0).content).from, b.to == id(2) ? "" : "x");
   }
 }
 
@@ -222,7 +223,7 @@ TEST_F(Exchange, ContinuesForOtherLanesWhenOneIsHeld) {
   run();
   EXPECT_EQ(came, 500U);
   std::uint64_t dropped = 0;
-  for (const auto& n : notices_[1]) dropped += n.what == link_event::dropped ? n.count : 0;
+  for (const auto& n : notices_[1]) dropped += n.kind == link_event::dropped ? n.count : 0;
   EXPECT_EQ(dropped, node(2).incoming(id(1))->counters().dropped);
   EXPECT_GT(dropped, 400U);
   EXPECT_LE(node(2).incoming(id(1))->held_bytes(lane_index{0}), link_settings{}.window_bytes);
@@ -241,7 +242,7 @@ TEST_F(Exchange, DeliversRequestsAndAnswers) {
   ASSERT_TRUE(asked.has_value());
   run();
   for (const std::uint64_t n : {2, 3}) {
-    const auto& question = std::get<count_sockets>(delivered_[n].at(0).what);
+    const auto& question = std::get<count_sockets>(delivered_[n].at(0).content);
     EXPECT_EQ(question.request, *asked);
     ASSERT_FALSE(node(n).send(delivered_[n][0].from, socket_count{question.request, n},
                               priority::control, now_));
@@ -294,7 +295,7 @@ TEST_F(Exchange, GathersAcksOfAllNodes) {
   ASSERT_TRUE(asked.has_value());
   run();
   for (const std::uint64_t n : {2, 3}) {
-    const request_id request = std::get<broadcast_ack>(delivered_[n].at(0).what).request;
+    const request_id request = std::get<broadcast_ack>(delivered_[n].at(0).content).request;
     const ack_answer said{request, socket_named(static_cast<int>(n)), bytes("[7]"), {}};
     ASSERT_FALSE(node(n).send(id(1), ack_expect{request, 1}, priority::control, now_));
     ASSERT_FALSE(node(n).send(id(1), said, priority::control, now_));
@@ -422,7 +423,7 @@ TEST_F(Exchange, KeepsARemovalWhenEventsOverflowTheQueue) {
   ASSERT_FALSE(say(1, 2, "later"));
   bring_back();
   ASSERT_EQ(delivered_[2].size(), 2U);
-  EXPECT_EQ(delivered_[2][0].what, message(removal));
+  EXPECT_EQ(delivered_[2][0].content, message(removal));
   EXPECT_EQ(gaps_at(2), std::vector{gap_cause::overflow});
 }
 
@@ -440,8 +441,8 @@ TEST_F(Exchange, RepeatsAnUnconfirmedRemovalAfterAnOverflowButRunsItOnce) {
   run(2);
   bring_back();
   ASSERT_EQ(delivered_[2].size(), 2U);
-  EXPECT_EQ(removal_serial_of(delivered_[2][0].what), 1U);
-  EXPECT_EQ(removal_serial_of(delivered_[2][1].what), 2U);
+  EXPECT_EQ(removal_serial_of(delivered_[2][0].content), 1U);
+  EXPECT_EQ(removal_serial_of(delivered_[2][1].content), 2U);
   EXPECT_EQ(gaps_at(2), std::vector{gap_cause::overflow});
 }
 
@@ -457,7 +458,7 @@ TEST_F(Exchange, KeepsARemovalWhenAllQueuesTogetherOverflow) {
   run(2);
   bring_back();
   ASSERT_EQ(delivered_[2].size(), 2U);
-  EXPECT_EQ(delivered_[2][0].what, message(removal));
+  EXPECT_EQ(delivered_[2][0].content, message(removal));
   EXPECT_EQ(gaps_at(2), std::vector{gap_cause::overflow});
 }
 
@@ -481,7 +482,7 @@ TEST_F(Exchange, KeepsTheLatestRemovalsBeyondTheHold) {
     ASSERT_GE(got.size(), std::min<std::size_t>(count, 20));
     ASSERT_LE(got.size(), std::min<std::size_t>(count, 100));
     for (std::size_t i = 0; i < got.size(); ++i)
-      EXPECT_EQ(removal_serial_of(got[i].what), serial + 1 - got.size() + i);
+      EXPECT_EQ(removal_serial_of(got[i].content), serial + 1 - got.size() + i);
   }
 }
 

@@ -62,9 +62,9 @@ class lossy_pair {
     const auto in = in_.accept(std::move(b), now_);
     ASSERT_TRUE(in.has_value());
     for (const auto& m : in->messages) {
-      ASSERT_GE(number_of(m.what), expected_);
-      ASSERT_TRUE(number_of(m.what) == expected_ || gap_);
-      expected_ = number_of(m.what) + 1;
+      ASSERT_GE(number_of(m.content), expected_);
+      ASSERT_TRUE(number_of(m.content) == expected_ || gap_);
+      expected_ = number_of(m.content) + 1;
       gap_ = false;
       ++came_;
       const message_place place{session, m.sequence};

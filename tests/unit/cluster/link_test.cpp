@@ -66,7 +66,7 @@ TEST_F(Link, ContinuesWhenTheReceiverHasConsumed) {
   EXPECT_EQ(out_.granted(*c, t0), 0U);
   const auto next = pass();
   ASSERT_EQ(next.size(), 2U);
-  EXPECT_EQ(number_of(next[0].what), 4U);
+  EXPECT_EQ(number_of(next[0].content), 4U);
 }
 
 TEST_F(Link, GivesCreditForConsumedMessagesInAnyOrder) {
@@ -246,7 +246,7 @@ TEST_F(Link, ResendsWhatABrokenConnectionHasLost) {
   resume(t0);
   const auto again = pass();
   ASSERT_EQ(again.size(), 2U);
-  EXPECT_EQ(number_of(again[0].what), 2U);
+  EXPECT_EQ(number_of(again[0].content), 2U);
   EXPECT_EQ(out_.counters().resent, 2U);
   EXPECT_TRUE(gaps_.empty());
 }
@@ -276,7 +276,7 @@ TEST_F(Link, TellsThePeerOnceWhyItHasDiscardedMessages) {
   ASSERT_FALSE(push(6));
   EXPECT_TRUE(pass().empty());  // the discarded ones use the window until the peer answers
   (void)out_.granted(in_.due(t0).value(), t0);
-  EXPECT_EQ(number_of(pass(t0 + 1s).at(0).what), 6U);
+  EXPECT_EQ(number_of(pass(t0 + 1s).at(0).content), 6U);
   EXPECT_EQ(gaps_, std::vector{gap_cause::overflow});
 }
 
@@ -327,7 +327,7 @@ TEST_F(Link, ADeferredMessageGoesAheadOfTheNextOtherOne) {
   ASSERT_FALSE(push(2));
   const auto all = pass();
   ASSERT_EQ(all.size(), 2U);
-  EXPECT_EQ(number_of(all[0].what), 1U);
+  EXPECT_EQ(number_of(all[0].content), 1U);
 }
 
 TEST_F(Link, ADeferredMessageGoesWithTheHeartbeatOrWhenABatchIsFull) {

@@ -15,7 +15,7 @@ class WatchedRooms : public testing::Test {
   std::string changes() {
     std::string text;
     for (const auto& one : rooms.compare(now, [&](auto&, auto& room) { return sizes[room]; })) {
-      text += one.nsp + one.room + (one.by > 0 ? "+" : "") + std::to_string(one.by) + ' ';
+      text += one.nsp + one.room + (one.delta > 0 ? "+" : "") + std::to_string(one.delta) + ' ';
     }
     return text;
   }

@@ -206,7 +206,7 @@ TEST(RemoteInterest, ClearsASlotBeforeReusingIt) {
   }
   EXPECT_EQ(remote.rooms(), 1U);
   EXPECT_EQ(remote.take_slot(), 5U);
-  EXPECT_TRUE(remote.who(mixed(1)) == node_set::only(6));
+  EXPECT_TRUE(remote.interested_in(mixed(1)) == node_set::only(6));
 }
 
 TEST(RemoteInterest, SumsTheCountsOfLivingNodes) {

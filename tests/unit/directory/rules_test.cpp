@@ -77,7 +77,7 @@ TEST_F(DirectoryRules, ANewEpochPurgesAndAnOlderOneIsIgnored) {
   EXPECT_FALSE(c[0].said(c.id(1), room("a").hash));
   EXPECT_EQ(c.targets(0, {room("none")}), list{1});
   c.change(0, member_change::up, 1);  // the older one
-  EXPECT_EQ(c[0].find(c.id(1))->about.epoch, later.epoch);
+  EXPECT_EQ(c[0].find(c.id(1))->identity.epoch, later.epoch);
 }
 
 TEST_F(DirectoryRules, RenewalOfThisNodeBeginsANewStream) {

@@ -57,7 +57,7 @@ struct hub_node final : node::node_core::transport, node::node_core::listener {
     for (const bytes& part : parts) batch += part.view();
     if (const auto read = cluster::decode(batch)) {
       for (const auto& one : read->messages) {
-        const auto* const part = std::get_if<cluster::service_data>(&one.what);
+        const auto* const part = std::get_if<cluster::service_data>(&one.content);
         if (part != nullptr) other->part_sizes.push_back(part->payload.size());
       }
     }

@@ -57,12 +57,12 @@ class core_network {
     void on_directory(const directory::actions&) override {}
     void on_lost(const node_id&) override {}
     void on_link(const cluster::link_notice& n) override {
-      if (n.what == cluster::link_event::gap) gaps.push_back(n.cause);
+      if (n.kind == cluster::link_event::gap) gaps.push_back(n.cause);
     }
     void on_message(cluster::exchange_effects::delivery d) override {
-      if (const auto* const event = std::get_if<cluster::broadcast>(&d.what))
+      if (const auto* const event = std::get_if<cluster::broadcast>(&d.content))
         heard += event->image.json.view();
-      if (std::holds_alternative<cluster::barrier>(d.what)) heard += '|';
+      if (std::holds_alternative<cluster::barrier>(d.content)) heard += '|';
       core.exchange().consumed(d.from, d.place, network.now);
     }
     void send(const membership::address& to, const std::string& packet, membership::channel via) {
