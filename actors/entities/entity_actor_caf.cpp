@@ -22,8 +22,9 @@ constexpr std::uint64_t wall_check_microseconds = 60'000'000;
 struct enter_run {
   entity_run* run;
   bool await_ready() const noexcept { return false; }
-  bool await_suspend(std::coroutine_handle<task_promise<std::optional<args>>> own) const noexcept {
-    own.promise().within = run;
+  bool await_suspend(
+      std::coroutine_handle<task_promise<std::optional<args>>> coroutine) const noexcept {
+    coroutine.promise().within = run;
     return false;
   }
   void await_resume() const noexcept {}
@@ -34,19 +35,19 @@ task<std::optional<args>> within(entity_run* run, task<std::optional<args>> hand
   co_return co_await handler;
 }
 
-bool may_start(const entities::entity_call& call, const entity_home::shard_status& in) {
-  return !in.is_reassigned || !call.callers.empty();
+bool may_start(const entities::entity_call& call, const entity_home::shard_status& status) {
+  return !status.is_reassigned || !call.callers.empty();
 }
 
 }  // namespace
 
-void entity_actor::call(const call_ticket& ticket, entities::entity_call what) {
-  const bool is_nested = !what.callers.empty();
+void entity_actor::call(const call_ticket& ticket, entities::entity_call incoming) {
+  const bool is_nested = !incoming.callers.empty();
   // One slow entity must not use up the calls of its whole type.
   if (coroutine_ != nullptr && waiting_.size() > type().limits.calls_max / 4)
-    return type_->executed(ticket, call_status::overloaded, {});
+    return type_->on_executed(ticket, call_status::overloaded, {});
   wants_stop_ = false;
-  waiting_.push_back({ticket, std::move(what), home().now() + type().limits.timeout});
+  waiting_.push_back({ticket, std::move(incoming), home().now() + type().limits.timeout});
   if (is_nested) look_for_cycle();
   proceed();
 }
@@ -89,13 +90,13 @@ void entity_actor::proceed() {
 // After `wrong_term` their callers send them to the next owner, in the same order.
 void entity_actor::return_calls() {
   for (; !waiting_.empty() && waiting_.front().until <= home().now(); waiting_.pop_front())
-    type_->executed(waiting_.front().ticket, call_status::unavailable, {});
+    type_->on_executed(waiting_.front().ticket, call_status::unavailable, {});
   if (waiting_.empty() || (!shard().is_stopping && !table_.is_closing())) return;
   const bool is_over =
       type_->has_coroutines && home().now() - shard().ending_since >= type().limits.move_timeout;
-  std::erase_if(waiting_, [&](const waiting_call& one) {
-    if (is_ready() && !is_over && may_start(one.what, shard())) return false;
-    type_->executed(one.ticket, call_status::wrong_term, {});
+  std::erase_if(waiting_, [&](const waiting_call& waiter) {
+    if (is_ready() && !is_over && may_start(waiter.call, shard())) return false;
+    type_->on_executed(waiter.ticket, call_status::wrong_term, {});
     return true;
   });
 }
@@ -104,15 +105,16 @@ void entity_actor::return_calls() {
 bool entity_actor::run_next(std::uint64_t wall) {
   if (state_.is_erased() || !is_ready()) return false;
   const auto next = std::ranges::find_if(
-      waiting_, [this](const waiting_call& one) { return may_start(one.what, shard()); });
+      waiting_, [this](const waiting_call& waiter) { return may_start(waiter.call, shard()); });
   const bool has_call = next != waiting_.end();
   const bool has_due_timer = !state_.timers.empty() && state_.timers.next().due <= wall;
   if (has_due_timer && !type_->may_fire_timers(home().read_clock()))
     retry_at_ = home().now() + retry_pause;
-  const bool acts = may_act() && home().now() >= retry_at_;
-  const bool is_due = acts && has_due_timer;
+  const bool may_run_uncalled = may_act() && home().now() >= retry_at_;
+  const bool is_due = may_run_uncalled && has_due_timer;
   const bool must_start = type_->has_start_hook && !is_started_;
-  if (!has_call && !is_due && !(acts && (state_.exists() ? must_start : state_.wants_load)))
+  if (!has_call && !is_due &&
+      !(may_run_uncalled && (state_.exists() ? must_start : state_.wants_load)))
     return false;
   if (!make_state()) return false;
   if (must_start)
@@ -121,113 +123,120 @@ bool entity_actor::run_next(std::uint64_t wall) {
   if (is_due && !(has_call && has_timer_run_last_))
     return run(run_cause::timer, state_.timers.next().request, {}, wall);
   if (!has_call) return false;
-  const waiting_call taken = std::move(*next);
+  const waiting_call next_call = std::move(*next);
   const auto place = waiting_.erase(next);
   wants_stop_ = false;
-  if (run(run_cause::call, taken.what.request, taken.ticket, wall)) return true;
-  waiting_.insert(place, taken);
+  if (run(run_cause::call, next_call.call.request, next_call.ticket, wall)) return true;
+  waiting_.insert(place, next_call);
   return false;
 }
 
 // False if earlier calls must be saved and answered first, so that they wait for no coroutine.
 bool entity_actor::run(run_cause cause, const bytes& request, const call_ticket& ticket,
                        std::uint64_t wall) {
-  auto read = read_request(request).value_or(entity_request());
-  auto handler = type_->handler(read.event);
+  auto decoded = read_request(request).value_or(entity_request());
+  auto handler = type_->handler(decoded.event);
   const bool is_coroutine = handler != nullptr && handler->start;
   if (is_coroutine && holds_answers()) return false;
-  const auto made = std::make_shared<handler_run>(*this, key_, *type_, home());
-  made->cause = cause;
-  made->ticket = ticket;
-  made->request = std::move(read);
-  made->handler = std::move(handler);
-  made->timers = is_coroutine ? state_.timers : std::exchange(state_.timers, {});
-  has_timer_run_last_ = made->has_changed_timers = cause == run_cause::timer;
-  if (cause == run_cause::timer) made->timers.fire(wall);
+  const auto new_run = std::make_shared<handler_run>(*this, key_, *type_, home());
+  new_run->cause = cause;
+  new_run->ticket = ticket;
+  new_run->request = std::move(decoded);
+  new_run->handler = std::move(handler);
+  new_run->timers = is_coroutine ? state_.timers : std::exchange(state_.timers, {});
+  has_timer_run_last_ = new_run->has_changed_timers = cause == run_cause::timer;
+  if (cause == run_cause::timer) new_run->timers.fire(wall);
   const callback_scope scope(home());
-  const handler_scope named(home(), made->request.event);
+  const handler_scope event_scope(home(), new_run->request.event);
   std::optional<args> answer;
-  std::exception_ptr thrown;
+  std::exception_ptr exception;
   try {
-    if (is_coroutine) return start_coroutine(made), true;
-    if (made->handler != nullptr)
-      answer = made->handler->run(value_.get(), *made, made->request.values);
+    if (is_coroutine) return start_coroutine(new_run), true;
+    if (new_run->handler != nullptr)
+      answer = new_run->handler->run(value_.get(), *new_run, new_run->request.values);
   } catch (...) {
-    thrown = std::current_exception();
+    exception = std::current_exception();
   }
-  finish(*made, answer, thrown);
+  finish(*new_run, answer, exception);
   return true;
 }
 
-void entity_actor::start_coroutine(const std::shared_ptr<handler_run>& made) {
+void entity_actor::start_coroutine(const std::shared_ptr<handler_run>& new_run) {
   answer_held();
-  if (made->handler->changes_state) made->snapshot = state_.written();
-  made->state = value_;
-  made->kept_type = type_;
-  made->kept_actor = ctrl();
-  coroutine_ = made;
+  if (new_run->handler->changes_state) new_run->snapshot = state_.to_moved_entity();
+  new_run->state = value_;
+  new_run->kept_type = type_;
+  new_run->kept_actor = ctrl();
+  coroutine_ = new_run;
   set_busy(activity::coroutine);
   // The coroutine may end at once, or on another lane.
-  const auto ended = [this, made](std::optional<args> answer, const std::exception_ptr& thrown) {
-    (void)home().post([this, made, answer = std::move(answer), thrown] {
-      if (coroutine_ != made) return;
-      resume([&] { finish(*std::exchange(coroutine_, nullptr), answer, thrown); });
+  const auto on_end = [this, new_run](std::optional<args> answer,
+                                      const std::exception_ptr& exception) {
+    (void)home().post([this, new_run, answer = std::move(answer), exception] {
+      if (coroutine_ != new_run) return;
+      resume([&] { finish(*std::exchange(coroutine_, nullptr), answer, exception); });
     });
   };
   detail::start(
-      made, within(made.get(), made->handler->start(value_.get(), *made, made->request.values)),
-      [ended](std::optional<args> answer) { ended(std::move(answer), nullptr); },
-      [ended](const std::exception_ptr& thrown) { ended(std::nullopt, thrown); });
+      new_run,
+      within(new_run.get(),
+             new_run->handler->start(value_.get(), *new_run, new_run->request.values)),
+      [on_end](std::optional<args> answer) { on_end(std::move(answer), nullptr); },
+      [on_end](const std::exception_ptr& exception) { on_end(std::nullopt, exception); });
 }
 
-void entity_actor::finish(handler_run& ended, const std::optional<args>& answer,
-                          const std::exception_ptr& thrown) {
-  const std::string& event = ended.request.event;
+void entity_actor::finish(handler_run& ended_run, const std::optional<args>& answer,
+                          const std::exception_ptr& exception) {
+  const std::string& event = ended_run.request.event;
   const auto refusal =
-      ended.handler == nullptr ? call_status::no_handler : call_status::bad_arguments;
-  const auto status = answer ? call_status::done : thrown ? call_status::failed : refusal;
-  if (thrown) warn("has a handler that threw", event + ": " + text_of(thrown));
+      ended_run.handler == nullptr ? call_status::no_handler : call_status::bad_arguments;
+  const auto status = answer ? call_status::done : exception ? call_status::failed : refusal;
+  if (exception) warn("has a handler that threw", event + ": " + text_of(exception));
   if (status == refusal) warn("has no handler for an event with these arguments", event);
-  state_.timers = std::move(ended.timers);
-  const bool has_changed = ended.has_changed_timers || ended.wants_erase() ||
-                           (status != refusal && ended.handler->changes_state);
-  if (ended.cause == run_cause::call) {
-    held_.push_back({ended.ticket, status, answer ? write_request({}, *answer) : bytes()});
+  state_.timers = std::move(ended_run.timers);
+  const bool has_changed = ended_run.has_changed_timers || ended_run.wants_erase() ||
+                           (status != refusal && ended_run.handler->changes_state);
+  if (ended_run.cause == run_cause::call) {
+    held_answers_.push_back(
+        {ended_run.ticket, status, answer ? write_request({}, *answer) : bytes()});
   }
-  if (has_changed) state_.note_change(ended.cause == run_cause::call);
-  if (ended.cause == run_cause::start && !answer) {
+  if (has_changed) state_.note_change(ended_run.cause == run_cause::call);
+  if (ended_run.cause == run_cause::start && !answer) {
     if (start_cause_ == entity_start::created) state_.drop();
     return refuse_waiting();
   }
   is_started_ = true;
-  wants_stop_ |= ended.wants_stop();
-  if (!ended.wants_erase()) return;
-  if (ended.cause == run_cause::start) refuse_waiting();  // They would start it again and again.
+  wants_stop_ |= ended_run.wants_stop();
+  if (!ended_run.wants_erase()) return;
+  if (ended_run.cause == run_cause::start)
+    refuse_waiting();  // They would start it again and again.
   erase_state(entity_stop::erased);
 }
 
 void entity_actor::abandon() {
-  const auto ended = std::exchange(coroutine_, nullptr);
+  const auto ended_run = std::exchange(coroutine_, nullptr);
   const bool is_ending = shard().is_stopping || table_.is_closing();
   warn("has abandoned a handler",
-       ended->request.event + (is_ending ? " exceeds move_timeout" : " exceeds timeout"));
-  if (ended->cause == run_cause::call) type_->executed(ended->ticket, call_status::unknown, {});
-  if (ended->cause == run_cause::start && !is_ending) refuse_waiting();
-  if (ended->cause == run_cause::start && start_cause_ == entity_start::created)
+       ended_run->request.event + (is_ending ? " exceeds move_timeout" : " exceeds timeout"));
+  if (ended_run->cause == run_cause::call)
+    type_->on_executed(ended_run->ticket, call_status::unknown, {});
+  if (ended_run->cause == run_cause::start && !is_ending) refuse_waiting();
+  if (ended_run->cause == run_cause::start && start_cause_ == entity_start::created)
     return state_.drop();
-  if (ended->cause == run_cause::timer) {
+  if (ended_run->cause == run_cause::timer) {
     // It fires again, but after the other timers that are due.
-    entities::entity_timer again = state_.timers.next();
-    again.due = home().read_wall_clock();
-    (void)state_.timers.set(std::move(again));
+    entities::entity_timer repeated_timer = state_.timers.next();
+    repeated_timer.due = home().read_wall_clock();
+    (void)state_.timers.set(std::move(repeated_timer));
   }
-  state_.roll_back(ended->snapshot ? std::move(*ended->snapshot) : state_.written());
+  state_.roll_back(ended_run->snapshot ? std::move(*ended_run->snapshot)
+                                       : state_.to_moved_entity());
   value_.reset();
   start_cause_ = entity_start::restored;
   run_stop_hook(entity_stop::replaced);
 }
 
-void entity_actor::run_stop_hook(entity_stop why) {
+void entity_actor::run_stop_hook(entity_stop reason) {
   const bool has_run =
       std::exchange(is_started_, false) || (state_.exists() && !type_->has_start_hook);
   const auto hook = has_run && !state_.is_erased() ? type_->handler(entity_stop_event) : nullptr;
@@ -235,9 +244,9 @@ void entity_actor::run_stop_hook(entity_stop why) {
   entity_run self(*this, key_, *type_, home());
   self.timers = state_.timers;
   const callback_scope scope(home());
-  const handler_scope named(home(), entity_stop_event);
+  const handler_scope event_scope(home(), entity_stop_event);
   try {
-    (void)hook->run(value_.get(), self, make_args(why));
+    (void)hook->run(value_.get(), self, make_args(reason));
   } catch (...) {
     warn("has a stop hook that threw", text_of(std::current_exception()));
   }
@@ -267,56 +276,57 @@ void entity_actor::arm_timer() {
   if (!may_act()) return;
   if (!state_.exists() && state_.wants_load) return home().arm(*this, retry_at_);
   // Without a state it only remembers the fence that has failed.
-  const duration usual = type().save ? default_idle_time : duration::zero();
-  const duration idle = !state_.exists()    ? limits.timeout
-                        : limits.idle_after ? *limits.idle_after
-                                            : usual;
+  const duration default_idle = type().save ? default_idle_time : duration::zero();
+  const duration idle_time = !state_.exists()    ? limits.timeout
+                             : limits.idle_after ? *limits.idle_after
+                                                 : default_idle;
   if (!state_.timers.empty()) {
-    const std::uint64_t left =
+    const std::uint64_t time_left =
         state_.timers.next().due - std::min(state_.timers.next().due, home().read_wall_clock());
     const bool may_sleep =
-        limits.due_keys && idle != duration::zero() &&
-        left > wall_check_microseconds +
-                   static_cast<std::uint64_t>(idle / std::chrono::microseconds(1));
-    const std::chrono::microseconds wait(std::min(left, wall_check_microseconds));
+        limits.due_keys && idle_time != duration::zero() &&
+        time_left > wall_check_microseconds +
+                        static_cast<std::uint64_t>(idle_time / std::chrono::microseconds(1));
+    const std::chrono::microseconds wait(std::min(time_left, wall_check_microseconds));
     const time_point next = std::min(save_at_, home().read_clock() + wait);
     if (!may_sleep) return home().arm(*this, std::max(retry_at_, next));
   }
-  awaits_idleness_ = idle != duration::zero();
-  if (awaits_idleness_) home().arm(*this, idle);
+  awaits_idleness_ = idle_time != duration::zero();
+  if (awaits_idleness_) home().arm(*this, idle_time);
 }
 
-void entity_actor::set_busy(activity with) {
+void entity_actor::set_busy(activity next_activity) {
   auto& counts = shard();
   if (is_busy()) --counts.busy_count;
   if (busy_with_ == activity::coroutine) --counts.coroutine_count;
-  busy_with_ = with;
+  busy_with_ = next_activity;
   if (is_busy()) ++counts.busy_count;
   if (busy_with_ == activity::coroutine) ++counts.coroutine_count;
   if (runs_uncalled_hook_) --table_.uncalled_hook_count;
-  runs_uncalled_hook_ = with == activity::store && waiting_.empty() && held_.empty();
+  runs_uncalled_hook_ =
+      next_activity == activity::store && waiting_.empty() && held_answers_.empty();
   if (runs_uncalled_hook_) ++table_.uncalled_hook_count;
   busy_since_ = home().now();
   cancel();
 }
 
-void entity_actor::answer_held(std::optional<call_status> instead) {
-  for (held_answer& one : std::exchange(held_, {})) {
-    type_->executed(one.ticket, instead.value_or(one.status),
-                    instead ? bytes() : std::move(one.answer));
+void entity_actor::answer_held(std::optional<call_status> forced_status) {
+  for (held_answer& held_reply : std::exchange(held_answers_, {})) {
+    type_->on_executed(held_reply.ticket, forced_status.value_or(held_reply.status),
+                       forced_status ? bytes() : std::move(held_reply.answer));
   }
 }
 
 void entity_actor::refuse_waiting() {
   retry_at_ = home().now() + retry_pause;
-  for (const waiting_call& one : std::exchange(waiting_, {})) {
-    type_->executed(one.ticket, call_status::unavailable, {});
+  for (const waiting_call& waiter : std::exchange(waiting_, {})) {
+    type_->on_executed(waiter.ticket, call_status::unavailable, {});
   }
 }
 
-void entity_actor::warn(std::string_view what, std::string_view why) const {
-  if (!table_.limiter.allows(what, home().now())) return;
-  home().log().warn("entity {} {}: key={} reason={}", type().name, what, key_, why);
+void entity_actor::warn(std::string_view problem, std::string_view reason) const {
+  if (!table_.limiter.allows(problem, home().now())) return;
+  home().log().warn("entity {} {}: key={} reason={}", type().name, problem, key_, reason);
 }
 
 void entity_actor::end() {

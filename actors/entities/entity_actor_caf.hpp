@@ -63,7 +63,7 @@ class entity_actor final : public lean_actor,
 
   [[nodiscard]] const char* name() const override { return "entity"; }
   [[nodiscard]] const std::string& key() const override { return key_; }
-  void call(const entities::call_ticket& ticket, entities::entity_call what);
+  void call(const entities::call_ticket& ticket, entities::entity_call incoming);
   /// Answers whether this entity waits, perhaps through others, for the first one of `path`.
   void probe(const entities::call_ticket& ticket, std::vector<std::string> path);
   /// Does what it can do now.
@@ -72,7 +72,7 @@ class entity_actor final : public lean_actor,
   void adopt(moved_entity moved);
   /// Takes the state that the copies have, unless it has that or is writing a newer one.
   void restore(entities::record_value value);
-  void copied(entities::write_result result);
+  void on_copied(entities::write_result result);
   /// Fails its calls, because the shard is blocked.
   void block();
   /// Saves what is unsaved, and forgets the state.
@@ -90,7 +90,7 @@ class entity_actor final : public lean_actor,
 
   struct waiting_call {
     entities::call_ticket ticket;
-    entities::entity_call what;
+    entities::entity_call call;
     time_point until;  // Its caller has given up by then.
   };
   struct held_answer {
@@ -125,54 +125,54 @@ class entity_actor final : public lean_actor,
   [[nodiscard]] bool may_act() const {
     return is_ready() && !shard().is_reassigned && !wants_stop_ && !table_.is_closing();
   }
-  void set_busy(activity with);
+  void set_busy(activity next_activity);
   /// Ends the activity with `step`, and continues. May destroy this.
   template <class Step>
   void resume(const Step& step) {
-    const auto keeps_table = type_;
-    const caf::strong_actor_ptr keeps_this(ctrl());
+    const auto pinned_type = type_;
+    const caf::strong_actor_ptr pinned_self(ctrl());
     set_busy(activity::none);
     step();
     if (state_.merge_arrived()) on_moved_in();
     proceed();
     table_.settle(shard_);
   }
-  void warn(std::string_view what, std::string_view why) const;
+  void warn(std::string_view problem, std::string_view reason) const;
 
   // Handlers and timers.
   [[nodiscard]] bool run_next(std::uint64_t wall);
   [[nodiscard]] bool run(run_cause cause, const bytes& request, const entities::call_ticket& ticket,
                          std::uint64_t wall);
-  void start_coroutine(const std::shared_ptr<handler_run>& made);
-  void finish(handler_run& ended, const std::optional<args>& answer,
-              const std::exception_ptr& thrown);
+  void start_coroutine(const std::shared_ptr<handler_run>& new_run);
+  void finish(handler_run& ended_run, const std::optional<args>& answer,
+              const std::exception_ptr& exception);
   void abandon();
-  void run_stop_hook(entity_stop why);
+  void run_stop_hook(entity_stop reason);
   void return_calls();
   [[nodiscard]] duration time_to_move() const;
   void arm_timer();
-  void answer_held(std::optional<entities::call_status> instead = std::nullopt);
+  void answer_held(std::optional<entities::call_status> forced_status = std::nullopt);
   void refuse_waiting();
 
   // The state.
   [[nodiscard]] bool make_state();
   [[nodiscard]] bool read_moved();
   [[nodiscard]] bool has_value() const override { return value_ != nullptr; }
-  void write_value(moved_entity& into) const override;
+  void write_value(moved_entity& output) const override;
   void drop_value() override;
   void count_lost(std::uint64_t calls) override;
-  void erase_state(entity_stop why);
+  void erase_state(entity_stop reason);
   void on_moved_in();
   void forget_state();
   [[nodiscard]] bool holds_answers() const;
   void persist();
   void load(std::uint64_t fence);
   void save();
-  void saved(save_result how, const std::string& error);
+  void on_saved(save_result outcome, const std::string& error);
   void copy();
-  void end_write(std::optional<entities::call_status> instead = std::nullopt);
+  void end_write(std::optional<entities::call_status> forced_status = std::nullopt);
   template <class Work>
-  [[nodiscard]] bool in_pool(Work work);
+  [[nodiscard]] bool run_in_pool(Work work);
 
   // Cycles.
   void look_for_cycle();
@@ -202,7 +202,7 @@ class entity_actor final : public lean_actor,
   entities::entity_state state_;
   std::shared_ptr<handler_run> coroutine_;
   std::list<waiting_call> waiting_;
-  std::vector<held_answer> held_;  // until the state is saved or copied
+  std::vector<held_answer> held_answers_;  // until the state is saved or copied
 };
 
 }  // namespace gossamer::detail

@@ -16,10 +16,10 @@ void entity_actor::look_for_cycle() {
   follow_wait({}, [this](const bytes& cycle) {
     const auto path = wire::read_fields<std::vector<std::string>>(cycle.view());
     if (!path || path->empty()) return;
-    std::erase_if(waiting_, [&](const waiting_call& one) {
-      if (one.what.callers.empty() || one.what.callers.front() != path->back()) return false;
+    std::erase_if(waiting_, [&](const waiting_call& waiter) {
+      if (waiter.call.callers.empty() || waiter.call.callers.front() != path->back()) return false;
       warn("is in a cycle of calls", cycle_text(cycle));
-      type_->executed(one.ticket, call_status::cycle, cycle);
+      type_->on_executed(waiter.ticket, call_status::cycle, cycle);
       return true;
     });
   });
@@ -27,7 +27,7 @@ void entity_actor::look_for_cycle() {
 
 void entity_actor::probe(const entities::call_ticket& ticket, std::vector<std::string> path) {
   follow_wait(std::move(path), [type = type_, ticket](const bytes& cycle) {
-    type->executed(ticket, cycle.empty() ? call_status::done : call_status::cycle, cycle);
+    type->on_executed(ticket, cycle.empty() ? call_status::done : call_status::cycle, cycle);
   });
 }
 
@@ -38,16 +38,17 @@ void entity_actor::follow_wait(std::vector<std::string> path, const cycle_handle
   const auto awaited = coroutine_ == nullptr ? nullptr : coroutine_->awaited();
   if (awaited == nullptr || path.size() >= length_max) return done({});
   path.push_back(name_of(*type_, key_));
-  const auto met = std::ranges::find(path, name_of(*awaited->type, awaited->key));
-  if (met != path.end()) return done(met == path.begin() ? wire::write_fields(path) : bytes());
+  const auto repetition = std::ranges::find(path, name_of(*awaited->type, awaited->key));
+  if (repetition != path.end())
+    return done(repetition == path.begin() ? wire::write_fields(path) : bytes());
   const callback_scope scope(home());
-  const error_code refused = awaited->type->call(
+  const error_code error = awaited->type->call(
       {0, 0, awaited->key, {}, std::move(path)},
       [this, run = coroutine_, awaited, done](call_status status, const bytes& cycle) {
         const bool still_waits = coroutine_ == run && run->awaited() == awaited;
         done(status == call_status::cycle && still_waits ? cycle : bytes());
       });
-  if (refused) done({});
+  if (error) done({});
 }
 
 }  // namespace gossamer::detail

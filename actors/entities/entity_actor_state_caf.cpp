@@ -30,20 +30,20 @@ bool entity_actor::read_moved() {
   const moved_entity* const moved = state_.unread();
   if (moved == nullptr) return true;
   const socketio::lossless_scope lossless;
-  auto read = type().read(moved->json, moved->attachments);
-  if (!read) {
+  auto value = type().read(moved->json, moved->attachments);
+  if (!value) {
     warn("cannot read the state of another node; new members must be std::optional",
-         read.error().message());
+         value.error().message());
     return false;
   }
-  value_ = std::move(*read);
+  value_ = std::move(*value);
   state_.set_read();
   return true;
 }
 
-void entity_actor::write_value(moved_entity& into) const {
+void entity_actor::write_value(moved_entity& output) const {
   const socketio::lossless_scope lossless;
-  into.json = type().write(value_.get(), into.attachments);
+  output.json = type().write(value_.get(), output.attachments);
 }
 
 void entity_actor::drop_value() {
@@ -51,8 +51,8 @@ void entity_actor::drop_value() {
   value_.reset();
 }
 
-void entity_actor::erase_state(entity_stop why) {
-  run_stop_hook(why);
+void entity_actor::erase_state(entity_stop reason) {
+  run_stop_hook(reason);
   value_ = type().make();
   state_.erase();
   if (!holds_answers()) end_write();
@@ -65,30 +65,31 @@ bool entity_actor::holds_answers() const {
 }
 
 void entity_actor::persist() {
-  const bool stops = wants_stop_ && waiting_.empty();
+  const bool is_stopping = wants_stop_ && waiting_.empty();
   // Without a store, a stop ends the state, and so its copies.
-  if (stops && type_->has_copies() && !table_.is_closing() && !state_.is_erased() &&
+  if (is_stopping && type_->has_copies() && !table_.is_closing() && !state_.is_erased() &&
       state_.exists() && (state_.has_record() || state_.is_unsaved()))
     erase_state(entity_stop::idle);
-  const bool holds = holds_answers();
-  if (!holds) answer_held();
-  if (holds && type_->has_copies()) return copy();
+  const bool is_holding = holds_answers();
+  if (!is_holding) answer_held();
+  if (is_holding && type_->has_copies()) return copy();
   if (!state_.is_unsaved() || !type().save) return void(save_at_ = time_point::max());
   const bool is_save_due = home().now() >= save_at_;
   if (is_save_due) save_at_ = time_point::max();
-  if (holds || stops || is_save_due) {
+  if (is_holding || is_stopping || is_save_due) {
     if (read_moved()) save();
   } else if (!state_.timers.empty()) {
     // Timers can keep the entity from ever stopping, so it saves as soon as an idle one would.
-    const duration idle = type().limits.idle_after.value_or(milliseconds(0));
-    save_at_ = std::min(save_at_, home().now() + (idle.count() != 0 ? idle : default_idle_time));
+    const duration idle_time = type().limits.idle_after.value_or(milliseconds(0));
+    save_at_ =
+        std::min(save_at_, home().now() + (idle_time.count() != 0 ? idle_time : default_idle_time));
   }
 }
 
 // The state is saved or copied, or the entity cannot wait for its copy any longer.
-void entity_actor::end_write(std::optional<call_status> instead) {
-  answer_held(instead);
-  if (state_.end_write(!instead)) wants_stop_ = waiting_.empty();
+void entity_actor::end_write(std::optional<call_status> forced_status) {
+  answer_held(forced_status);
+  if (state_.end_write(!forced_status)) wants_stop_ = waiting_.empty();
 }
 
 // -- moves ----------------------------------------------------------------------------------------
@@ -110,24 +111,24 @@ void entity_actor::adopt(moved_entity moved) {
 }
 
 std::optional<moved_entity> entity_actor::leave() {
-  auto made = state_.for_next_owner();
+  auto moved = state_.for_next_owner();
   run_stop_hook(entity_stop::moved);
   end();
-  return made;
+  return moved;
 }
 
 // -- the store ------------------------------------------------------------------------------------
 
 // `work` runs on a thread of the pool, and returns what the lane must do then.
 template <class Work>
-bool entity_actor::in_pool(Work work) {
-  const auto refused = type_->run_blocking([this, work, lane = home().shared_from_this(),
-                                            self = caf::strong_actor_ptr(ctrl())]() mutable {
-    (void)lane->post([this, then = work(), self = std::move(self)] {
-      if (type_ != nullptr) resume(then);
+bool entity_actor::run_in_pool(Work work) {
+  const auto error = type_->run_blocking([this, work, lane = home().shared_from_this(),
+                                          self = caf::strong_actor_ptr(ctrl())]() mutable {
+    (void)lane->post([this, continuation = work(), self = std::move(self)] {
+      if (type_ != nullptr) resume(continuation);
     });
   });
-  return !refused;
+  return !error;
 }
 
 void entity_actor::load(std::uint64_t fence) {
@@ -152,7 +153,7 @@ void entity_actor::load(std::uint64_t fence) {
       };
     }
   };
-  if (!in_pool(work)) return refuse_waiting();
+  if (!run_in_pool(work)) return refuse_waiting();
   set_busy(activity::store);
 }
 
@@ -169,33 +170,35 @@ void entity_actor::save() {
       const bool is_saved =
           erases ? hooks.limits.erase(key_, fence) : hooks.save(key_, state.get(), fence, timers);
       return [this, is_saved] {
-        saved(is_saved ? save_result::saved : save_result::refused, "the store has a higher fence");
+        on_saved(is_saved ? save_result::saved : save_result::refused,
+                 "the store has a higher fence");
       };
     } catch (...) {
-      return
-          [this, error = text_of(std::current_exception())] { saved(save_result::threw, error); };
+      return [this, error = text_of(std::current_exception())] {
+        on_saved(save_result::threw, error);
+      };
     }
   };
   set_busy(activity::store);
-  if (!in_pool(work)) home().arm(*this, pool_retry_pause);
+  if (!run_in_pool(work)) home().arm(*this, pool_retry_pause);
 }
 
-void entity_actor::saved(save_result how, const std::string& error) {
-  if (how == save_result::saved) return end_write();
+void entity_actor::on_saved(save_result outcome, const std::string& error) {
+  if (outcome == save_result::saved) return end_write();
   warn("was not saved", error);
   const bool has_answered = !holds_answers();
   // Its calls are answered, so it keeps the state and tries again when it is idle.
-  if (how == save_result::threw && has_answered && !table_.is_closing()) {
+  if (outcome == save_result::threw && has_answered && !table_.is_closing()) {
     wants_stop_ = must_reload_ = false;
     return;
   }
   if (has_answered && table_.is_closing()) ++type_->unsaved;
-  if (how == save_result::refused && has_answered && state_.unsaved_calls() != 0)
+  if (outcome == save_result::refused && has_answered && state_.unsaved_calls() != 0)
     count_lost(state_.unsaved_calls());
   state_.drop();
   retry_at_ = home().now() + retry_pause;
   type_->renew(shard_, state_.fence());
-  answer_held(how == save_result::refused ? call_status::unavailable : call_status::unknown);
+  answer_held(outcome == save_result::refused ? call_status::unavailable : call_status::unknown);
 }
 
 void entity_actor::reload() {
@@ -220,9 +223,9 @@ void entity_actor::forget_state() {
 // -- the copies -----------------------------------------------------------------------------------
 
 void entity_actor::copy() {
-  auto made = state_.begin_copy(home().random().next(), home().read_wall_clock());
-  if (made) {
-    type_->copy(shard_, std::move(*made));
+  auto write = state_.begin_copy(home().random().next(), home().read_wall_clock());
+  if (write) {
+    type_->copy(shard_, std::move(*write));
     if (!shard().is_blocked) return set_busy(activity::copy);
   } else {
     warn("was not copied", "its state exceeds 255 MiB");
@@ -231,7 +234,7 @@ void entity_actor::copy() {
   refuse_waiting();
 }
 
-void entity_actor::copied(entities::write_result result) {
+void entity_actor::on_copied(entities::write_result result) {
   if (busy_with_ != activity::copy || !state_.is_result_of_copy(result)) return;
   const bool is_refused = result.status == entities::write_status::refused;
   resume([&] {

@@ -6,12 +6,12 @@
 
 namespace gossamer::detail {
 
-entity_copies::entity_copies(entity_driver& of, lane_group& lanes,
+entity_copies::entity_copies(entity_driver& type, lane_group& lanes,
                              std::shared_ptr<cluster::service_channel> nodes)
-    : service_driver("copies " + of.definition().name, lanes, std::move(nodes)),
-      type_(&of),
-      core_(*this, of.definition().limits.copies, kernel_random().next(),
-            of.definition().limits.needs_quorum) {}
+    : service_driver("copies " + type.definition().name, lanes, std::move(nodes)),
+      type_(&type),
+      core_(*this, type.definition().limits.copies, kernel_random().next(),
+            type.definition().limits.needs_quorum) {}
 
 entities::record_node& entity_copies::core() {
   request_turn();
@@ -58,27 +58,29 @@ time_point entity_copies::turn(time_point now) {
   return next;
 }
 
-void entity_copies::send(const node_id& to, bytes encoded) {
-  service_driver::send(to, std::move(encoded));
+void entity_copies::send(const node_id& target, bytes encoded) {
+  service_driver::send(target, std::move(encoded));
 }
 
-void entity_copies::written(shards::shard_index shard, entities::write_result result) {
+void entity_copies::on_written(shards::shard_index shard, entities::write_result result) {
   if (type_ == nullptr) return;
-  type_->on_table(shard, 0, [shard, result = std::move(result)](entity_table& table) mutable {
-    table.copied(shard, std::move(result));
+  type_->post_to_table(shard, 0, [shard, result = std::move(result)](entity_table& table) mutable {
+    table.on_copied(shard, std::move(result));
   });
 }
 
-void entity_copies::restore(shards::shard_index shard, std::vector<entities::record_value> all) {
-  type_->on_table(shard, 0, [shard, all = std::move(all)](entity_table& table) mutable {
-    table.restore(shard, std::move(all));
-  });
+void entity_copies::restore(shards::shard_index shard,
+                            std::vector<entities::record_value> records) {
+  type_->post_to_table(shard, 0,
+                       [shard, records = std::move(records)](entity_table& table) mutable {
+                         table.restore(shard, std::move(records));
+                       });
 }
 
 void entity_copies::suspend(shards::shard_index shard, bool is_blocked) {
   if (type_ == nullptr) return;
-  type_->on_table(shard, 0,
-                  [shard, is_blocked](entity_table& table) { table.suspend(shard, is_blocked); });
+  type_->post_to_table(
+      shard, 0, [shard, is_blocked](entity_table& table) { table.suspend(shard, is_blocked); });
 }
 
 }  // namespace gossamer::detail

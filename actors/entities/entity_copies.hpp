@@ -18,8 +18,8 @@ class entity_driver;
 
 class entity_copies final : public node::service_driver, private entities::record_node::driver {
  public:
-  /// Any thread. `of` must live until `close`.
-  entity_copies(entity_driver& of, lane_group& lanes,
+  /// Any thread. `type` must live until `close`.
+  entity_copies(entity_driver& type, lane_group& lanes,
                 std::shared_ptr<cluster::service_channel> nodes);
 
   /// The core, whose `tick` follows.
@@ -35,21 +35,21 @@ class entity_copies final : public node::service_driver, private entities::recor
 
  private:
   [[nodiscard]] time_point turn(time_point now) override;
-  void on_roster(const cluster::roster& now) override {
-    core().set_roster(now);
+  void on_roster(const cluster::roster& members) override {
+    core().set_roster(members);
     has_roster_changed_ = true;
   }
-  void on_message(const node_id& from, bytes message) override {
-    core().receive(from, message.view());
+  void on_message(const node_id& sender, bytes message) override {
+    core().receive(sender, message.view());
   }
-  void on_lost(const node_id& who) override { core().lost(who); }
+  void on_lost(const node_id& peer_id) override { core().lost(peer_id); }
   void on_pause() override { core().on_pause(); }
   void on_progress() override { core().on_progress(); }
   [[nodiscard]] bool is_relayed() const override { return true; }
   void suspend(shards::shard_index shard, bool is_blocked) override;
-  void send(const node_id& to, bytes encoded) override;
-  void written(shards::shard_index shard, entities::write_result result) override;
-  void restore(shards::shard_index shard, std::vector<entities::record_value> all) override;
+  void send(const node_id& target, bytes encoded) override;
+  void on_written(shards::shard_index shard, entities::write_result result) override;
+  void restore(shards::shard_index shard, std::vector<entities::record_value> records) override;
 
   entity_driver* type_;  // null after `close`
   entities::record_node core_;

@@ -30,71 +30,72 @@ struct encoded_request {
 };
 
 template <class Io>
-void fields(Io& io, encoded_request& m) {
-  io(m.event, m.json, m.attachments);
+void fields(Io& io, encoded_request& request) {
+  io(request.event, request.json, request.attachments);
 }
 
 entity_definition checked_type(entity_definition type) {
   const auto& limits = type.limits;
-  const char* wrong = nullptr;
+  const char* problem = nullptr;
   if (type.name.empty() || type.name.size() > name_bytes_max) {
-    wrong = "the name must have 1 to 256 bytes";
+    problem = "the name must have 1 to 256 bytes";
   } else if (type.mixes_hooks) {
-    wrong = "give load_with_timers and save_with_timers instead of load and save";
+    problem = "give load_with_timers and save_with_timers instead of load and save";
   } else if (!type.load != !type.save) {
-    wrong = "give both load and save, or neither";
+    problem = "give both load and save, or neither";
   } else if (limits.due_keys && !type.stores_timers) {
-    wrong = "due_keys needs load_with_timers and save_with_timers";
+    problem = "due_keys needs load_with_timers and save_with_timers";
   } else if (limits.erase && !type.save) {
-    wrong = "erase needs load and save";
+    problem = "erase needs load and save";
   } else if (limits.copies < 1 || limits.copies > (type.save ? 1U : 3U)) {
-    wrong = "copies must be 1 to 3, and 1 with a store";
+    problem = "copies must be 1 to 3, and 1 with a store";
   } else if (limits.needs_quorum && limits.copies < 2) {
-    wrong = "needs_quorum needs 2 or 3 copies";
+    problem = "needs_quorum needs 2 or 3 copies";
   } else if (limits.move_timeout.count() <= 0 || limits.move_timeout > std::chrono::hours(24)) {
-    wrong = "move_timeout must be from 1 ms to 24 hours";
+    problem = "move_timeout must be from 1 ms to 24 hours";
   } else if (limits.timeout.count() <= 0 || limits.timeout > std::chrono::hours(24)) {
-    wrong = "timeout must be from 1 ms to 24 hours";
+    problem = "timeout must be from 1 ms to 24 hours";
   } else if (const auto idle = limits.idle_after.value_or(milliseconds(0));
              idle.count() < 0 || idle > std::chrono::hours(24 * 365)) {
-    wrong = "idle_after must be from 0 to a year";
+    problem = "idle_after must be from 0 to a year";
   } else if (limits.calls_max == 0 || limits.call_bytes_max == 0 || limits.entities_max == 0) {
-    wrong = "calls_max, call_bytes_max and entities_max must not be 0";
+    problem = "calls_max, call_bytes_max and entities_max must not be 0";
   } else if (limits.call_bytes_max > cluster::service_bytes_max / 2) {
-    wrong = "call_bytes_max must be at most 128 MiB";
+    problem = "call_bytes_max must be at most 128 MiB";
   }
-  if (wrong == nullptr) return type;
-  throw std::invalid_argument("gossamer: entities '" + type.name + "': " + wrong);
+  if (problem == nullptr) return type;
+  throw std::invalid_argument("gossamer: entities '" + type.name + "': " + problem);
 }
 
 }  // namespace
 
-bytes write_request(std::string_view event, const args& values) {
-  const auto all = values.attachments();
+bytes write_request(std::string_view event, const args& arguments) {
+  const auto attachments = arguments.attachments();
   return wire::write_fields(encoded_request{std::string(event),
-                                            bytes("[" + std::string(values.items()) + "]"),
-                                            {all.begin(), all.end()}});
+                                            bytes("[" + std::string(arguments.items()) + "]"),
+                                            {attachments.begin(), attachments.end()}});
 }
 
 std::optional<entity_request> read_request(const bytes& request) {
-  auto read = wire::read_fields<encoded_request>(request.view());
-  if (!read) return std::nullopt;
-  return entity_request{std::move(read->event), socketio::args_in(read->json, read->attachments)};
+  auto decoded = wire::read_fields<encoded_request>(request.view());
+  if (!decoded) return std::nullopt;
+  return entity_request{std::move(decoded->event),
+                        socketio::args_in(decoded->json, decoded->attachments)};
 }
 
 // -- the public side ------------------------------------------------------------------------------
 
-void add_handler(entity_driver& to, std::string_view event, entity_handler handler) {
-  to.add_handler(event, std::move(handler));
+void add_handler(entity_driver& type, std::string_view event, entity_handler handler) {
+  type.add_handler(event, std::move(handler));
 }
 
-task<result<args>> call_entity(std::shared_ptr<entity_driver> in, std::string key,
-                               std::string event, args values) {
-  return await_entity(std::move(in), std::move(key), std::move(event), std::move(values));
+task<result<args>> call_entity(std::shared_ptr<entity_driver> type, std::string key,
+                               std::string event, args arguments) {
+  return await_entity(std::move(type), std::move(key), std::move(event), std::move(arguments));
 }
 
-std::size_t entity_count(const entity_driver& of) {
-  return of.entities;
+std::size_t entity_count(const entity_driver& type) {
+  return type.entities;
 }
 
 // -- life -----------------------------------------------------------------------------------------
@@ -119,7 +120,7 @@ entity_driver::entity_driver(entity_definition type, lane_group& lanes,
 }
 
 template <class Step>
-void entity_driver::on_service(Step step) {
+void entity_driver::post_to_service(Step step) {
   (void)service_lane().post([this, self = shared_from_this(), step = std::move(step)]() mutable {
     notice_pause();
     step(service_lane().now());
@@ -147,25 +148,26 @@ bool entity_driver::has_left() const {
 }
 
 std::optional<node::leftover> entity_driver::left_over() const {
-  const std::string what = "entities of " + type_.name;
+  const std::string description = "entities of " + type_.name;
   // Nodes that keep no copies take the entities nevertheless.
   const bool has_given_all =
       entities == 0 && has_left() && core_.owners().roster().any(cluster::service_state::present);
   if (!type_.save && !has_given_all && core_.owners().roster().others_stay()) {
     const std::size_t count = has_copies() ? copies_->last_item_count() : entities.load();
-    if (count != 0) return node::leftover{fmt::format("{} {}", count, what), true};
-    const std::size_t sent = has_copies() ? 0 : core_.owners().in_transit_count();
-    if (sent != 0) return node::leftover{fmt::format("{} shards of {}", sent, what), true};
+    if (count != 0) return node::leftover{fmt::format("{} {}", count, description), true};
+    const std::size_t sent_count = has_copies() ? 0 : core_.owners().in_transit_count();
+    if (sent_count != 0)
+      return node::leftover{fmt::format("{} shards of {}", sent_count, description), true};
   }
   if (has_left()) return std::nullopt;
-  return node::leftover{what};
+  return node::leftover{description};
 }
 
 // By way of the service lane, so that the tables have all calls that it has accepted. They begin to
 // save at once. Entities that are still on their way are saved when they arrive.
 void entity_driver::save_all(std::function<void()> done) {
   is_closed_ = true;
-  on_service([this, done = std::move(done)](time_point now) {
+  post_to_service([this, done = std::move(done)](time_point now) {
     core_.close(now);
     close_tables([] {});
     when_settled_ = [this, done] { close_tables(done); };
@@ -173,29 +175,29 @@ void entity_driver::save_all(std::function<void()> done) {
 }
 
 void entity_driver::close_tables(std::function<void()> done) {
-  const auto left = std::make_shared<std::atomic<std::size_t>>(lanes_.size());
-  const auto table_done = [this, left, done = std::move(done)] {
-    if (left->fetch_sub(1) == 1) on_service([done](time_point) { done(); });
+  const auto open_count = std::make_shared<std::atomic<std::size_t>>(lanes_.size());
+  const auto table_done = [this, open_count, done = std::move(done)] {
+    if (open_count->fetch_sub(1) == 1) post_to_service([done](time_point) { done(); });
   };
   for (std::size_t i = 0; i < lanes_.size(); ++i) {
-    on_table(static_cast<shard_index>(i), 0,
-             [table_done](entity_table& table) { table.close(table_done); });
+    post_to_table(static_cast<shard_index>(i), 0,
+                  [table_done](entity_table& table) { table.close(table_done); });
   }
 }
 
 void entity_driver::close() {
   is_cleared_ = true;
   for (std::size_t i = 0; i < lanes_.size(); ++i) {
-    on_table(static_cast<shard_index>(i), 0, [](entity_table& table) { table.clear(); });
+    post_to_table(static_cast<shard_index>(i), 0, [](entity_table& table) { table.clear(); });
   }
-  on_service([this](time_point) {
+  post_to_service([this](time_point) {
     if (has_copies()) copies_->close();
     when_settled_ = nullptr;
   });
   end_turns();
-  decltype(handlers_) ended;  // after the lock
+  decltype(handlers_) old_handlers;  // after the lock
   const std::lock_guard lock(mutex_);
-  ended.swap(handlers_);
+  old_handlers.swap(handlers_);
 }
 
 // -- calls ----------------------------------------------------------------------------------------
@@ -203,33 +205,33 @@ void entity_driver::close() {
 void entity_driver::add_handler(std::string_view event, entity_handler handler) {
   if (handler.start) has_coroutines = true;
   if (event == entity_start_event) has_start_hook = true;
-  auto added = std::make_shared<const entity_handler>(std::move(handler));
+  auto new_handler = std::make_shared<const entity_handler>(std::move(handler));
   const std::lock_guard lock(mutex_);
-  if (!is_cleared_) handlers_[std::string(event)].swap(added);
+  if (!is_cleared_) handlers_[std::string(event)].swap(new_handler);
 }
 
 std::shared_ptr<const entity_handler> entity_driver::handler(std::string_view event) const {
   const std::shared_lock lock(mutex_);
-  const auto found = handlers_.find(event);
-  return found == handlers_.end() ? nullptr : found->second;
+  const auto entry = handlers_.find(event);
+  return entry == handlers_.end() ? nullptr : entry->second;
 }
 
-error_code entity_driver::call(entities::entity_call what, reply_handler done) {
+error_code entity_driver::call(entities::entity_call outgoing, reply_handler done) {
   // The handlers of a type that is still leaving may call one that has left.
-  if (what.callers.empty() ? is_closed_ : is_cleared_) return errc::server_stopped;
-  lane* const own = acting_lane();
-  const std::size_t cost = post_cost + what.key.size() + what.request.size();
+  if (outgoing.callers.empty() ? is_closed_ : is_cleared_) return errc::server_stopped;
+  lane* const calling_lane = acting_lane();
+  const std::size_t cost = post_cost + outgoing.key.size() + outgoing.request.size();
   const auto posted = service_lane().post(
-      [this, self = shared_from_this(), what = std::move(what),
-       from = caller{own == nullptr ? lanes_.front() : own->shared_from_this(),
-                     std::move(done)}]() mutable {
+      [this, self = shared_from_this(), incoming = std::move(outgoing),
+       origin = caller{calling_lane == nullptr ? lanes_.front() : calling_lane->shared_from_this(),
+                       std::move(done)}]() mutable {
         notice_pause();
         const cluster::roster& members = core_.owners().roster();
         if (type_.limits.needs_quorum && members.has_joined && !members.has_quorum)
-          return answer(std::move(from), call_status::unavailable, {});
-        callers_.emplace(++last_call_, std::move(from));
-        core_.call(last_call_, std::move(what.key), std::move(what.request), service_lane().now(),
-                   std::move(what.callers));
+          return answer(std::move(origin), call_status::unavailable, {});
+        callers_.emplace(++last_call_, std::move(origin));
+        core_.call(last_call_, std::move(incoming.key), std::move(incoming.request),
+                   service_lane().now(), std::move(incoming.callers));
         request_turn();
       },
       cost, post_kind::data);
@@ -237,15 +239,15 @@ error_code entity_driver::call(entities::entity_call what, reply_handler done) {
   return posted == post_result::full ? errc::lane_full : errc::server_stopped;
 }
 
-void entity_driver::finished(std::uint64_t number, call_status status, bytes values) {
+void entity_driver::on_finished(std::uint64_t number, call_status status, bytes values) {
   answer(std::move(callers_.extract(number).mapped()), status, std::move(values));
 }
 
-void entity_driver::answer(caller to, call_status status, bytes values) {
+void entity_driver::answer(caller origin, call_status status, bytes values) {
   const std::size_t cost = post_cost + values.size();
-  (void)to.home->post(
-      [done = std::move(to.done), status, values = std::move(values)](lane& here) {
-        const callback_scope scope(here);
+  (void)origin.home->post(
+      [done = std::move(origin.done), status, values = std::move(values)](lane& current_lane) {
+        const callback_scope scope(current_lane);
         done(status, values);
       },
       cost);
@@ -276,7 +278,7 @@ void entity_driver::find_due_keys() {
   if (is_closed_) return;
   const auto until_ms = static_cast<std::int64_t>(service_lane().read_wall_clock() / 1000) +
                         2 * due_keys_interval.count();
-  const error_code refused = run_blocking([this, self = shared_from_this(), until_ms] {
+  const error_code error = run_blocking([this, self = shared_from_this(), until_ms] {
     std::map<shard_index, std::vector<std::string>> due;
     try {
       for (const std::string& key : type_.limits.due_keys(until_ms))
@@ -285,37 +287,36 @@ void entity_driver::find_due_keys() {
       service_lane().log().warn("entities {}: due_keys threw: {}", type_.name,
                                 text_of(std::current_exception()));
     }
-    for (auto& one : due) {
-      on_table(one.first, 0,
-               [shard = one.first, keys = std::move(one.second)](entity_table& table) {
-                 table.wake(shard, keys);
-               });
+    for (auto& shard_keys : due) {
+      post_to_table(shard_keys.first, 0,
+                    [shard = shard_keys.first, keys = std::move(shard_keys.second)](
+                        entity_table& table) { table.wake(shard, keys); });
     }
-    on_service([this](time_point now) { find_due_at_ = now + due_keys_interval; });
+    post_to_service([this](time_point now) { find_due_at_ = now + due_keys_interval; });
   });
-  if (refused) find_due_at_ = service_lane().now() + due_keys_interval;
+  if (error) find_due_at_ = service_lane().now() + due_keys_interval;
 }
 
-void entity_driver::on_roster(const cluster::roster& now) {
-  has_peers_ = !now.peers.empty();
+void entity_driver::on_roster(const cluster::roster& members) {
+  has_peers_ = !members.peers.empty();
   is_time_frozen = is_stepped_ && !has_peers_;
-  core_.set_roster(now, service_lane().now());
+  core_.set_roster(members, service_lane().now());
   request_turn();
 }
 
-void entity_driver::on_message(const node_id& from, bytes message) {
-  auto read = entities::decode_entity_message(message.view());
-  if (read) core_.receive(from, std::move(*read), service_lane().now());
+void entity_driver::on_message(const node_id& sender, bytes message) {
+  auto decoded = entities::decode_entity_message(message.view());
+  if (decoded) core_.receive(sender, std::move(*decoded), service_lane().now());
   request_turn();
 }
 
-void entity_driver::on_lost(const node_id& who) {
-  core_.lost(who, service_lane().now());
+void entity_driver::on_lost(const node_id& peer_id) {
+  core_.lost(peer_id, service_lane().now());
   request_turn();
 }
 
-void entity_driver::send(const node_id& to, const entities::entity_message& message) {
-  service_driver::send(to, encode(message));
+void entity_driver::send(const node_id& target, const entities::entity_message& message) {
+  service_driver::send(target, encode(message));
 }
 
 std::uint64_t entity_driver::wall_microseconds() {
@@ -324,72 +325,73 @@ std::uint64_t entity_driver::wall_microseconds() {
 
 void entity_driver::execute(const entities::call_ticket& ticket, shard_index shard,
                             entities::entity_call call) {
-  on_table(shard, ticket.size_bytes,
-           [ticket, shard, call = std::move(call)](entity_table& table) mutable {
-             table.execute(ticket, shard, std::move(call));
-           });
+  post_to_table(shard, ticket.size_bytes,
+                [ticket, shard, call = std::move(call)](entity_table& table) mutable {
+                  table.execute(ticket, shard, std::move(call));
+                });
 }
 
 void entity_driver::on_served(shard_index shard, std::uint64_t term) {
   if (has_copies()) copies_->core().set_watched(shard, true);
-  on_table(shard, 0, [shard, term](entity_table& table) { table.on_served(shard, term); });
+  post_to_table(shard, 0, [shard, term](entity_table& table) { table.on_served(shard, term); });
 }
 
 void entity_driver::on_reassigned(shard_index shard) {
   if (has_coroutines)
-    on_table(shard, 0, [shard](entity_table& table) { table.on_reassigned(shard); });
+    post_to_table(shard, 0, [shard](entity_table& table) { table.on_reassigned(shard); });
 }
 
 void entity_driver::stop_shard(shard_index shard) {
   if (has_copies()) copies_->core().set_watched(shard, false);
-  on_table(shard, 0, [shard](entity_table& table) { table.stop_shard(shard); });
+  post_to_table(shard, 0, [shard](entity_table& table) { table.stop_shard(shard); });
 }
 
 void entity_driver::import(shard_index shard, bytes moved) {
   if (has_copies()) copies_->core().doubt(shard);
   const std::size_t cost = moved.size();
-  on_table(shard, cost,
-           [shard, moved = std::move(moved)](entity_table& table) { table.import(shard, moved); });
+  post_to_table(shard, cost, [shard, moved = std::move(moved)](entity_table& table) {
+    table.import(shard, moved);
+  });
 }
 
 void entity_driver::reload(shard_index shard) {
-  if (type_.load) on_table(shard, 0, [shard](entity_table& table) { table.reload(shard); });
+  if (type_.load) post_to_table(shard, 0, [shard](entity_table& table) { table.reload(shard); });
 }
 
 // -- for the tables -------------------------------------------------------------------------------
 
-error_code entity_driver::run_blocking(std::function<void()> what) {
-  if (!is_stepped_) return run_blocking_(std::move(what));
+error_code entity_driver::run_blocking(std::function<void()> work) {
+  if (!is_stepped_) return run_blocking_(std::move(work));
   // A test's virtual time must not pass while its store works, unless the test holds the store.
-  const auto work = std::make_shared<std::packaged_task<void()>>(std::move(what));
-  const auto ended = work->get_future();
-  const error_code refused = run_blocking_([work] { (*work)(); });
-  if (!refused) (void)ended.wait_for(seconds(2));
-  return refused;
+  const auto packaged_work = std::make_shared<std::packaged_task<void()>>(std::move(work));
+  const auto completion = packaged_work->get_future();
+  const error_code error = run_blocking_([packaged_work] { (*packaged_work)(); });
+  if (!error) (void)completion.wait_for(seconds(2));
+  return error;
 }
 
-void entity_driver::executed(const entities::call_ticket& ticket, call_status status,
-                             bytes values) {
-  on_service([this, ticket, status, values = std::move(values)](time_point now) mutable {
-    core_.executed(ticket, status, std::move(values), now);
+void entity_driver::on_executed(const entities::call_ticket& ticket, call_status status,
+                                bytes values) {
+  post_to_service([this, ticket, status, values = std::move(values)](time_point now) mutable {
+    core_.on_executed(ticket, status, std::move(values), now);
   });
 }
 
-void entity_driver::stopped(shard_index shard, std::vector<bytes> parts) {
-  on_service([this, shard, parts = std::move(parts)](time_point now) {
+void entity_driver::on_stopped(shard_index shard, std::vector<bytes> parts) {
+  post_to_service([this, shard, parts = std::move(parts)](time_point now) {
     on_progress();
-    core_.stopped(shard, parts, now);
+    core_.on_stopped(shard, parts, now);
   });
 }
 
-void entity_driver::copy(shard_index shard, entities::record_write what) {
-  (void)service_lane().post([copies = copies_, shard, what = std::move(what)]() mutable {
-    copies->core().write(shard, std::move(what));
+void entity_driver::copy(shard_index shard, entities::record_write write) {
+  (void)service_lane().post([copies = copies_, shard, write = std::move(write)]() mutable {
+    copies->core().write(shard, std::move(write));
   });
 }
 
 void entity_driver::renew(shard_index shard, std::uint64_t term) {
-  on_service([this, shard, term](time_point now) { core_.renew(shard, term, now); });
+  post_to_service([this, shard, term](time_point now) { core_.renew(shard, term, now); });
 }
 
 }  // namespace gossamer::detail

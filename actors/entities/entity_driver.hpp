@@ -38,7 +38,7 @@ class entity_driver final : public node::service_driver,
   void start();
 
   void add_handler(std::string_view event, entity_handler handler);
-  [[nodiscard]] error_code call(entities::entity_call what, reply_handler done) override;
+  [[nodiscard]] error_code call(entities::entity_call outgoing, reply_handler done) override;
 
   /// Refuses calls, stops the entities, also those that are on their way here, and then calls
   /// `done` on some lane.
@@ -60,30 +60,30 @@ class entity_driver final : public node::service_driver,
   };
   /// Calls `step(now)` on the service lane.
   template <class Step>
-  void on_service(Step step);
+  void post_to_service(Step step);
   template <class Step>
-  void on_table(shards::shard_index shard, std::size_t cost_bytes, Step step) {
+  void post_to_table(shards::shard_index shard, std::size_t cost_bytes, Step step) {
     const std::size_t index = shard % lanes_.size();
     (void)lanes_[index]->post([this, self = shared_from_this(), index,
                                step = std::move(step)]() mutable { step(*tables_[index]); },
                               post_cost + cost_bytes);
   }
-  static void answer(caller to, entities::call_status status, bytes values);
+  static void answer(caller origin, entities::call_status status, bytes values);
 
   // Run on: the service lane.
   [[nodiscard]] time_point turn(time_point now) override;
   void find_due_keys();
   void close_tables(std::function<void()> done);
-  void on_roster(const cluster::roster& now) override;
-  void on_message(const node_id& from, bytes message) override;
-  void on_lost(const node_id& who) override;
+  void on_roster(const cluster::roster& members) override;
+  void on_message(const node_id& sender, bytes message) override;
+  void on_lost(const node_id& peer_id) override;
   void on_pause() override;
   [[nodiscard]] bool is_relayed() const override { return true; }
   void on_begin_leave() override;
   void on_leave() override { closes_when_left_ = true; }
   [[nodiscard]] bool has_left() const override;
   [[nodiscard]] std::optional<node::leftover> left_over() const override;
-  void send(const node_id& to, const entities::entity_message& message) override;
+  void send(const node_id& target, const entities::entity_message& message) override;
   void execute(const entities::call_ticket& ticket, shards::shard_index shard,
                entities::entity_call call) override;
   void on_served(shards::shard_index shard, std::uint64_t term) override;
@@ -91,18 +91,18 @@ class entity_driver final : public node::service_driver,
   void stop_shard(shards::shard_index shard) override;
   void import(shards::shard_index shard, bytes moved) override;
   void reload(shards::shard_index shard) override;
-  void finished(std::uint64_t number, entities::call_status status, bytes values) override;
+  void on_finished(std::uint64_t number, entities::call_status status, bytes values) override;
   [[nodiscard]] std::uint64_t wall_microseconds() override;
 
   // For the tables.
   [[nodiscard]] std::shared_ptr<const entity_handler> handler(
       std::string_view event) const override;
-  [[nodiscard]] error_code run_blocking(std::function<void()> what) override;
-  void executed(const entities::call_ticket& ticket, entities::call_status status,
-                bytes values) override;
-  void stopped(shards::shard_index shard, std::vector<bytes> parts) override;
+  [[nodiscard]] error_code run_blocking(std::function<void()> work) override;
+  void on_executed(const entities::call_ticket& ticket, entities::call_status status,
+                   bytes values) override;
+  void on_stopped(shards::shard_index shard, std::vector<bytes> parts) override;
   void renew(shards::shard_index shard, std::uint64_t term) override;
-  void copy(shards::shard_index shard, entities::record_write what) override;
+  void copy(shards::shard_index shard, entities::record_write write) override;
   [[nodiscard]] bool has_copies() const override { return copies_ != nullptr; }
   [[nodiscard]] bool may_fire_timers(time_point now) const override;
 

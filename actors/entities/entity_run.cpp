@@ -28,20 +28,20 @@ errc error_of(call_status status) {
 
 result<args> result_of(call_status status, const bytes& answer) {
   if (status == call_status::cycle) return call_cycle(cycle_text(answer));
-  auto read = status == call_status::done ? read_request(answer) : std::nullopt;
-  if (!read) return error_of(status);
-  return std::move(read->values);
+  auto decoded = status == call_status::done ? read_request(answer) : std::nullopt;
+  if (!decoded) return error_of(status);
+  return std::move(decoded->values);
 }
 
 /// Finds the handler that waits for the awaiting task, without suspending that.
 struct enclosing_run {
-  entity_run* found = nullptr;
+  entity_run* run = nullptr;
   bool await_ready() const noexcept { return false; }
-  bool await_suspend(std::coroutine_handle<task_promise<result<args>>> own) noexcept {
-    found = own.promise().within;
+  bool await_suspend(std::coroutine_handle<task_promise<result<args>>> coroutine) noexcept {
+    run = coroutine.promise().within;
     return false;
   }
-  entity_run* await_resume() const noexcept { return found; }
+  entity_run* await_resume() const noexcept { return run; }
 };
 
 }  // namespace
@@ -58,23 +58,23 @@ std::string cycle_text(const bytes& answer) {
 }
 
 // NOLINTBEGIN(performance-unnecessary-value-param): a coroutine keeps its arguments
-task<result<args>> await_entity(std::shared_ptr<entity_table::owner> in, std::string key,
+task<result<args>> await_entity(std::shared_ptr<entity_table::owner> type, std::string key,
                                 std::string event, args values) {
   entity_run* const caller = co_await enclosing_run();
-  entities::entity_call what{0, 0, std::move(key), write_request(event, values)};
+  entities::entity_call outgoing{0, 0, std::move(key), write_request(event, values)};
   if (caller != nullptr) {
-    what.callers.push_back(name_of(caller->type, caller->key()));
+    outgoing.callers.push_back(name_of(caller->type, caller->key()));
     caller->set_awaited(
-        std::make_shared<entity_run::awaited_call>(entity_run::awaited_call{in, what.key}));
+        std::make_shared<entity_run::awaited_call>(entity_run::awaited_call{type, outgoing.key}));
   }
-  result<args> got = co_await completion<result<args>>([&](auto done) {
-    const error_code refused = in->call(
-        std::move(what),
+  result<args> outcome = co_await completion<result<args>>([&](auto done) {
+    const error_code error = type->call(
+        std::move(outgoing),
         [done](call_status status, const bytes& answer) { done(result_of(status, answer)); });
-    if (refused) done(refused);
+    if (error) done(error);
   });
   if (caller != nullptr) caller->set_awaited(nullptr);
-  co_return got;
+  co_return outcome;
 }
 // NOLINTEND(performance-unnecessary-value-param)
 
@@ -84,9 +84,9 @@ void entity::set_timer(std::string_view name, any_duration delay, bool repeats,
                        std::string_view event, const args& values) {
   auto& run = static_cast<detail::entity_run&>(*this);
   const auto& type = run.type.definition();
-  const auto refuse = [&](std::string_view why) {
+  const auto refuse = [&](std::string_view problem) {
     throw std::invalid_argument(
-        fmt::format("gossamer: entities '{}': timer '{}': {}", type.name, name, why));
+        fmt::format("gossamer: entities '{}': timer '{}': {}", type.name, name, problem));
   };
   if (type.save && !type.stores_timers)
     refuse(
@@ -113,10 +113,11 @@ bool entity::cancel(std::string_view name) {
 
 std::optional<milliseconds> entity::time_left(std::string_view name) const {
   const auto& run = static_cast<const detail::entity_run&>(*this);
-  const auto* const found = run.timers.find(name);
-  if (found == nullptr) return std::nullopt;
-  const std::uint64_t left = found->due - std::min(found->due, run.home.read_wall_clock());
-  return std::chrono::ceil<milliseconds>(std::chrono::microseconds(left));
+  const auto* const named_timer = run.timers.find(name);
+  if (named_timer == nullptr) return std::nullopt;
+  const std::uint64_t micros_left =
+      named_timer->due - std::min(named_timer->due, run.home.read_wall_clock());
+  return std::chrono::ceil<milliseconds>(std::chrono::microseconds(micros_left));
 }
 
 }  // namespace gossamer

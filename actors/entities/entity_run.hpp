@@ -19,7 +19,7 @@ class entity_actor;
 /// Reads the answer of a `call_status::cycle`, and shows it as `a -> b -> a`.
 [[nodiscard]] std::string cycle_text(const bytes& answer);
 /// Calls an entity, and tells the handler that awaits the task, if there is one.
-[[nodiscard]] task<result<args>> await_entity(std::shared_ptr<entity_table::owner> in,
+[[nodiscard]] task<result<args>> await_entity(std::shared_ptr<entity_table::owner> type,
                                               std::string key, std::string event, args values);
 
 class entity_run : public entity {
@@ -30,9 +30,9 @@ class entity_run : public entity {
   };
 
   /// All references must outlive this.
-  entity_run(entity_actor& its_actor, const std::string& key, const entity_table::owner& its_type,
-             const lane& its_home)
-      : entity(key), actor(its_actor), type(its_type), home(its_home) {}
+  entity_run(entity_actor& running_actor, const std::string& key,
+             const entity_table::owner& shared_type, const lane& home_lane)
+      : entity(key), actor(running_actor), type(shared_type), home(home_lane) {}
 
   [[nodiscard]] bool wants_stop() const { return wants_stop_; }
   [[nodiscard]] bool wants_erase() const { return wants_erase_; }

@@ -23,7 +23,7 @@
 namespace gossamer::detail {
 
 /// An event and its arguments as `entity_call::request`, and an answer without an event.
-[[nodiscard]] bytes write_request(std::string_view event, const args& values);
+[[nodiscard]] bytes write_request(std::string_view event, const args& arguments);
 struct entity_request {
   std::string event;
   args values;
@@ -40,17 +40,17 @@ class entity_table {
     /// Null if there is none.
     [[nodiscard]] virtual std::shared_ptr<const entity_handler> handler(
         std::string_view event) const = 0;
-    [[nodiscard]] virtual error_code run_blocking(std::function<void()> what) = 0;
+    [[nodiscard]] virtual error_code run_blocking(std::function<void()> work) = 0;
     // To `sharding`, in order.
-    virtual void executed(const entities::call_ticket& ticket, entities::call_status status,
-                          bytes answer) = 0;
-    virtual void stopped(shards::shard_index shard, std::vector<bytes> parts) = 0;
+    virtual void on_executed(const entities::call_ticket& ticket, entities::call_status status,
+                             bytes answer) = 0;
+    virtual void on_stopped(shards::shard_index shard, std::vector<bytes> parts) = 0;
     virtual void renew(shards::shard_index shard, std::uint64_t term) = 0;
     /// Only if `has_copies`. The result goes to `copied`.
-    virtual void copy(shards::shard_index shard, entities::record_write what) = 0;
+    virtual void copy(shards::shard_index shard, entities::record_write write) = 0;
     /// Unless this fails, `done` runs on the lane of the calling handler, or else on the first one.
     using reply_handler = std::function<void(entities::call_status, const bytes& answer)>;
-    [[nodiscard]] virtual error_code call(entities::entity_call what, reply_handler done) = 0;
+    [[nodiscard]] virtual error_code call(entities::entity_call outgoing, reply_handler done) = 0;
     [[nodiscard]] virtual bool has_copies() const = 0;
     /// False after this process has stood still, because other nodes may have taken its entities.
     /// Also false for stored timers of a stopping node, whose calls could find no other entity.
@@ -73,9 +73,9 @@ class entity_table {
   // See `sharding::driver` and `record_node::driver`.
   virtual void on_served(shards::shard_index shard, std::uint64_t term) = 0;
   virtual void on_reassigned(shards::shard_index shard) = 0;
-  virtual void restore(shards::shard_index shard, std::vector<entities::record_value> all) = 0;
+  virtual void restore(shards::shard_index shard, std::vector<entities::record_value> records) = 0;
   virtual void suspend(shards::shard_index shard, bool is_blocked) = 0;
-  virtual void copied(shards::shard_index shard, entities::write_result result) = 0;
+  virtual void on_copied(shards::shard_index shard, entities::write_result result) = 0;
   /// Loads these entities for their timers, a few at a time. It replaces the shard's earlier list.
   virtual void wake(shards::shard_index shard, std::vector<std::string> keys) = 0;
   virtual void stop_shard(shards::shard_index shard) = 0;
@@ -90,8 +90,8 @@ class entity_table {
   virtual void clear() = 0;
 };
 
-/// Each entity keeps `of`, which must own the table. Any thread.
-[[nodiscard]] std::unique_ptr<entity_table> make_entity_table(std::weak_ptr<entity_table::owner> of,
-                                                              std::shared_ptr<lane> home);
+/// Each entity keeps `type`, which must own the table. Any thread.
+[[nodiscard]] std::unique_ptr<entity_table> make_entity_table(
+    std::weak_ptr<entity_table::owner> type, std::shared_ptr<lane> home);
 
 }  // namespace gossamer::detail

@@ -17,62 +17,63 @@ constexpr std::size_t part_bytes_wanted = std::size_t{128} << 10U;
 
 class lane_table final : public entity_table, public entity_home {
  public:
-  lane_table(std::weak_ptr<owner> of, std::shared_ptr<lane> home)
-      : owner_(std::move(of)), home_(std::move(home)) {}
+  lane_table(std::weak_ptr<owner> type, std::shared_ptr<lane> home)
+      : owner_(std::move(type)), home_(std::move(home)) {}
 
   void execute(const call_ticket& ticket, shard_index shard, entities::entity_call call) override {
     const auto type = owner_.lock();
     if (type == nullptr) return;
-    const shard_entities& of = shards_[shard];
+    const shard_entities& state = shards_[shard];
     if (call.request.empty() && !call.callers.empty()) {
-      entity_actor* const probed = find(shard, call.key);
-      if (probed == nullptr) return type->executed(ticket, call_status::done, {});
-      return probed->probe(ticket, std::move(call.callers));
+      entity_actor* const actor = find(shard, call.key);
+      if (actor == nullptr) return type->on_executed(ticket, call_status::done, {});
+      return actor->probe(ticket, std::move(call.callers));
     }
     // A shard takes late calls only while its own coroutines, which may wait for them, delay it.
-    if (ticket.is_late && (!of.is_stopping || of.coroutine_count == 0))
-      return type->executed(ticket, call_status::wrong_term, {});
+    if (ticket.is_late && (!state.is_stopping || state.coroutine_count == 0))
+      return type->on_executed(ticket, call_status::wrong_term, {});
     const bool is_full = type->entities >= type->definition().limits.entities_max &&
                          !shards_[shard].entities.contains(call.key);
-    if (is_closing_ || is_full || of.is_blocked) {
-      return type->executed(ticket, is_full ? call_status::overloaded : call_status::unavailable,
-                            {});
+    if (is_closing_ || is_full || state.is_blocked) {
+      return type->on_executed(ticket, is_full ? call_status::overloaded : call_status::unavailable,
+                               {});
     }
     entity_of(shard, call.key).call(ticket, std::move(call));
   }
 
   void on_served(shard_index shard, std::uint64_t term) override {
-    shard_entities& of = shards_[shard];
-    const bool was_active = of.term != 0 && !of.is_reassigned;
-    of.term = term;
-    of.is_reassigned = false;
-    if (!was_active) each_in(of, [](entity_actor& one) { one.proceed(); });
+    shard_entities& state = shards_[shard];
+    const bool was_active = state.term != 0 && !state.is_reassigned;
+    state.term = term;
+    state.is_reassigned = false;
+    if (!was_active) for_each_in(state, [](entity_actor& actor) { actor.proceed(); });
   }
 
   void on_reassigned(shard_index shard) override { shards_[shard].is_reassigned = true; }
 
-  void restore(shard_index shard, std::vector<entities::record_value> all) override {
+  void restore(shard_index shard, std::vector<entities::record_value> records) override {
     if (is_closing_ || is_cleared_) return;
-    for (auto& value : all) {
-      entity_actor* const one =
+    for (auto& value : records) {
+      entity_actor* const actor =
           value.content.empty() ? find(shard, value.key) : &entity_of(shard, value.key);
-      if (one != nullptr) one->restore(std::move(value));
+      if (actor != nullptr) actor->restore(std::move(value));
     }
-    if (!all.empty()) home_->end_slice();
+    if (!records.empty()) home_->end_slice();
     if (!std::exchange(shards_[shard].is_restored, true))
-      each_in(shards_[shard], [](entity_actor& one) { one.proceed(); });
+      for_each_in(shards_[shard], [](entity_actor& actor) { actor.proceed(); });
   }
 
   void suspend(shard_index shard, bool is_blocked) override {
-    shard_entities& of = shards_[shard];
-    of.is_restored = false;
+    shard_entities& state = shards_[shard];
+    state.is_restored = false;
     // A shard that stops is not watched, so no call of `block` can hand it over.
-    if (!std::exchange(of.is_blocked, is_blocked) && is_blocked)
-      each_in(of, [](entity_actor& one) { one.block(); });
+    if (!std::exchange(state.is_blocked, is_blocked) && is_blocked)
+      for_each_in(state, [](entity_actor& actor) { actor.block(); });
   }
 
-  void copied(shard_index shard, entities::write_result result) override {
-    if (entity_actor* const one = find(shard, result.current.key)) one->copied(std::move(result));
+  void on_copied(shard_index shard, entities::write_result result) override {
+    if (entity_actor* const actor = find(shard, result.current.key))
+      actor->on_copied(std::move(result));
   }
 
   void wake(shard_index shard, std::vector<std::string> keys) override {
@@ -81,30 +82,31 @@ class lane_table final : public entity_table, public entity_home {
   }
 
   void stop_shard(shard_index shard) override {
-    shard_entities& of = shards_[shard];
-    of.is_stopping = of.is_reassigned = true;
-    of.ending_since = std::min(of.ending_since, home_->now());
-    each_in(of, [](entity_actor& one) { one.proceed(); });
+    shard_entities& state = shards_[shard];
+    state.is_stopping = state.is_reassigned = true;
+    state.ending_since = std::min(state.ending_since, home_->now());
+    for_each_in(state, [](entity_actor& actor) { actor.proceed(); });
     settle(shard);
   }
 
   void import(shard_index shard, const bytes& entities) override {
-    auto all = entities::read_entities(entities.view());
-    if (!all || is_cleared_) return;
-    for (moved_entity& moved : *all) {
-      entity_actor& one = entity_of(shard, moved.key);
-      one.adopt(std::move(moved));
+    auto arrivals = entities::read_entities(entities.view());
+    if (!arrivals || is_cleared_) return;
+    for (moved_entity& moved : *arrivals) {
+      entity_actor& actor = entity_of(shard, moved.key);
+      actor.adopt(std::move(moved));
     }
   }
 
   void reload(shard_index shard) override {
-    each_in(shards_[shard], [](entity_actor& one) { one.reload(); });
+    for_each_in(shards_[shard], [](entity_actor& actor) { actor.reload(); });
   }
 
   void close(std::function<void()> done) override {
     is_closing_ = true;
-    for (shard_entities& of : shards_) of.ending_since = std::min(of.ending_since, home_->now());
-    each([](entity_actor& one) { one.stop_when_idle(); });
+    for (shard_entities& state : shards_)
+      state.ending_since = std::min(state.ending_since, home_->now());
+    for_each_entity([](entity_actor& actor) { actor.stop_when_idle(); });
     when_empty_ = std::move(done);
     report_if_empty();
   }
@@ -113,7 +115,7 @@ class lane_table final : public entity_table, public entity_home {
     is_cleared_ = true;
     when_empty_ = nullptr;
     for (shard_entities& shard : shards_) shard.is_stopping = false;
-    each([](entity_actor& one) { one.end(); });
+    for_each_entity([](entity_actor& actor) { actor.end(); });
   }
 
   // For the entities.
@@ -132,29 +134,29 @@ class lane_table final : public entity_table, public entity_home {
   };
 
   [[nodiscard]] entity_actor* find(shard_index shard, const std::string& key) const {
-    const auto found = shards_[shard].entities.find(key);
-    return found == shards_[shard].entities.end() ? nullptr : found->second;
+    const auto entry = shards_[shard].entities.find(key);
+    return entry == shards_[shard].entities.end() ? nullptr : entry->second;
   }
   [[nodiscard]] entity_actor& entity_of(shard_index shard, const std::string& key) {
-    if (entity_actor* const found = find(shard, key)) return *found;
+    if (entity_actor* const actor = find(shard, key)) return *actor;
     const auto type = owner_.lock();
     const auto handle = spawn_on<entity_actor>(*home_, this, type, shard, key);
-    auto& made = *static_cast<entity_actor*>(caf::actor_cast<caf::abstract_actor*>(handle));
-    shards_[shard].entities.emplace(made.key(), &made);
+    auto& actor = *static_cast<entity_actor*>(caf::actor_cast<caf::abstract_actor*>(handle));
+    shards_[shard].entities.emplace(actor.key(), &actor);
     ++count_;
     ++type->entities;
-    return made;
+    return actor;
   }
   /// `visit` may end its entity.
   template <class Visit>
-  void each_in(shard_entities& shard, const Visit& visit) {
-    std::vector<entity_actor*> all;
-    for (const auto& [key, one] : shard.entities) all.push_back(one);
-    for (entity_actor* const one : all) visit(*one);
+  void for_each_in(shard_entities& shard, const Visit& visit) {
+    std::vector<entity_actor*> actors;
+    for (const auto& [key, actor] : shard.entities) actors.push_back(actor);
+    for (entity_actor* const actor : actors) visit(*actor);
   }
   template <class Visit>
-  void each(const Visit& visit) {
-    for (shard_entities& shard : shards_) each_in(shard, visit);
+  void for_each_entity(const Visit& visit) {
+    for (shard_entities& shard : shards_) for_each_in(shard, visit);
   }
   void wake_some();
   void report_if_empty() {
@@ -189,9 +191,9 @@ void lane_table::wake_some() {
 
 void lane_table::settle(shard_index shard) {
   wake_some();
-  shard_entities& of = shards_[shard];
-  if (!of.is_stopping || of.busy_count != 0) return;
-  static_cast<shard_status&>(of) = {};
+  shard_entities& state = shards_[shard];
+  if (!state.is_stopping || state.busy_count != 0) return;
+  static_cast<shard_status&>(state) = {};
   const auto type = owner_.lock();
   std::vector<bytes> parts;
   std::vector<moved_entity> part;
@@ -200,8 +202,8 @@ void lane_table::settle(shard_index shard) {
     if (!part.empty()) parts.push_back(write_entities(std::exchange(part, {})));
     part_bytes = 0;
   };
-  each_in(of, [&](entity_actor& one) {
-    auto moved = one.leave();
+  for_each_in(state, [&](entity_actor& actor) {
+    auto moved = actor.leave();
     if (!moved) return;
     std::size_t size = moved->key.size() + moved->json.size() + moved->timers.size_bytes();
     for (const bytes& attachment : moved->attachments) size += attachment.size();
@@ -214,14 +216,14 @@ void lane_table::settle(shard_index shard) {
     part.push_back(std::move(*moved));
   });
   end_part();
-  type->stopped(shard, std::move(parts));
+  type->on_stopped(shard, std::move(parts));
 }
 
 }  // namespace
 
-std::unique_ptr<entity_table> make_entity_table(std::weak_ptr<entity_table::owner> of,
+std::unique_ptr<entity_table> make_entity_table(std::weak_ptr<entity_table::owner> type,
                                                 std::shared_ptr<lane> home) {
-  return std::make_unique<lane_table>(std::move(of), std::move(home));
+  return std::make_unique<lane_table>(std::move(type), std::move(home));
 }
 
 }  // namespace gossamer::detail

@@ -8,26 +8,27 @@ namespace gossamer::detail {
 
 using room_history::reader_table;
 
-copied_history::copied_history(history_options how, lane_group& lanes,
+copied_history::copied_history(history_options options, lane_group& lanes,
                                std::shared_ptr<cluster::service_channel> nodes)
-    : history_driver(std::move(how), false, lanes, std::move(nodes)),
+    : history_driver(std::move(options), false, lanes, std::move(nodes)),
       watched_(lanes.size()),
-      core_(*this, limits_of(how_), kernel_random().next()) {
+      core_(*this, limits_of(options_), kernel_random().next()) {
   set_awaited_count(shards::shard_count);
 }
 
-void copied_history::begin_call(room_history::request what, room_history::reply_handler done) {
-  core().call(std::move(what), std::move(done));
+void copied_history::begin_call(room_history::request request, room_history::reply_handler done) {
+  core().call(std::move(request), std::move(done));
 }
 
-void copied_history::begin_fetch(const room_history::request& what) {
-  core().call(what, [this, index = what.lane, room = what.room](room_history::reply answer) {
-    watched_[index].set(answer.shard);
-    (void)readers_[index]->post<reader_table>(
-        [room, answer = std::move(answer)](reader_table& table) {
-          table.fetched(room, answer, lane::current()->now(), wall_microseconds());
-        });
-  });
+void copied_history::begin_fetch(const room_history::request& request) {
+  core().call(request,
+              [this, index = request.lane, room = request.room](room_history::reply answer) {
+                watched_[index].set(answer.shard);
+                (void)readers_[index]->post<reader_table>(
+                    [room, answer = std::move(answer)](reader_table& table) {
+                      table.on_fetched(room, answer, lane::current()->now(), wall_microseconds());
+                    });
+              });
 }
 
 room_history::history_node& copied_history::core() {
@@ -77,28 +78,29 @@ bool copied_history::log_losses(time_point now) {
   return true;
 }
 
-void copied_history::differs(const room_history::shared_limits& other) {
+void copied_history::on_other_limits(const room_history::shared_limits& peer_limits) {
   service_lane().log().warn(
       "history: another node has other options: size={} age={}ms bytes_max={} copies={}{}",
-      other.size, other.age / 1000, other.bytes_max, other.copies,
-      other.rules == limits_of(how_).digest_of_rules() ? "" : ", and other rules");
+      peer_limits.size, peer_limits.age / 1000, peer_limits.bytes_max, peer_limits.copies,
+      peer_limits.rules == limits_of(options_).digest_of_rules() ? "" : ", and other rules");
 }
 
-void copied_history::progressed(const room_history::progress& what) {
-  for (const auto& one : readers_) {
-    (void)one->post<reader_table>([what](reader_table& table) { table.progressed(what); },
-                                  what.shards.size() * sizeof(what.shards[0]), post_kind::data);
+void copied_history::on_progress_report(const room_history::progress& message) {
+  for (const auto& readers : readers_) {
+    (void)readers->post<reader_table>(
+        [message](reader_table& table) { table.on_progress_report(message); },
+        message.shards.size() * sizeof(message.shards[0]), post_kind::data);
   }
 }
 
-void copied_history::on_roster(const cluster::roster& now) {
-  core().set_roster(now);
+void copied_history::on_roster(const cluster::roster& members) {
+  core().set_roster(members);
   have_shards_changed_ = true;
-  count_members_without(now);
+  count_members_without(members);
 }
 
-void copied_history::on_message(const node_id& from, bytes message) {
-  core().receive(from, message.view());
+void copied_history::on_message(const node_id& sender, bytes message) {
+  core().receive(sender, message.view());
 }
 
 void copied_history::on_pause() {
@@ -113,33 +115,33 @@ void copied_history::on_begin_leave() {
 std::optional<node::leftover> copied_history::left_over() const {
   const std::size_t count = core_.copies().last_item_count();
   if (count != 0 && core_.copies().roster().others_stay())
-    return node::leftover{fmt::format("{} rooms of the history of {}", count, how_.nsp), true};
+    return node::leftover{fmt::format("{} rooms of the history of {}", count, options_.nsp), true};
   if (count != 0)
     service_lane().log().info("history: no other node stays to take its {} rooms", count);
   if (has_left()) return std::nullopt;
   return node::leftover{"copies of the history"};
 }
 
-void copied_history::on_lost(const node_id& who) {
-  core().lost(who);
+void copied_history::on_lost(const node_id& peer_id) {
+  core().lost(peer_id);
 }
 
-void copied_history::send(const node_id& to, bytes encoded) {
-  service_driver::send(to, std::move(encoded));
+void copied_history::send(const node_id& target, bytes encoded) {
+  service_driver::send(target, std::move(encoded));
 }
 
-void copied_history::deliver(room_history::push news) {
-  const auto shared = std::make_shared<const room_history::push>(std::move(news));
+void copied_history::deliver(room_history::push message) {
+  const auto shared_push = std::make_shared<const room_history::push>(std::move(message));
   for (std::size_t i = 0; i < readers_.size(); ++i) {
-    if (((shared->lanes >> i) & 1U) == 0) continue;
+    if (((shared_push->lanes >> i) & 1U) == 0) continue;
     const post_result posted = readers_[i]->post<reader_table>(
-        [shared](reader_table& table) { table.pushed(*shared, lane::current()->now()); },
-        shared->cost_bytes(), post_kind::data);
-    if (posted == post_result::full) interrupt(i, shards::shard_of(shared->room));
+        [shared_push](reader_table& table) { table.on_push(*shared_push, lane::current()->now()); },
+        shared_push->cost_bytes(), post_kind::data);
+    if (posted == post_result::full) interrupt(i, shards::shard_of(shared_push->room));
   }
 }
 
-void copied_history::interrupted(room_history::shard_index shard) {
+void copied_history::on_interrupted(room_history::shard_index shard) {
   have_shards_changed_ = true;
   for (std::size_t i = 0; i < readers_.size(); ++i) interrupt(i, shard);
 }
@@ -148,7 +150,7 @@ void copied_history::interrupt(std::size_t lane, room_history::shard_index shard
   if (!watched_[lane][shard]) return;
   watched_[lane].reset(shard);
   (void)readers_[lane]->post<reader_table>(
-      [shard](reader_table& table) { table.interrupted(shard); });
+      [shard](reader_table& table) { table.on_interrupted(shard); });
 }
 
 }  // namespace gossamer::detail

@@ -15,34 +15,34 @@ namespace gossamer::detail {
 class copied_history final : public history_driver, private room_history::history_node::driver {
  public:
   /// `nodes` may be null.
-  copied_history(history_options how, lane_group& lanes,
+  copied_history(history_options options, lane_group& lanes,
                  std::shared_ptr<cluster::service_channel> nodes);
 
  private:
-  void begin_call(room_history::request what, room_history::reply_handler done) override;
-  void begin_fetch(const room_history::request& what) override;
-  void unwatch(const room_history::unwatch& what) override { core().end_watch(what); }
+  void begin_call(room_history::request request, room_history::reply_handler done) override;
+  void begin_fetch(const room_history::request& request) override;
+  void unwatch(const room_history::unwatch& message) override { core().end_watch(message); }
   void end_calls() override { core_.end_calls(); }
 
   /// Sets the core's time, and requests a turn for what the caller does to it.
   [[nodiscard]] room_history::history_node& core();
   time_point turn(time_point now) override;
-  void on_roster(const cluster::roster& now) override;
-  void on_message(const node_id& from, bytes message) override;
-  void on_lost(const node_id& who) override;
+  void on_roster(const cluster::roster& members) override;
+  void on_message(const node_id& sender, bytes message) override;
+  void on_lost(const node_id& peer_id) override;
   void on_pause() override;
   void on_progress() override { core().on_progress(); }
   void on_begin_leave() override;
   [[nodiscard]] bool has_left() const override { return core_.has_left(); }
   [[nodiscard]] std::optional<node::leftover> left_over() const override;
-  [[nodiscard]] time_point to_local(const node_id& of, time_point remote) const override {
-    return local_time(of, remote);
+  [[nodiscard]] time_point to_local(const node_id& peer_id, time_point remote) const override {
+    return local_time(peer_id, remote);
   }
-  void send(const node_id& to, bytes encoded) override;
-  void deliver(room_history::push news) override;
-  void interrupted(room_history::shard_index shard) override;
-  void progressed(const room_history::progress& what) override;
-  void differs(const room_history::shared_limits& other) override;
+  void send(const node_id& target, bytes encoded) override;
+  void deliver(room_history::push message) override;
+  void on_interrupted(room_history::shard_index shard) override;
+  void on_progress_report(const room_history::progress& message) override;
+  void on_other_limits(const room_history::shared_limits& peer_limits) override;
   /// False if the log must wait for a later turn.
   [[nodiscard]] bool log_losses(time_point now);
   void interrupt(std::size_t lane, room_history::shard_index shard);

@@ -8,35 +8,35 @@
 
 namespace gossamer::detail {
 
-history_driver::history_driver(history_options how, bool uses_store, lane_group& lanes,
+history_driver::history_driver(history_options options, bool uses_store, lane_group& lanes,
                                std::shared_ptr<cluster::service_channel> nodes)
-    : service_driver(("history " + how.nsp).append(uses_store ? store_suffix : ""), lanes,
+    : service_driver(("history " + options.nsp).append(uses_store ? store_suffix : ""), lanes,
                      std::move(nodes)),
       has_store(uses_store),
-      how_(std::move(how)),
+      options_(std::move(options)),
       lanes_(&lanes) {
-  lane_readers::source& from = *this;
+  lane_readers::source& source = *this;
   const auto replay_rates =
-      std::make_shared<rate_table>((how_.replay_bytes_per_second_max + 1023) / 1024);
+      std::make_shared<rate_table>((options_.replay_bytes_per_second_max + 1023) / 1024);
   for (std::size_t i = 0; i < lanes.size(); ++i)
     readers_.push_back(
-        std::make_shared<lane_readers>(lanes.at(i), from, how_, has_store, replay_rates));
+        std::make_shared<lane_readers>(lanes.at(i), source, options_, has_store, replay_rates));
 }
 
 history_status history_driver::status() const {
   const std::lock_guard lock(mutex_);
-  history_status now = status_;
-  now.fetches = fetch_count_;
-  for (const auto& one : readers_) now.resets += one->reset_count();
-  return now;
+  history_status snapshot = status_;
+  snapshot.fetches = fetch_count_;
+  for (const auto& readers : readers_) snapshot.resets += readers->reset_count();
+  return snapshot;
 }
 
-lane_readers& history_driver::here() const {
+lane_readers& history_driver::current_readers() const {
   return *readers_[static_cast<std::size_t>(lane::current()->index())];
 }
 
 lane_readers* history_driver::readers_of(const socket_core* socket) const {
-  return socket != nullptr && socket->nsp.observer == this ? &here() : nullptr;
+  return socket != nullptr && socket->nsp.observer == this ? &current_readers() : nullptr;
 }
 
 template <class Step>
@@ -45,17 +45,18 @@ void history_driver::post(Step step) {
       [self = shared_from_this(), step = std::move(step)]() mutable { step(); });
 }
 
-void history_driver::call(room_history::request what, room_history::reply_handler done) {
+void history_driver::call(room_history::request request, room_history::reply_handler done) {
   std::unique_lock lock(mutex_);
   if (is_closed_) {
     lock.unlock();
     return done({room_history::reply_status::unavailable});
   }
-  lane& home = (lane::current_group() == lanes_ ? here() : *readers_.front()).home();
-  const std::size_t cost = sizeof(what) + what.room.size() + what.added.content.size();
-  auto step = [this, self = shared_from_this(), &home, what = std::move(what), done]() mutable {
+  lane& home = (lane::current_group() == lanes_ ? current_readers() : *readers_.front()).home();
+  const std::size_t cost = sizeof(request) + request.room.size() + request.new_entry.content.size();
+  auto step = [this, self = shared_from_this(), &home, request = std::move(request),
+               done]() mutable {
     begin_call(
-        std::move(what), [&home, done = std::move(done)](room_history::reply answer) mutable {
+        std::move(request), [&home, done = std::move(done)](room_history::reply answer) mutable {
           (void)home.post([&home, done = std::move(done), answer = std::move(answer)]() mutable {
             const callback_scope scope(home);
             done(std::move(answer));
@@ -67,13 +68,13 @@ void history_driver::call(room_history::request what, room_history::reply_handle
   done({room_history::reply_status::overloaded});
 }
 
-void history_driver::fetch(room_history::request what) {
+void history_driver::fetch(room_history::request request) {
   ++fetch_count_;
-  post([this, what = std::move(what)] { begin_fetch(what); });
+  post([this, request = std::move(request)] { begin_fetch(request); });
 }
 
-void history_driver::end_watch(room_history::unwatch what) {
-  post([this, what = std::move(what)] { unwatch(what); });
+void history_driver::end_watch(room_history::unwatch message) {
+  post([this, message = std::move(message)] { unwatch(message); });
 }
 
 void history_driver::close() {
@@ -81,15 +82,16 @@ void history_driver::close() {
   is_closed_ = true;
   post([this] { end_calls(); });
   end_turns();
-  for (const auto& one : readers_) {
-    (void)one->home().post([self = shared_from_this(), readers = one] { readers->close(); });
+  for (const auto& each_lane : readers_) {
+    (void)each_lane->home().post(
+        [self = shared_from_this(), readers = each_lane] { readers->close(); });
   }
 }
 
-void history_driver::count_members_without(const cluster::roster& now) {
+void history_driver::count_members_without(const cluster::roster& members) {
   const std::lock_guard lock(mutex_);
   status_.members_without = static_cast<std::size_t>(
-      std::ranges::count(now.peers, false, &cluster::roster::peer::serves));
+      std::ranges::count(members.peers, false, &cluster::roster::peer::serves));
 }
 
 }  // namespace gossamer::detail

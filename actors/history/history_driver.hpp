@@ -32,54 +32,54 @@ class history_driver : public node::service_driver,
                        private lane_readers::source {
  public:
   const bool has_store;
-  [[nodiscard]] const history_options& options() const { return how_; }
+  [[nodiscard]] const history_options& options() const { return options_; }
   [[nodiscard]] history_status status() const;
   /// `done` runs on the caller's lane, or else on the first. After `close` it runs at once.
-  void call(room_history::request what, room_history::reply_handler done);
+  void call(room_history::request request, room_history::reply_handler done);
   /// Null unless this history observes the socket's namespace.
   [[nodiscard]] lane_readers* readers_of(const socket_core* socket) const;
 
   /// Ends all calls. Call it while the lanes run, and when it observes the namespace no more.
   void close() override;
 
-  void on_connected(socket_core& socket) override { here().on_connected(socket); }
+  void on_connected(socket_core& socket) override { current_readers().on_connected(socket); }
   void on_joined(socket_core& socket, std::string_view room) override {
-    here().on_joined(socket, room);
+    current_readers().on_joined(socket, room);
   }
   void on_left(socket_core& socket, std::string_view room) override {
-    here().on_left(socket, room);
+    current_readers().on_left(socket, room);
   }
-  void on_closed(socket_core& socket) override { here().on_closed(socket); }
-  void on_joined_away(typed_data& of_session, std::string_view room) override {
-    here().on_joined_away(of_session, room);
+  void on_closed(socket_core& socket) override { current_readers().on_closed(socket); }
+  void on_joined_away(typed_data& session_data, std::string_view room) override {
+    current_readers().on_joined_away(session_data, room);
   }
 
  protected:
   /// No namespace has a comma in its name.
   static constexpr std::string_view store_suffix = ",store";
 
-  history_driver(history_options how, bool uses_store, lane_group& lanes,
+  history_driver(history_options options, bool uses_store, lane_group& lanes,
                  std::shared_ptr<cluster::service_channel> nodes);
 
   // Run on: the service lane.
-  virtual void begin_call(room_history::request what, room_history::reply_handler done) = 0;
-  virtual void begin_fetch(const room_history::request& what) = 0;
-  virtual void unwatch(const room_history::unwatch& what) = 0;
+  virtual void begin_call(room_history::request request, room_history::reply_handler done) = 0;
+  virtual void begin_fetch(const room_history::request& request) = 0;
+  virtual void unwatch(const room_history::unwatch& message) = 0;
   virtual void end_calls() = 0;
-  void count_members_without(const cluster::roster& now);
+  void count_members_without(const cluster::roster& members);
 
-  const history_options how_;
+  const history_options options_;
   std::vector<std::shared_ptr<lane_readers>> readers_;  // by lane
   mutable std::mutex mutex_;                            // guards `status_` and `is_closed_`
   history_status status_;
 
  private:
   /// Runs on: a lane.
-  [[nodiscard]] lane_readers& here() const;
+  [[nodiscard]] lane_readers& current_readers() const;
   template <class Step>
   void post(Step step);
-  void fetch(room_history::request what) override;
-  void end_watch(room_history::unwatch what) override;
+  void fetch(room_history::request request) override;
+  void end_watch(room_history::unwatch message) override;
   [[nodiscard]] bool is_relayed() const override { return true; }
 
   const lane_group* const lanes_;  // only to compare

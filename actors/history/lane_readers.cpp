@@ -48,69 +48,71 @@ struct entry_frames {
   std::string except;
 };
 
-entry_frames frames_of(const nsp_core& in, const history_options& how, const std::string& room,
-                       const room_history::reader_set::cached_entry& what) {
-  auto read = decode_entry(what.value, room, what.at, what.replaces, what.original);
-  if (!read) return {};
-  const history_entry& entry = read->entry;
-  std::optional<args> shown;
-  if (how.arguments_for_clients) {
-    call_user(in, "arguments_for_clients", [&] { shown = how.arguments_for_clients(entry); });
+entry_frames frames_of(const nsp_core& nsp, const history_options& options, const std::string& room,
+                       const room_history::reader_set::cached_entry& cached) {
+  auto decoded = decode_entry(cached.value, room, cached.place, cached.replaces, cached.original);
+  if (!decoded) return {};
+  const history_entry& entry = decoded->entry;
+  std::optional<args> arguments;
+  if (options.arguments_for_clients) {
+    call_user(nsp, "arguments_for_clients",
+              [&] { arguments = options.arguments_for_clients(entry); });
   } else {
-    shown = make_args(entry.arguments,
-                      room_position{room, entry.position, entry.replaces, entry.original});
+    arguments = make_args(entry.arguments,
+                          room_position{room, entry.position, entry.replaces, entry.original});
   }
-  if (!shown) return {};
-  auto frames = encode_event(in.ref(), std::nullopt, entry.event, *shown);
-  return {frames ? std::move(*frames) : socketio::frame_set(), std::move(read->except)};
+  if (!arguments) return {};
+  auto frames = encode_event(nsp.ref(), std::nullopt, entry.event, *arguments);
+  return {frames ? std::move(*frames) : socketio::frame_set(), std::move(decoded->except)};
 }
 
 std::unique_ptr<room_history::reader_set> make_reader_set(room_history::reader_set::driver& owner,
-                                                          const history_options& how,
+                                                          const history_options& options,
                                                           bool has_store) {
   if (has_store) return std::make_unique<room_history::stored_readers>(owner);
-  return std::make_unique<room_history::reader_table>(owner, limits_of(how));
+  return std::make_unique<room_history::reader_table>(owner, limits_of(options));
 }
 
-bool holds_readers(const member_observer::typed_data::value_type& one) {
-  return one.first == data_key<session_readers>();
+bool holds_readers(const member_observer::typed_data::value_type& datum) {
+  return datum.first == data_key<session_readers>();
 }
 
 session_readers& readers_in(member_observer::typed_data& data) {
-  auto found = std::ranges::find_if(data, holds_readers);
-  if (found == data.end())
-    found = data.emplace(found, data_key<session_readers>(), std::make_shared<session_readers>());
-  return *static_cast<session_readers*>(found->second.get());
+  auto entry = std::ranges::find_if(data, holds_readers);
+  if (entry == data.end())
+    entry = data.emplace(entry, data_key<session_readers>(), std::make_shared<session_readers>());
+  return *static_cast<session_readers*>(entry->second.get());
 }
 
 }  // namespace
 
-bool has_history(const history_options& how, std::string_view room) {
-  return !room.empty() && matches_room(how.rooms, room);
+bool has_history(const history_options& options, std::string_view room) {
+  return !room.empty() && matches_room(options.rooms, room);
 }
 
-room_history::log_limits limits_of(const history_options& how) {
-  const auto kept = [](std::size_t size, milliseconds age) {
+room_history::log_limits limits_of(const history_options& options) {
+  const auto retention_of = [](std::size_t size, milliseconds age) {
     return room_history::retention{size == 0 ? room_history::unlimited : size,
                                    age.count() == 0
                                        ? room_history::unlimited
                                        : static_cast<std::uint64_t>(age.count()) * 1000};
   };
-  const auto [size, age] = kept(how.size, how.age);
-  room_history::log_limits made{size, age, how.bytes_max, how.copies};
-  for (const history_rule& one : how.rules)
-    made.rules.push_back({one.rooms, kept(one.size.value_or(how.size), one.age.value_or(how.age))});
-  return made;
+  const auto [size, age] = retention_of(options.size, options.age);
+  room_history::log_limits limits{size, age, options.bytes_max, options.copies};
+  for (const history_rule& rule : options.rules)
+    limits.rules.push_back({rule.rooms, retention_of(rule.size.value_or(options.size),
+                                                     rule.age.value_or(options.age))});
+  return limits;
 }
 
-lane_readers::lane_readers(lane& home, source& from, const history_options& how, bool has_store,
-                           std::shared_ptr<rate_table> replay_rates)
+lane_readers::lane_readers(lane& home, source& service, const history_options& options,
+                           bool has_store, std::shared_ptr<rate_table> replay_rates)
     : home_(home.shared_from_this()),
-      source_(from),
-      how_(how),
+      source_(service),
+      options_(options),
       has_store_(has_store),
       replay_rates_(std::move(replay_rates)),
-      table_(make_reader_set(*this, how, has_store)) {}
+      table_(make_reader_set(*this, options, has_store)) {}
 
 void lane_readers::close() {
   is_closed_ = true;
@@ -133,8 +135,8 @@ void lane_readers::turn(const std::function<void(table&)>& step) {
   if (step) step(*table_);
   if (is_turn_requested_) return;
   const time_point next = table_->run(now, wall_microseconds());
-  for (const auto& one : std::exchange(removed_, {})) {
-    for (const auto& done : one.mapped().replays) done(not_a_member());
+  for (const auto& removed : std::exchange(removed_, {})) {
+    for (const auto& done : removed.mapped().replays) done(not_a_member());
   }
   if (next > now) return next == time_point::max() ? cancel() : home_->arm(*this, next);
   home_->end_slice();
@@ -146,23 +148,23 @@ void lane_readers::turn(const std::function<void(table&)>& step) {
 lane_readers::socket_reader* lane_readers::find(const socket_core& socket, std::string_view room) {
   const auto rooms = sockets_.find(&socket);
   if (rooms == sockets_.end()) return nullptr;
-  const auto found = rooms->second.find(room);
-  return found == rooms->second.end() ? nullptr : &found->second;
+  const auto entry = rooms->second.find(room);
+  return entry == rooms->second.end() ? nullptr : &entry->second;
 }
 
 void lane_readers::add(socket_core& socket, std::string_view room, const reader_state& state) {
-  if (!has_history(how_, room)) return;
-  const auto [at, is_new] = sockets_[&socket].try_emplace(std::string(room));
+  if (!has_history(options_, room)) return;
+  const auto [entry, is_new] = sockets_[&socket].try_emplace(std::string(room));
   if (!is_new) return;
-  at->second.socket = &socket;
-  at->second.state = state;
-  table_->add(at->second, room, wall_microseconds());
+  entry->second.socket = &socket;
+  entry->second.state = state;
+  table_->add(entry->second, room, wall_microseconds());
   request_turn();
 }
 
-void lane_readers::remove(by_room::node_type gone) {
-  table_->remove(gone.mapped());
-  removed_.push_back(std::move(gone));
+void lane_readers::remove(by_room::node_type removed) {
+  table_->remove(removed.mapped());
+  removed_.push_back(std::move(removed));
   request_turn();
 }
 
@@ -172,15 +174,15 @@ void lane_readers::on_connected(socket_core& socket) {
     earlier = readers_in(socket.extras->typed_data);
     std::erase_if(socket.extras->typed_data, holds_readers);
   }
-  for (const auto& one : socket.memberships()) {
-    const std::string_view room = one.where->name();
+  for (const auto& membership : socket.memberships()) {
+    const std::string_view room = membership.where->name();
     add(socket, room, earlier.rooms.empty() ? reader_state() : earlier.rooms[std::string(room)]);
   }
 }
 
 void lane_readers::on_joined(socket_core& socket, std::string_view room) {
   if (socket.state == socket_state::connecting || socket.state == socket_state::closed ||
-      !has_history(how_, room))
+      !has_history(options_, room))
     return;
   // A handler may have made the socket leave since it joined.
   const auto joined = socket.nsp.rooms().find(room);
@@ -195,69 +197,69 @@ void lane_readers::on_closed(socket_core& socket) {
   auto rooms = sockets_.extract(&socket);
   while (rooms && !rooms.mapped().empty()) {
     remove(rooms.mapped().extract(rooms.mapped().begin()));
-    const auto& gone = removed_.back();
+    const auto& removed = removed_.back();
     if (socket.nsp.server().recovering != nullptr)
-      readers_in(socket.extra().typed_data).rooms[gone.key()] = gone.mapped().state;
+      readers_in(socket.extra().typed_data).rooms[removed.key()] = removed.mapped().state;
   }
 }
 
-void lane_readers::on_joined_away(typed_data& of_session, std::string_view room) {
-  if (has_history(how_, room))
-    readers_in(of_session).rooms[std::string(room)] = {.from_time = wall_microseconds()};
+void lane_readers::on_joined_away(typed_data& session_data, std::string_view room) {
+  if (has_history(options_, room))
+    readers_in(session_data).rooms[std::string(room)] = {.from_time = wall_microseconds()};
 }
 
 void lane_readers::replay(const socket_core& socket, std::string_view room,
-                          const reader_state& from, page_handler done) {
+                          const reader_state& start, page_handler done) {
   constexpr std::size_t replays_max = 64;
-  socket_reader* const who = find(socket, room);
-  if (who == nullptr) return done(not_a_member());
-  if (who->replays.size() >= replays_max) return done(*failure_of(reply_status::overloaded));
-  if (who->replays.empty()) who->reset_cause = reply_status::ok;
-  who->replays.push_back(std::move(done));
-  if (from.has_start()) charge_replay(*who);
-  table_->restart(*who, from);
+  socket_reader* const subscriber = find(socket, room);
+  if (subscriber == nullptr) return done(not_a_member());
+  if (subscriber->replays.size() >= replays_max) return done(*failure_of(reply_status::overloaded));
+  if (subscriber->replays.empty()) subscriber->reset_cause = reply_status::ok;
+  subscriber->replays.push_back(std::move(done));
+  if (start.has_start()) charge_replay(*subscriber);
+  table_->restart(*subscriber, start);
   request_turn();
 }
 
-void lane_readers::charge_replay(socket_reader& who) {
-  if (how_.replay_bytes_per_second_max == 0 || who.socket->session == nullptr) return;
-  const account_id account = who.socket->session->account();
-  const std::uint64_t sender =
-      is_user(account) ? static_cast<std::uint64_t>(account) : connection_key(who.socket->ref());
-  who.paused_until = replay_rates_->spend(
-      sender, (std::exchange(who.uncharged_bytes, 0) + 1023) / 1024, home_->now());
+void lane_readers::charge_replay(socket_reader& subscriber) {
+  if (options_.replay_bytes_per_second_max == 0 || subscriber.socket->session == nullptr) return;
+  const account_id account = subscriber.socket->session->account();
+  const std::uint64_t sender = is_user(account) ? static_cast<std::uint64_t>(account)
+                                                : connection_key(subscriber.socket->ref());
+  subscriber.paused_until = replay_rates_->spend(
+      sender, (std::exchange(subscriber.uncharged_bytes, 0) + 1023) / 1024, home_->now());
 }
 
 std::optional<std::string> lane_readers::position_of(const socket_core& socket,
                                                      std::string_view room) {
-  const socket_reader* const who = find(socket, room);
-  if (who == nullptr || !who->state.cursor) return std::nullopt;
-  return text_of(*who->state.cursor, room);
+  const socket_reader* const subscriber = find(socket, room);
+  if (subscriber == nullptr || !subscriber->state.cursor) return std::nullopt;
+  return text_of(*subscriber->state.cursor, room);
 }
 
 // -- the table's host -----------------------------------------------------------------------------
 
-void lane_readers::fetch(room_history::request what) {
-  what.lane = static_cast<std::uint8_t>(home_->index());
-  source_.fetch(std::move(what));
+void lane_readers::fetch(room_history::request request) {
+  request.lane = static_cast<std::uint8_t>(home_->index());
+  source_.fetch(std::move(request));
 }
 
 void lane_readers::unwatch(const std::string& room) {
   source_.end_watch({room, static_cast<std::uint8_t>(home_->index())});
 }
 
-void lane_readers::send(const std::string& room, table::cached_entry& what,
-                        std::span<table::reader* const> to) {
-  const nsp_core& in = static_cast<socket_reader*>(to.front())->socket->nsp;
-  if (what.encoded == nullptr)
-    what.encoded = std::make_shared<entry_frames>(frames_of(in, how_, room, what));
-  const auto& [frames, except] = *static_cast<const entry_frames*>(what.encoded.get());
-  if (socket_tracer* const tracer = in.server().tracer)
-    tracer->on_entry(in, room, frames, to.size());
+void lane_readers::send(const std::string& room, table::cached_entry& cached,
+                        std::span<table::reader* const> receivers) {
+  const nsp_core& nsp = static_cast<socket_reader*>(receivers.front())->socket->nsp;
+  if (cached.encoded == nullptr)
+    cached.encoded = std::make_shared<entry_frames>(frames_of(nsp, options_, room, cached));
+  const auto& [frames, except] = *static_cast<const entry_frames*>(cached.encoded.get());
+  if (socket_tracer* const tracer = nsp.server().tracer)
+    tracer->on_entry(nsp, room, frames, receivers.size());
   std::optional<lane_event> event;
-  for (table::reader* const one : to) {
-    if (one->is_removed()) continue;
-    auto& reader = *static_cast<socket_reader*>(one);
+  for (table::reader* const receiver : receivers) {
+    if (receiver->is_removed()) continue;
+    auto& reader = *static_cast<socket_reader*>(receiver);
     socket_core& socket = *reader.socket;
     if (!frames.empty() && (except.empty() || except != socket.id.text())) {
       constexpr std::size_t uncharged_bytes_max = 16U << 10U;
@@ -266,38 +268,41 @@ void lane_readers::send(const std::string& room, table::cached_entry& what,
         charge_replay(reader);
       // Sockets share a stored event only while no handler can send another one in between.
       if (!event || socket.watches_outgoing)
-        event.emplace(in.server().recovering, in, home_->index(), frames, 0);
+        event.emplace(nsp.server().recovering, nsp, home_->index(), frames, 0);
       (void)send_now(socket, *event, false);
     }
-    one->state.cursor = what.at;
+    receiver->state.cursor = cached.place;
   }
 }
 
-bool lane_readers::is_writable(const table::reader& who) {
+bool lane_readers::is_writable(const table::reader& subscriber) {
   constexpr std::size_t queued_bytes_max = std::size_t{256} << 10U;
-  const auto& own = static_cast<const socket_reader&>(who);
-  return own.socket->session->queued_bytes() < queued_bytes_max &&
-         (own.replays.empty() || own.paused_until <= home_->now());
+  const auto& member = static_cast<const socket_reader&>(subscriber);
+  return member.socket->session->queued_bytes() < queued_bytes_max &&
+         (member.replays.empty() || member.paused_until <= home_->now());
 }
 
-void lane_readers::reset(const std::string& room, table::reader& who, reply_status why) {
-  auto& own = static_cast<socket_reader&>(who);
-  if (why != reply_status::ok) own.reset_cause = why;
+void lane_readers::on_reset(const std::string& room, table::reader& subscriber,
+                            reply_status reason) {
+  auto& member = static_cast<socket_reader&>(subscriber);
+  if (reason != reply_status::ok) member.reset_cause = reason;
   ++reset_count_;
-  (void)emit(own.socket->ref(), "gossamer:reset",
-             make_args(room_position{room, text_of(*who.state.cursor, room)}), {});
+  (void)emit(member.socket->ref(), "gossamer:reset",
+             make_args(room_position{room, text_of(*subscriber.state.cursor, room)}), {});
 }
 
-void lane_readers::settled(const std::string& room, table::reader& who, reply_status how) {
-  auto& own = static_cast<socket_reader&>(who);
-  if (own.replays.empty()) return;
-  charge_replay(own);
-  if (std::exchange(who.lacks_entries, false)) own.reset_cause = reply_status::entries_removed;
-  const auto page = how == reply_status::ok
-                        ? page_of(own.reset_cause, text_of(*who.state.cursor, room))
-                        : outcome<history_page>(
-                              *failure_of(how, has_store_ ? "the store does not answer" : nullptr));
-  for (const auto& done : std::exchange(own.replays, {})) done(page);
+void lane_readers::on_settled(const std::string& room, table::reader& subscriber,
+                              reply_status status) {
+  auto& member = static_cast<socket_reader&>(subscriber);
+  if (member.replays.empty()) return;
+  charge_replay(member);
+  if (std::exchange(subscriber.lacks_entries, false))
+    member.reset_cause = reply_status::entries_removed;
+  const auto page = status == reply_status::ok
+                        ? page_of(member.reset_cause, text_of(*subscriber.state.cursor, room))
+                        : outcome<history_page>(*failure_of(
+                              status, has_store_ ? "the store does not answer" : nullptr));
+  for (const auto& done : std::exchange(member.replays, {})) done(page);
 }
 
 }  // namespace gossamer::detail

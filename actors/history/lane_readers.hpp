@@ -28,8 +28,8 @@ namespace gossamer::detail {
 
 using page_handler = std::function<void(outcome<history_page>)>;
 
-[[nodiscard]] bool has_history(const history_options& how, std::string_view room);
-[[nodiscard]] room_history::log_limits limits_of(const history_options& how);
+[[nodiscard]] bool has_history(const history_options& options, std::string_view room);
+[[nodiscard]] room_history::log_limits limits_of(const history_options& options);
 
 class lane_readers final : public member_observer,
                            private room_history::reader_set::driver,
@@ -39,14 +39,14 @@ class lane_readers final : public member_observer,
   /// Reaches the node's service. It lives until `close`.
   class source {
    public:
-    virtual void fetch(room_history::request what) = 0;
-    virtual void end_watch(room_history::unwatch what) = 0;
+    virtual void fetch(room_history::request request) = 0;
+    virtual void end_watch(room_history::unwatch message) = 0;
 
    protected:
     ~source() = default;
   };
-  /// `how` lives until `close`. All lanes share `replay_rates`, which counts KiB.
-  lane_readers(lane& home, source& from, const history_options& how, bool has_store,
+  /// `options` lives until `close`. All lanes share `replay_rates`, which counts KiB.
+  lane_readers(lane& home, source& service, const history_options& options, bool has_store,
                std::shared_ptr<rate_table> replay_rates);
   ~lane_readers() override = default;
 
@@ -56,7 +56,7 @@ class lane_readers final : public member_observer,
   post_result post(Step step, std::size_t cost_bytes = 64, post_kind kind = post_kind::control) {
     return home_->post(
         [self = shared_from_this(), step = std::move(step)] {
-          self->turn([&step](table& all) { step(static_cast<Table&>(all)); });
+          self->turn([&step](table& readers) { step(static_cast<Table&>(readers)); });
         },
         cost_bytes, kind);
   }
@@ -67,7 +67,7 @@ class lane_readers final : public member_observer,
 
   /// Limits: 64 replays of one socket and room wait.
   void replay(const socket_core& socket, std::string_view room,
-              const room_history::reader_state& from, page_handler done);
+              const room_history::reader_state& start, page_handler done);
   [[nodiscard]] std::optional<std::string> position_of(const socket_core& socket,
                                                        std::string_view room);
 
@@ -75,7 +75,7 @@ class lane_readers final : public member_observer,
   void on_joined(socket_core& socket, std::string_view room) override;
   void on_left(socket_core& socket, std::string_view room) override;
   void on_closed(socket_core& socket) override;
-  void on_joined_away(typed_data& of_session, std::string_view room) override;
+  void on_joined_away(typed_data& session_data, std::string_view room) override;
 
  private:
   using table = room_history::reader_set;
@@ -91,24 +91,25 @@ class lane_readers final : public member_observer,
 
   [[nodiscard]] socket_reader* find(const socket_core& socket, std::string_view room);
   void add(socket_core& socket, std::string_view room, const room_history::reader_state& state);
-  void remove(by_room::node_type gone);
-  void charge_replay(socket_reader& who);
+  void remove(by_room::node_type removed);
+  void charge_replay(socket_reader& subscriber);
   void request_turn();
   void turn(const std::function<void(table&)>& step);
   void on_timer(time_point) override { turn({}); }
 
-  void fetch(room_history::request what) override;
+  void fetch(room_history::request request) override;
   void unwatch(const std::string& room) override;
-  void send(const std::string& room, table::cached_entry& what,
-            std::span<table::reader* const> to) override;
-  [[nodiscard]] bool is_writable(const table::reader& who) override;
-  void reset(const std::string& room, table::reader& who, room_history::reply_status why) override;
-  void settled(const std::string& room, table::reader& who,
-               room_history::reply_status how) override;
+  void send(const std::string& room, table::cached_entry& cached,
+            std::span<table::reader* const> receivers) override;
+  [[nodiscard]] bool is_writable(const table::reader& subscriber) override;
+  void on_reset(const std::string& room, table::reader& subscriber,
+                room_history::reply_status reason) override;
+  void on_settled(const std::string& room, table::reader& subscriber,
+                  room_history::reply_status status) override;
 
   const std::shared_ptr<lane> home_;
   source& source_;
-  const history_options& how_;
+  const history_options& options_;
   const bool has_store_;
   const std::shared_ptr<rate_table> replay_rates_;
   const std::unique_ptr<table> table_;

@@ -10,11 +10,11 @@ namespace gossamer::detail {
 using room_history::reply_status;
 
 std::optional<decoded_entry> decode_entry(const room_history::entry& stored, std::string_view room,
-                                          const room_history::position& at,
+                                          const room_history::position& entry_position,
                                           const room_history::position& replaces,
                                           const room_history::position& original) {
-  const auto text_if_any = [room](const room_history::position& one) {
-    return one.offset == 0 ? std::nullopt : std::optional(text_of(one, room));
+  const auto text_if_any = [room](const room_history::position& position) {
+    return position.offset == 0 ? std::nullopt : std::optional(text_of(position, room));
   };
   auto content = room_history::decode_event(stored.content.view());
   if (!content) return std::nullopt;
@@ -22,9 +22,10 @@ std::optional<decoded_entry> decode_entry(const room_history::entry& stored, std
       {.nsp = "/", .json = content->json, .attachments = std::move(content->attachments)});
   if (!event) return std::nullopt;
   const std::chrono::sys_time<milliseconds> time(milliseconds(stored.time / 1000));
-  return decoded_entry{{text_of(at, room), stored.number, time, std::string(event->name()),
-                        event->args.keep(), text_if_any(replaces), text_if_any(original)},
-                       std::move(content->except)};
+  return decoded_entry{
+      {text_of(entry_position, room), stored.number, time, std::string(event->name()),
+       event->args.keep(), text_if_any(replaces), text_if_any(original)},
+      std::move(content->except)};
 }
 
 std::optional<failure> failure_of(reply_status status, const char* cause) {
@@ -54,30 +55,30 @@ std::optional<failure> failure_of(reply_status status, const char* cause) {
 }
 
 outcome<history_page> page_of(reply_status status, std::string position) {
-  if (auto failed = failure_of(status)) return std::move(*failed);
-  history_page made{{}, std::move(position), status == reply_status::ok};
-  if (!made.complete)
-    made.reason = status == reply_status::entries_removed ? "entries_removed" : "unknown_position";
-  return made;
+  if (auto error = failure_of(status)) return std::move(*error);
+  history_page page{{}, std::move(position), status == reply_status::ok};
+  if (!page.complete)
+    page.reason = status == reply_status::entries_removed ? "entries_removed" : "unknown_position";
+  return page;
 }
 
 outcome<history_page> page_of(const room_history::reply& answer, std::string_view room) {
-  if (auto failed = failure_of(answer.status, answer.cause)) return std::move(*failed);
-  const auto& [head, entries] = answer.found;
+  if (auto error = failure_of(answer.status, answer.cause)) return std::move(*error);
+  const auto& [head, entries] = answer.slice;
   auto page = page_of(
       answer.status, text_of(answer.page ? answer.page->newest : head.position_at(head.end), room));
-  const auto add = [&page](std::optional<decoded_entry> read) {
-    if (!read) page = failure{"unavailable", "this node cannot read an entry of the room"};
-    if (page) page->entries.push_back(std::move(read->entry));
+  const auto add = [&page](std::optional<decoded_entry> decoded) {
+    if (!decoded) page = failure{"unavailable", "this node cannot read an entry of the room"};
+    if (page) page->entries.push_back(std::move(decoded->entry));
   };
   std::uint64_t offset = answer.last - entries.size();
-  for (const auto& one : entries) add(decode_entry(one, room, head.position_at(++offset)));
+  for (const auto& entry : entries) add(decode_entry(entry, room, head.position_at(++offset)));
   if (answer.page == nullptr || !page) return page;
   page->has_more = answer.page->has_more;
-  for (const auto& one : answer.page->rows)
-    add(decode_entry(room_history::entry_of(one), room, room_history::position_of(one.id),
-                     room_history::position_of(one.replaces),
-                     room_history::position_of(one.original)));
+  for (const auto& row : answer.page->rows)
+    add(decode_entry(room_history::entry_of(row), room, room_history::position_of(row.id),
+                     room_history::position_of(row.replaces),
+                     room_history::position_of(row.original)));
   return page;
 }
 

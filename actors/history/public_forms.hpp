@@ -19,8 +19,9 @@ struct decoded_entry {
 
 /// Empty if the content is no valid event.
 [[nodiscard]] std::optional<decoded_entry> decode_entry(
-    const room_history::entry& stored, std::string_view room, const room_history::position& at,
-    const room_history::position& replaces = {}, const room_history::position& original = {});
+    const room_history::entry& stored, std::string_view room,
+    const room_history::position& entry_position, const room_history::position& replaces = {},
+    const room_history::position& original = {});
 /// Empty if the status is no failure. `cause` is that of a store.
 [[nodiscard]] std::optional<failure> failure_of(room_history::reply_status status,
                                                 const char* cause = nullptr);

@@ -7,29 +7,29 @@ namespace gossamer::detail {
 
 using room_history::stored_readers;
 
-stored_history::stored_history(history_options how, std::shared_ptr<store_service> store,
+stored_history::stored_history(history_options options, std::shared_ptr<store_service> store,
                                lane_group& lanes, std::shared_ptr<cluster::service_channel> nodes)
-    : history_driver(std::move(how), true, lanes, std::move(nodes)),
+    : history_driver(std::move(options), true, lanes, std::move(nodes)),
       store_(std::move(store)),
-      calls_(limits_of(how_), how_.entry_bytes_max, kernel_random().next()),
-      rules_(how_.rooms, limits_of(how_)) {
+      calls_(limits_of(options_), options_.entry_bytes_max, kernel_random().next()),
+      rules_(options_.rooms, limits_of(options_)) {
   service_lane().log().info(
       "history: the store keeps it. If it was in memory until now, nothing is imported, and those "
       "positions get a reset");
 }
 
-void stored_history::begin_call(room_history::request what, room_history::reply_handler done) {
-  calls_.call(std::move(what), std::move(done), service_lane().now());
+void stored_history::begin_call(room_history::request request, room_history::reply_handler done) {
+  calls_.call(std::move(request), std::move(done), service_lane().now());
   request_turn();
 }
 
-void stored_history::begin_fetch(const room_history::request& what) {
-  feeds_.watch(what.room, what.lane, service_lane().now());
-  begin_call(what, [this, room = what.room, index = what.lane,
-                    number = what.number](const room_history::reply& answer) {
+void stored_history::begin_fetch(const room_history::request& request) {
+  feeds_.watch(request.room, request.lane, service_lane().now());
+  begin_call(request, [this, room = request.room, index = request.lane,
+                       number = request.number](const room_history::reply& answer) {
     feeds_.watch(room, index, service_lane().now());
     (void)readers_[index]->post<stored_readers>(
-        [number, answer](stored_readers& table) { table.fetched(number, answer); });
+        [number, answer](stored_readers& table) { table.on_fetched(number, answer); });
   });
 }
 
@@ -38,40 +38,41 @@ void stored_history::end_calls() {
   calls_.tick(time_point::max());
 }
 
-void stored_history::on_roster(const cluster::roster& now) {
+void stored_history::on_roster(const cluster::roster& members) {
   const bool was_mixed = feeds_.has_member_without_store();
-  feeds_.set_roster(now);
+  feeds_.set_roster(members);
   if (feeds_.has_member_without_store() && !was_mixed)
     service_lane().log().warn("history: this node refuses calls while {}",
                               text_of(storage::fault::unshared));
-  knows_members_ |= now.has_joined && !now.any(cluster::service_state::unknown);
-  is_first_node_ = std::ranges::none_of(
-      now.peers, [&now](const auto& one) { return one.serves() && one.id < now.self; });
-  count_members_without(now);
+  knows_members_ |= members.has_joined && !members.any(cluster::service_state::unknown);
+  is_first_node_ = std::ranges::none_of(members.peers, [&members](const auto& peer) {
+    return peer.serves() && peer.id < members.self;
+  });
+  count_members_without(members);
   request_turn();
 }
 
-void stored_history::on_lost(const node_id& who) {
-  feeds_.lost(who);
+void stored_history::on_lost(const node_id& peer_id) {
+  feeds_.lost(peer_id);
   request_turn();
 }
 
 // A lane that is full misses the push, and learns of the entry from the next comparison.
-void stored_history::deliver(std::uint64_t lanes, const room_history::stored_push& news) {
+void stored_history::deliver(std::uint64_t lanes, const room_history::stored_push& message) {
   for (std::size_t i = 0; i < readers_.size(); ++i) {
     if (((lanes >> i) & 1U) == 0) continue;
     (void)readers_[i]->post<stored_readers>(
-        [news](stored_readers& table) { table.pushed(news, lane::current()->now()); },
-        news.cost_bytes(), post_kind::data);
+        [message](stored_readers& table) { table.on_push(message, lane::current()->now()); },
+        message.cost_bytes(), post_kind::data);
   }
 }
 
-void stored_history::compared(std::uint64_t lanes, const std::string& room,
-                              const room_history::position& newest) {
+void stored_history::on_compared(std::uint64_t lanes, const std::string& room,
+                                 const room_history::position& newest) {
   for (std::size_t i = 0; i < readers_.size(); ++i) {
     if (((lanes >> i) & 1U) == 0) continue;
     (void)readers_[i]->post<stored_readers>([room, newest](stored_readers& table) {
-      table.compared(room, newest, lane::current()->now());
+      table.on_compared(room, newest, lane::current()->now());
     });
   }
 }
@@ -82,51 +83,53 @@ template <class Work, class Done>
 void stored_history::query(Work work, Done done) {
   auto result = std::make_shared<std::invoke_result_t<Work&, storage::session&>>();
   auto finish = [this, self = shared_from_this(), result,
-                 done](std::optional<storage::fault> failed) {
+                 done](std::optional<storage::fault> fault) {
     if (has_ended_calls_) return;
-    done(std::move(*result), failed);
+    done(std::move(*result), fault);
     request_turn();
   };
   if (feeds_.has_member_without_store()) return finish(storage::fault::unshared);
-  store_->run(
-      [result, work = std::move(work)](storage::session& in) mutable { *result = work(in); },
-      std::move(finish));
+  store_->run([result, work = std::move(work)](
+                  storage::session& session) mutable { *result = work(session); },
+              std::move(finish));
 }
 
-void stored_history::write(std::vector<storage::log_write> all) {
-  query([this, all = std::move(all)](storage::session& in) { return in.write(how_.nsp, all); },
-        [this](auto receipts, auto failed) {
-          if (failed) return calls_.fail_write(*failed, service_lane().now());
-          const auto news = calls_.end_write(std::move(receipts), service_lane().now());
-          for (const auto& one : news) feeds_.publish(one);
+void stored_history::write(std::vector<storage::log_write> writes) {
+  query([this, writes = std::move(writes)](
+            storage::session& session) { return session.write(options_.nsp, writes); },
+        [this](auto receipts, auto fault) {
+          if (fault) return calls_.fail_write(*fault, service_lane().now());
+          const auto pushes = calls_.end_write(std::move(receipts), service_lane().now());
+          for (const auto& push : pushes) feeds_.publish(push);
           const std::lock_guard lock(mutex_);
-          for (const auto& one : news) status_.stored.published += one.row.content.empty() ? 0 : 1;
+          for (const auto& push : pushes)
+            status_.stored.published += push.row.content.empty() ? 0 : 1;
         });
 }
 
 // Readers have joined by this node's clock, and entries have the times of the database.
-void stored_history::read(std::vector<storage::log_range> all) {
+void stored_history::read(std::vector<storage::log_range> ranges) {
   query(
-      [this, all = std::move(all)](storage::session& in) mutable {
+      [this, ranges = std::move(ranges)](storage::session& session) mutable {
         const auto lead = static_cast<std::uint64_t>(store_->sessions.status().clock_lead);
-        for (auto& one : all) one.anchor_time += one.anchor_time == 0 ? 0 : lead;
-        return in.read(how_.nsp, all);
+        for (auto& range : ranges) range.anchor_time += range.anchor_time == 0 ? 0 : lead;
+        return session.read(options_.nsp, ranges);
       },
-      [this](auto parts, auto failed) {
-        failed ? calls_.fail_read(*failed, service_lane().now())
-               : calls_.end_read(std::move(parts));
+      [this](auto parts, auto fault) {
+        fault ? calls_.fail_read(*fault, service_lane().now()) : calls_.end_read(std::move(parts));
       });
 }
 
 std::optional<std::string> stored_history::remove_old(storage::session& session,
                                                       const std::string& after) const {
-  auto rooms = session.rooms(how_.nsp, after, room_history::removal_rooms_max);
+  auto rooms = session.rooms(options_.nsp, after, room_history::removal_rooms_max);
   auto next = rooms.size() < room_history::removal_rooms_max ? std::nullopt
                                                              : std::optional(rooms.back().room);
   // A pattern that is missing from the options must not cost its rooms their entries.
-  std::erase_if(rooms, [this](const auto& summary) { return !has_history(how_, summary.room); });
-  const auto due = room_history::removals_for(rooms, rules_);
-  return !due.empty() && session.remove(how_.nsp, due) ? after : next;
+  std::erase_if(rooms,
+                [this](const auto& summary) { return !has_history(options_, summary.room); });
+  const auto removals = room_history::removals_for(rooms, rules_);
+  return !removals.empty() && session.remove(options_.nsp, removals) ? after : next;
 }
 
 void stored_history::maintain() {
@@ -137,16 +140,16 @@ void stored_history::maintain() {
   query(
       [this, after = removed_up_to_, removes = is_first_node_,
        log = service_lane().log()](storage::session& session) {
-        for (const std::string& warning : rules_.compare(session.rules(how_.nsp)))
+        for (const std::string& warning : rules_.compare(session.rules(options_.nsp)))
           log.warn("history: {}", warning);
         if (const auto rows = rules_.unrecorded(); !rows.empty())
-          session.record_rules(how_.nsp, rows);
+          session.record_rules(options_.nsp, rows);
         rules_.set_recorded();
         return removes ? remove_old(session, after) : std::nullopt;
       },
-      [this](const std::optional<std::string>& next, auto failed) {
-        if (!failed) removed_up_to_ = next.value_or("");
-        const bool may_retry = failed == storage::fault::unreachable;
+      [this](const std::optional<std::string>& next, auto fault) {
+        if (!fault) removed_up_to_ = next.value_or("");
+        const bool may_retry = fault == storage::fault::unreachable;
         maintain_at_ = service_lane().now() + (may_retry ? retry_pause
                                                : next    ? batch_pause
                                                          : pass_pause);
@@ -156,10 +159,11 @@ void stored_history::maintain() {
 time_point stored_history::turn(time_point now) {
   const time_point calls_wake = calls_.tick(now);
   if (!knows_members_) return calls_wake;
-  if (auto all = calls_.begin_write(now); !all.empty()) write(std::move(all));
-  if (auto all = calls_.begin_read(now); !all.empty()) read(std::move(all));
-  if (auto all = feeds_.begin_compare(now); !all.empty()) {
-    query([this, all = std::move(all)](storage::session& in) { return in.read(how_.nsp, all); },
+  if (auto writes = calls_.begin_write(now); !writes.empty()) write(std::move(writes));
+  if (auto ranges = calls_.begin_read(now); !ranges.empty()) read(std::move(ranges));
+  if (auto ranges = feeds_.begin_compare(now); !ranges.empty()) {
+    query([this, ranges = std::move(ranges)](
+              storage::session& session) { return session.read(options_.nsp, ranges); },
           [this](const auto& parts, auto) { feeds_.end_compare(parts); });
   }
   if (now >= maintain_at_) maintain();

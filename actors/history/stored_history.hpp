@@ -18,39 +18,39 @@ namespace gossamer::detail {
 class stored_history final : public history_driver, private room_history::stored_feeds::driver {
  public:
   /// `nodes` may be null.
-  stored_history(history_options how, std::shared_ptr<store_service> store, lane_group& lanes,
+  stored_history(history_options options, std::shared_ptr<store_service> store, lane_group& lanes,
                  std::shared_ptr<cluster::service_channel> nodes);
 
  private:
-  void begin_call(room_history::request what, room_history::reply_handler done) override;
-  void begin_fetch(const room_history::request& what) override;
-  void unwatch(const room_history::unwatch& what) override { feeds_.end_watch(what); }
+  void begin_call(room_history::request request, room_history::reply_handler done) override;
+  void begin_fetch(const room_history::request& request) override;
+  void unwatch(const room_history::unwatch& message) override { feeds_.end_watch(message); }
   void end_calls() override;
 
   time_point turn(time_point now) override;
-  void on_roster(const cluster::roster& now) override;
-  void on_message(const node_id& from, bytes message) override {
-    feeds_.receive(from, message.view());
+  void on_roster(const cluster::roster& members) override;
+  void on_message(const node_id& sender, bytes message) override {
+    feeds_.receive(sender, message.view());
   }
-  void on_lost(const node_id& who) override;
+  void on_lost(const node_id& peer_id) override;
   [[nodiscard]] std::string_view variant_suffix() const override { return store_suffix; }
   [[nodiscard]] bool has_left() const override { return !calls_.has_writes(); }
 
-  void send(const node_id& to, bytes encoded) override {
-    service_driver::send(to, std::move(encoded));
+  void send(const node_id& target, bytes encoded) override {
+    service_driver::send(target, std::move(encoded));
   }
   [[nodiscard]] std::vector<node_id> nodes_with(const std::string& room) override {
-    return nodes_with_room(how_.nsp, room);
+    return nodes_with_room(options_.nsp, room);
   }
-  void deliver(std::uint64_t lanes, const room_history::stored_push& news) override;
-  void compared(std::uint64_t lanes, const std::string& room,
-                const room_history::position& newest) override;
+  void deliver(std::uint64_t lanes, const room_history::stored_push& message) override;
+  void on_compared(std::uint64_t lanes, const std::string& room,
+                   const room_history::position& newest) override;
 
   /// Runs `work(session)` on a thread of the store, and then `done(result, fault)` and a turn here.
   template <class Work, class Done>
   void query(Work work, Done done);
-  void write(std::vector<storage::log_write> all);
-  void read(std::vector<storage::log_range> all);
+  void write(std::vector<storage::log_write> writes);
+  void read(std::vector<storage::log_range> ranges);
   /// Compares the rules with the store, and on the first node deletes one batch of old entries.
   void maintain();
   /// Returns the room after which the next batch begins, or nothing after the last room.

@@ -20,23 +20,23 @@ bool is_presence_name(std::string_view text) {
 
 std::size_t cost_of(const std::vector<present_user>& users) {
   std::size_t sum = 0;
-  for (const auto& one : users) sum += sizeof(one) + one.user.size() + one.info_json.size();
+  for (const auto& user : users) sum += sizeof(user) + user.user.size() + user.info_json.size();
   return sum;
 }
 
 std::size_t cost_of(const std::vector<presence_change>& changes) {
   std::size_t sum = delivery_cost;
-  for (const auto& one : changes) {
-    sum += sizeof(one) + cost_of(one.joined) + cost_of(one.updated) +
-           one.left.size() * sizeof(std::string);
+  for (const auto& room_change : changes) {
+    sum += sizeof(room_change) + cost_of(room_change.joined) + cost_of(room_change.updated) +
+           room_change.left.size() * sizeof(std::string);
   }
   return sum;
 }
 
 std::size_t cost_of(const presence_publication& publication) {
   std::size_t sum = cost_of(publication.diffs);
-  for (const auto& one : publication.lists) sum += cost_of(one.users);
-  for (const auto& one : publication.renewed_lists) sum += cost_of(one.users);
+  for (const auto& list : publication.lists) sum += cost_of(list.users);
+  for (const auto& list : publication.renewed_lists) sum += cost_of(list.users);
   return sum;
 }
 
@@ -54,10 +54,10 @@ presence_driver::presence_driver(std::string name, milliseconds linger,
 }
 
 void presence_driver::close() {
-  std::vector<change_handler> ended;  // after the lock
+  std::vector<change_handler> old_handlers;  // after the lock
   const std::lock_guard lock(mutex_);
   is_closed_ = true;
-  ended.swap(handlers_);
+  old_handlers.swap(handlers_);
   end_turns();
 }
 
@@ -80,53 +80,55 @@ void presence_driver::change(Step step) {
   if (!is_closed_) request_turn();
 }
 
-presence_driver::lane_part& presence_driver::part_of(const socket_ref& who) {
-  return parts_.at(static_cast<std::size_t>(who.home));
+presence_driver::lane_part& presence_driver::part_of(const socket_ref& socket_handle) {
+  return parts_.at(static_cast<std::size_t>(socket_handle.home));
 }
 
-presence_driver::socket_rooms* presence_driver::enter(const socket_ref& who) {
-  const auto* const socket = on_lane(who);
+presence_driver::socket_rooms* presence_driver::enter(const socket_ref& socket_handle) {
+  const auto* const socket = on_lane(socket_handle);
   if (socket == nullptr || socket->state != socket_state::connected) return nullptr;
-  const auto [at, is_new] = part_of(who).sockets.try_emplace(who.slot);
-  if (!is_new) return &at->second;
-  on_disconnect(who, [this, self = shared_from_this()](const socket_ref& gone, disconnect_reason) {
-    const auto rooms = part_of(gone).sockets.extract(gone.slot);
-    for (const auto& [room, user] : rooms.mapped()) end_entry(gone, room, user);
+  const auto [entry, is_new] = part_of(socket_handle).sockets.try_emplace(socket_handle.slot);
+  if (!is_new) return &entry->second;
+  on_disconnect(socket_handle, [this, self = shared_from_this()](const socket_ref& closed_socket,
+                                                                 disconnect_reason) {
+    const auto rooms = part_of(closed_socket).sockets.extract(closed_socket.slot);
+    for (const auto& [room, user] : rooms.mapped()) end_entry(closed_socket, room, user);
   });
-  return &at->second;
+  return &entry->second;
 }
 
-void presence_driver::end_entry(const socket_ref& who, const std::string& room,
+void presence_driver::end_entry(const socket_ref& socket_handle, const std::string& room,
                                 const std::string& user) {
-  auto& part = part_of(who);
-  part.subscribers.remove(who, room);
+  auto& part = part_of(socket_handle);
+  part.subscribers.remove(socket_handle, room);
   if (!user.empty()) change([&] { core_.remove_socket({room, user}, part.home->now()); });
 }
 
-error_code presence_driver::track(const socket_ref& who, std::string_view room,
+error_code presence_driver::track(const socket_ref& socket_handle, std::string_view room,
                                   std::string_view user, std::string_view info) {
   if (!is_presence_name(room) || !is_presence_name(user)) return errc::bad_arguments;
   if (info.size() > presence_info_bytes_max) return errc::message_too_large;
-  auto* const rooms = enter(who);
+  auto* const rooms = enter(socket_handle);
   if (rooms == nullptr) return errc::disconnected;
   const std::string name(room);
-  const std::string before = std::exchange((*rooms)[name], std::string(user));
-  if (before == user) return {};
+  const std::string old_user = std::exchange((*rooms)[name], std::string(user));
+  if (old_user == user) return {};
   change([&] {
-    if (!before.empty()) core_.remove_socket({name, before}, part_of(who).home->now());
+    if (!old_user.empty())
+      core_.remove_socket({name, old_user}, part_of(socket_handle).home->now());
     core_.add_socket({name, std::string(user)}, bytes(info));
   });
   return {};
 }
 
-error_code presence_driver::update(const socket_ref& who, std::string_view room,
+error_code presence_driver::update(const socket_ref& socket_handle, std::string_view room,
                                    std::string_view info) {
   if (info.size() > presence_info_bytes_max) return errc::message_too_large;
-  const auto* const rooms = enter(who);
+  const auto* const rooms = enter(socket_handle);
   if (rooms == nullptr) return errc::disconnected;
-  const auto found = rooms->find(room);
-  if (found == rooms->end() || found->second.empty()) return errc::bad_arguments;
-  change([&] { core_.set_info({found->first, found->second}, bytes(info)); });
+  const auto entry = rooms->find(room);
+  if (entry == rooms->end() || entry->second.empty()) return errc::bad_arguments;
+  change([&] { core_.set_info({entry->first, entry->second}, bytes(info)); });
   return {};
 }
 
@@ -142,22 +144,22 @@ presence_subscribers::list_request presence_driver::list_request() {
   };
 }
 
-error_code presence_driver::subscribe(const socket_ref& who, std::string_view room) {
+error_code presence_driver::subscribe(const socket_ref& socket_handle, std::string_view room) {
   if (!is_presence_name(room)) return errc::bad_arguments;
-  auto* const rooms = enter(who);
+  auto* const rooms = enter(socket_handle);
   if (rooms == nullptr) return errc::disconnected;
   rooms->try_emplace(std::string(room));
-  part_of(who).subscribers.add(who, room, list_request());
+  part_of(socket_handle).subscribers.add(socket_handle, room, list_request());
   return {};
 }
 
-void presence_driver::leave(const socket_ref& who, std::string_view room) {
-  if (on_lane(who) == nullptr) return;
-  auto& sockets = part_of(who).sockets;
-  const auto rooms = sockets.find(who.slot);
+void presence_driver::leave(const socket_ref& socket_handle, std::string_view room) {
+  if (on_lane(socket_handle) == nullptr) return;
+  auto& sockets = part_of(socket_handle).sockets;
+  const auto rooms = sockets.find(socket_handle.slot);
   if (rooms == sockets.end()) return;
-  const auto gone = rooms->second.extract(std::string(room));
-  if (!gone.empty()) end_entry(who, gone.key(), gone.mapped());
+  const auto entry = rooms->second.extract(std::string(room));
+  if (!entry.empty()) end_entry(socket_handle, entry.key(), entry.mapped());
 }
 
 // -- the service lane -----------------------------------------------------------------------------
@@ -166,34 +168,34 @@ time_point presence_driver::turn(time_point now) {
   std::unique_lock lock(mutex_);
   if (is_closed_) return time_point::max();
   if (limiter_.wake() <= now) core_.want_publication();
-  auto orders = core_.tick(now);
-  const auto publication = orders.published ? publication_of(*orders.published, now) : nullptr;
+  auto effects = core_.tick(now);
+  const auto publication = effects.published ? publication_of(*effects.published, now) : nullptr;
   // A publication that the limiter has asked for is part of the tracker's time.
   const time_point due =
       limiter_.wake() <= now ? core_.wake() : std::min(core_.wake(), limiter_.wake());
   lock.unlock();
-  for (const auto& [to, message] : orders.messages) send(to, encode(message));
+  for (const auto& [target, message] : effects.messages) send(target, encode(message));
   if (publication != nullptr) {
     publish(publication);
-    call_handlers(std::move(*orders.published));
+    call_handlers(std::move(*effects.published));
   }
   return due;
 }
 
 std::shared_ptr<const presence_publication> presence_driver::publication_of(
     const std::vector<presence_change>& changes, time_point now) {
-  auto made = std::make_shared<presence_publication>();
-  made->number = ++last_publication_;
+  auto publication = std::make_shared<presence_publication>();
+  publication->number = ++last_publication_;
   auto [diffs, rooms_to_list] = limiter_.pass(changes, now);
-  made->diffs = std::move(diffs);
+  publication->diffs = std::move(diffs);
   for (const auto& room : rooms_to_list) {
-    made->renewed_lists.push_back(core_.users().list(room, snapshot_users_max_));
+    publication->renewed_lists.push_back(core_.users().list(room, snapshot_users_max_));
   }
   for (const auto& room : std::exchange(wanted_lists_, {})) {
-    made->lists.push_back(core_.users().list(room, snapshot_users_max_));
+    publication->lists.push_back(core_.users().list(room, snapshot_users_max_));
   }
-  made->size_bytes = cost_of(*made);
-  return made;
+  publication->size_bytes = cost_of(*publication);
+  return publication;
 }
 
 void presence_driver::publish(const std::shared_ptr<const presence_publication>& publication) {
@@ -228,10 +230,10 @@ void presence_driver::call_handlers(std::vector<presence_change> changes) {
   if (changes.empty() || handlers().empty()) return;
   const std::size_t cost = cost_of(changes);
   (void)parts_.front().home->post(
-      [self = shared_from_this(), handlers, changes = std::move(changes)](lane& here) {
-        const callback_scope scope(here);
+      [self = shared_from_this(), handlers, changes = std::move(changes)](lane& current_lane) {
+        const callback_scope scope(current_lane);
         for (const auto& handler : handlers()) {
-          for (const auto& one : changes) handler(one);
+          for (const auto& room_change : changes) handler(room_change);
         }
       },
       cost);
@@ -241,14 +243,14 @@ void presence_driver::on_roster(const cluster::roster& members) {
   change([&] { core_.set_roster(members, service_lane().now()); });
 }
 
-void presence_driver::on_message(const node_id& from, bytes message) {
-  auto read = room_presence::decode_presence_message(message.view());
+void presence_driver::on_message(const node_id& sender, bytes message) {
+  auto decoded = room_presence::decode_presence_message(message.view());
   // One turn follows all messages that have come together, because it looks at each peer.
-  if (read) change([&] { core_.receive(from, std::move(*read), service_lane().now()); });
+  if (decoded) change([&] { core_.receive(sender, std::move(*decoded), service_lane().now()); });
 }
 
-void presence_driver::on_lost(const node_id& who) {
-  change([&] { core_.lost(who); });
+void presence_driver::on_lost(const node_id& peer_id) {
+  change([&] { core_.lost(peer_id); });
 }
 
 }  // namespace gossamer::detail

@@ -38,11 +38,11 @@ class presence_driver final : public node::service_driver {
   [[nodiscard]] const std::string& name() const { return name_; }
 
   // <gossamer/presence.hpp> describes these.
-  error_code track(const socket_ref& who, std::string_view room, std::string_view user,
+  error_code track(const socket_ref& socket_handle, std::string_view room, std::string_view user,
                    std::string_view info);
-  error_code update(const socket_ref& who, std::string_view room, std::string_view info);
-  error_code subscribe(const socket_ref& who, std::string_view room);
-  void leave(const socket_ref& who, std::string_view room);
+  error_code update(const socket_ref& socket_handle, std::string_view room, std::string_view info);
+  error_code subscribe(const socket_ref& socket_handle, std::string_view room);
+  void leave(const socket_ref& socket_handle, std::string_view room);
   [[nodiscard]] presence_list list(std::string_view room, std::size_t limit) const;
   void add_handler(change_handler handler);
 
@@ -55,10 +55,10 @@ class presence_driver final : public node::service_driver {
     presence_subscribers subscribers{};
   };
 
-  [[nodiscard]] lane_part& part_of(const socket_ref& who);
+  [[nodiscard]] lane_part& part_of(const socket_ref& socket_handle);
   /// Null unless the socket is connected.
-  [[nodiscard]] socket_rooms* enter(const socket_ref& who);
-  void end_entry(const socket_ref& who, const std::string& room, const std::string& user);
+  [[nodiscard]] socket_rooms* enter(const socket_ref& socket_handle);
+  void end_entry(const socket_ref& socket_handle, const std::string& room, const std::string& user);
   /// Calls `step()` under the mutex, and has the service lane follow up.
   template <class Step>
   void change(Step step);
@@ -74,8 +74,8 @@ class presence_driver final : public node::service_driver {
   void publish(const std::shared_ptr<const presence_publication>& publication);
   void call_handlers(std::vector<presence_change> changes);
   void on_roster(const cluster::roster& now) override;
-  void on_message(const node_id& from, bytes message) override;
-  void on_lost(const node_id& who) override;
+  void on_message(const node_id& sender, bytes message) override;
+  void on_lost(const node_id& peer_id) override;
   [[nodiscard]] bool is_paced() const override { return true; }
 
   const std::string name_;

@@ -7,17 +7,18 @@
 
 namespace gossamer::detail {
 
-void presence_subscribers::add(const socket_ref& who, std::string_view room,
-                               const list_request& ask) {
-  const auto [at, is_new] = rooms_[std::string(room)].try_emplace(who.slot, subscriber{who});
-  if (is_new) at->second.first = ask(room);
+void presence_subscribers::add(const socket_ref& socket_handle, std::string_view room,
+                               const list_request& request_list) {
+  const auto [entry, is_new] =
+      rooms_[std::string(room)].try_emplace(socket_handle.slot, subscriber{socket_handle});
+  if (is_new) entry->second.first_publication = request_list(room);
 }
 
-void presence_subscribers::remove(const socket_ref& who, std::string_view room) {
-  const auto found = rooms_.find(room);
-  if (found == rooms_.end()) return;
-  found->second.erase(who.slot);
-  if (found->second.empty()) rooms_.erase(found);
+void presence_subscribers::remove(const socket_ref& socket_handle, std::string_view room) {
+  const auto room_entry = rooms_.find(room);
+  if (room_entry == rooms_.end()) return;
+  room_entry->second.erase(socket_handle.slot);
+  if (room_entry->second.empty()) rooms_.erase(room_entry);
 }
 
 bool presence_subscribers::push(std::shared_ptr<const presence_publication> publication) {
@@ -29,59 +30,64 @@ bool presence_subscribers::push(std::shared_ptr<const presence_publication> publ
 std::vector<presence_subscribers::subscriber> presence_subscribers::receivers_of(
     std::string_view room, std::uint64_t number, bool are_new) const {
   std::vector<subscriber> receivers;
-  const auto found = rooms_.find(room);
-  if (found == rooms_.end()) return receivers;
-  for (const auto& [slot, one] : found->second) {
-    if (are_new ? one.first == number : one.first < number) receivers.push_back(one);
+  const auto room_entry = rooms_.find(room);
+  if (room_entry == rooms_.end()) return receivers;
+  for (const auto& [slot, member] : room_entry->second) {
+    if (are_new ? member.first_publication == number : member.first_publication < number)
+      receivers.push_back(member);
   }
   return receivers;
 }
 
 std::optional<presence_subscribers::outgoing_event> presence_subscribers::event_of(
-    const presence_publication& of, std::size_t index) const {
+    const presence_publication& publication, std::size_t index) const {
   const auto list_event = [&](const presence_list& list, bool are_new) {
-    outgoing_event made{list.room, "gossamer:presence",
-                        receivers_of(list.room, of.number, are_new)};
-    if (!made.receivers.empty()) made.json = json_of(list);
-    return made;
+    outgoing_event event{list.room, "gossamer:presence",
+                         receivers_of(list.room, publication.number, are_new)};
+    if (!event.receivers.empty()) event.json = json_of(list);
+    return event;
   };
-  if (index < of.diffs.size()) {
-    const presence_change& diff = of.diffs[index];
-    outgoing_event made{diff.room, "gossamer:presence_diff",
-                        receivers_of(diff.room, of.number, false)};
-    if (!made.receivers.empty()) made.json = json_with_updates(diff);
-    return made;
+  if (index < publication.diffs.size()) {
+    const presence_change& diff = publication.diffs[index];
+    outgoing_event event{diff.room, "gossamer:presence_diff",
+                         receivers_of(diff.room, publication.number, false)};
+    if (!event.receivers.empty()) event.json = json_with_updates(diff);
+    return event;
   }
-  index -= of.diffs.size();
-  if (index < of.renewed_lists.size()) return list_event(of.renewed_lists[index], false);
-  index -= of.renewed_lists.size();
-  if (index < of.lists.size()) return list_event(of.lists[index], true);
+  index -= publication.diffs.size();
+  if (index < publication.renewed_lists.size())
+    return list_event(publication.renewed_lists[index], false);
+  index -= publication.renewed_lists.size();
+  if (index < publication.lists.size()) return list_event(publication.lists[index], true);
   return std::nullopt;
 }
 
 void presence_subscribers::send_next(outgoing_event& event) const {
-  const auto& [who, first] = event.receivers[event.next++];
+  const auto& [socket_handle, first_publication] = event.receivers[event.next++];
   // The socket may have left since an earlier slice, or in a handler of outgoing events.
   const auto room = rooms_.find(event.room);
   if (room == rooms_.end()) return;
-  const auto still = room->second.find(who.slot);
-  if (still == room->second.end() || still->second.first != first) return;
-  if (std::exchange(event.encoded_for, who.in()) != who.in()) {
+  const auto entry = room->second.find(socket_handle.slot);
+  if (entry == room->second.end() || entry->second.first_publication != first_publication) return;
+  if (std::exchange(event.encoded_for, socket_handle.in()) != socket_handle.in()) {
     event.frames = {};
-    auto made = encode_event(who.in(), std::nullopt, event.name, args_view(event.json, 1));
-    if (made) event.frames = std::move(*made);
+    auto frames =
+        encode_event(socket_handle.in(), std::nullopt, event.name, args_view(event.json, 1));
+    if (frames) event.frames = std::move(*frames);
   }
-  const nsp_use in(who);
-  auto* const socket = in && !event.frames.empty() ? who.nsp->server().find(who) : nullptr;
+  const nsp_use pinned_nsp(socket_handle);
+  auto* const socket = pinned_nsp && !event.frames.empty()
+                           ? socket_handle.nsp->server().find(socket_handle)
+                           : nullptr;
   if (socket == nullptr) return;
-  lane_event unstored(nullptr, socket->nsp, who.home, event.frames, 0);
-  (void)send_now(*socket, unstored, false);
+  lane_event unstored_event(nullptr, socket->nsp, socket_handle.home, event.frames, 0);
+  (void)send_now(*socket, unstored_event, false);
 }
 
-void presence_subscribers::ask_for_all_lists(const list_request& ask) {
+void presence_subscribers::ask_for_all_lists(const list_request& request_list) {
   for (auto& [room, sockets] : rooms_) {
-    const std::uint64_t next = ask(room);
-    for (auto& [slot, one] : sockets) one.first = next;
+    const std::uint64_t next = request_list(room);
+    for (auto& [slot, member] : sockets) member.first_publication = next;
   }
 }
 
@@ -91,7 +97,7 @@ bool presence_subscribers::is_backlogged() const {
          waiting_bytes_ - waiting_.front()->size_bytes > waiting_bytes_max;
 }
 
-bool presence_subscribers::send_slice(const list_request& ask) {
+bool presence_subscribers::send_slice(const list_request& request_list) {
   std::size_t count = 0;
   while (!waiting_.empty() && (count < events_per_slice || is_backlogged())) {
     if (current_ && current_->next < current_->receivers.size()) {
@@ -99,14 +105,14 @@ bool presence_subscribers::send_slice(const list_request& ask) {
       send_next(*current_);
       continue;
     }
-    const presence_publication& first = *waiting_.front();
-    const bool follows = first.number == last_ + 1;
-    if (!follows) ask_for_all_lists(ask);
-    current_ = follows ? event_of(first, next_index_++) : std::nullopt;
+    const presence_publication& publication = *waiting_.front();
+    const bool is_next = publication.number == last_ + 1;
+    if (!is_next) ask_for_all_lists(request_list);
+    current_ = is_next ? event_of(publication, next_index_++) : std::nullopt;
     if (current_) continue;
-    last_ = first.number;
+    last_ = publication.number;
     next_index_ = 0;
-    waiting_bytes_ -= first.size_bytes;
+    waiting_bytes_ -= publication.size_bytes;
     waiting_.pop_front();
   }
   return !waiting_.empty();

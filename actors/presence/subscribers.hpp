@@ -48,18 +48,19 @@ class presence_subscribers {
   using list_request = std::function<std::uint64_t(std::string_view room)>;
 
   /// Does nothing for a socket that has subscribed.
-  void add(const socket_ref& who, std::string_view room, const list_request& ask);
-  void remove(const socket_ref& who, std::string_view room);
+  void add(const socket_ref& socket_handle, std::string_view room,
+           const list_request& request_list);
+  void remove(const socket_ref& socket_handle, std::string_view room);
   /// True if no other publication waits. The caller then begins to call `send_slice`.
   [[nodiscard]] bool push(std::shared_ptr<const presence_publication> publication);
   /// True if another call must follow, in a later turn. If a publication is missing, all sockets
   /// get their lists again. Call it in a callback scope.
-  [[nodiscard]] bool send_slice(const list_request& ask);
+  [[nodiscard]] bool send_slice(const list_request& request_list);
 
  private:
   struct subscriber {
-    socket_ref who;
-    std::uint64_t first = 0;  // publication
+    socket_ref socket_handle;
+    std::uint64_t first_publication = 0;  // publication
   };
   /// A difference or a list, on its way to the subscribers of one room.
   struct outgoing_event {
@@ -76,10 +77,10 @@ class presence_subscribers {
   [[nodiscard]] std::vector<subscriber> receivers_of(std::string_view room, std::uint64_t number,
                                                      bool are_new) const;
   /// The event with this index in the publication, or nothing after the last one.
-  [[nodiscard]] std::optional<outgoing_event> event_of(const presence_publication& of,
+  [[nodiscard]] std::optional<outgoing_event> event_of(const presence_publication& publication,
                                                        std::size_t index) const;
   void send_next(outgoing_event& event) const;
-  void ask_for_all_lists(const list_request& ask);
+  void ask_for_all_lists(const list_request& request_list);
   [[nodiscard]] bool is_backlogged() const;
 
   std::map<std::string, std::unordered_map<std::uint32_t, subscriber>, std::less<>> rooms_;

@@ -14,19 +14,20 @@ void add_store_hooks(entity_definition& type, const std::shared_ptr<store_servic
   const auto save = [store, name](const std::string& key, std::uint64_t fence,
                                   const storage::entity_row& row) {
     bool is_saved = false;
-    store->sessions.use([&](storage::session& in) { is_saved = in.save(name, key, fence, row); });
+    store->sessions.use(
+        [&](storage::session& session) { is_saved = session.save(name, key, fence, row); });
     return is_saved;
   };
   type.stores_timers = true;
-  type.load = [store, name, make = type.make, read = type.read](
+  type.load = [store, name, make = type.make, read_state = type.read](
                   const std::string& key, std::uint64_t fence, std::string& timers) {
     if (key.size() > storage::name_bytes_max)
       throw std::runtime_error("the store takes keys of at most 1024 bytes");
     storage::entity_row row;
-    store->sessions.use([&](storage::session& in) { row = in.load(name, key, fence); });
+    store->sessions.use([&](storage::session& session) { row = session.load(name, key, fence); });
     timers = row.timers;
     if (row.json.empty()) return make();
-    auto state = read(row.json.view(), row.attachments);
+    auto state = read_state(row.json.view(), row.attachments);
     if (!state)
       throw std::runtime_error("new members of its state must be std::optional: " +
                                state.error().message());
@@ -45,7 +46,8 @@ void add_store_hooks(entity_definition& type, const std::shared_ptr<store_servic
   type.limits.due_keys = [store, name](std::int64_t until_ms) {
     std::vector<std::string> keys;
     if (store->sessions.status().is_up && store->obstacle() == nullptr)
-      store->sessions.use([&](storage::session& in) { keys = in.due_keys(name, until_ms); });
+      store->sessions.use(
+          [&](storage::session& session) { keys = session.due_keys(name, until_ms); });
     return keys;
   };
 }

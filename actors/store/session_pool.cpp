@@ -12,7 +12,7 @@ bool is_outage(storage::fault kind) {
 
 }  // namespace
 
-void session_pool::use(const work& what) {
+void session_pool::use(const work& action) {
   // A start, or the loss of a single connection, should fail no call.
   constexpr seconds patience{2};
   std::unique_lock lock(mutex_);
@@ -23,7 +23,7 @@ void session_pool::use(const work& what) {
     throw storage::error(storage::fault::unreachable,
                          "this node has not joined a cluster with this store");
   lock.unlock();
-  run(what);
+  run(action);
 }
 
 session_pool::session_ptr session_pool::acquire() {
@@ -65,7 +65,7 @@ void session_pool::release(session_ptr session) {
   changed_.notify_all();
 }
 
-void session_pool::run(const work& what) {
+void session_pool::run(const work& action) {
   session_ptr session;
   while ((session = acquire()) != nullptr && !session->is_open()) {
     session.reset();
@@ -73,11 +73,11 @@ void session_pool::run(const work& what) {
   }
   try {
     if (session == nullptr) session = database_->connect();
-    what(*session);
-  } catch (const storage::error& failed) {
+    action(*session);
+  } catch (const storage::error& error) {
     // During an outage each probe logs in anew, because the URL may lead elsewhere by now.
-    if (is_outage(failed.kind) || !status().is_up) session.reset();
-    note(failed);
+    if (is_outage(error.kind) || !status().is_up) session.reset();
+    note_error(error);
     release(std::move(session));
     throw;
   } catch (...) {
@@ -133,32 +133,32 @@ void session_pool::note_refusal(const storage::error& refusal) {
 }
 
 // The other sessions of a database that has gone silent would each take a timeout to fail.
-void session_pool::note(const storage::error& failed) {
+void session_pool::note_error(const storage::error& error) {
   using storage::fault;
   std::unique_lock lock(mutex_);
   ++status_.errors;
   const bool was_up = status_.is_up;
-  const bool is_down = !was_up || is_outage(failed.kind);
+  const bool is_down = !was_up || is_outage(error.kind);
   if (is_down) {
     if (was_up) outage_began_ = clock::now();
     status_.is_up = false;
     ++status_.lost_sessions;
-    outage_ = failed;
-    if (failed.kind == fault::interrupted) outage_->kind = fault::unreachable;
+    outage_ = error;
+    if (error.kind == fault::interrupted) outage_->kind = fault::unreachable;
   }
   lock.unlock();
   if (is_down) shrink_to(0);
-  if (log_limiter_.allows(text_of(failed.kind), clock::now())) log_.warn("{}", failed.what());
+  if (log_limiter_.allows(text_of(error.kind), clock::now())) log_.warn("{}", error.what());
 }
 
 void session_pool::probe() try {
   constexpr std::size_t samples_max = 4;
   constexpr seconds check_interval{10};
   drop_lost_sessions();
-  storage::identity found;
-  run([&](storage::session& in) {
-    found = in.identify();
-    if (found.id != database_->id)
+  storage::identity identity;
+  run([&](storage::session& session) {
+    identity = session.identify();
+    if (identity.id != database_->id)
       throw storage::error(storage::fault::unusable, "the database now has another store");
   });
   log_new_warnings();
@@ -173,13 +173,13 @@ void session_pool::probe() try {
     checked_at_ = {};
   }
   if (clock_leads_.size() == samples_max) clock_leads_.pop_front();
-  clock_leads_.push_back(static_cast<std::int64_t>(found.now - wall_microseconds()));
+  clock_leads_.push_back(static_cast<std::int64_t>(identity.now - wall_microseconds()));
   status_.clock_lead = std::ranges::max(clock_leads_);
   status_.is_up = true;
   changed_.notify_all();
-} catch (const storage::error& failed) {
+} catch (const storage::error& error) {
   const std::lock_guard lock(mutex_);
-  if (std::exchange(status_.is_up, false)) outage_ = storage::error(failed);
+  if (std::exchange(status_.is_up, false)) outage_ = storage::error(error);
 }
 
 void session_pool::set_admitted(bool is_admitted) {

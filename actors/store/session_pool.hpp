@@ -46,7 +46,7 @@ class session_pool {
       : database_(std::move(target)), log_(std::move(log)) {}
 
   /// Errors: throws `storage::error`, and logs it at a bounded rate.
-  void use(const work& what);
+  void use(const work& action);
   /// Finds out whether the database can be used.
   void probe();
   /// The store is that of the cluster, or is not. `use` fails unless it is.
@@ -65,8 +65,8 @@ class session_pool {
   void release(session_ptr session);
   void shrink_to(std::size_t count);
   void drop_lost_sessions();
-  void run(const work& what);
-  void note(const storage::error& failed);
+  void run(const work& action);
+  void note_error(const storage::error& error);
   void log_new_warnings();
   // These run on `connector_`.
   void grow();

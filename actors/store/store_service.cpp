@@ -18,24 +18,24 @@ store_service::store_service(std::shared_ptr<database> target, lane_group& lanes
     obstacle_ = "the node compares its store with that of the cluster";
 }
 
-void store_service::run(session_pool::work what, done_handler done) {
-  (void)threads_.run([this, what = std::move(what), done = std::move(done)]() mutable {
-    std::optional<storage::fault> failed;
+void store_service::run(session_pool::work work, done_handler done) {
+  (void)threads_.run([this, work = std::move(work), done = std::move(done)]() mutable {
+    std::optional<storage::fault> fault;
     try {
-      sessions.use(what);
-    } catch (const storage::error& why) {
-      failed = why.kind;
+      sessions.use(work);
+    } catch (const storage::error& error) {
+      fault = error.kind;
     }
-    (void)service_lane().post([failed, done = std::move(done)] { done(failed); });
+    (void)service_lane().post([fault, done = std::move(done)] { done(fault); });
   });
 }
 
 void store_service::close() {
   end_turns();
   sessions.set_admitted(false);
-  for (blocking_pool* const one : {&threads_, &prober_, &entity_pool})
-    (void)one->close(clock::now());
-  for (blocking_pool* const one : {&threads_, &prober_, &entity_pool}) one->clear();
+  for (blocking_pool* const pool : {&threads_, &prober_, &entity_pool})
+    (void)pool->close(clock::now());
+  for (blocking_pool* const pool : {&threads_, &prober_, &entity_pool}) pool->clear();
   sessions.close();
 }
 
@@ -54,67 +54,67 @@ time_point store_service::turn(time_point now) {
   if (probed_at_ &&
       now >= *probed_at_ + (sessions.status().is_up ? probe_interval : outage_probe_interval))
     probe();
-  if (own_.id == 0 && database_->id != 0) {
-    own_ = {database_->id, wall_microseconds()};
-    told_.clear();
+  if (own_claim_.id == 0 && database_->id != 0) {
+    own_claim_ = {database_->id, wall_microseconds()};
+    informed_peers_.clear();
   }
-  if (own_.id != 0 && roster_.has_joined && !has_given_way_) compare(now);
+  if (own_claim_.id != 0 && roster_.has_joined && !has_given_way_) compare_stores(now);
   for (const auto& peer : roster_.peers) {
-    if (peer.serves() && told_.insert(peer.id).second)
-      send(peer.id, wire::write_fields(has_given_way_ ? storage::store_claim() : own_));
+    if (peer.serves() && informed_peers_.insert(peer.id).second)
+      send(peer.id, wire::write_fields(has_given_way_ ? storage::store_claim() : own_claim_));
   }
   return now + outage_probe_interval;
 }
 
-void store_service::compare(time_point now) {
+void store_service::compare_stores(time_point now) {
   constexpr seconds claim_timeout{3};
-  std::vector<storage::store_claim> all{own_};
+  std::vector<storage::store_claim> claims{own_claim_};
   for (const auto& peer : roster_.peers) {
-    if (const auto found = claims_.find(peer.id); found != claims_.end()) {
-      all.push_back(found->second);
+    if (const auto claim = claims_.find(peer.id); claim != claims_.end()) {
+      claims.push_back(claim->second);
     } else if (peer.serves() || peer.state == cluster::service_state::unknown) {
       if (!awaits_claims_until_) awaits_claims_until_ = now + claim_timeout;
       if (now < *awaits_claims_until_) return;
     }
   }
   awaits_claims_until_.reset();
-  const std::uint64_t chosen = storage::chosen_store(all);
-  if (chosen == own_.id && own_.is_in_use) return;
-  told_.clear();
-  own_.is_in_use = chosen == own_.id;
-  sessions.set_admitted(own_.is_in_use);
-  obstacle_ = own_.is_in_use ? nullptr : "the cluster has another store";
-  if (own_.is_in_use) return log_.info("store id={}", own_.id);
+  const std::uint64_t chosen_id = storage::chosen_store(claims);
+  if (chosen_id == own_claim_.id && own_claim_.is_in_use) return;
+  informed_peers_.clear();
+  own_claim_.is_in_use = chosen_id == own_claim_.id;
+  sessions.set_admitted(own_claim_.is_in_use);
+  obstacle_ = own_claim_.is_in_use ? nullptr : "the cluster has another store";
+  if (own_claim_.is_in_use) return log_.info("store id={}", own_claim_.id);
   has_given_way_ = true;
   log_.error(
       "this node stops, because the cluster has another store: its id is {}, and that of this "
       "node's is {}. "
       "All nodes need the same database, and a SQLite file serves only one host",
-      chosen, own_.id);
+      chosen_id, own_claim_.id);
   stop_server_();
   if (database_->on_other_store) database_->on_other_store();
 }
 
-void store_service::on_roster(const cluster::roster& now) {
-  if (now.self != roster_.self) told_.clear();
-  roster_ = now;
-  const auto has_gone = [&now](const node_id& id) {
-    return now.find(id) == nullptr || !now.find(id)->serves();
+void store_service::on_roster(const cluster::roster& members) {
+  if (members.self != roster_.self) informed_peers_.clear();
+  roster_ = members;
+  const auto has_gone = [&members](const node_id& id) {
+    return members.find(id) == nullptr || !members.find(id)->serves();
   };
-  std::erase_if(told_, has_gone);
-  std::erase_if(claims_, [&](const auto& one) { return has_gone(one.first); });
+  std::erase_if(informed_peers_, has_gone);
+  std::erase_if(claims_, [&](const auto& entry) { return has_gone(entry.first); });
   request_turn();
 }
 
 // A sender that this node has forgotten may have forgotten this node too.
-void store_service::on_message(const node_id& from, bytes message) {
+void store_service::on_message(const node_id& sender, bytes message) {
   const auto claim = wire::read_fields<storage::store_claim>(message.view());
-  if (claim && claims_.insert_or_assign(from, *claim).second) told_.erase(from);
+  if (claim && claims_.insert_or_assign(sender, *claim).second) informed_peers_.erase(sender);
   request_turn();
 }
 
-void store_service::on_lost(const node_id& who) {
-  told_.erase(who);
+void store_service::on_lost(const node_id& peer_id) {
+  informed_peers_.erase(peer_id);
 }
 
 }  // namespace gossamer::detail

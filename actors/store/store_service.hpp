@@ -34,9 +34,9 @@ class store_service final : public node::service_driver {
   blocking_pool entity_pool;
 
   using done_handler = std::function<void(std::optional<storage::fault>)>;
-  /// Runs `what` with a session, and then `done` on the service lane, unless the store has closed.
+  /// Runs `work` with a session, and then `done` on the service lane, unless the store has closed.
   /// Each caller must bound its own calls that are under way.
-  void run(session_pool::work what, done_handler done);
+  void run(session_pool::work work, done_handler done);
   /// Why the server is not ready, or null. An outage is no reason.
   [[nodiscard]] const char* obstacle() const { return obstacle_; }
   /// It waits for the queries that are under way. Runs on: a thread that is not a lane.
@@ -45,10 +45,10 @@ class store_service final : public node::service_driver {
  private:
   // Run on: the service lane.
   time_point turn(time_point now) override;
-  void on_roster(const cluster::roster& now) override;
-  void on_message(const node_id& from, bytes message) override;
-  void on_lost(const node_id& who) override;
-  void compare(time_point now);
+  void on_roster(const cluster::roster& members) override;
+  void on_message(const node_id& sender, bytes message) override;
+  void on_lost(const node_id& peer_id) override;
+  void compare_stores(time_point now);
   void probe();
 
   const std::shared_ptr<database> database_;
@@ -58,9 +58,9 @@ class store_service final : public node::service_driver {
   blocking_pool prober_{1};  // The other threads may all be waiting for its result.
   std::atomic<const char*> obstacle_{nullptr};
   cluster::roster roster_;
-  storage::store_claim own_;
+  storage::store_claim own_claim_;
   std::map<node_id, storage::store_claim> claims_;
-  std::set<node_id> told_;
+  std::set<node_id> informed_peers_;
   std::optional<time_point> awaits_claims_until_;
   bool has_given_way_ = false;
   std::optional<time_point> probed_at_ = time_point();  // empty while a probe is under way

@@ -121,7 +121,7 @@ void key_owners::publish(state next, std::uint64_t new_view) {
   if (new_view == 0 && snapshot->is_agreed == before->is_agreed && snapshot->life == before->life)
     return;
   const auto release = [self = shared(), new_view] {
-    self->agreement_.released(new_view);
+    self->agreement_.on_released(new_view);
     self->check_agreement();
   };
   const auto service = lane::current()->shared_from_this();

@@ -34,17 +34,17 @@ room_history::position checked_position(std::string_view text, std::string_view 
 
 task<outcome<history_receipt>> write_log(detail::history_driver& driver,
                                          room_history::request what) {
-  const bool has_key = what.added.id != 0;
-  if (has_key && what.added.digest == 0) what.added.digest = nonzero_hash("");
+  const bool has_key = what.new_entry.id != 0;
+  if (has_key && what.new_entry.digest == 0) what.new_entry.digest = nonzero_hash("");
   auto result = std::make_shared<early_result<history_receipt>>();
   auto done = [result, has_key, room = what.room](const room_history::reply& answer) {
     if (const auto failed = detail::failure_of(answer.status, answer.cause))
       return result->set(*failed);
     const storage::log_row* const row = answer.page ? &answer.page->rows.front() : nullptr;
     result->set(history_receipt{text_of(row != nullptr ? room_history::position_of(row->id)
-                                                       : answer.found.head.position_at(answer.last),
+                                                       : answer.slice.head.position_at(answer.last),
                                         room),
-                                row != nullptr ? row->number : answer.found.entries.at(0).number,
+                                row != nullptr ? row->number : answer.slice.entries.at(0).number,
                                 has_key && answer.status == room_history::reply_status::repeated});
   };
   driver.call(std::move(what), std::move(done));
@@ -153,8 +153,8 @@ task<outcome<history_receipt>> history_room::append(std::string_view event,
         *detail::failure_of(room_history::reply_status::not_found));
   return write_log(*driver_, {.op = history_op::append,
                               .room = room_,
-                              .added = {0, key_hash_, digest, number_min_, encode(stored)},
-                              .at = replaced,
+                              .new_entry = {0, key_hash_, digest, number_min_, encode(stored)},
+                              .read_position = replaced,
                               .is_deletion = is_deletion_});
 }
 

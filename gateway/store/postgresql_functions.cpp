@@ -18,14 +18,14 @@ std::string column_list(std::string_view types, std::string_view form) {
   return text;
 }
 
-std::string in_plpgsql(const routine& of, const routine_step& step) {
+std::string in_plpgsql(const routine& definition, const routine_step& step) {
   std::string sql = replace_all(replace_all(step.sql, "?", "a"), "now_us()", "now_us");
   sql = step.kind == step_kind::change ? sql + ";"
-        : of.writes ? fmt::format("{} INTO {}; IF FOUND THEN RETURN NEXT; END IF;", sql,
-                                  column_list(of.results, "r{0}"))
-                    : fmt::format("RETURN QUERY SELECT {} FROM ({}) AS step({});",
-                                  column_list(of.results, "c{0}::{1}"), sql,
-                                  column_list(of.results, "c{0}"));
+        : definition.writes ? fmt::format("{} INTO {}; IF FOUND THEN RETURN NEXT; END IF;", sql,
+                                          column_list(definition.results, "r{0}"))
+                            : fmt::format("RETURN QUERY SELECT {} FROM ({}) AS step({});",
+                                          column_list(definition.results, "c{0}::{1}"), sql,
+                                          column_list(definition.results, "c{0}"));
   if (step.kind == step_kind::final_result) sql += " CONTINUE WHEN FOUND;";
   return step.condition == 0 ? sql
                              : fmt::format("IF a{} <> 0 THEN {} END IF;", step.condition, sql);
@@ -75,7 +75,7 @@ constexpr milliseconds room_lock_timeout{250};
 
 // If a locked room has just had an entry, the lock is probably that of another node's commit, and
 // worth the wait. Otherwise a node could lose a busy room to the others time and again.
-std::string skipping_locked_rooms(const routine& called, const std::string& steps) {
+std::string skipping_locked_rooms(const routine& definition, const std::string& steps) {
   return fmt::format(
       R"(IF a3 IS DISTINCT FROM locked_room THEN BEGIN
 PERFORM set_config('lock_timeout', '1', true);
@@ -86,31 +86,31 @@ EXCEPTION WHEN lock_not_available THEN locked_room := a3; END; END IF;
 {}
 )",
       room_lock_timeout.count(), steps,
-      in_plpgsql(called, {step_kind::result, 0, std::string(called.if_locked)}));
+      in_plpgsql(definition, {step_kind::result, 0, std::string(definition.if_locked)}));
 }
 
 // All steps of a stable function see one snapshot. Each query has one right index, but a plan that
 // is made while the tables are small would scan them.
-postgresql_function function_for(const routine& called, on_lock mode) {
+postgresql_function function_for(const routine& definition, on_lock mode) {
   std::string steps;
-  for (const routine_step& step : called.steps) steps += in_plpgsql(called, step) + "\n";
-  if (mode == on_lock::skip_room) steps = skipping_locked_rooms(called, steps);
+  for (const routine_step& step : definition.steps) steps += in_plpgsql(definition, step) + "\n";
+  if (mode == on_lock::skip_room) steps = skipping_locked_rooms(definition, steps);
   const milliseconds timeout = mode == on_lock::wait ? lock_timeout : room_lock_timeout;
-  const std::string parameters = column_list(called.arguments, "${0}");
-  const std::string text =
-      fmt::format(R"(({}) RETURNS TABLE ({}) LANGUAGE plpgsql {}
+  const std::string parameters = column_list(definition.arguments, "${0}");
+  const std::string text = fmt::format(
+      R"(({}) RETURNS TABLE ({}) LANGUAGE plpgsql {}
 SET lock_timeout = {} SET plan_cache_mode = force_generic_plan SET jit = off SET row_security = off
 SET enable_seqscan = off SET enable_bitmapscan = off SET enable_sort = off AS $$
 DECLARE now_us bigint := extract(epoch FROM clock_timestamp()) * 1000000; locked_room bytea; {};
 BEGIN {}{}FOR {} IN SELECT * FROM unnest({}) LOOP
 {}END LOOP; END $$;
 )",
-                  column_list(called.arguments, "{1}[]"), column_list(called.results, "r{0} {1}"),
-                  called.writes ? "VOLATILE" : "STABLE", timeout.count(),
-                  replace_all(column_list(called.arguments, "a{0} {1}"), ",", ";"), preamble,
-                  called.name == "write" && mode != on_lock::skip_room ? plain_writes : "",
-                  column_list(called.arguments, "a{0}"), parameters, steps);
-  const std::string name = fmt::format("{}_{:08x}", called.name, siphash({}, text) >> 32U);
+      column_list(definition.arguments, "{1}[]"), column_list(definition.results, "r{0} {1}"),
+      definition.writes ? "VOLATILE" : "STABLE", timeout.count(),
+      replace_all(column_list(definition.arguments, "a{0} {1}"), ",", ";"), preamble,
+      definition.name == "write" && mode != on_lock::skip_room ? plain_writes : "",
+      column_list(definition.arguments, "a{0}"), parameters, steps);
+  const std::string name = fmt::format("{}_{:08x}", definition.name, siphash({}, text) >> 32U);
   return {name, "CREATE OR REPLACE FUNCTION gossamer." + name + text,
           fmt::format("SELECT * FROM gossamer.{}({})", name, parameters)};
 }
@@ -120,10 +120,10 @@ BEGIN {}{}FOR {} IN SELECT * FROM unnest({}) LOOP
 const function_table& postgresql_functions() {
   static const auto functions = [] {
     function_table table;
-    for (const routine& called : all_routines()) {
+    for (const routine& definition : all_routines()) {
       for (const on_lock mode : {on_lock::wait, on_lock::wait_briefly, on_lock::skip_room}) {
-        if (mode == on_lock::wait || !called.if_locked.empty())
-          table[{called.name, mode}] = function_for(called, mode);
+        if (mode == on_lock::wait || !definition.if_locked.empty())
+          table[{definition.name, mode}] = function_for(definition, mode);
       }
     }
     return table;

@@ -12,15 +12,15 @@ namespace gossamer::storage {
 namespace {
 
 // Only an ERROR of the server itself proves that the transaction has been rolled back.
-error error_in_result(const PGresult* failed) {
-  const auto field = [failed](int code) {
-    const char* const text = PQresultErrorField(failed, code);
+error error_in_result(const PGresult* response) {
+  const auto field = [response](int code) {
+    const char* const text = PQresultErrorField(response, code);
     return std::string(text == nullptr ? "" : text);
   };
   const std::string state = field(PG_DIAG_SQLSTATE);
   // The other fields may quote the content of an entry.
   const std::string details =
-      state.empty() ? in_one_line(PQresultErrorMessage(failed)) : field(PG_DIAG_MESSAGE_PRIMARY);
+      state.empty() ? in_one_line(PQresultErrorMessage(response)) : field(PG_DIAG_MESSAGE_PRIMARY);
   if (field(PG_DIAG_SEVERITY_NONLOCALIZED) != "ERROR" || state.starts_with("08") ||
       state == "40003")
     return {fault::interrupted, details};
@@ -32,28 +32,28 @@ error error_in_result(const PGresult* failed) {
   return {state.starts_with("42") || state == "3F000" ? fault::unusable : fault::rejected, details};
 }
 
-void put_big_endian(std::string& out, std::uint64_t value, unsigned size_bytes) {
-  while (size_bytes-- != 0) out += static_cast<char>(value >> (8 * size_bytes));
+void put_big_endian(std::string& output, std::uint64_t value, unsigned size_bytes) {
+  while (size_bytes-- != 0) output += static_cast<char>(value >> (8 * size_bytes));
 }
 
 /// One column in the binary format of an array.
 std::string array_of_column(std::span<const sql_row> rows, std::size_t column, bool has_numbers) {
   constexpr std::size_t bytea_oid = 17;
   constexpr std::size_t bigint_oid = 20;
-  std::string out;
+  std::string output;
   // The header has the dimensions, flags, the type, the length and the first index.
   for (const std::size_t word :
        std::array<std::size_t, 5>{1, 0, has_numbers ? bigint_oid : bytea_oid, rows.size(), 1})
-    put_big_endian(out, word, 4);
+    put_big_endian(output, word, 4);
   for (const sql_row& row : rows) {
-    put_big_endian(out, has_numbers ? 8 : row[column].data.size(), 4);
+    put_big_endian(output, has_numbers ? 8 : row[column].data.size(), 4);
     if (has_numbers) {
-      put_big_endian(out, row[column].number, 8);
+      put_big_endian(output, row[column].number, 8);
     } else {
-      out += row[column].data.view();
+      output += row[column].data.view();
     }
   }
-  return out;
+  return output;
 }
 
 std::vector<sql_row> rows_in_result(const PGresult* answer, std::string_view types) {
@@ -67,7 +67,8 @@ std::vector<sql_row> rows_in_result(const PGresult* answer, std::string_view typ
                                   static_cast<std::size_t>(PQgetlength(answer, i, column)));
       sql_value& value = row.emplace_back(type == 'b' ? bytes(text) : bytes());
       if (type == 'b') continue;
-      for (const char c : text) value.number = value.number << 8U | static_cast<unsigned char>(c);
+      for (const char byte : text)
+        value.number = value.number << 8U | static_cast<unsigned char>(byte);
     }
   }
   return rows;
@@ -99,10 +100,10 @@ bool postgresql_link::is_open() const {
   return PQtransactionStatus(handle()) == PQTRANS_IDLE && ::poll(&socket, 1, 0) == 0;
 }
 
-std::vector<sql_row> postgresql_link::call(const std::string& statement, const routine& called,
+std::vector<sql_row> postgresql_link::call(const std::string& statement, const routine& definition,
                                            std::span<const sql_row> arguments) {
   std::vector<std::string> arrays;
-  for (const char type : called.arguments)
+  for (const char type : definition.arguments)
     arrays.push_back(array_of_column(arguments, arrays.size(), type == 'i'));
   std::vector<const char*> values;
   std::vector<int> sizes;
@@ -114,7 +115,7 @@ std::vector<sql_row> postgresql_link::call(const std::string& statement, const r
   const query_result answer = finish(
       PQsendQueryParams(handle(), (query_mark + statement).c_str(), static_cast<int>(values.size()),
                         nullptr, values.data(), sizes.data(), binary.data(), 1));
-  return rows_in_result(answer.get(), called.results);
+  return rows_in_result(answer.get(), definition.results);
 }
 
 postgresql_link::text_row postgresql_link::execute(const std::string& statements) {

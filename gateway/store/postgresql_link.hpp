@@ -34,7 +34,7 @@ class postgresql_link {
   /// False if the connection is known to be lost. It does not block.
   [[nodiscard]] bool is_open() const;
   /// Runs one statement that takes an array for each argument of the routine.
-  std::vector<sql_row> call(const std::string& statement, const routine& called,
+  std::vector<sql_row> call(const std::string& statement, const routine& definition,
                             std::span<const sql_row> arguments);
   /// Runs statements, and returns the first row of the last one.
   text_row execute(const std::string& statements);

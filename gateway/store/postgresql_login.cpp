@@ -71,17 +71,17 @@ std::vector<std::string> items_of_list(const std::string& list) {
 std::vector<std::string> addresses_of_host(const std::string& host) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (host.find_first_of("/@") == 0 || ::getaddrinfo(host.c_str(), nullptr, &hints, &found) != 0)
+  addrinfo* results = nullptr;
+  if (host.find_first_of("/@") == 0 || ::getaddrinfo(host.c_str(), nullptr, &hints, &results) != 0)
     return {""};
   std::vector<std::string> addresses;
-  for (const addrinfo* entry = found; entry != nullptr; entry = entry->ai_next) {
+  for (const addrinfo* entry = results; entry != nullptr; entry = entry->ai_next) {
     std::array<char, NI_MAXHOST> text{};
     if (::getnameinfo(entry->ai_addr, entry->ai_addrlen, text.data(), text.size(), nullptr, 0,
                       NI_NUMERICHOST) == 0)
       addresses.emplace_back(text.data());
   }
-  ::freeaddrinfo(found);
+  ::freeaddrinfo(results);
   return addresses;
 }
 

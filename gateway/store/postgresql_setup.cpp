@@ -81,8 +81,8 @@ std::string abandoned_queries() {
 std::optional<postgresql_link::text_row> try_query(postgresql_link& link,
                                                    const std::string& query) try {
   return link.execute(query);
-} catch (const error& failed) {
-  if (is_transient(failed.kind)) throw;
+} catch (const error& exception) {
+  if (is_transient(exception.kind)) throw;
   return std::nullopt;
 }
 
@@ -91,8 +91,8 @@ std::optional<postgresql_link::text_row> try_query(postgresql_link& link,
 bool try_maintenance(postgresql_link& link, const std::string& statements) try {
   link.execute(statements);
   return true;
-} catch (const error& failed) {
-  if (failed.kind == fault::interrupted) throw;
+} catch (const error& exception) {
+  if (exception.kind == fault::interrupted) throw;
   return false;
 }
 
@@ -164,28 +164,29 @@ timeline timeline_of(postgresql_link& link) {
 }
 
 std::string plan_migration(postgresql_link& link, bool may_create) {
-  const auto found = link.execute(fmt::format(survey, our_tables));
-  const bool is_new = found.at("first_tables") == "0" && may_create;
-  if (!found.at("denied").empty())
+  const auto inventory = link.execute(fmt::format(survey, our_tables));
+  const bool is_new = inventory.at("first_tables") == "0" && may_create;
+  if (!inventory.at("denied").empty())
     throw error(fault::denied,
                 "permission denied: the role needs SELECT, INSERT, UPDATE and DELETE on these "
                 "tables of the schema gossamer: " +
-                    found.at("denied"));
-  if (!found.at("filtered").empty())
+                    inventory.at("denied"));
+  if (!inventory.at("filtered").empty())
     throw error(fault::denied,
                 "row-level security may hide rows from this role; turn it off, or use the owner of "
                 "these tables: " +
-                    found.at("filtered"));
+                    inventory.at("filtered"));
   if (!is_new) {
     const auto meta =
         link.execute(waiting_at_most(lock_timeout) + "SELECT max(version) FROM gossamer.meta");
     check_version(std::strtoull(meta.at("max").c_str(), nullptr, 10));
-    if (found.at("first_tables") != "5")
+    if (inventory.at("first_tables") != "5")
       throw error(fault::unusable, "the schema gossamer lacks some of its tables");
   }
   std::string missing = is_new ? create_tables() + alter_payloads("SET STATISTICS 0") : "";
-  if (found.at("all_tables") != "7") missing += create_added_tables() + (is_new ? "" : copy_grants);
-  const std::string& functions = found.at("functions");
+  if (inventory.at("all_tables") != "7")
+    missing += create_added_tables() + (is_new ? "" : copy_grants);
+  const std::string& functions = inventory.at("functions");
   for (const auto& [key, function] : postgresql_functions()) {
     if (functions.find(function.name + "=f") != std::string::npos)
       throw error(
@@ -194,7 +195,7 @@ std::string plan_migration(postgresql_link& link, bool may_create) {
     if (functions.find(function.name) == std::string::npos) missing += function.create;
   }
   if (missing.empty()) return {};
-  if (found.at("creates") != "t")
+  if (inventory.at("creates") != "t")
     throw error(fault::denied,
                 "permission denied: at a release's first start, the role needs CREATE on the "
                 "schema gossamer, or on the database if that schema is missing");

@@ -302,19 +302,19 @@ void check_version(std::uint64_t version) {
 }
 
 const std::vector<routine>& all_routines() {
-  static const std::vector<routine> all = [] {
-    std::vector<routine> made{{"identify",
+  static const std::vector<routine> routines = [] {
+    std::vector<routine> list{{"identify",
                                false,
                                "i",
                                "iii",
                                {{result, 0, "SELECT version, id, now_us() FROM gossamer.meta"}}},
                               write_routine(),
                               read_routine()};
-    for (const auto& more : {removal_routines(), entity_routines(), revocation_routines()})
-      made.insert(made.end(), more.begin(), more.end());
-    return made;
+    for (const auto& group : {removal_routines(), entity_routines(), revocation_routines()})
+      list.insert(list.end(), group.begin(), group.end());
+    return list;
   }();
-  return all;
+  return routines;
 }
 
 }  // namespace gossamer::storage

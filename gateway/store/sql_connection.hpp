@@ -18,8 +18,8 @@ namespace gossamer::storage {
 /// The routine says which member counts. NULL is read as 0, or as no bytes.
 struct sql_value {
   // NOLINTBEGIN(google-explicit-constructor): rows are written as lists of their values
-  sql_value(std::uint64_t given) : number(given) {}
-  sql_value(bytes given) : data(std::move(given)) {}
+  sql_value(std::uint64_t value) : number(value) {}
+  sql_value(bytes value) : data(std::move(value)) {}
   // NOLINTEND(google-explicit-constructor)
   std::uint64_t number = 0;  // The database has the same bits as a signed integer.
   bytes data;
@@ -31,15 +31,16 @@ class sql_connection {
   virtual ~sql_connection() = default;
   [[nodiscard]] virtual bool is_open() = 0;
   /// Returns the rows of all steps. `expects_locks` saves the first wait for a locked room.
-  virtual std::vector<sql_row> run(const routine& called, std::span<const sql_row> arguments,
+  virtual std::vector<sql_row> run(const routine& definition, std::span<const sql_row> arguments,
                                    bool expects_locks) = 0;
 };
 
-/// Replaces each `from`, for the differences between the dialects.
-[[nodiscard]] inline std::string replace_all(std::string text, std::string_view from,
-                                             std::string_view to) {
-  for (auto at = text.find(from); at != std::string::npos; at = text.find(from, at + to.size()))
-    text.replace(at, from.size(), to);
+/// Replaces each `pattern`, for the differences between the dialects.
+[[nodiscard]] inline std::string replace_all(std::string text, std::string_view pattern,
+                                             std::string_view replacement) {
+  for (auto offset = text.find(pattern); offset != std::string::npos;
+       offset = text.find(pattern, offset + replacement.size()))
+    text.replace(offset, pattern.size(), replacement);
   return text;
 }
 

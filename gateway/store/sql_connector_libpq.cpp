@@ -19,20 +19,21 @@ class postgresql_connection final : public sql_connection {
 
   bool is_open() override { return !server.expired() && link.is_open(); }
 
-  std::vector<sql_row> run(const routine& called, std::span<const sql_row> arguments,
+  std::vector<sql_row> run(const routine& definition, std::span<const sql_row> arguments,
                            bool expects_locks) override {
     const auto call = [&](on_lock mode) {
-      return link.call(postgresql_functions().at({called.name, mode}).call, called, arguments);
+      return link.call(postgresql_functions().at({definition.name, mode}).call, definition,
+                       arguments);
     };
-    if (called.if_locked.empty()) return call(on_lock::wait);
+    if (definition.if_locked.empty()) return call(on_lock::wait);
     // The commits of other nodes may be slow, but they end, so only they are worth a long wait.
     // A brief wait loses its place in the lock's queue, so the next commits do without one.
     while (!expects_locks) {
       const bool waits_long = clock::now() < waits_long_until_;
       try {
         return call(waits_long ? on_lock::wait : on_lock::wait_briefly);
-      } catch (const error& failed) {
-        if (failed.kind != fault::locked) throw;
+      } catch (const error& exception) {
+        if (exception.kind != fault::locked) throw;
       }
       if (waits_long || has_foreign_locks(link)) break;
       waits_long_until_ = clock::now() + seconds(30);
@@ -95,8 +96,8 @@ class postgresql_connector final : public sql_connector {
     try {
       url_ = read_url_();
       url_warning_.clear();
-    } catch (const std::exception& failed) {
-      url_warning_ = fmt::format("the last URL stays in use: {}", failed.what());
+    } catch (const std::exception& exception) {
+      url_warning_ = fmt::format("the last URL stays in use: {}", exception.what());
     }
     return url_;
   }
@@ -109,8 +110,10 @@ class postgresql_connector final : public sql_connector {
       for (int i = 0; i < servers_max; ++i) {
         postgresql_link other(log_in(url, false));
         // A standby would log the query for its timeline as an error.
-        const timeline found = greet_server(other).is_read_only ? timeline() : timeline_of(other);
-        if (found.system_id == latest.system_id && found.number > latest.number) latest = found;
+        const timeline server_timeline =
+            greet_server(other).is_read_only ? timeline() : timeline_of(other);
+        if (server_timeline.system_id == latest.system_id && server_timeline.number > latest.number)
+          latest = server_timeline;
         if (!skip_address(other.handle(), url)) break;
       }
     } catch (const error&) {
@@ -128,9 +131,9 @@ class postgresql_connector final : public sql_connector {
       try {
         connection =
             std::make_unique<postgresql_connection>(log_in(url, !has_tried_.exchange(true)));
-      } catch (const error& failed) {
+      } catch (const error& exception) {
         if (causes.empty()) throw;
-        throw error(failed.kind, causes + "at the next address, " + failed.what());
+        throw error(exception.kind, causes + "at the next address, " + exception.what());
       }
       connection->facts = greet_server(connection->link);
       if (!connection->facts.is_read_only && !has_sought_successor_) {
@@ -160,10 +163,12 @@ class postgresql_connector final : public sql_connector {
     }
     if (!is_current()) {
       lock.unlock();
-      const timeline found = timeline_of(connection.link);
+      const timeline server_timeline = timeline_of(connection.link);
       lock.lock();
-      if (found.system_id == timeline_.system_id && found.number < timeline_.number) return false;
-      timeline_ = found;
+      if (server_timeline.system_id == timeline_.system_id &&
+          server_timeline.number < timeline_.number)
+        return false;
+      timeline_ = server_timeline;
       if (!is_current()) identity_ = std::make_shared<std::string>(connection.facts.identity);
     }
     connection.server = identity_;

@@ -40,35 +40,36 @@ class sqlite_connection final : public sql_connection {
  public:
   /// It reads nothing yet.
   sqlite_connection(const std::string& path, bool may_create) : path_(path), paths_(path) {
-    sqlite3* opened = nullptr;
+    sqlite3* handle = nullptr;
     const int code = sqlite3_open_v2(
-        path_.c_str(), &opened,
+        path_.c_str(), &handle,
         SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX | (may_create ? SQLITE_OPEN_CREATE : 0),
         nullptr);
-    db_.reset(opened);
+    db_.reset(handle);
     check(code);
-    if (sqlite3_db_readonly(opened, "main") != 0)
+    if (sqlite3_db_readonly(handle, "main") != 0)
       throw error(fault::denied, path_ + ": this user has no permission to write the file");
     sqlite3_busy_handler(
-        opened,
+        handle,
         [](void* self, int) {
           return await_lock(static_cast<sqlite_connection*>(self)->lock_deadline_) ? 1 : 0;
         },
         this);
     check(sqlite3_create_function(
-        opened, "now_us", 0, SQLITE_UTF8, &now_us_,
+        handle, "now_us", 0, SQLITE_UTF8, &now_us_,
         [](sqlite3_context* call, int, sqlite3_value**) {
           sqlite3_result_int64(call, *static_cast<const std::int64_t*>(sqlite3_user_data(call)));
         },
         nullptr, nullptr));
-    checkpoints_.emplace(opened);
+    checkpoints_.emplace(handle);
   }
 
   ~sqlite_connection() override {
-    const sqlite_files present = paths_.files();
-    if (files == nullptr || present == *files || present.database != files->database) return;
+    const sqlite_files present_files = paths_.files();
+    if (files == nullptr || present_files == *files || present_files.database != files->database)
+      return;
     statements_.clear();
-    unsaved->add(std::move(db_), present.log == files->log);
+    unsaved->add(std::move(db_), present_files.log == files->log);
     (void)unsaved->save();
   }
 
@@ -115,22 +116,22 @@ class sqlite_connection final : public sql_connection {
     return paths_.files() == *files && sqlite3_get_autocommit(db_.get()) != 0;
   }
 
-  std::vector<sql_row> run(const routine& what, std::span<const sql_row> arguments,
+  std::vector<sql_row> run(const routine& definition, std::span<const sql_row> arguments,
                            bool /*expects_locks*/) override try {
     lock_deadline_ = clock::now() + lock_timeout;
-    execute(what.writes ? "BEGIN IMMEDIATE" : "BEGIN");
+    execute(definition.writes ? "BEGIN IMMEDIATE" : "BEGIN");
     now_us_ = static_cast<std::int64_t>(wall_microseconds());
     std::vector<sql_row> rows;
-    for (const sql_row& given : arguments) {
-      for (const routine_step& step : what.steps) {
-        if (step.condition != 0 && given[step.condition - 1].number == 0) continue;
+    for (const sql_row& values : arguments) {
+      for (const routine_step& step : definition.steps) {
+        if (step.condition != 0 && values[step.condition - 1].number == 0) continue;
         const std::size_t count = rows.size();
-        fetch(bound(step, what.arguments, given), what.results, rows);
+        fetch(bind_step(step, definition.arguments, values), definition.results, rows);
         if (step.kind == step_kind::final_result && rows.size() != count) break;
       }
     }
     execute("COMMIT");
-    if (!what.writes) return rows;
+    if (!definition.writes) return rows;
     if (!is_open())
       throw error(fault::interrupted, path_ + " or its log has been removed during a commit");
     checkpoints_->run_if_due();
@@ -160,39 +161,40 @@ class sqlite_connection final : public sql_connection {
   }
 
   [[nodiscard]] statement prepare(const std::string& sql) const {
-    sqlite3_stmt* made = nullptr;
-    check(sqlite3_prepare_v2(db_.get(), in_sqlite(sql).c_str(), -1, &made, nullptr));
-    return {made, sqlite3_finalize};
+    sqlite3_stmt* prepared = nullptr;
+    check(sqlite3_prepare_v2(db_.get(), in_sqlite(sql).c_str(), -1, &prepared, nullptr));
+    return {prepared, sqlite3_finalize};
   }
 
-  sqlite3_stmt* bound(const routine_step& step, std::string_view types, const sql_row& given) {
+  sqlite3_stmt* bind_step(const routine_step& step, std::string_view types, const sql_row& values) {
     if (!statements_.contains(&step)) statements_.emplace(&step, prepare(step.sql));
-    sqlite3_stmt* const made = statements_.at(&step).get();
-    for (int i = 0; i < sqlite3_bind_parameter_count(made); ++i) {
+    sqlite3_stmt* const prepared = statements_.at(&step).get();
+    for (int i = 0; i < sqlite3_bind_parameter_count(prepared); ++i) {
       const auto index = static_cast<std::size_t>(i);
-      const auto& [number, data] = given[index];
-      check(types[index] == 'i' ? sqlite3_bind_int64(made, i + 1, static_cast<std::int64_t>(number))
-                                : sqlite3_bind_blob64(made, i + 1, data.empty() ? "" : data.data(),
-                                                      data.size(), nullptr));
+      const auto& [number, data] = values[index];
+      check(types[index] == 'i'
+                ? sqlite3_bind_int64(prepared, i + 1, static_cast<std::int64_t>(number))
+                : sqlite3_bind_blob64(prepared, i + 1, data.empty() ? "" : data.data(), data.size(),
+                                      nullptr));
     }
-    return made;
+    return prepared;
   }
 
-  void fetch(sqlite3_stmt* from, std::string_view types, std::vector<sql_row>& into) const {
-    while (sqlite3_step(from) == SQLITE_ROW) {
-      sql_row& row = into.emplace_back();
+  void fetch(sqlite3_stmt* query, std::string_view types, std::vector<sql_row>& rows) const {
+    while (sqlite3_step(query) == SQLITE_ROW) {
+      sql_row& row = rows.emplace_back();
       row.reserve(types.size());
       for (const char type : types) {
         const auto i = static_cast<int>(row.size());
         if (type == 'i') {
-          row.emplace_back(static_cast<std::uint64_t>(sqlite3_column_int64(from, i)));
+          row.emplace_back(static_cast<std::uint64_t>(sqlite3_column_int64(query, i)));
         } else {
-          const void* const data = sqlite3_column_blob(from, i);
-          row.emplace_back(bytes(data, static_cast<std::size_t>(sqlite3_column_bytes(from, i))));
+          const void* const data = sqlite3_column_blob(query, i);
+          row.emplace_back(bytes(data, static_cast<std::size_t>(sqlite3_column_bytes(query, i))));
         }
       }
     }
-    check(sqlite3_reset(from));
+    check(sqlite3_reset(query));
   }
 
   [[nodiscard]] sql_row first_row(const std::string& sql, std::string_view types) const {
@@ -219,14 +221,15 @@ class sqlite_connector final : public sql_connector {
     await_matching_files();
     if (may_create) sqlite_paths(path_).create_database();
     auto connection = std::make_unique<sqlite_connection>(path_, may_create);
-    const sqlite_files opened = connection->prepare_file(may_create);
-    auto shared = open_files_.lock();
-    if (shared == nullptr) open_files_ = shared = std::make_shared<sqlite_files>(opened);
-    if (*shared != opened || !opened.log || !opened.index)
+    const sqlite_files opened_files = connection->prepare_file(may_create);
+    auto shared_files = open_files_.lock();
+    if (shared_files == nullptr)
+      open_files_ = shared_files = std::make_shared<sqlite_files>(opened_files);
+    if (*shared_files != opened_files || !opened_files.log || !opened_files.index)
       throw error(fault::locked, path_ + " or its log has just been removed");
-    connection->files = std::move(shared);
+    connection->files = std::move(shared_files);
     connection->unsaved = unsaved_;
-    database_ = opened.database;
+    database_ = opened_files.database;
     return connection;
   }
 
@@ -253,8 +256,8 @@ class sqlite_connector final : public sql_connector {
                                        " is empty, but its -wal is not; restore the file, or "
                                        "delete the -wal to begin a new store");
     for (const time_point deadline = clock::now() + lock_timeout;;) {
-      const sqlite_files present = paths.files();
-      if (database_ && present.database != database_)
+      const sqlite_files present_files = paths.files();
+      if (database_ && present_files.database != database_)
         throw error(fault::unusable,
                     path_ +
                         " has been removed or replaced while in use. Move it back; or stop all "
@@ -268,8 +271,8 @@ class sqlite_connector final : public sql_connector {
                         "from saving the commits; do not stop the node before that has ended");
       }
       if (open_files != nullptr) {
-        if (*open_files == present) return;
-      } else if (!present.database || (present.log && present.index) ||
+        if (*open_files == present_files) return;
+      } else if (!present_files.database || (present_files.log && present_files.index) ||
                  !sqlite_connection(path_, false).is_shared()) {
         return;
       }

@@ -18,44 +18,44 @@ std::uint64_t bounded(std::uint64_t number) {
 }
 
 // The JSON has a column of its own, so that people can query it.
-sql_row arguments_of(std::size_t index, const bytes& nsp, const log_write& one) {
+sql_row arguments_of(std::size_t index, const bytes& nsp, const log_write& change) {
   const auto event =
-      room_history::decode_event(one.content.view()).value_or(room_history::stored_event());
+      room_history::decode_event(change.content.view()).value_or(room_history::stored_event());
   wire::field_writer extra;
   if (!event.attachments.empty() || !event.except.empty()) extra(event.attachments, event.except);
-  const bool replaces = one.replaces.offset != 0;
+  const bool replaces = change.replaces.offset != 0;
   return {index,
           nsp,
-          bytes(one.room),
-          one.key,
-          one.digest,
-          one.call,
-          bounded(one.number_min),
-          one.replaces.offset,
-          one.replaces.time,
+          bytes(change.room),
+          change.key,
+          change.digest,
+          change.call,
+          bounded(change.number_min),
+          change.replaces.offset,
+          change.replaces.time,
           event.json,
           bytes(extra.text),
-          flag(one.may_repeat || one.only_finds || replaces || one.content.empty()),
-          flag(one.only_finds),
-          flag(one.content.empty()),
+          flag(change.may_repeat || change.only_finds || replaces || change.content.empty()),
+          flag(change.only_finds),
+          flag(change.content.empty()),
           flag(!replaces),
-          flag(one.is_deletion)};
+          flag(change.is_deletion)};
 }
 
-log_row log_row_in(const sql_row& r) {
-  log_row made{{r[2].number, r[3].number},
-               r[4].number,
-               r[5].number,
-               r[6].number,
-               {r[7].number, r[8].number}};
-  made.original = {r[11].number, r[12].number};
-  made.is_deletion = r[13].number != 0;
-  if (r[9].data.empty()) return made;
-  room_history::stored_event event{r[9].data, {}, {}};
-  wire::field_reader extra(r[10].data.view());
+log_row log_row_in(const sql_row& columns) {
+  log_row row{{columns[2].number, columns[3].number},
+              columns[4].number,
+              columns[5].number,
+              columns[6].number,
+              {columns[7].number, columns[8].number}};
+  row.original = {columns[11].number, columns[12].number};
+  row.is_deletion = columns[13].number != 0;
+  if (columns[9].data.empty()) return row;
+  room_history::stored_event event{columns[9].data, {}, {}};
+  wire::field_reader extra(columns[10].data.view());
   wire::later_fields(extra, event.attachments, event.except);
-  made.content = encode(event);
-  return made;
+  row.content = encode(event);
+  return row;
 }
 
 class sql_session final : public session {
@@ -72,63 +72,65 @@ class sql_session final : public session {
 
   void flush() override { run_once("flush", {schema_version}); }
 
-  std::vector<log_receipt> write(std::string_view nsp, std::span<const log_write> all) override {
-    const bytes in(nsp);
+  std::vector<log_receipt> write(std::string_view nsp, std::span<const log_write> writes) override {
+    const bytes nsp_name(nsp);
     std::vector<sql_row> arguments;
-    for (const log_write& one : all) arguments.push_back(arguments_of(arguments.size(), in, one));
+    for (const log_write& change : writes)
+      arguments.push_back(arguments_of(arguments.size(), nsp_name, change));
     // All nodes lock rooms in the same order, so they cannot deadlock.
-    std::ranges::stable_sort(arguments, {}, [](const sql_row& one) { return one[2].data.view(); });
-    std::vector<log_receipt> receipts(all.size());
-    const bool expects_locks = std::ranges::any_of(all, &log_write::was_locked);
-    for (const sql_row& r : run("write", arguments, expects_locks))
-      receipts.at(r[0].number) = {static_cast<write_status>(r[1].number),
-                                  {.id = {r[2].number, r[3].number},
-                                   .previous_time = r[4].number,
-                                   .number = r[5].number,
-                                   .original = {r[8].number, r[9].number}},
-                                  r[6].number,
-                                  r[7].number};
+    std::ranges::stable_sort(arguments, {}, [](const sql_row& row) { return row[2].data.view(); });
+    std::vector<log_receipt> receipts(writes.size());
+    const bool expects_locks = std::ranges::any_of(writes, &log_write::was_locked);
+    for (const sql_row& row : run("write", arguments, expects_locks))
+      receipts.at(row[0].number) = {static_cast<write_status>(row[1].number),
+                                    {.id = {row[2].number, row[3].number},
+                                     .previous_time = row[4].number,
+                                     .number = row[5].number,
+                                     .original = {row[8].number, row[9].number}},
+                                    row[6].number,
+                                    row[7].number};
     return receipts;
   }
 
-  std::vector<log_part> read(std::string_view nsp, std::span<const log_range> all) override {
-    const bytes in(nsp);
+  std::vector<log_part> read(std::string_view nsp, std::span<const log_range> ranges) override {
+    const bytes nsp_name(nsp);
     std::vector<sql_row> arguments;
-    for (const log_range& one : all)
-      arguments.push_back({arguments.size(), in, bytes(one.room), one.anchor_offset,
-                           bounded(one.anchor_time), bounded(one.from), bounded(one.before),
-                           one.count, one.bytes_max, one.size, one.age, flag(one.skips_deletions)});
-    std::vector<log_part> parts(all.size());
-    for (std::size_t i = 0; i < all.size(); ++i) parts[i].anchor_time = all[i].anchor_time;
-    for (const sql_row& r : run("read", arguments)) {
-      log_part& part = parts.at(r[0].number);
-      if (r[1].number == 0) {
-        part.head = {{r[2].number, r[3].number}, r[4].number, r[5].number, r[6].number};
-        part.oldest = r[7].number;
+    for (const log_range& range : ranges)
+      arguments.push_back({arguments.size(), nsp_name, bytes(range.room), range.anchor_offset,
+                           bounded(range.anchor_time), bounded(range.from_offset),
+                           bounded(range.before_offset), range.count, range.bytes_max, range.size,
+                           range.age, flag(range.skips_deletions)});
+    std::vector<log_part> parts(ranges.size());
+    for (std::size_t i = 0; i < ranges.size(); ++i) parts[i].anchor_time = ranges[i].anchor_time;
+    for (const sql_row& row : run("read", arguments)) {
+      log_part& part = parts.at(row[0].number);
+      if (row[1].number == 0) {
+        part.head = {{row[2].number, row[3].number}, row[4].number, row[5].number, row[6].number};
+        part.oldest = row[7].number;
       } else {
-        (r[1].number == 1 ? part.anchor.emplace() : part.rows.emplace_back()) = log_row_in(r);
+        (row[1].number == 1 ? part.anchor.emplace() : part.rows.emplace_back()) = log_row_in(row);
       }
     }
-    for (log_part& one : parts)
-      std::ranges::sort(one.rows, {}, [](const log_row& row) { return row.id.offset; });
+    for (log_part& part : parts)
+      std::ranges::sort(part.rows, {}, [](const log_row& row) { return row.id.offset; });
     return parts;
   }
 
   std::vector<room_summary> rooms(std::string_view nsp, std::string_view after,
                                   std::size_t count) override {
-    std::vector<room_summary> all;
-    for (const sql_row& r : run_once("rooms", {bytes(nsp), bytes(after), count}))
-      all.push_back({std::string(r[0].data.view()),
-                     {{}, r[1].number, r[2].number, r[3].number},
-                     {.id = {r[4].number, r[5].number}, .ordinal = r[6].number}});
-    return all;
+    std::vector<room_summary> summaries;
+    for (const sql_row& row : run_once("rooms", {bytes(nsp), bytes(after), count}))
+      summaries.push_back({std::string(row[0].data.view()),
+                           {{}, row[1].number, row[2].number, row[3].number},
+                           {.id = {row[4].number, row[5].number}, .ordinal = row[6].number}});
+    return summaries;
   }
 
-  bool remove(std::string_view nsp, std::span<const log_removal> all) override {
+  bool remove(std::string_view nsp, std::span<const log_removal> removals) override {
     std::vector<sql_row> arguments;
-    for (const log_removal& one : all)
-      arguments.push_back(
-          {one.end, bytes(nsp), bytes(one.room), one.ordinal, one.time, one.spared_after});
+    for (const log_removal& removal : removals)
+      arguments.push_back({removal.end, bytes(nsp), bytes(removal.room), removal.ordinal,
+                           removal.time, removal.spared_after});
     return !run("remove", arguments).empty();
   }
 
@@ -159,34 +161,34 @@ class sql_session final : public session {
   }
 
   bool save(std::string_view type, std::string_view key, std::uint64_t fence,
-            const entity_row& what) override {
-    return !run_once("save", {bytes(type), bytes(key), fence, what.json,
-                              wire::write_fields(what.attachments), bytes(what.timers),
-                              static_cast<std::uint64_t>(what.due_ms.value_or(0))})
+            const entity_row& row) override {
+    return !run_once("save",
+                     {bytes(type), bytes(key), fence, row.json, wire::write_fields(row.attachments),
+                      bytes(row.timers), static_cast<std::uint64_t>(row.due_ms.value_or(0))})
                 .empty();
   }
 
   std::vector<std::string> due_keys(std::string_view type, std::int64_t until_ms) override {
     std::vector<std::string> keys;
-    for (const sql_row& r :
+    for (const sql_row& row :
          run_once("due_keys", {bytes(type), static_cast<std::uint64_t>(until_ms)}))
-      keys.emplace_back(r[0].data.view());
+      keys.emplace_back(row[0].data.view());
     return keys;
   }
 
-  void revoke(std::string_view list, std::span<const revocation::entry> all) override {
+  void revoke(std::string_view list, std::span<const revocation::entry> entries) override {
     std::vector<sql_row> arguments;
-    for (const auto& one : all)
-      arguments.push_back({bytes(list), bytes(one.user), one.at, one.until});
+    for (const auto& entry : entries)
+      arguments.push_back({bytes(list), bytes(entry.user), entry.called_at, entry.until});
     run("revoke", arguments);
   }
 
   revocation_page revocations(std::string_view list, std::uint64_t after_number) override {
     constexpr std::size_t count = 5000;
     revocation_page page{{}, after_number};
-    for (const sql_row& r : run_once("revocations", {bytes(list), after_number, count})) {
-      page.entries.push_back({std::string(r[0].data.view()), r[1].number, r[2].number});
-      page.last_number = r[3].number;
+    for (const sql_row& row : run_once("revocations", {bytes(list), after_number, count})) {
+      page.entries.push_back({std::string(row[0].data.view()), row[1].number, row[2].number});
+      page.last_number = row[3].number;
     }
     page.has_more = page.entries.size() == count;
     return page;

@@ -35,10 +35,10 @@ void sqlite_checkpoints::run_if_due() {
 
 bool sqlite_checkpoints::lock_out_writers() {
   if (lock_holder_ == nullptr) {
-    sqlite3* opened = nullptr;
-    sqlite3_open_v2(sqlite3_db_filename(connection_, "main"), &opened,
+    sqlite3* handle = nullptr;
+    sqlite3_open_v2(sqlite3_db_filename(connection_, "main"), &handle,
                     SQLITE_OPEN_READWRITE | SQLITE_OPEN_NOMUTEX, nullptr);
-    lock_holder_.reset(opened);
+    lock_holder_.reset(handle);
   }
   for (const time_point deadline = clock::now() + milliseconds(250);;) {
     const int code = sqlite3_exec(lock_holder_.get(), "BEGIN IMMEDIATE", nullptr, nullptr, nullptr);

@@ -12,21 +12,22 @@ class sql_database final : public detail::database {
       : connector_(std::move(connector)) {}
 
   std::unique_ptr<storage::session> connect() override try {
-    auto made = storage::make_session(connector_->connect(id == 0));
-    const std::uint64_t found = made->identify().id;
-    if (std::uint64_t known = 0; !id.compare_exchange_strong(known, found) && known != found)
+    auto session = storage::make_session(connector_->connect(id == 0));
+    const std::uint64_t store_id = session->identify().id;
+    if (std::uint64_t known_id = 0;
+        !id.compare_exchange_strong(known_id, store_id) && known_id != store_id)
       throw storage::error(
           storage::fault::unusable,
           "the database now has another store; restore the earlier one, or restart all nodes");
-    return made;
-  } catch (const storage::error& failed) {
-    throw as_login_error(failed);
+    return session;
+  } catch (const storage::error& exception) {
+    throw as_login_error(exception);
   }
 
   void check_server() override try {
     connector_->check_server();
-  } catch (const storage::error& failed) {
-    throw as_login_error(failed);
+  } catch (const storage::error& exception) {
+    throw as_login_error(exception);
   }
 
   [[nodiscard]] std::vector<std::string> warnings() const override {
@@ -35,9 +36,9 @@ class sql_database final : public detail::database {
 
  private:
   // The caller's own query has not been sent, so its outcome is not in doubt.
-  static storage::error as_login_error(storage::error failed) {
-    if (failed.kind == storage::fault::interrupted) failed.kind = storage::fault::unreachable;
-    return failed;
+  static storage::error as_login_error(storage::error exception) {
+    if (exception.kind == storage::fault::interrupted) exception.kind = storage::fault::unreachable;
+    return exception;
   }
 
   const std::unique_ptr<storage::sql_connector> connector_;
@@ -49,9 +50,9 @@ std::shared_ptr<detail::database> open_store(std::function<std::string()> read_u
   auto database = std::make_shared<sql_database>(storage::connector_for(std::move(read_url)));
   try {
     (void)database->connect();
-  } catch (const storage::error& failed) {
-    if (!is_transient(failed.kind) && failed.kind != storage::fault::full)
-      throw std::invalid_argument(failed.what());
+  } catch (const storage::error& exception) {
+    if (!is_transient(exception.kind) && exception.kind != storage::fault::full)
+      throw std::invalid_argument(exception.what());
   }
   return database;
 }

@@ -37,9 +37,9 @@ class entity_calls {
   class driver {
    public:
     /// Sends a message to a node, which may be this node itself.
-    virtual void send(const node_id& to, const entity_message& message) = 0;
+    virtual void send(const node_id& target, const entity_message& message) = 0;
     /// Called once for each call. The status is never `wrong_term`.
-    virtual void finished(std::uint64_t number, call_status status, bytes answer) = 0;
+    virtual void on_finished(std::uint64_t number, call_status status, bytes answer) = 0;
 
    protected:
     ~driver() = default;
@@ -52,15 +52,15 @@ class entity_calls {
   /// call.
   void call(std::uint64_t number, std::string key, bytes request, time_point now,
             std::vector<std::string> callers = {});
-  void on(const node_id& from, const shards_served& m);
-  void on(const node_id& from, entity_reply& m);
+  void on(const node_id& sender, const shards_served& message);
+  void on(const node_id& sender, entity_reply& message);
   /// A leaving node has given away its shards, so it gets no nested call either.
-  void on_left(const node_id& who);
+  void on_left(const node_id& peer_id);
   /// Call it when the owners of shards may have changed.
   void reroute();
-  /// Call it when messages to or from `who` are lost. The calls that it has not answered may have
-  /// been applied.
-  void lost(const node_id& who);
+  /// Call it when messages to or from `peer_id` are lost. The calls that it has not answered may
+  /// have been applied.
+  void lost(const node_id& peer_id);
 
   /// Ends the calls whose time is over. With `time_point::max()` it ends all calls.
   void tick(time_point now);
@@ -76,11 +76,11 @@ class entity_calls {
     bool operator==(const destination&) const = default;
   };
   struct open_call {
-    entity_call what;
+    entity_call message;
     shard_index shard = 0;
     time_point until;
-    destination used{};  // while it is sent
-    [[nodiscard]] bool is_nested() const { return !what.callers.empty(); }
+    destination sent_to{};  // while it is sent
+    [[nodiscard]] bool is_nested() const { return !message.callers.empty(); }
   };
   struct route {
     destination served;
@@ -91,13 +91,13 @@ class entity_calls {
     /// and must go first.
     std::map<std::string, std::size_t> earlier;
   };
-  void set_served(route& to, const destination& served);
-  [[nodiscard]] bool try_send(open_call& one);
+  void set_served(route& shard_route, const destination& served);
+  [[nodiscard]] bool try_send(open_call& pending);
   void send_waiting(shard_index shard);
   /// Takes a call out of `sent`. True if other calls have waited for that.
-  [[nodiscard]] bool take_back(open_call& one);
-  /// Ends the sent calls whose node is no provider any more, or is `lost`.
-  void end_unreachable(const node_id* lost);
+  [[nodiscard]] bool take_back(open_call& pending);
+  /// Ends the sent calls whose node is no provider any more, or is `lost_peer`.
+  void end_unreachable(const node_id* lost_peer);
   void finish(std::uint64_t number, call_status status, bytes answer = {});
 
   driver& driver_;

@@ -5,54 +5,54 @@
 namespace gossamer::entities {
 
 template <class Io>
-void fields(Io& io, shard_claim& m) {
-  io(m.round, m.digest, m.shards);
+void fields(Io& io, shard_claim& message) {
+  io(message.round, message.digest, message.shards);
 }
 
 template <class Io>
-void fields(Io& io, claim_answer& m) {
-  io(m.round, m.clock, m.held, m.busy);
+void fields(Io& io, claim_answer& message) {
+  io(message.round, message.clock, message.held, message.busy);
 }
 
 template <class Io>
-void fields(Io& io, shard_pull& m) {
-  io(m.shard);
+void fields(Io& io, shard_pull& message) {
+  io(message.shard);
 }
 
 template <class Io>
-void fields(Io& io, shard_part& m) {
-  io(m.shard, m.entities);
+void fields(Io& io, shard_part& message) {
+  io(message.shard, message.entities);
 }
 
 template <class Io>
-void fields(Io& io, pull_end& m) {
-  io(m.shard, m.is_given);
+void fields(Io& io, pull_end& message) {
+  io(message.shard, message.is_given);
 }
 
 template <class Io>
-void fields(Io& io, shards_served::entry& m) {
-  io(m.shard, m.term);
+void fields(Io& io, shards_served::entry& message) {
+  io(message.shard, message.term);
 }
 
 template <class Io>
-void fields(Io& io, shards_served& m) {
-  io(m.shards);
+void fields(Io& io, shards_served& message) {
+  io(message.shards);
 }
 
 template <class Io>
-void fields(Io& io, leave_notice& m) {
-  io(m.is_answer);
+void fields(Io& io, leave_notice& message) {
+  io(message.is_answer);
 }
 
 template <class Io>
-void fields(Io& io, entity_call& m) {
-  io(m.number, m.term, m.key, m.request);
-  wire::later_fields(io, m.callers);
+void fields(Io& io, entity_call& message) {
+  io(message.number, message.term, message.key, message.request);
+  wire::later_fields(io, message.callers);
 }
 
 template <class Io>
-void fields(Io& io, entity_reply& m) {
-  io(m.number, m.status, m.answer);
+void fields(Io& io, entity_reply& message) {
+  io(message.number, message.status, message.answer);
 }
 
 bytes encode(const entity_message& message) {

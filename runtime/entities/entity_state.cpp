@@ -6,19 +6,20 @@
 
 namespace gossamer::entities {
 
-moved_entity entity_state::written() const {
+moved_entity entity_state::to_moved_entity() const {
   GOSSAMER_CHECK(exists());
-  moved_entity made{
+  moved_entity snapshot{
       driver_.key(), copy_, {}, {}, timers, stamp_ == record_write::any_base ? 0 : stamp_};
   if (unread_ != nullptr) {
-    made.json = unread_->json;
-    made.attachments = unread_->attachments;
+    snapshot.json = unread_->json;
+    snapshot.attachments = unread_->attachments;
   } else {
-    driver_.write_value(made);
+    driver_.write_value(snapshot);
   }
   // That is how other nodes tell a changed state, also those without copies.
-  if (made.copy.unsaved_calls == 0 && (has_changed_ || stamp_ != 0)) made.copy.unsaved_calls = 1;
-  return made;
+  if (snapshot.copy.unsaved_calls == 0 && (has_changed_ || stamp_ != 0))
+    snapshot.copy.unsaved_calls = 1;
+  return snapshot;
 }
 
 void entity_state::set_loaded(std::uint64_t fence, entity_timers stored) {
@@ -96,12 +97,13 @@ bool entity_state::merge(moved_entity moved, bool is_busy) {
 
 bool entity_state::merge_arrived() {
   bool is_replaced = false;
-  for (moved_entity& one : std::exchange(arrived_, {})) is_replaced |= merge(std::move(one), false);
+  for (moved_entity& arrival : std::exchange(arrived_, {}))
+    is_replaced |= merge(std::move(arrival), false);
   return is_replaced;
 }
 
 std::optional<moved_entity> entity_state::for_next_owner() const {
-  if (exists()) return written();
+  if (exists()) return to_moved_entity();
   if (wants_load) return moved_entity{driver_.key(), {}, {}, {}};  // The next owner loads it.
   return std::nullopt;
 }
@@ -111,16 +113,16 @@ std::optional<moved_entity> entity_state::for_next_owner() const {
 std::optional<record_write> entity_state::begin_copy(std::uint64_t random,
                                                      std::uint64_t wall_microseconds) {
   GOSSAMER_CHECK(kind_.has_copies && is_unsaved());
-  record_write made{
+  record_write write{
       {driver_.key(), random / 2 + 1}, stamp_, copy_.unsaved_calls, wall_microseconds};
   if (!is_erased_) {
-    std::vector<moved_entity> one;
-    one.push_back(written());
-    made.value.content = write_entities(one);
+    std::vector<moved_entity> snapshots;
+    snapshots.push_back(to_moved_entity());
+    write.value.content = write_entities(snapshots);
   }
-  const bool fits = made.value.key.size() + made.value.content.size() <= record_node::bytes_max;
-  next_stamp_ = fits ? made.value.stamp : stamp_;
-  return fits ? std::optional(std::move(made)) : std::nullopt;
+  const bool fits = write.value.key.size() + write.value.content.size() <= record_node::bytes_max;
+  next_stamp_ = fits ? write.value.stamp : stamp_;
+  return fits ? std::optional(std::move(write)) : std::nullopt;
 }
 
 bool entity_state::take_result(write_result result) {
@@ -149,8 +151,8 @@ bool entity_state::restore(record_value value) {
 bool entity_state::take_restored() {
   const auto value = std::move(restored_);
   if (value == nullptr || is_unsaved() || (value->content.empty() && stamp_ == 0)) return false;
-  auto read = read_entities(value->content.view());
-  read && read->size() == 1 ? replace(std::move(read->front())) : drop();
+  auto decoded = read_entities(value->content.view());
+  decoded && decoded->size() == 1 ? replace(std::move(decoded->front())) : drop();
   copy_.unsaved_calls = 0;
   stamp_ = value->stamp;
   return true;

@@ -26,7 +26,7 @@ class entity_state {
     [[nodiscard]] virtual const std::string& key() const = 0;
     [[nodiscard]] virtual bool has_value() const = 0;
     /// Sets the JSON and the attachments.
-    virtual void write_value(moved_entity& into) const = 0;
+    virtual void write_value(moved_entity& output) const = 0;
     /// Another state takes the place of the present one, if there is one.
     virtual void drop_value() = 0;
     /// So many answered calls have given way to those of another node.
@@ -53,7 +53,7 @@ class entity_state {
   [[nodiscard]] std::uint64_t fence() const { return copy_.fence; }
   /// A state of another node that has no typed value yet, or null.
   [[nodiscard]] const moved_entity* unread() const { return unread_.get(); }
-  [[nodiscard]] moved_entity written() const;
+  [[nodiscard]] moved_entity to_moved_entity() const;
 
   // The driver has made a typed value.
   void set_read() { unread_.reset(); }

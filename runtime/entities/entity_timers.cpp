@@ -14,31 +14,33 @@ constexpr std::string_view timers_format = "timers1:";
 
 }  // namespace
 
-bool entity_timers::set(entity_timer added) {
-  if (!cancel(added.name) && all_.size() >= count_max) return false;
-  const auto place = std::ranges::upper_bound(all_, added.due, {}, &entity_timer::due);
-  all_.insert(place, std::move(added));
+bool entity_timers::set(entity_timer timer) {
+  if (!cancel(timer.name) && timers_.size() >= count_max) return false;
+  const auto place = std::ranges::upper_bound(timers_, timer.due, {}, &entity_timer::due);
+  timers_.insert(place, std::move(timer));
   return true;
 }
 
 bool entity_timers::cancel(std::string_view name) {
-  return std::erase_if(all_, [name](const entity_timer& one) { return one.name == name; }) != 0;
+  return std::erase_if(timers_, [name](const entity_timer& timer) { return timer.name == name; }) !=
+         0;
 }
 
 const entity_timer* entity_timers::find(std::string_view name) const {
-  const auto found = std::ranges::find(all_, name, &entity_timer::name);
-  return found == all_.end() ? nullptr : &*found;
+  const auto timer = std::ranges::find(timers_, name, &entity_timer::name);
+  return timer == timers_.end() ? nullptr : &*timer;
 }
 
 std::size_t entity_timers::size_bytes() const {
   std::size_t sum = 0;
-  for (const entity_timer& one : all_) sum += sizeof(one) + one.name.size() + one.request.size();
+  for (const entity_timer& timer : timers_)
+    sum += sizeof(timer) + timer.name.size() + timer.request.size();
   return sum;
 }
 
 void entity_timers::fire(std::uint64_t now) {
-  entity_timer fired = std::move(all_.front());
-  all_.erase(all_.begin());
+  entity_timer fired = std::move(timers_.front());
+  timers_.erase(timers_.begin());
   if (fired.period == 0) return;
   fired.due = now + fired.period - (now - fired.due) % fired.period;
   (void)set(std::move(fired));
@@ -46,9 +48,9 @@ void entity_timers::fire(std::uint64_t now) {
 
 std::string entity_timers::text() const {
   if (empty()) return {};
-  wire::field_writer out;
-  out(all_);
-  return std::string(timers_format) + boost::algorithm::hex_lower(out.text);
+  wire::field_writer writer;
+  writer(timers_);
+  return std::string(timers_format) + boost::algorithm::hex_lower(writer.text);
 }
 
 std::optional<entity_timers> entity_timers::from_text(std::string_view text) {

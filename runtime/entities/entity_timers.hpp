@@ -22,8 +22,8 @@ struct entity_timer {
 };
 
 template <class Io>
-void fields(Io& io, entity_timer& m) {
-  io(m.name, m.due, m.period, m.request);
+void fields(Io& io, entity_timer& timer) {
+  io(timer.name, timer.due, timer.period, timer.request);
 }
 
 class entity_timers {
@@ -31,14 +31,14 @@ class entity_timers {
   static constexpr std::size_t count_max = 1024;
 
   /// Replaces the timer of that name. False if there would be more than `count_max`.
-  [[nodiscard]] bool set(entity_timer added);
+  [[nodiscard]] bool set(entity_timer timer);
   bool cancel(std::string_view name);
   /// Null if there is none.
   [[nodiscard]] const entity_timer* find(std::string_view name) const;
-  [[nodiscard]] bool empty() const { return all_.empty(); }
+  [[nodiscard]] bool empty() const { return timers_.empty(); }
   [[nodiscard]] std::size_t size_bytes() const;
   /// The earliest timer, which must exist.
-  [[nodiscard]] const entity_timer& next() const { return all_.front(); }
+  [[nodiscard]] const entity_timer& next() const { return timers_.front(); }
   /// Removes `next`, which is due. A repeating timer moves to its first time after `now`.
   void fire(std::uint64_t now);
 
@@ -48,12 +48,12 @@ class entity_timers {
   [[nodiscard]] static std::optional<entity_timers> from_text(std::string_view text);
 
   template <class Io>
-  friend void fields(Io& io, entity_timers& m) {
-    io(m.all_);
+  friend void fields(Io& io, entity_timers& timers) {
+    io(timers.timers_);
   }
 
  private:
-  std::vector<entity_timer> all_;  // by time, and then in the order in which they were set
+  std::vector<entity_timer> timers_;  // by time, and then in the order in which they were set
 };
 
 }  // namespace gossamer::entities

@@ -22,7 +22,7 @@ struct moved_entity {
   std::uint64_t stamp = 0;  // of its record in record_store.hpp; 0: it has none
 };
 
-[[nodiscard]] bytes write_entities(const std::vector<moved_entity>& all);
+[[nodiscard]] bytes write_entities(const std::vector<moved_entity>& entities);
 /// Also reads the parts of release 0.3. Empty if the input is malformed.
 [[nodiscard]] std::optional<std::vector<moved_entity>> read_entities(std::string_view part);
 

@@ -28,7 +28,7 @@ namespace gossamer::entities {
 
 struct put {
   std::uint64_t term = 0;
-  record_write what;
+  record_write write;
 };
 
 struct put_reply {
@@ -58,12 +58,12 @@ class record_node final : private shards::shard_replication::driver {
   class driver {
    public:
     /// Never called for this node. It has the messages of one turn, each after its length.
-    virtual void send(const node_id& to, bytes encoded) = 0;
+    virtual void send(const node_id& target, bytes encoded) = 0;
     /// Called once for each write. It is newer than the earlier calls of `restore`.
-    virtual void written(shard_index shard, write_result result) = 0;
+    virtual void on_written(shard_index shard, write_result result) = 0;
     /// All records of a watched shard: once this node has them, and whenever another node may have
     /// changed them.
-    virtual void restore(shard_index shard, std::vector<record_value> all) = 0;
+    virtual void restore(shard_index shard, std::vector<record_value> records) = 0;
     /// The entities of a watched shard may be outdated, and must not run until its next `restore`.
     /// While it is blocked, their calls should fail instead of waiting.
     virtual void suspend(shard_index shard, bool is_blocked) = 0;
@@ -78,10 +78,10 @@ class record_node final : private shards::shard_replication::driver {
   record_node& operator=(const record_node&) = delete;
   ~record_node() = default;
 
-  void set_roster(const cluster::roster& now) { copies_.set_roster(now); }
-  void lost(const node_id& who) { copies_.lost(who); }
-  void receive(const node_id& from, std::string_view encoded);
-  void write(shard_index shard, record_write what);
+  void set_roster(const cluster::roster& members) { copies_.set_roster(members); }
+  void lost(const node_id& peer_id) { copies_.lost(peer_id); }
+  void receive(const node_id& sender, std::string_view encoded);
+  void write(shard_index shard, record_write change);
   void set_watched(shard_index shard, bool is_watched);
   /// Suspends and restores the shard, if it is watched. Call it before entities arrive from another
   /// node.
@@ -100,26 +100,26 @@ class record_node final : private shards::shard_replication::driver {
  private:
   using record_message = shards::messages_with<put, put_reply>;
   struct held_reply {
-    node_id to;
-    put_reply what;
+    node_id caller;
+    put_reply reply;
   };
   struct shard_writes {
     shards::open_calls<record_write, window> open;
-    shards::held_replies<held_reply> held;
+    shards::held_replies<held_reply> replies;
   };
 
-  void send(const node_id& to, const shards::message& what) override;
+  void send(const node_id& target, const shards::message& message) override;
   void on_confirmed(shard_index shard) override;
   void on_term(shard_index shard) override;
   void on_route(shard_index shard) override;
   void on_loss(const node_id&) override {}
   [[nodiscard]] bool is_awaited(shard_index shard) const override { return watched_[shard]; }
 
-  void enqueue(const node_id& to, const bytes& encoded);
-  void dispatch(const node_id& from, std::string_view encoded);
+  void enqueue(const node_id& target, const bytes& encoded);
+  void dispatch(const node_id& sender, std::string_view encoded);
   void send_waiting(shard_index shard);
-  void on(const node_id& from, shard_index shard, std::uint64_t term, const record_write& what);
-  void on(shard_index shard, put_reply m);
+  void on(const node_id& sender, shard_index shard, std::uint64_t term, const record_write& change);
+  void on(shard_index shard, put_reply message);
 
   record_node::driver& driver_;
   seeded_random random_;

@@ -50,8 +50,8 @@ struct record {
 };
 
 template <class Io>
-void fields(Io& io, record_value& m) {
-  io(m.key, m.stamp, m.content);
+void fields(Io& io, record_value& value) {
+  io(value.key, value.stamp, value.content);
 }
 
 class record_store final : public shards::shard_store {
@@ -59,8 +59,8 @@ class record_store final : public shards::shard_store {
   static constexpr std::size_t tombstones_max = 1024;
 
   /// Makes the write if its base is current, and returns it for `apply`. Otherwise returns nothing.
-  [[nodiscard]] bytes write(shard_index shard, const record_write& what, std::uint64_t term);
-  void set_answered(shard_index shard, const record_value& of);
+  [[nodiscard]] bytes write(shard_index shard, const record_write& change, std::uint64_t term);
+  void set_answered(shard_index shard, const record_value& value);
   /// Its stamp is 0 if there is no record.
   [[nodiscard]] record_value find(shard_index shard, const std::string& key) const;
   /// Includes the deleted records.
@@ -80,7 +80,7 @@ class record_store final : public shards::shard_store {
     std::map<std::string, record> records;
     std::list<record_value> tombstones;  // oldest first
   };
-  void put(shard_index shard, record added);
+  void put(shard_index shard, record replacement);
   void track_tombstone(shard_index shard, const record_value& written);
 
   std::array<shard_records, shard_count> shards_;

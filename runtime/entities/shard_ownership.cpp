@@ -16,33 +16,33 @@ bool shard_ownership::is_provider(const node_id& id) const {
 }
 
 std::vector<node_id> shard_ownership::other_providers() const {
-  std::vector<node_id> all;
-  for (const auto& one : roster_.peers) {
-    if (one.serves()) all.push_back(one.id);
+  std::vector<node_id> providers;
+  for (const auto& peer : roster_.peers) {
+    if (peer.serves()) providers.push_back(peer.id);
   }
-  return all;
+  return providers;
 }
 
-void shard_ownership::set_roster(const cluster::roster& now, time_point time) {
-  const auto before = other_providers();
-  for (std::size_t i = 0; i < shard_count && now.merges != roster_.merges; ++i) {
-    shard_state& one = shards_[i];
-    one.is_doubted = one.is_held || one.is_pulled;
-    if (one.is_held) driver_.reload(static_cast<shard_index>(i));
+void shard_ownership::set_roster(const cluster::roster& members, time_point now) {
+  const auto old_providers = other_providers();
+  for (std::size_t i = 0; i < shard_count && members.merges != roster_.merges; ++i) {
+    shard_state& state = shards_[i];
+    state.is_doubted = state.is_held || state.is_pulled;
+    if (state.is_held) driver_.reload(static_cast<shard_index>(i));
   }
-  const bool has_merged = std::exchange(roster_, now).merges != now.merges;
-  for (const node_id& id : before) {
+  const bool has_merged = std::exchange(roster_, members).merges != members.merges;
+  for (const node_id& id : old_providers) {
     if (is_provider(id)) continue;
     forget(id);
     unchecked_.erase(id);
   }
   for (const node_id& id : other_providers()) {
-    if (!std::ranges::binary_search(before, id)) unchecked_.insert(id);
+    if (!std::ranges::binary_search(old_providers, id)) unchecked_.insert(id);
   }
-  change_view(time);
+  change_view(now);
   // A member that has only seemed to have ended does not know that this node took its shards.
   for (const node_id& id : other_providers()) {
-    if (has_merged && std::ranges::count(before, id) == 0) tell_served(id, true);
+    if (has_merged && std::ranges::count(old_providers, id) == 0) announce_served(id, true);
   }
 }
 
@@ -57,28 +57,28 @@ void shard_ownership::change_view(time_point now) {
   start_again(now);
 }
 
-void shard_ownership::lost(const node_id& who, time_point now) {
-  if (!is_provider(who)) return;
-  forget(who);
+void shard_ownership::lost(const node_id& peer_id, time_point now) {
+  if (!is_provider(peer_id)) return;
+  forget(peer_id);
   start_again(now);
 }
 
 // The entities of a shard that have arrived stay here. The next round finds the rest, if that node
 // still has them.
-void shard_ownership::forget(const node_id& who) {
-  leave_notices_.erase(who);
-  for (shard_state& one : shards_) {
-    if (one.target == who) one.target.reset();
-    if (one.is_pulled && one.holders.front() == who) one.is_pulled = false;
+void shard_ownership::forget(const node_id& peer_id) {
+  leave_notices_.erase(peer_id);
+  for (shard_state& state : shards_) {
+    if (state.target == peer_id) state.target.reset();
+    if (state.is_pulled && state.holders.front() == peer_id) state.is_pulled = false;
   }
 }
 
 // A pull that was sent must end, because its state may be on the way.
 void shard_ownership::start_again(time_point now) {
   is_round_open_ = false;
-  for (shard_state& one : shards_) {
-    one.is_settled = one.is_claimed = one.may_serve = false;
-    one.holders.resize(one.is_pulled ? 1 : 0);
+  for (shard_state& state : shards_) {
+    state.is_settled = state.is_claimed = state.may_serve = false;
+    state.holders.resize(state.is_pulled ? 1 : 0);
   }
   claim(now);
   send_leave_notices();
@@ -88,10 +88,10 @@ void shard_ownership::start_again(time_point now) {
 
 void shard_ownership::tick(time_point now) {
   if (now < claim_at_) return;
-  for (shard_state& one : shards_) {
-    if (!std::exchange(one.is_claimed, false)) continue;
-    one.holders.clear();
-    one.may_serve = false;
+  for (shard_state& state : shards_) {
+    if (!std::exchange(state.is_claimed, false)) continue;
+    state.holders.clear();
+    state.may_serve = false;
   }
   claim(now);
 }
@@ -101,43 +101,43 @@ void shard_ownership::tick(time_point now) {
 void shard_ownership::claim(time_point now) {
   claim_at_ = time_point::max();
   if (is_closed_ || !roster_.has_joined || roster_.any(service_state::unknown)) return;
-  shard_claim made{++round_, placement_.digest(), {}};
+  shard_claim message{++round_, placement_.digest(), {}};
   for (std::size_t i = 0; i < shard_count; ++i) {
-    shard_state& one = shards_[i];
-    if (one.owner != roster_.self || one.is_settled || one.is_busy()) continue;
-    one.is_claimed = one.may_serve = true;
-    made.shards.push_back(static_cast<shard_index>(i));
+    shard_state& state = shards_[i];
+    if (state.owner != roster_.self || state.is_settled || state.is_busy()) continue;
+    state.is_claimed = state.may_serve = true;
+    message.shards.push_back(static_cast<shard_index>(i));
   }
-  const auto others = other_providers();
-  unanswered_ = {others.begin(), others.end()};
-  for (const node_id& id : others) driver_.send(id, made);
+  const auto providers = other_providers();
+  unanswered_ = {providers.begin(), providers.end()};
+  for (const node_id& id : providers) driver_.send(id, message);
   is_round_open_ = true;
   claim_at_ = now + round_time_max;
-  if (others.empty()) end_round(now);
+  if (providers.empty()) end_round(now);
 }
 
-void shard_ownership::on(const node_id& from, const shard_claim& m, time_point) {
+void shard_ownership::on(const node_id& sender, const shard_claim& message, time_point) {
   if (is_closed_) return;  // the claimant must wait until this node has saved its entities and gone
   clock_ = std::max(clock_ + 1, driver_.wall_microseconds());
-  claim_answer answer{m.round, clock_};
-  for (const shard_index i : m.shards) {
-    if (m.digest != placement_.digest() || shards_[i].is_busy()) {
+  claim_answer answer{message.round, clock_};
+  for (const shard_index i : message.shards) {
+    if (message.digest != placement_.digest() || shards_[i].is_busy()) {
       answer.busy.push_back(i);
     } else if (shards_[i].is_held) {
       answer.held.push_back(i);
     }
   }
-  driver_.send(from, answer);
-  tell_served(from);
+  driver_.send(sender, answer);
+  announce_served(sender);
 }
 
-void shard_ownership::on(const node_id& from, const claim_answer& m, time_point now) {
-  if (!is_round_open_ || m.round != round_ || unanswered_.erase(from) == 0) return;
-  heard_term(m.clock);
-  for (const shard_index i : m.held) {
-    if (shards_[i].is_claimed) shards_[i].holders.push_back(from);
+void shard_ownership::on(const node_id& sender, const claim_answer& message, time_point now) {
+  if (!is_round_open_ || message.round != round_ || unanswered_.erase(sender) == 0) return;
+  note_term(message.clock);
+  for (const shard_index i : message.held) {
+    if (shards_[i].is_claimed) shards_[i].holders.push_back(sender);
   }
-  for (const shard_index i : m.busy) {
+  for (const shard_index i : message.busy) {
     if (shards_[i].is_claimed) shards_[i].may_serve = false;
   }
   if (unanswered_.empty()) end_round(now);
@@ -147,15 +147,15 @@ void shard_ownership::end_round(time_point now) {
   is_round_open_ = false;
   claim_at_ = time_point::max();
   bool may_be_held_twice = false;
-  for (shard_state& one : shards_) {
-    const bool is_held_twice = one.is_held && !one.holders.empty();
-    if (is_held_twice) one.term = 0;  // Calls wait for the merge.
-    const bool is_refused = std::exchange(one.is_claimed, false) && !one.may_serve;
-    if (is_refused) one.holders.clear();
-    may_be_held_twice |= is_held_twice || (is_refused && one.is_held);
+  for (shard_state& state : shards_) {
+    const bool is_held_twice = state.is_held && !state.holders.empty();
+    if (is_held_twice) state.term = 0;  // Calls wait for the merge.
+    const bool is_refused = std::exchange(state.is_claimed, false) && !state.may_serve;
+    if (is_refused) state.holders.clear();
+    may_be_held_twice |= is_held_twice || (is_refused && state.is_held);
   }
   if (!may_be_held_twice) {
-    for (const node_id& id : std::exchange(unchecked_, {})) tell_served(id);
+    for (const node_id& id : std::exchange(unchecked_, {})) announce_served(id);
   }
   advance(now);
 }
@@ -165,21 +165,21 @@ void shard_ownership::advance(time_point now) {
   auto pulls = static_cast<std::size_t>(std::ranges::count(shards_, true, &shard_state::is_pulled));
   shards_served served;
   for (std::size_t i = 0; i < shard_count; ++i) {
-    shard_state& one = shards_[i];
-    if (one.is_claimed || one.is_pulled || one.is_stopping) continue;
-    if (!one.holders.empty()) {
+    shard_state& state = shards_[i];
+    if (state.is_claimed || state.is_pulled || state.is_stopping) continue;
+    if (!state.holders.empty()) {
       if (pulls >= pulls_max) continue;
       ++pulls;
-      one.is_pulled = true;
-      one.is_doubted |= one.is_held || one.holders.size() > 1;
-      driver_.send(one.holders.front(), shard_pull{static_cast<shard_index>(i)});
-    } else if (std::exchange(one.may_serve, false)) {
+      state.is_pulled = true;
+      state.is_doubted |= state.is_held || state.holders.size() > 1;
+      driver_.send(state.holders.front(), shard_pull{static_cast<shard_index>(i)});
+    } else if (std::exchange(state.may_serve, false)) {
       if (served.shards.empty()) clock_ = std::max(clock_ + 1, driver_.wall_microseconds());
-      if (std::exchange(one.is_doubted, false)) driver_.reload(static_cast<shard_index>(i));
-      one.is_held = one.is_settled = true;
-      one.term = clock_;
-      served.shards.push_back({static_cast<shard_index>(i), one.term});
-    } else if (one.owner == roster_.self && !one.is_settled && !is_round_open_) {
+      if (std::exchange(state.is_doubted, false)) driver_.reload(static_cast<shard_index>(i));
+      state.is_held = state.is_settled = true;
+      state.term = clock_;
+      served.shards.push_back({static_cast<shard_index>(i), state.term});
+    } else if (state.owner == roster_.self && !state.is_settled && !is_round_open_) {
       claim_at_ = std::min(claim_at_, now + retry_pause);
     }
   }
@@ -188,46 +188,47 @@ void shard_ownership::advance(time_point now) {
   for (const node_id& id : other_providers()) driver_.send(id, served);
 }
 
-void shard_ownership::tell_served(const node_id& to, bool names_its_own) {
-  const bool is_checked = !unchecked_.contains(to);
+void shard_ownership::announce_served(const node_id& target, bool includes_target_shards) {
+  const bool is_checked = !unchecked_.contains(target);
   shards_served served;
   for (std::size_t i = 0; i < shard_count; ++i) {
-    if (shards_[i].term != 0 &&
-        (is_checked || shards_[i].is_settled || (names_its_own && shards_[i].owner == to)))
+    if (shards_[i].term != 0 && (is_checked || shards_[i].is_settled ||
+                                 (includes_target_shards && shards_[i].owner == target)))
       served.shards.push_back({static_cast<shard_index>(i), shards_[i].term});
   }
-  if (!served.shards.empty()) driver_.send(to, served);
+  if (!served.shards.empty()) driver_.send(target, served);
 }
 
 void shard_ownership::renew(shard_index shard, std::uint64_t term, time_point now) {
-  shard_state& one = shards_[shard];
-  if (one.term > term || one.term == 0) return;
-  heard_term(term);
-  one.is_settled = false;
+  shard_state& state = shards_[shard];
+  if (state.term > term || state.term == 0) return;
+  note_term(term);
+  state.is_settled = false;
   advance(now);
 }
 
 // -- moving ---------------------------------------------------------------------------------------
 
-void shard_ownership::on(const node_id& from, const shard_pull& m, time_point) {
-  shard_state& one = shards_[m.shard];
-  if (is_closed_ || !one.is_held || one.owner != from || one.is_busy()) {
-    return driver_.send(from, pull_end{m.shard, false});
+void shard_ownership::on(const node_id& sender, const shard_pull& message, time_point) {
+  shard_state& state = shards_[message.shard];
+  if (is_closed_ || !state.is_held || state.owner != sender || state.is_busy()) {
+    return driver_.send(sender, pull_end{message.shard, false});
   }
-  one.term = 0;
-  one.is_stopping = true;
-  one.target = from;
-  if (std::exchange(one.is_doubted, false)) driver_.reload(m.shard);
-  driver_.stop_shard(m.shard);
+  state.term = 0;
+  state.is_stopping = true;
+  state.target = sender;
+  if (std::exchange(state.is_doubted, false)) driver_.reload(message.shard);
+  driver_.stop_shard(message.shard);
 }
 
-void shard_ownership::stopped(shard_index shard, const std::vector<bytes>& parts, time_point now) {
-  shard_state& one = shards_[shard];
-  GOSSAMER_CHECK(one.is_stopping);
-  one.is_stopping = false;
-  const auto target = std::exchange(one.target, std::nullopt);
-  one.is_held = !target;
-  one.is_in_transit = target && !parts.empty();
+void shard_ownership::on_stopped(shard_index shard, const std::vector<bytes>& parts,
+                                 time_point now) {
+  shard_state& state = shards_[shard];
+  GOSSAMER_CHECK(state.is_stopping);
+  state.is_stopping = false;
+  const auto target = std::exchange(state.target, std::nullopt);
+  state.is_held = !target;
+  state.is_in_transit = target && !parts.empty();
   for (const bytes& part : parts) {
     if (target) {
       driver_.send(*target, shard_part{shard, part});
@@ -240,21 +241,21 @@ void shard_ownership::stopped(shard_index shard, const std::vector<bytes>& parts
   advance(now);
 }
 
-void shard_ownership::on(const node_id& from, const shard_part& m, time_point) {
-  shard_state& one = shards_[m.shard];
-  if (!one.is_pulled || one.holders.front() != from) return;
-  one.is_held = true;
-  driver_.import(m.shard, m.entities);
+void shard_ownership::on(const node_id& sender, const shard_part& message, time_point) {
+  shard_state& state = shards_[message.shard];
+  if (!state.is_pulled || state.holders.front() != sender) return;
+  state.is_held = true;
+  driver_.import(message.shard, message.entities);
 }
 
-void shard_ownership::on(const node_id& from, const pull_end& m, time_point now) {
-  shard_state& one = shards_[m.shard];
-  if (!one.is_pulled || one.holders.front() != from) return;
-  one.is_pulled = false;
-  one.holders.erase(one.holders.begin());
-  if (!m.is_given) {
-    one.may_serve = false;
-    one.holders.clear();
+void shard_ownership::on(const node_id& sender, const pull_end& message, time_point now) {
+  shard_state& state = shards_[message.shard];
+  if (!state.is_pulled || state.holders.front() != sender) return;
+  state.is_pulled = false;
+  state.holders.erase(state.holders.begin());
+  if (!message.is_given) {
+    state.may_serve = false;
+    state.holders.clear();
   }
   advance(now);
 }
@@ -269,10 +270,10 @@ void shard_ownership::send_leave_notices() {
   }
 }
 
-void shard_ownership::on(const node_id& from, const leave_notice& m, time_point) {
-  if (!m.is_answer) return driver_.send(from, leave_notice{true});
-  if (const auto asked = leave_notices_.find(from); asked != leave_notices_.end())
-    asked->second = true;
+void shard_ownership::on(const node_id& sender, const leave_notice& message, time_point) {
+  if (!message.is_answer) return driver_.send(sender, leave_notice{true});
+  if (const auto notice = leave_notices_.find(sender); notice != leave_notices_.end())
+    notice->second = true;
 }
 
 void shard_ownership::close(time_point now) {
@@ -292,17 +293,18 @@ bool shard_ownership::has_left() const {
   if (!is_leaving_) return false;
   if (!roster_.any(service_state::present) && !roster_.any(service_state::unknown)) return true;
   return std::ranges::none_of(shards_, [](const auto& s) { return s.is_held || s.is_busy(); }) &&
-         std::ranges::all_of(leave_notices_, [](const auto& one) { return one.second; });
+         std::ranges::all_of(leave_notices_, [](const auto& notice) { return notice.second; });
 }
 
 void shard_ownership::audit() const {
   std::size_t pull_count = 0;
-  for (const shard_state& one : shards_) {
-    GOSSAMER_CHECK(one.term == 0 || (one.is_held && !one.is_stopping && one.term <= clock_));
-    GOSSAMER_CHECK(!one.is_settled || (one.is_held && one.owner == roster_.self));
-    GOSSAMER_CHECK(!one.is_pulled || !one.holders.empty());
-    GOSSAMER_CHECK(!one.target || one.is_stopping);
-    if (one.is_pulled) ++pull_count;
+  for (const shard_state& state : shards_) {
+    GOSSAMER_CHECK(state.term == 0 ||
+                   (state.is_held && !state.is_stopping && state.term <= clock_));
+    GOSSAMER_CHECK(!state.is_settled || (state.is_held && state.owner == roster_.self));
+    GOSSAMER_CHECK(!state.is_pulled || !state.holders.empty());
+    GOSSAMER_CHECK(!state.target || state.is_stopping);
+    if (state.is_pulled) ++pull_count;
   }
   GOSSAMER_CHECK(pull_count <= pulls_max);
 }

@@ -50,7 +50,7 @@ class shard_ownership {
   class driver {
    public:
     /// Sends a message to a node, which may be this node itself.
-    virtual void send(const node_id& to, const entity_message& message) = 0;
+    virtual void send(const node_id& target, const entity_message& message) = 0;
     /// Ends the shard's entities when their calls are done, and then calls `stopped`.
     virtual void stop_shard(shard_index shard) = 0;
     /// Adds entities to a shard, before any later call.
@@ -65,22 +65,22 @@ class shard_ownership {
   };
   explicit shard_ownership(driver& owner) : driver_(owner) {}
 
-  void set_roster(const cluster::roster& now, time_point time);
-  void lost(const node_id& who, time_point now);
-  void on(const node_id& from, const shard_claim& m, time_point now);
-  void on(const node_id& from, const claim_answer& m, time_point now);
-  void on(const node_id& from, const shard_pull& m, time_point now);
-  void on(const node_id& from, const shard_part& m, time_point now);
-  void on(const node_id& from, const pull_end& m, time_point now);
-  void on(const node_id& from, const leave_notice& m, time_point now);
+  void set_roster(const cluster::roster& members, time_point now);
+  void lost(const node_id& peer_id, time_point now);
+  void on(const node_id& sender, const shard_claim& message, time_point now);
+  void on(const node_id& sender, const claim_answer& message, time_point now);
+  void on(const node_id& sender, const shard_pull& message, time_point now);
+  void on(const node_id& sender, const shard_part& message, time_point now);
+  void on(const node_id& sender, const pull_end& message, time_point now);
+  void on(const node_id& sender, const leave_notice& message, time_point now);
   /// Records a term in which another node serves.
-  void heard_term(std::uint64_t term) { clock_ = std::max(clock_, term); }
+  void note_term(std::uint64_t term) { clock_ = std::max(clock_, term); }
   /// A node serves the shard, so its move has ended.
-  void heard_served(shard_index shard) { shards_[shard].is_in_transit = false; }
+  void note_served(shard_index shard) { shards_[shard].is_in_transit = false; }
   /// The shards whose entities were sent, and may not have arrived.
   [[nodiscard]] std::size_t in_transit_count() const;
   /// The answer to `stop_shard`: all entities of the shard.
-  void stopped(shard_index shard, const std::vector<bytes>& parts, time_point now);
+  void on_stopped(shard_index shard, const std::vector<bytes>& parts, time_point now);
   /// A store has refused this term, so the shard needs a higher one.
   void renew(shard_index shard, std::uint64_t term, time_point now);
 
@@ -126,12 +126,13 @@ class shard_ownership {
 
   void change_view(time_point now);
   void start_again(time_point now);
-  void forget(const node_id& who);
+  void forget(const node_id& peer_id);
   void claim(time_point now);
   void end_round(time_point now);
   void advance(time_point now);
-  /// With `names_its_own`, an unchecked node also learns which of its own shards are served here.
-  void tell_served(const node_id& to, bool names_its_own = false);
+  /// With `includes_target_shards`, an unchecked node also learns which of its own shards are
+  /// served here.
+  void announce_served(const node_id& target, bool includes_target_shards = false);
   void send_leave_notices();
   [[nodiscard]] std::vector<node_id> other_providers() const;
 

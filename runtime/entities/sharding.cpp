@@ -10,17 +10,17 @@ namespace gossamer::entities {
 sharding::sharding(sharding::driver& owner, const call_limits& limits)
     : driver_(owner), limits_(limits), owners_(*this), calls_(*this, owners_, limits) {}
 
-void sharding::send(const node_id& to, const entity_message& message) {
-  if (to == self_) return to_self_.push_back(message);
-  driver_.send(to, message);
+void sharding::send(const node_id& target, const entity_message& message) {
+  if (target == self_) return to_self_.push_back(message);
+  driver_.send(target, message);
 }
 
 void sharding::import(shard_index shard, bytes entities) {
   driver_.import(shard, std::move(entities));
 }
 
-void sharding::finished(std::uint64_t number, call_status status, bytes answer) {
-  driver_.finished(number, status, std::move(answer));
+void sharding::on_finished(std::uint64_t number, call_status status, bytes answer) {
+  driver_.on_finished(number, status, std::move(answer));
 }
 
 void sharding::deliver_own(time_point now) {
@@ -31,45 +31,46 @@ void sharding::deliver_own(time_point now) {
   }
 }
 
-void sharding::dispatch(const node_id& from, entity_message& message, time_point now) {
+void sharding::dispatch(const node_id& sender, entity_message& message, time_point now) {
   std::visit(
-      [&](auto& m) {
-        using kind = std::decay_t<decltype(m)>;
+      [&](auto& content) {
+        using kind = std::decay_t<decltype(content)>;
         if constexpr (std::is_same_v<kind, entity_call>) {
-          run(from, std::move(m));
+          run(sender, std::move(content));
         } else if constexpr (std::is_same_v<kind, entity_reply>) {
-          calls_.on(from, m);
+          calls_.on(sender, content);
         } else if constexpr (std::is_same_v<kind, shards_served>) {
-          for (const auto& one : m.shards) {
-            owners_.heard_term(one.term);
-            owners_.heard_served(one.shard);
+          for (const auto& served : content.shards) {
+            owners_.note_term(served.term);
+            owners_.note_served(served.shard);
             // Another node serves it too, so a new round must fetch that copy.
-            const std::uint64_t own = owners_.term_of(one.shard);
-            if (from == self_ && own == one.term) driver_.on_served(one.shard, own);
-            if (from != self_ && owners_.owner_of(one.shard) == self_)
-              owners_.renew(one.shard, own, now);
+            const std::uint64_t own_term = owners_.term_of(served.shard);
+            if (sender == self_ && own_term == served.term)
+              driver_.on_served(served.shard, own_term);
+            if (sender != self_ && owners_.owner_of(served.shard) == self_)
+              owners_.renew(served.shard, own_term, now);
           }
-          calls_.on(from, m);
+          calls_.on(sender, content);
         } else {
           if constexpr (std::is_same_v<kind, leave_notice>) {
-            if (!m.is_answer) calls_.on_left(from);
+            if (!content.is_answer) calls_.on_left(sender);
           }
-          owners_.on(from, m, now);
+          owners_.on(sender, content, now);
         }
       },
       message);
 }
 
-void sharding::run(const node_id& from, entity_call call) {
+void sharding::run(const node_id& sender, entity_call call) {
   const shard_index shard = shard_of(call.key);
   const bool is_late = !call.callers.empty() && owners_.is_stopping(shard);
   if (is_closed_ || call.term == 0 || (call.term != owners_.term_of(shard) && !is_late)) {
-    return send(from, entity_reply{call.number, call_status::wrong_term});
+    return send(sender, entity_reply{call.number, call_status::wrong_term});
   }
-  const call_ticket ticket{from, call.number, call.key.size() + call.request.size(), is_late};
+  const call_ticket ticket{sender, call.number, call.key.size() + call.request.size(), is_late};
   if (running_ / 2 >= limits_.calls_max ||
       (running_bytes_ + ticket.size_bytes) / 2 > limits_.bytes_max) {
-    return send(from, entity_reply{call.number, call_status::overloaded});
+    return send(sender, entity_reply{call.number, call_status::overloaded});
   }
   ++running_;
   running_bytes_ += ticket.size_bytes;
@@ -85,33 +86,33 @@ void sharding::follow_owners() {
   calls_.reroute();
 }
 
-void sharding::set_roster(const cluster::roster& now, time_point time) {
-  self_ = now.self;
-  owners_.set_roster(now, time);
+void sharding::set_roster(const cluster::roster& members, time_point now) {
+  self_ = members.self;
+  owners_.set_roster(members, now);
   follow_owners();
-  deliver_own(time);
-}
-
-void sharding::lost(const node_id& who, time_point now) {
-  calls_.lost(who);
-  owners_.lost(who, now);
   deliver_own(now);
 }
 
-void sharding::receive(const node_id& from, entity_message message, time_point now) {
-  dispatch(from, message, now);
+void sharding::lost(const node_id& peer_id, time_point now) {
+  calls_.lost(peer_id);
+  owners_.lost(peer_id, now);
+  deliver_own(now);
+}
+
+void sharding::receive(const node_id& sender, entity_message message, time_point now) {
+  dispatch(sender, message, now);
   deliver_own(now);
 }
 
 void sharding::call(std::uint64_t number, std::string key, bytes request, time_point now,
                     std::vector<std::string> callers) {
-  if (is_closed_) return driver_.finished(number, call_status::unavailable, {});
+  if (is_closed_) return driver_.on_finished(number, call_status::unavailable, {});
   calls_.call(number, std::move(key), std::move(request), now, std::move(callers));
   deliver_own(now);
 }
 
-void sharding::executed(const call_ticket& ticket, call_status status, bytes answer,
-                        time_point now) {
+void sharding::on_executed(const call_ticket& ticket, call_status status, bytes answer,
+                           time_point now) {
   GOSSAMER_CHECK(running_ != 0 && running_bytes_ >= ticket.size_bytes);
   --running_;
   running_bytes_ -= ticket.size_bytes;
@@ -119,8 +120,8 @@ void sharding::executed(const call_ticket& ticket, call_status status, bytes ans
   deliver_own(now);
 }
 
-void sharding::stopped(shard_index shard, const std::vector<bytes>& parts, time_point now) {
-  owners_.stopped(shard, parts, now);
+void sharding::on_stopped(shard_index shard, const std::vector<bytes>& parts, time_point now) {
+  owners_.on_stopped(shard, parts, now);
   deliver_own(now);
 }
 

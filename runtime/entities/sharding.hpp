@@ -31,7 +31,7 @@ class sharding final : private shard_ownership::driver, private entity_calls::dr
  public:
   class driver {
    public:
-    virtual void send(const node_id& to, const entity_message& message) = 0;
+    virtual void send(const node_id& target, const entity_message& message) = 0;
     /// Runs the call after the earlier ones for its key, and then calls `executed`.
     virtual void execute(const call_ticket& ticket, shard_index shard, entity_call call) = 0;
     /// This node serves the shard in a new term.
@@ -42,7 +42,7 @@ class sharding final : private shard_ownership::driver, private entity_calls::dr
     virtual void stop_shard(shard_index shard) = 0;
     virtual void import(shard_index shard, bytes entities) = 0;
     virtual void reload(shard_index shard) = 0;
-    virtual void finished(std::uint64_t number, call_status status, bytes answer) = 0;
+    virtual void on_finished(std::uint64_t number, call_status status, bytes answer) = 0;
     [[nodiscard]] virtual std::uint64_t wall_microseconds() = 0;
 
    protected:
@@ -53,16 +53,16 @@ class sharding final : private shard_ownership::driver, private entity_calls::dr
   sharding& operator=(const sharding&) = delete;
   ~sharding() = default;
 
-  void set_roster(const cluster::roster& now, time_point time);
-  void lost(const node_id& who, time_point now);
-  void receive(const node_id& from, entity_message message, time_point now);
+  void set_roster(const cluster::roster& members, time_point now);
+  void lost(const node_id& peer_id, time_point now);
+  void receive(const node_id& sender, entity_message message, time_point now);
 
   /// See `entity_calls::call`.
   void call(std::uint64_t number, std::string key, bytes request, time_point now,
             std::vector<std::string> callers = {});
-  void executed(const call_ticket& ticket, call_status status, bytes answer, time_point now);
+  void on_executed(const call_ticket& ticket, call_status status, bytes answer, time_point now);
   // See shard_ownership.
-  void stopped(shard_index shard, const std::vector<bytes>& parts, time_point now);
+  void on_stopped(shard_index shard, const std::vector<bytes>& parts, time_point now);
   void renew(shard_index shard, std::uint64_t term, time_point now);
   void leave(time_point now);
   /// True if the other nodes no longer need this node, and no call from it or to it is open.
@@ -78,15 +78,15 @@ class sharding final : private shard_ownership::driver, private entity_calls::dr
   [[nodiscard]] const shard_ownership& owners() const { return owners_; }
 
  private:
-  void send(const node_id& to, const entity_message& message) override;
+  void send(const node_id& target, const entity_message& message) override;
   void stop_shard(shard_index shard) override { driver_.stop_shard(shard); }
   void import(shard_index shard, bytes entities) override;
   void reload(shard_index shard) override { driver_.reload(shard); }
-  void finished(std::uint64_t number, call_status status, bytes answer) override;
+  void on_finished(std::uint64_t number, call_status status, bytes answer) override;
   [[nodiscard]] std::uint64_t wall_microseconds() override { return driver_.wall_microseconds(); }
 
-  void dispatch(const node_id& from, entity_message& message, time_point now);
-  void run(const node_id& from, entity_call call);
+  void dispatch(const node_id& sender, entity_message& message, time_point now);
+  void run(const node_id& sender, entity_call call);
   void follow_owners();
   void deliver_own(time_point now);
 

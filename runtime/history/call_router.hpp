@@ -27,8 +27,8 @@ class call_router {
   call_router(const shards::shard_replication& copies, message_sender send)
       : copies_(copies), send_(std::move(send)) {}
 
-  void call(request what, reply_handler done, time_point now);
-  void on(const node_id& from, reply m, time_point now);
+  void call(request query, reply_handler done, time_point now);
+  void on(const node_id& sender, reply answer, time_point now);
   void on_route(shard_index shard, time_point now);
   void tick(time_point now);
   [[nodiscard]] time_point wake() const { return check_at_; }
@@ -37,7 +37,7 @@ class call_router {
 
  private:
   struct open_call {
-    request what;
+    request query;
     reply_handler done;
     time_point began;
   };
@@ -47,7 +47,7 @@ class call_router {
   };
 
   void send_waiting(shard_index shard, time_point now);
-  void finish(shard_calls& in, open_call& one, reply answer);
+  void finish(shard_calls& calls, open_call& pending, reply answer);
 
   const shards::shard_replication& copies_;
   const message_sender send_;

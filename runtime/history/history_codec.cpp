@@ -7,171 +7,177 @@
 namespace gossamer::room_history {
 
 template <class Io>
-void fields(Io& io, entry& m) {
-  io(m.time, m.id, m.digest, m.number, m.content, m.call);
+void fields(Io& io, entry& value) {
+  io(value.time, value.id, value.digest, value.number, value.content, value.call);
 }
 
 template <class Io>
-void fields(Io& io, epoch& m) {
-  io(m.id, m.first);
+void fields(Io& io, epoch& value) {
+  io(value.id, value.first);
 }
 
 template <class Io>
-void fields(Io& io, log_head& m) {
-  io(m.first, m.end, m.answered, m.base, m.number, m.origin, m.evicted, m.born, m.time, m.forgotten,
-     m.removed, m.dropped, m.epochs);
+void fields(Io& io, log_head& value) {
+  io(value.first, value.end, value.answered, value.base, value.number, value.origin, value.evicted,
+     value.born, value.time, value.forgotten, value.removed, value.dropped, value.epochs);
 }
 
 template <class Io>
-void fields(Io& io, log_slice& m) {
-  io(m.head, m.entries);
+void fields(Io& io, log_slice& value) {
+  io(value.head, value.entries);
 }
 
 template <class Io>
-void fields(Io& io, request& m) {
-  io(m.op, m.room, m.added, m.at.epoch, m.at.offset, m.count, m.from_time, m.asked_at, m.lane,
-     m.number, m.term, m.repeated_after);
-  wire::later_fields(io, m.began);
+void fields(Io& io, request& value) {
+  io(value.op, value.room, value.new_entry, value.read_position.epoch, value.read_position.offset,
+     value.count, value.from_time, value.asked_at, value.lane, value.number, value.term,
+     value.repeated_after);
+  wire::later_fields(io, value.began);
 }
 
 template <class Io>
-void fields(Io& io, reply& m) {
-  io(m.status, m.found, m.last, m.lag, m.number, m.shard);
-  wire::later_fields(io, m.found.head.gap);
+void fields(Io& io, reply& value) {
+  io(value.status, value.slice, value.last, value.lag, value.number, value.shard);
+  wire::later_fields(io, value.slice.head.gap);
 }
 
 template <class Io>
-void fields(Io& io, push& m) {
-  io(m.room, m.term, m.lanes, m.news);
+void fields(Io& io, push& value) {
+  io(value.room, value.term, value.lanes, value.slice);
 }
 
 template <class Io>
-void fields(Io& io, unwatch& m) {
-  io(m.room, m.lane);
+void fields(Io& io, unwatch& value) {
+  io(value.room, value.lane);
 }
 
 template <class Io>
-void fields(Io& io, push_credit& m) {
-  io(m.size_bytes);
+void fields(Io& io, push_credit& value) {
+  io(value.size_bytes);
 }
 
 template <class Io>
-void fields(Io& io, named_slice& m) {
-  io(m.room, m.log);
+void fields(Io& io, named_slice& value) {
+  io(value.room, value.log);
 }
 
 template <class Io>
-void fields(Io& io, shard_data& m) {
-  io(m.times.origin, m.times.evicted, m.times.newest, m.has_whole_logs, m.rooms);
+void fields(Io& io, shard_data& value) {
+  io(value.times.origin, value.times.evicted, value.times.newest, value.has_whole_logs,
+     value.rooms);
 }
 
 template <class Io>
-void fields(Io& io, stored_event& m) {
-  io(m.json, m.attachments, m.except);
+void fields(Io& io, stored_event& value) {
+  io(value.json, value.attachments, value.except);
 }
 
 template <class Io>
 void fields(Io&, pushes_skipped&) {}
 
 template <class Io>
-void fields(Io& io, shard_progress& m) {
-  io(m.shard, m.term, m.time);
+void fields(Io& io, shard_progress& value) {
+  io(value.shard, value.term, value.time);
 }
 
 template <class Io>
-void fields(Io& io, progress& m) {
-  io(m.shards);
+void fields(Io& io, progress& value) {
+  io(value.shards);
 }
 
 template <class Io>
-void fields(Io& io, shared_limits& m) {
-  io(m.size, m.age, m.bytes_max, m.copies);
-  wire::later_fields(io, m.rules);
+void fields(Io& io, shared_limits& value) {
+  io(value.size, value.age, value.bytes_max, value.copies);
+  wire::later_fields(io, value.rules);
 }
 
 std::size_t push::cost_bytes() const {
   constexpr std::size_t overhead = 256;
-  return overhead + room.size() + (news.entries.empty() ? 0 : news.entries.back().content.size());
+  return overhead + room.size() + (slice.entries.empty() ? 0 : slice.entries.back().content.size());
 }
 
-bytes encode(const message& what) {
-  return wire::write_message(what);
+bytes encode(const message& outgoing) {
+  return wire::write_message(outgoing);
 }
 
 std::optional<message> decode(std::string_view input) {
-  auto read = wire::read_message<message>(input);
-  if (!read) return read;
-  const auto* const answer = std::get_if<reply>(&*read);
-  const auto* const pushed = std::get_if<push>(&*read);
+  auto decoded = wire::read_message<message>(input);
+  if (!decoded) return decoded;
+  const auto* const answer = std::get_if<reply>(&*decoded);
+  const auto* const incoming_push = std::get_if<push>(&*decoded);
   if ((answer != nullptr &&
-       (!answer->found.is_consistent() || answer->last > answer->found.head.end ||
-        answer->last < answer->found.entries.size())) ||
-      (pushed != nullptr && (!pushed->news.is_consistent() || pushed->news.entries.size() != 1)))
-    read.reset();
-  return read;
+       (!answer->slice.is_consistent() || answer->last > answer->slice.head.end ||
+        answer->last < answer->slice.entries.size())) ||
+      (incoming_push != nullptr &&
+       (!incoming_push->slice.is_consistent() || incoming_push->slice.entries.size() != 1)))
+    decoded.reset();
+  return decoded;
 }
 
 namespace {
 
 /// Calls `visit(steady, wall)` for each time that travels as an age.
 template <class Data, class Visit>
-void each_time(Data& in, const Visit& visit) {
-  visit(in.times.began_at, in.times.origin);
-  for (auto& [room, log] : in.rooms) {
+void each_time(Data& data, const Visit& visit) {
+  visit(data.times.began_at, data.times.origin);
+  for (auto& [room, log] : data.rooms) {
     visit(log.head.born_at, log.head.born);
     visit(log.head.written_at, log.head.time);
     visit(log.head.forgotten_at, log.head.forgotten);
     visit(log.head.dropped_at, log.head.dropped);
-    for (auto& one : log.entries) visit(one.called_at, one.time);
+    for (auto& log_entry : log.entries) visit(log_entry.called_at, log_entry.time);
   }
 }
 
-void read_ages(wire::field_reader& in, shard_data& into, const local_clocks& at) {
-  if (in.is_at_end()) {
-    return each_time(into, [&at](time_point& steady, wall_time wall) {
-      if (wall != 0) steady = at.now - bounded_microseconds(at.wall - std::min(at.wall, wall));
+void read_ages(wire::field_reader& reader, shard_data& data, const local_clocks& clocks) {
+  if (reader.is_at_end()) {
+    return each_time(data, [&clocks](time_point& steady, wall_time wall) {
+      if (wall != 0)
+        steady = clocks.now - bounded_microseconds(clocks.wall - std::min(clocks.wall, wall));
     });
   }
-  std::uint64_t sent = 0;
-  in(sent, into.times.is_lost);
-  for (auto& one : into.rooms) in(one.log.head.gap);
-  time_point sent_at =
-      at.to_local ? at.to_local(time_point(bounded_microseconds(sent))) : time_point();
-  if (sent_at == time_point()) sent_at = at.now;
-  each_time(into, [&](time_point& steady, wall_time) {
+  std::uint64_t sender_clock = 0;
+  reader(sender_clock, data.times.is_lost);
+  for (auto& room_slice : data.rooms) reader(room_slice.log.head.gap);
+  time_point sent_at = clocks.to_local
+                           ? clocks.to_local(time_point(bounded_microseconds(sender_clock)))
+                           : time_point();
+  if (sent_at == time_point()) sent_at = clocks.now;
+  each_time(data, [&](time_point& steady, wall_time) {
     std::uint64_t age = 0;
-    in(age);
+    reader(age);
     if (age != 0) steady = sent_at - bounded_microseconds(age - 1);
   });
 }
 
 }  // namespace
 
-bytes encode(const shard_data& what, time_point now) {
+bytes encode(const shard_data& data, time_point now) {
   constexpr std::chrono::microseconds unit(1);
-  wire::field_writer out;
-  out(what, now.time_since_epoch() / unit, what.times.is_lost);
-  for (const auto& one : what.rooms) out(one.log.head.gap);
-  each_time(what, [&](time_point steady, wall_time) {
-    out(steady == no_time ? 0 : 1 + (now - std::min(now, steady)) / unit);
+  wire::field_writer writer;
+  writer(data, now.time_since_epoch() / unit, data.times.is_lost);
+  for (const auto& room_slice : data.rooms) writer(room_slice.log.head.gap);
+  each_time(data, [&](time_point steady, wall_time) {
+    writer(steady == no_time ? 0 : 1 + (now - std::min(now, steady)) / unit);
   });
-  return bytes(out.text);
+  return bytes(writer.text);
 }
 
-std::optional<shard_data> decode_shard_data(std::string_view input, const local_clocks& at) {
-  wire::field_reader in(input);
-  std::optional<shard_data> read = shard_data();
-  in(*read);
-  read_ages(in, *read, at);
-  const auto is_log = [](const named_slice& one) {
-    return !one.room.empty() && one.log.head.end != 0 && one.log.is_consistent();
+std::optional<shard_data> decode_shard_data(std::string_view input, const local_clocks& clocks) {
+  wire::field_reader reader(input);
+  std::optional<shard_data> decoded = shard_data();
+  reader(*decoded);
+  read_ages(reader, *decoded, clocks);
+  const auto is_log = [](const named_slice& room_slice) {
+    return !room_slice.room.empty() && room_slice.log.head.end != 0 &&
+           room_slice.log.is_consistent();
   };
-  if (in.failed() || !std::ranges::all_of(read->rooms, is_log)) read.reset();
-  return read;
+  if (reader.failed() || !std::ranges::all_of(decoded->rooms, is_log)) decoded.reset();
+  return decoded;
 }
 
-bytes encode(const stored_event& what) {
-  return wire::write_fields(what);
+bytes encode(const stored_event& event) {
+  return wire::write_fields(event);
 }
 
 std::optional<stored_event> decode_event(std::string_view input) {

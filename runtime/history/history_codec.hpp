@@ -37,11 +37,11 @@ struct request {
 
   operation op = operation::append;
   std::string room{};
-  entry added{};
+  entry new_entry{};
   // A fetch gets the entries after `at.offset`, the last `count`, and those since `from_time`. With
   // a store it has only one of these, and an append replaces the entry `at`, unless its offset is
   // 0.
-  position at{};
+  position read_position{};
   std::uint64_t count = 0;
   wall_time from_time = 0;
   wall_time asked_at = 0;  // by the same clock as `from_time`
@@ -73,7 +73,7 @@ struct stored_page;
 
 struct reply {
   reply_status status = reply_status::ok;
-  log_slice found{};
+  log_slice slice{};
   std::uint64_t last = 0;  // the offset of the last entry in `found`
   wall_time lag = 0;       // The owner's clock is at least so far behind `asked_at`.
   std::uint64_t number = 0;
@@ -91,7 +91,7 @@ struct push {
   std::string room;
   std::uint64_t term = 0;
   std::uint64_t lanes = 0;  // one bit for each
-  log_slice news;
+  log_slice slice;
   [[nodiscard]] std::size_t cost_bytes() const;
 };
 
@@ -131,7 +131,7 @@ struct shared_limits {
 using message = shards::messages_with<request, reply, push, unwatch, push_credit, pushes_skipped,
                                       progress, shared_limits>;
 
-[[nodiscard]] bytes encode(const message& what);
+[[nodiscard]] bytes encode(const message& outgoing);
 [[nodiscard]] std::optional<message> decode(std::string_view input);
 
 /// What a shard knows of the rooms that it lacks.
@@ -163,10 +163,10 @@ struct local_clocks {
   std::function<time_point(time_point)> to_local{};
 };
 
-[[nodiscard]] bytes encode(const shard_data& what, time_point now = {});
+[[nodiscard]] bytes encode(const shard_data& data, time_point now = {});
 /// Release 0.4 sends no ages, so they follow from its wall times.
 [[nodiscard]] std::optional<shard_data> decode_shard_data(std::string_view input,
-                                                          const local_clocks& at = {});
+                                                          const local_clocks& clocks = {});
 
 /// The content of an entry.
 struct stored_event {
@@ -175,7 +175,7 @@ struct stored_event {
   std::string except;  // the id of a socket that does not get it
 };
 
-[[nodiscard]] bytes encode(const stored_event& what);
+[[nodiscard]] bytes encode(const stored_event& event);
 [[nodiscard]] std::optional<stored_event> decode_event(std::string_view input);
 
 }  // namespace gossamer::room_history

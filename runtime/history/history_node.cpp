@@ -24,86 +24,90 @@ void history_node::set_time(time_point now, wall_time wall) {
   store_.set_time(now, wall);
 }
 
-void history_node::transmit(const node_id& to, message what) {
-  if (to == copies_.roster().self) return to_self_.push_back(std::move(what));
-  driver_.send(to, encode(what));
+void history_node::transmit(const node_id& target, message outgoing) {
+  if (target == copies_.roster().self) return to_self_.push_back(std::move(outgoing));
+  driver_.send(target, encode(outgoing));
 }
 
-void history_node::send(const node_id& to, const shards::message& what) {
-  std::visit([&](const auto& m) { transmit(to, m); }, what);
+void history_node::send(const node_id& target, const shards::message& outgoing) {
+  std::visit([&](const auto& content) { transmit(target, content); }, outgoing);
 }
 
 void history_node::on_route(shard_index shard) {
-  driver_.interrupted(shard);
+  driver_.on_interrupted(shard);
   calls_.on_route(shard, now_);
 }
 
-void history_node::on_loss(const node_id& who) {
-  owed_credit_.erase(who);
-  server_.on_loss(who);
-  if (copies_.is_provider(who)) transmit(who, limits_);
+void history_node::on_loss(const node_id& peer_id) {
+  owed_credit_.erase(peer_id);
+  server_.on_loss(peer_id);
+  if (copies_.is_provider(peer_id)) transmit(peer_id, limits_);
 }
 
-void history_node::receive(const node_id& from, std::string_view encoded) {
+void history_node::receive(const node_id& sender, std::string_view encoded) {
   // A node that becomes a provider later is told that its messages were lost.
-  if (!copies_.is_provider(from)) return;
-  sender_ = from;
-  if (auto read = decode(encoded)) dispatch(from, *read);
+  if (!copies_.is_provider(sender)) return;
+  sender_ = sender;
+  if (auto decoded = decode(encoded)) dispatch(sender, *decoded);
 }
 
-void history_node::dispatch(const node_id& from, message& what) {
+void history_node::dispatch(const node_id& sender, message& incoming) {
   std::visit(
-      [&](auto& m) {
-        using kind = std::decay_t<decltype(m)>;
+      [&](auto& content) {
+        using kind = std::decay_t<decltype(content)>;
         if constexpr (std::is_constructible_v<shards::message, kind>) {
-          copies_.receive(from, std::move(m));
+          copies_.receive(sender, std::move(content));
         } else if constexpr (std::is_same_v<kind, reply>) {
-          calls_.on(from, std::move(m), now_);
+          calls_.on(sender, std::move(content), now_);
         } else if constexpr (std::is_same_v<kind, push>) {
-          take_push(from, std::move(m));
+          take_push(sender, std::move(content));
         } else if constexpr (std::is_same_v<kind, progress>) {
-          std::erase_if(m.shards, [this](const shard_progress& one) {
-            return copies_.route_of(one.shard).term != one.term;
+          std::erase_if(content.shards, [this](const shard_progress& report) {
+            return copies_.route_of(report.shard).term != report.term;
           });
-          driver_.progressed(m);
+          driver_.on_progress_report(content);
         } else if constexpr (std::is_same_v<kind, shared_limits>) {
-          if (m != limits_) driver_.differs(m);
+          if (content != limits_) driver_.on_other_limits(content);
         } else if constexpr (std::is_same_v<kind, pushes_skipped>) {
           for (std::size_t i = 0; i < shard_count; ++i) {
             const auto shard = static_cast<shard_index>(i);
-            if (copies_.route_of(shard).owner == from) driver_.interrupted(shard);
+            if (copies_.route_of(shard).owner == sender) driver_.on_interrupted(shard);
           }
         } else {
-          if constexpr (std::is_same_v<kind, request>) m.added.called_at = time_of_call(from, m);
-          server_.on(from, std::move(m));
+          if constexpr (std::is_same_v<kind, request>)
+            content.new_entry.called_at = time_of_call(sender, content);
+          server_.on(sender, std::move(content));
         }
       },
-      what);
+      incoming);
 }
 
-time_point history_node::time_of_call(const node_id& from, const request& m) const {
-  const time_point began(bounded_microseconds(m.began));
-  const time_point here = from == copies_.roster().self ? began : driver_.to_local(from, began);
-  return here != time_point() ? here : now_ - bounded_microseconds(m.repeated_after);
+time_point history_node::time_of_call(const node_id& sender, const request& query) const {
+  const time_point began(bounded_microseconds(query.began));
+  const time_point local_time =
+      sender == copies_.roster().self ? began : driver_.to_local(sender, began);
+  return local_time != time_point() ? local_time
+                                    : now_ - bounded_microseconds(query.repeated_after);
 }
 
-void history_node::take_push(const node_id& from, push news) {
-  std::size_t& owed = owed_credit_[from];
-  owed += news.cost_bytes();
-  if (owed > log_server::pushed_bytes_max / 16) transmit(from, push_credit{std::exchange(owed, 0)});
-  if (copies_.route_of(shards::shard_of(news.room)).term == news.term)
-    driver_.deliver(std::move(news));
+void history_node::take_push(const node_id& sender, push incoming) {
+  std::size_t& owed = owed_credit_[sender];
+  owed += incoming.cost_bytes();
+  if (owed > log_server::pushed_bytes_max / 16)
+    transmit(sender, push_credit{std::exchange(owed, 0)});
+  if (copies_.route_of(shards::shard_of(incoming.room)).term == incoming.term)
+    driver_.deliver(std::move(incoming));
 }
 
-void history_node::call(request what, reply_handler done) {
-  if (what.op == operation::append)
-    (what.added.id == 0 ? what.added.id : what.added.call) = random_.next();
-  calls_.call(std::move(what), std::move(done), now_);
+void history_node::call(request query, reply_handler done) {
+  if (query.op == operation::append)
+    (query.new_entry.id == 0 ? query.new_entry.id : query.new_entry.call) = random_.next();
+  calls_.call(std::move(query), std::move(done), now_);
 }
 
-void history_node::end_watch(unwatch what) {
-  const node_id& owner = copies_.route_of(shards::shard_of(what.room)).owner;
-  transmit(owner, std::move(what));
+void history_node::end_watch(unwatch notice) {
+  const node_id& owner = copies_.route_of(shards::shard_of(notice.room)).owner;
+  transmit(owner, std::move(notice));
 }
 
 time_point history_node::tick() {
@@ -113,7 +117,7 @@ time_point history_node::tick() {
   calls_.tick(now_);
   if (now_ >= progress_at_) {
     progress_at_ = now_ + progress_interval;
-    server_.tell_progress();
+    server_.send_progress();
   }
   for (int i = 0; i < own_messages_max && !to_self_.empty(); ++i) {
     dispatch(copies_.roster().self, to_self_.front());

@@ -22,15 +22,15 @@ class history_node final : private shards::shard_replication::driver {
   class driver {
    public:
     /// Never called for this node.
-    virtual void send(const node_id& to, bytes encoded) = 0;
+    virtual void send(const node_id& target, bytes encoded) = 0;
     /// For `reader_table::pushed` of the lanes that it names.
-    virtual void deliver(push news) = 0;
+    virtual void deliver(push incoming) = 0;
     /// For `reader_table::interrupted` of all lanes.
-    virtual void interrupted(shard_index shard) = 0;
+    virtual void on_interrupted(shard_index shard) = 0;
     /// For `reader_table::progressed` of all lanes.
-    virtual void progressed(const progress& what) = 0;
+    virtual void on_progress_report(const progress& report) = 0;
     /// Another node has these limits, which are not those of this one.
-    virtual void differs(const shared_limits& other) = 0;
+    virtual void on_other_limits(const shared_limits& peer_limits) = 0;
     /// See `cluster::service_channel::to_local`.
     [[nodiscard]] virtual time_point to_local(const node_id& /*of*/, time_point /*remote*/) const {
       return {};
@@ -47,15 +47,15 @@ class history_node final : private shards::shard_replication::driver {
 
   /// The other functions work at this time.
   void set_time(time_point now, wall_time wall);
-  void set_roster(const cluster::roster& now) { copies_.set_roster(now); }
-  void lost(const node_id& who) { copies_.lost(who); }
+  void set_roster(const cluster::roster& members) { copies_.set_roster(members); }
+  void lost(const node_id& peer_id) { copies_.lost(peer_id); }
   /// See `cluster::service`.
   void on_pause() { copies_.doubt_terms(); }
   void on_progress() { copies_.note_progress(); }
-  void receive(const node_id& from, std::string_view encoded);
+  void receive(const node_id& sender, std::string_view encoded);
   /// A write without an id gets one.
-  void call(request what, reply_handler done);
-  void end_watch(unwatch what);
+  void call(request query, reply_handler done);
+  void end_watch(unwatch notice);
   /// Does a bounded part of what is due, and returns the time for the next call. Also call it soon
   /// after the other functions.
   [[nodiscard]] time_point tick();
@@ -75,16 +75,16 @@ class history_node final : private shards::shard_replication::driver {
   }
 
  private:
-  void send(const node_id& to, const shards::message& what) override;
+  void send(const node_id& target, const shards::message& outgoing) override;
   void on_confirmed(shard_index shard) override { server_.on_confirmed(shard); }
   void on_term(shard_index shard) override { server_.on_term(shard); }
   void on_route(shard_index shard) override;
-  void on_loss(const node_id& who) override;
+  void on_loss(const node_id& peer_id) override;
 
-  void transmit(const node_id& to, message what);
-  void dispatch(const node_id& from, message& what);
-  [[nodiscard]] time_point time_of_call(const node_id& from, const request& m) const;
-  void take_push(const node_id& from, push news);
+  void transmit(const node_id& target, message outgoing);
+  void dispatch(const node_id& sender, message& incoming);
+  [[nodiscard]] time_point time_of_call(const node_id& sender, const request& query) const;
+  void take_push(const node_id& sender, push incoming);
 
   history_node::driver& driver_;
   seeded_random random_;

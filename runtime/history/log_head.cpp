@@ -9,57 +9,57 @@
 namespace gossamer::room_history {
 namespace {
 
-std::string position_text(const position& at, std::uint64_t room_hash) {
-  return fmt::format("{:x}-{:x}-{:08x}", at.epoch, at.offset, room_hash);
+std::string position_text(const position& place, std::uint64_t room_hash) {
+  return fmt::format("{:x}-{:x}-{:08x}", place.epoch, place.offset, room_hash);
 }
 
-std::uint64_t last_of_epoch(const log_head& in, std::size_t index) {
-  return index + 1 == in.epochs.size() ? in.end : in.epochs[index + 1].first - 1;
+std::uint64_t last_of_epoch(const log_head& head, std::size_t index) {
+  return index + 1 == head.epochs.size() ? head.end : head.epochs[index + 1].first - 1;
 }
 
 }  // namespace
 
 wall_time log_limits::longest_age() const {
   wall_time longest = age;
-  for (const retention_rule& one : rules) longest = std::max(longest, one.kept.age);
+  for (const retention_rule& rule : rules) longest = std::max(longest, rule.limits.age);
   return longest;
 }
 
 std::uint64_t log_limits::digest_of_rules() const {
   std::uint64_t digest = 0;
-  for (const auto& [pattern, kept] : rules)
-    digest += directory::siphash({}, fmt::format("{} {} {}", kept.size, kept.age, pattern));
+  for (const auto& [pattern, limits] : rules)
+    digest += directory::siphash({}, fmt::format("{} {} {}", limits.size, limits.age, pattern));
   return digest;
 }
 
-std::string text_of(const position& at, std::string_view room) {
-  return position_text(at, directory::siphash({}, room) >> 32U);
+std::string text_of(const position& place, std::string_view room) {
+  return position_text(place, directory::siphash({}, room) >> 32U);
 }
 
 std::variant<position, position_fault> read_position(std::string_view text, std::string_view room) {
-  position at;
+  position place;
   std::uint64_t room_hash = 0;
   const char* next = text.data();
   const char* const end = next + text.size();
-  for (std::uint64_t* const part : {&at.epoch, &at.offset, &room_hash}) {
+  for (std::uint64_t* const part : {&place.epoch, &place.offset, &room_hash}) {
     next = std::from_chars(next, end, *part, 16).ptr;
     if (next != end) ++next;
   }
-  if (text == text_of(at, room)) return at;
-  return text == position_text(at, room_hash) ? position_fault::other_room
-                                              : position_fault::malformed;
+  if (text == text_of(place, room)) return place;
+  return text == position_text(place, room_hash) ? position_fault::other_room
+                                                 : position_fault::malformed;
 }
 
 position log_head::position_at(std::uint64_t offset) const {
   if (offset == 0) return {end == 0 ? time : born - 1, 0};
-  const auto after = std::ranges::upper_bound(epochs, offset, {}, &epoch::first);
-  return {after == epochs.begin() ? 0 : std::prev(after)->id, offset};
+  const auto next_epoch = std::ranges::upper_bound(epochs, offset, {}, &epoch::first);
+  return {next_epoch == epochs.begin() ? 0 : std::prev(next_epoch)->id, offset};
 }
 
-bool log_head::has(const position& at) const {
-  if (at.offset == 0)
-    return at.epoch >= std::max(origin, evicted) && at.epoch <= position_at(0).epoch;
-  return at.offset <= end && position_at(at.offset) == at;
+bool log_head::has(const position& place) const {
+  if (place.offset == 0)
+    return place.epoch >= std::max(origin, evicted) && place.epoch <= position_at(0).epoch;
+  return place.offset <= end && position_at(place.offset) == place;
 }
 
 std::uint64_t log_head::before_last(std::uint64_t count) const {
@@ -68,9 +68,9 @@ std::uint64_t log_head::before_last(std::uint64_t count) const {
 
 std::uint64_t log_head::fork_with(const log_head& other) const {
   for (std::size_t i = epochs.size(); i-- != 0;) {
-    const auto same = std::ranges::find(other.epochs, epochs[i].id, &epoch::id);
-    if (same == other.epochs.end()) continue;
-    const auto index = static_cast<std::size_t>(same - other.epochs.begin());
+    const auto shared_epoch = std::ranges::find(other.epochs, epochs[i].id, &epoch::id);
+    if (shared_epoch == other.epochs.end()) continue;
+    const auto index = static_cast<std::size_t>(shared_epoch - other.epochs.begin());
     return std::min(last_of_epoch(*this, i), last_of_epoch(other, index));
   }
   return 0;
@@ -78,13 +78,13 @@ std::uint64_t log_head::fork_with(const log_head& other) const {
 
 bool log_slice::is_consistent() const {
   constexpr std::uint64_t offset_max = std::uint64_t{1} << 62U;
-  std::uint64_t before = 0;
-  for (const epoch& one : head.epochs) {
-    if (one.first <= before) return false;
-    before = one.first;
+  std::uint64_t previous_first = 0;
+  for (const epoch& run : head.epochs) {
+    if (run.first <= previous_first) return false;
+    previous_first = run.first;
   }
   return head.end < offset_max && head.base < head.first && head.first <= head.end + 1 &&
-         std::max<std::uint64_t>({before, head.answered, entries.size()}) <= head.end &&
+         std::max<std::uint64_t>({previous_first, head.answered, entries.size()}) <= head.end &&
          head.epochs.empty() == (head.end == 0);
 }
 

@@ -41,9 +41,9 @@ struct log_limits {
   std::size_t fetch_bytes = std::size_t{256} << 10U;
   std::vector<retention_rule> rules{};  // They replace `size` and `age` for their rooms.
 
-  [[nodiscard]] retention of(std::string_view room) const {
+  [[nodiscard]] retention retention_of(std::string_view room) const {
     const retention_rule* const rule = rule_for(rules, room);
-    return rule == nullptr ? retention{size, age} : rule->kept;
+    return rule == nullptr ? retention{size, age} : rule->limits;
   }
   [[nodiscard]] wall_time longest_age() const;
   /// 0 without rules. Their order does not count.
@@ -59,7 +59,7 @@ struct position {
 };
 
 enum class position_fault : std::uint8_t { malformed, other_room };
-[[nodiscard]] std::string text_of(const position& at, std::string_view room);
+[[nodiscard]] std::string text_of(const position& place, std::string_view room);
 [[nodiscard]] std::variant<position, position_fault> read_position(std::string_view text,
                                                                    std::string_view room);
 
@@ -101,7 +101,7 @@ struct log_head {
 
   [[nodiscard]] position position_at(std::uint64_t offset) const;
   /// True if the position is on this branch, even if later entries are removed.
-  [[nodiscard]] bool has(const position& at) const;
+  [[nodiscard]] bool has(const position& place) const;
   /// The offset after which the last `count` entries begin.
   [[nodiscard]] std::uint64_t before_last(std::uint64_t count) const;
   /// True if the `count` entries up to the offset `last` may include lost ones. Only the latest gap

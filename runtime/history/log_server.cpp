@@ -11,87 +11,92 @@ std::uint64_t bit_of(std::uint8_t lane) {
 
 }  // namespace
 
-void log_server::on(const node_id& from, request m) {
-  const shard_index shard = shards::shard_of(m.room);
-  if (m.term == 0 || m.term != copies_.term_of(shard)) return;
-  if (m.op == operation::fetch) shards_[shard].watchers[from][m.room] |= bit_of(m.lane);
-  reply made = m.op <= operation::find    ? append(shard, m)
-               : m.op == operation::fetch ? fetch(shard, m)
-                                          : read(shard, m);
-  complete(shard, made.found.head);
-  const bool is_retry = made.status == reply_status::repeated && m.added.call != 0 &&
-                        made.found.entries.front().call == m.added.call;
-  made.number = m.number;
-  made.shard = shard;
-  shards_[shard].held.push(copies_.written(shard),
-                           {from, std::move(m.room), m.op, std::move(made), is_retry});
+void log_server::on(const node_id& sender, request query) {
+  const shard_index shard = shards::shard_of(query.room);
+  if (query.term == 0 || query.term != copies_.term_of(shard)) return;
+  if (query.op == operation::fetch)
+    shards_[shard].watchers[sender][query.room] |= bit_of(query.lane);
+  reply answer = query.op <= operation::find    ? append(shard, query)
+                 : query.op == operation::fetch ? fetch(shard, query)
+                                                : read(shard, query);
+  complete_head(shard, answer.slice.head);
+  const bool is_retry = answer.status == reply_status::repeated && query.new_entry.call != 0 &&
+                        answer.slice.entries.front().call == query.new_entry.call;
+  answer.number = query.number;
+  answer.shard = shard;
+  shards_[shard].replies.push(copies_.written(shard), {sender, std::move(query.room), query.op,
+                                                       std::move(answer), is_retry});
   on_confirmed(shard);
 }
 
 // A merge may have shown that the shard is older than it was when this log began.
-void log_server::complete(shard_index shard, log_head& head) const {
+void log_server::complete_head(shard_index shard, log_head& head) const {
   head.origin = store_.times_of(shard).origin;
   if (head.gap == 0 && store_.has_lost(shard)) head.gap = 1;
 }
 
-reply log_server::append(shard_index shard, request& m) {
-  if (m.added.digest != 0 || m.repeated_after != 0 || m.op == operation::find) {
-    const room_log& log = store_.find(shard, m.room);
-    if (const auto offset = log.find(m.added.id)) {
-      if (m.op == operation::append && log.at(*offset).digest != m.added.digest)
+reply log_server::append(shard_index shard, request& query) {
+  if (query.new_entry.digest != 0 || query.repeated_after != 0 || query.op == operation::find) {
+    const room_log& log = store_.find(shard, query.room);
+    if (const auto offset = log.find(query.new_entry.id)) {
+      if (query.op == operation::append && log.at(*offset).digest != query.new_entry.digest)
         return {reply_status::key_reused};
       return {reply_status::repeated, log.slice(*offset - 1, *offset), *offset};
     }
-    if (m.op == operation::find) return {reply_status::not_found};
+    if (query.op == operation::find) return {reply_status::not_found};
     const wall_time dropped = log.head().dropped;
-    if (m.repeated_after != 0 && dropped != 0 &&
-        dropped + m.repeated_after + wall_second >= store_.time())
+    if (query.repeated_after != 0 && dropped != 0 &&
+        dropped + query.repeated_after + wall_second >= store_.time())
       return {reply_status::outcome_unknown};
   }
   const bool keeps_all = store_.time() - shards_[shard].began < catch_up_time;
   shard_data write;
-  write.rooms.push_back({m.room, store_.append(shard, m.room, std::move(m.added), keeps_all)});
-  log_slice& news = write.rooms.front().log;
-  write.times.newest = news.head.time;
+  write.rooms.push_back(
+      {query.room, store_.append(shard, query.room, std::move(query.new_entry), keeps_all)});
+  log_slice& appended = write.rooms.front().log;
+  write.times.newest = appended.head.time;
   copies_.write(shard, encode(write, store_.now()));
-  const std::uint64_t offset = news.head.end;
-  return {reply_status::ok, std::move(news), offset};
+  const std::uint64_t offset = appended.head.end;
+  return {reply_status::ok, std::move(appended), offset};
 }
 
-reply log_server::read(shard_index shard, const request& m) {
-  const room_log& log = store_.find(shard, m.room);
+reply log_server::read(shard_index shard, const request& query) {
+  const room_log& log = store_.find(shard, query.room);
   log_head head = log.head();
-  complete(shard, head);
-  const bool is_known = m.op == operation::read_last || head.has(m.at);
+  complete_head(shard, head);
+  const bool is_known = query.op == operation::read_last || head.has(query.read_position);
   auto status = is_known ? reply_status::ok : reply_status::unknown_position;
-  const std::uint64_t size = limits_.of(m.room).size;
+  const std::uint64_t size = limits_.retention_of(query.room).size;
   std::uint64_t after = head.before_last(size);
   std::uint64_t last = head.end;
-  if (m.op == operation::read_since) {
-    if (is_known && (m.at.offset < after || head.precedes_gap(m.at.offset)))
+  if (query.op == operation::read_since) {
+    if (is_known &&
+        (query.read_position.offset < after || head.precedes_gap(query.read_position.offset)))
       status = reply_status::entries_removed;
-    if (is_known) after = std::max(after, m.at.offset);
-    last = after + std::min(m.count, last - after);
+    if (is_known) after = std::max(after, query.read_position.offset);
+    last = after + std::min(query.count, last - after);
   } else {
-    if (m.op == operation::read_before) last = is_known && m.at.offset != 0 ? m.at.offset - 1 : 0;
-    const std::uint64_t wanted = std::max(head.base, last - std::min(last, m.count));
-    if (m.op == operation::read_before && wanted < std::min(after, last))
+    if (query.op == operation::read_before)
+      last = is_known && query.read_position.offset != 0 ? query.read_position.offset - 1 : 0;
+    const std::uint64_t wanted_after = std::max(head.base, last - std::min(last, query.count));
+    if (query.op == operation::read_before && wanted_after < std::min(after, last))
       status = reply_status::entries_removed;
-    if (is_known && head.spans_gap(last, std::min<std::uint64_t>(m.count, size)))
+    if (is_known && head.spans_gap(last, std::min<std::uint64_t>(query.count, size)))
       status = reply_status::entries_removed;
-    after = std::max(after, wanted);
+    after = std::max(after, wanted_after);
   }
   return {status, log.slice(after, last), last};
 }
 
-reply log_server::fetch(shard_index shard, const request& m) {
-  const room_log& log = store_.find(shard, m.room);
+reply log_server::fetch(shard_index shard, const request& query) {
+  const room_log& log = store_.find(shard, query.room);
   const log_head& head = log.head();
-  const wall_time lag = m.asked_at - std::min(m.asked_at, store_.time());
-  std::uint64_t after = std::clamp(m.at.offset, head.first - 1, head.before_last(m.count));
+  const wall_time lag = query.asked_at - std::min(query.asked_at, store_.time());
+  std::uint64_t after =
+      std::clamp(query.read_position.offset, head.first - 1, head.before_last(query.count));
   // One entry from before that time shows the lane that it has all later ones.
   const auto time_after = [&] { return after == head.end ? head.time : log.at(after + 1).time; };
-  while (after >= head.first && time_after() + lag >= m.from_time) --after;
+  while (after >= head.first && time_after() + lag >= query.from_time) --after;
   std::uint64_t last = std::min(after + 1, head.end);
   for (std::size_t size = 0; last < head.end && size < limits_.fetch_bytes;)
     size += log.at(++last).content.size();
@@ -102,57 +107,57 @@ reply log_server::fetch(shard_index shard, const request& m) {
 }
 
 void log_server::on_confirmed(shard_index shard) {
-  shards_[shard].held.release(copies_.confirmed(shard), [&](held_reply& one) {
-    auto& [to, room, op, what, is_retry] = one;
-    if (op <= operation::find && !what.found.entries.empty()) {
-      store_.set_answered(shard, room, what.found.head.position_at(what.last));
-      if (what.status == reply_status::ok) push_entry(shard, room, what.found);
-      what.found.entries.front().content = {};
-      if (is_retry) what.status = reply_status::ok;
+  shards_[shard].replies.release(copies_.confirmed(shard), [&](held_reply& waiting) {
+    auto& [caller, room, op, answer, is_retry] = waiting;
+    if (op <= operation::find && !answer.slice.entries.empty()) {
+      store_.set_answered(shard, room, answer.slice.head.position_at(answer.last));
+      if (answer.status == reply_status::ok) push_entry(shard, room, answer.slice);
+      answer.slice.entries.front().content = {};
+      if (is_retry) answer.status = reply_status::ok;
     }
-    send_(to, std::move(what));
+    send_(caller, std::move(answer));
   });
 }
 
 // -- watchers -------------------------------------------------------------------------------------
 
-void log_server::push_entry(shard_index shard, const std::string& room, const log_slice& news) {
-  shards_[shard].untold = news.head.time;
+void log_server::push_entry(shard_index shard, const std::string& room, const log_slice& appended) {
+  shards_[shard].unreported_time = appended.head.time;
   for (const auto& [node, rooms] : shards_[shard].watchers) {
-    const auto found = rooms.find(room);
-    if (found == rooms.end()) continue;
+    const auto watched_room = rooms.find(room);
+    if (watched_room == rooms.end()) continue;
     push_window& window = windows_[node];
     window.skips = window.skips || window.size_bytes > pushed_bytes_max;
     if (window.skips) continue;
-    push made{room, copies_.term_of(shard), found->second, news};
-    window.size_bytes += made.cost_bytes();
-    send_(node, std::move(made));
+    push outgoing{room, copies_.term_of(shard), watched_room->second, appended};
+    window.size_bytes += outgoing.cost_bytes();
+    send_(node, std::move(outgoing));
   }
 }
 
-void log_server::tell_progress() {
-  std::map<node_id, progress> all;
+void log_server::send_progress() {
+  std::map<node_id, progress> reports;
   for (std::size_t i = 0; i < shard_count; ++i) {
     const auto shard = static_cast<shard_index>(i);
-    const wall_time time = std::exchange(shards_[i].untold, 0);
+    const wall_time time = std::exchange(shards_[i].unreported_time, 0);
     for (const auto& [node, rooms] : shards_[i].watchers) {
       if (time != 0 && !rooms.empty() && !windows_[node].skips)
-        all[node].shards.push_back({shard, copies_.term_of(shard), time});
+        reports[node].shards.push_back({shard, copies_.term_of(shard), time});
     }
   }
-  for (auto& [node, made] : all) send_(node, std::move(made));
+  for (auto& [node, report] : reports) send_(node, std::move(report));
 }
 
-void log_server::on(const node_id& from, const push_credit& m) {
-  push_window& window = windows_[from];
-  window.size_bytes -= std::min(window.size_bytes, m.size_bytes);
+void log_server::on(const node_id& sender, const push_credit& credit) {
+  push_window& window = windows_[sender];
+  window.size_bytes -= std::min(window.size_bytes, credit.size_bytes);
   if (window.size_bytes < pushed_bytes_max / 2 && std::exchange(window.skips, false))
-    send_(from, pushes_skipped{});
+    send_(sender, pushes_skipped{});
 }
 
-void log_server::on(const node_id& from, const unwatch& m) {
-  lanes_by_room& rooms = shards_[shards::shard_of(m.room)].watchers[from];
-  if ((rooms[m.room] &= ~bit_of(m.lane)) == 0) rooms.erase(m.room);
+void log_server::on(const node_id& sender, const unwatch& notice) {
+  lanes_by_room& rooms = shards_[shards::shard_of(notice.room)].watchers[sender];
+  if ((rooms[notice.room] &= ~bit_of(notice.lane)) == 0) rooms.erase(notice.room);
 }
 
 void log_server::on_term(shard_index shard) {
@@ -160,11 +165,12 @@ void log_server::on_term(shard_index shard) {
   shards_[shard] = {{}, {}, store_.time()};
 }
 
-void log_server::on_loss(const node_id& who) {
-  windows_.erase(who);
-  if (copies_.is_provider(who)) return;
-  for (shard_state& one : shards_) {
-    if (auto gone = one.watchers.extract(who)) ended_.push_back(std::move(gone.mapped()));
+void log_server::on_loss(const node_id& peer_id) {
+  windows_.erase(peer_id);
+  if (copies_.is_provider(peer_id)) return;
+  for (shard_state& state : shards_) {
+    if (auto watcher = state.watchers.extract(peer_id))
+      ended_.push_back(std::move(watcher.mapped()));
   }
 }
 

@@ -26,7 +26,7 @@
 namespace gossamer::room_history {
 
 /// Sends a message to a node, which may be this one. It does not call back.
-using message_sender = std::function<void(const node_id& to, message what)>;
+using message_sender = std::function<void(const node_id& target, message outgoing)>;
 
 class log_server {
  public:
@@ -41,33 +41,33 @@ class log_server {
       : copies_(copies), store_(store), limits_(limits), send_(std::move(send)) {}
 
   /// A request of another term gets no reply.
-  void on(const node_id& from, request m);
-  void on(const node_id& from, const unwatch& m);
-  void on(const node_id& from, const push_credit& m);
+  void on(const node_id& sender, request query);
+  void on(const node_id& sender, const unwatch& notice);
+  void on(const node_id& sender, const push_credit& credit);
   // See shard_replication::driver.
   void on_confirmed(shard_index shard);
   void on_term(shard_index shard);
-  void on_loss(const node_id& who);
+  void on_loss(const node_id& peer_id);
   /// Lets the readers of quiet rooms know how long they have missed nothing. They then need no
   /// reset if the shard evicts older logs.
-  void tell_progress();
+  void send_progress();
   /// Frees some of the watchers that have ended. True if there are more.
   [[nodiscard]] bool sweep();
 
  private:
   using lanes_by_room = std::unordered_map<std::string, std::uint64_t>;
   struct held_reply {
-    node_id to;
+    node_id caller;
     std::string room;
     operation op = operation::append;
-    reply what;
+    reply answer;
     bool is_retry = false;  // An earlier attempt of the same call has stored the entry.
   };
   struct shard_state {
-    shards::held_replies<held_reply> held;
+    shards::held_replies<held_reply> replies;
     std::map<node_id, lanes_by_room> watchers;
     wall_time began = 0;
-    wall_time untold = 0;  // of the newest pushed entry, until `tell_progress`
+    wall_time unreported_time = 0;  // of the newest pushed entry, until `tell_progress`
   };
   struct push_window {
     std::uint64_t size_bytes = 0;
@@ -75,11 +75,11 @@ class log_server {
   };
 
   /// Adds what only the shard knows.
-  void complete(shard_index shard, log_head& head) const;
-  [[nodiscard]] reply append(shard_index shard, request& m);
-  [[nodiscard]] reply read(shard_index shard, const request& m);
-  [[nodiscard]] reply fetch(shard_index shard, const request& m);
-  void push_entry(shard_index shard, const std::string& room, const log_slice& news);
+  void complete_head(shard_index shard, log_head& head) const;
+  [[nodiscard]] reply append(shard_index shard, request& query);
+  [[nodiscard]] reply read(shard_index shard, const request& query);
+  [[nodiscard]] reply fetch(shard_index shard, const request& query);
+  void push_entry(shard_index shard, const std::string& room, const log_slice& appended);
 
   shards::shard_replication& copies_;
   log_store& store_;

@@ -13,26 +13,26 @@ namespace gossamer::room_history {
 
 log_store::record* log_store::look_up(shard_index shard, std::string_view room) {
   auto& [rooms, times, seed] = shards_[shard];
-  const auto found = rooms.find(room);
-  if (found == rooms.end()) return nullptr;
-  const log_head& head = found->second.log.head();
-  if (head.time > times.evicted) return &found->second;
+  const auto room_entry = rooms.find(room);
+  if (room_entry == rooms.end()) return nullptr;
+  const log_head& head = room_entry->second.log.head();
+  if (head.time > times.evicted) return &room_entry->second;
   // Another copy has evicted the logs of that time, and may have had more of this one.
-  if (!has_expired(found->second, head.time))
-    counts_.evicted += head.end - head.before_last(found->second.kept.size);
-  erase(rooms, found);
+  if (!has_expired(room_entry->second, head.time))
+    counts_.evicted += head.end - head.before_last(room_entry->second.limits.size);
+  erase(rooms, room_entry);
   return nullptr;
 }
 
 log_store::record& log_store::obtain(shard_index shard, std::string_view room) {
-  if (record* const found = look_up(shard, room)) return *found;
-  auto& [name, made] = *shards_[shard].rooms.try_emplace(std::string(room)).first;
-  made.log = empty_log(shard);
-  made.room = &name;
-  made.kept = limits_.of(room);
-  made.shard = shard;
+  if (record* const room_record = look_up(shard, room)) return *room_record;
+  auto& [name, room_record] = *shards_[shard].rooms.try_emplace(std::string(room)).first;
+  room_record.log = empty_log(shard);
+  room_record.room = &name;
+  room_record.limits = limits_.retention_of(room);
+  room_record.shard = shard;
   ++counts_.rooms;
-  return made;
+  return room_record;
 }
 
 room_log log_store::empty_log(shard_index shard) const {
@@ -45,91 +45,97 @@ room_log log_store::empty_log(shard_index shard) const {
 }
 
 const room_log& log_store::find(shard_index shard, std::string_view room) {
-  record* const found = look_up(shard, room);
-  if (found == nullptr) return missing_ = empty_log(shard);
-  while (!found->log.empty() && has_expired(*found, found->oldest)) drop_oldest_of(*found);
-  return found->log;
+  record* const room_record = look_up(shard, room);
+  if (room_record == nullptr) return missing_ = empty_log(shard);
+  while (!room_record->log.empty() && has_expired(*room_record, room_record->oldest))
+    drop_oldest_of(*room_record);
+  return room_record->log;
 }
 
-log_slice log_store::append(shard_index shard, std::string_view room, entry added, bool keeps_all) {
+log_slice log_store::append(shard_index shard, std::string_view room, entry new_entry,
+                            bool keeps_all) {
   record& target = obtain(shard, room);
   room_log& log = target.log;
   const log_head& head = log.head();
   wall_time& newest = shards_[shard].times.newest;
-  added.time = newest = std::max(clocks_.wall, newest + 1);
-  if (added.called_at == no_time) added.called_at = now();
-  if (!added.content.empty()) ++counts_.published;
+  new_entry.time = newest = std::max(clocks_.wall, newest + 1);
+  if (new_entry.called_at == no_time) new_entry.called_at = now();
+  if (!new_entry.content.empty()) ++counts_.published;
   // A room may be evicted and begin again within a term, and must have another epoch then.
   const std::uint64_t epoch_id = shards_[shard].epoch_seed ^ (head.end == 0 ? newest : head.born);
-  log.append(std::move(added), epoch_id);
+  log.append(std::move(new_entry), epoch_id);
   // No reader has the entries that are not answered yet, so they do not count.
   const std::uint64_t surplus_end =
-      keeps_all ? 0 : head.before_last(target.kept.size + head.end - head.answered);
+      keeps_all ? 0 : head.before_last(target.limits.size + head.end - head.answered);
   std::uint64_t first = head.first;
   while (first <= surplus_end && log.at(first).time + surplus_time <= newest) ++first;
   log.remove_before(first);
   while (log.content_bytes() > room_log::content_bytes_max && head.first < head.end) {
-    if (head.first > head.before_last(target.kept.size)) ++counts_.evicted;
+    if (head.first > head.before_last(target.limits.size)) ++counts_.evicted;
     log.remove_before(head.first + 1);
   }
-  log_slice news = log.slice(head.end - 1, head.end);
+  log_slice appended = log.slice(head.end - 1, head.end);
   account(target);
   make_room();
-  return news;
+  return appended;
 }
 
-void log_store::set_answered(shard_index shard, std::string_view room, const position& at) {
-  record* const found = look_up(shard, room);
-  if (found != nullptr && found->log.head().has(at)) found->log.set_answered(at.offset);
+void log_store::set_answered(shard_index shard, std::string_view room, const position& place) {
+  record* const room_record = look_up(shard, room);
+  if (room_record != nullptr && room_record->log.head().has(place))
+    room_record->log.set_answered(place.offset);
 }
 
 // -- bounds ---------------------------------------------------------------------------------------
 
-void log_store::account(record& changed) {
+void log_store::account(record& room_record) {
   constexpr std::size_t node_bytes = sizeof(record_map::value_type) + 64;
-  const room_log& log = changed.log;
-  const std::size_t size = node_bytes + changed.room->size() + log.heap_bytes();
-  const std::size_t before = std::exchange(changed.size_bytes, size);
-  counts_.size_bytes += size - before;
-  if (changed.size_class == 0) empty_log_bytes_ -= before;
+  const room_log& log = room_record.log;
+  const std::size_t size = node_bytes + room_record.room->size() + log.heap_bytes();
+  const std::size_t old_size = std::exchange(room_record.size_bytes, size);
+  counts_.size_bytes += size - old_size;
+  if (room_record.size_class == 0) empty_log_bytes_ -= old_size;
   if (log.empty()) empty_log_bytes_ += size;
-  if (size > before && (step_bytes_ += size - before) > limits_.bytes_max / 16) {
+  if (size > old_size && (step_bytes_ += size - old_size) > limits_.bytes_max / 16) {
     spared_after_ = std::exchange(next_spared_after_, newest_);
     step_bytes_ = 0;
   }
   newest_ = std::max(newest_, log.head().time);
-  changed.surplus.unlink();
-  if (log.head().first <= log.head().before_last(changed.kept.size))
-    with_surplus_.push_back(changed);
+  room_record.surplus.unlink();
+  if (log.head().first <= log.head().before_last(room_record.limits.size))
+    with_surplus_.push_back(room_record);
   const wall_time oldest = log.empty() ? log.head().time : log.at(log.begin()).time;
   const auto size_class = static_cast<std::uint8_t>(
       log.empty() ? 0 : std::min<std::size_t>(std::bit_width(size), by_size_.size() - 1));
-  if (changed.is_linked() && changed.oldest == oldest && changed.size_class == size_class) return;
-  changed.unlink();
-  changed.expiry.unlink();
-  changed.oldest = oldest;
-  changed.size_class = size_class;
-  by_size_.at(size_class).insert(changed);
-  if (!limits_.rules.empty() && !log.empty()) by_expiry_.insert(changed);
+  if (room_record.is_linked() && room_record.oldest == oldest &&
+      room_record.size_class == size_class)
+    return;
+  room_record.unlink();
+  room_record.expiry.unlink();
+  room_record.oldest = oldest;
+  room_record.size_class = size_class;
+  by_size_.at(size_class).insert(room_record);
+  if (!limits_.rules.empty() && !log.empty()) by_expiry_.insert(room_record);
 }
 
-void log_store::erase(record_map& from, record_map::iterator which) {
-  counts_.size_bytes -= which->second.size_bytes;
-  if (which->second.size_class == 0) empty_log_bytes_ -= which->second.size_bytes;
+void log_store::erase(record_map& rooms, record_map::iterator room_entry) {
+  counts_.size_bytes -= room_entry->second.size_bytes;
+  if (room_entry->second.size_class == 0) empty_log_bytes_ -= room_entry->second.size_bytes;
   --counts_.rooms;
-  from.erase(which);
+  rooms.erase(room_entry);
 }
 
-void log_store::drop_oldest_of(record& one) {
-  if (one.log.empty()) {
-    auto& [rooms, times, seed] = shards_[one.shard];
-    times.evicted = std::max(times.evicted, one.oldest);
-    return erase(rooms, rooms.find(*one.room));
+void log_store::drop_oldest_of(record& room_record) {
+  if (room_record.log.empty()) {
+    auto& [rooms, times, seed] = shards_[room_record.shard];
+    times.evicted = std::max(times.evicted, room_record.oldest);
+    return erase(rooms, rooms.find(*room_record.room));
   }
-  if (!has_expired(one, one.oldest) && one.log.begin() > one.log.head().before_last(one.kept.size))
+  if (!has_expired(room_record, room_record.oldest) &&
+      room_record.log.begin() > room_record.log.head().before_last(room_record.limits.size))
     ++counts_.evicted;
-  one.log.drop_front();
-  account(one);
+  room_record.log.drop_front();
+  account(room_record);
 }
 
 bool log_store::free_dropped() {
@@ -189,7 +195,7 @@ bool log_store::sweep() {
     } else if (!with_surplus_.empty() &&
                with_surplus_.front().log.head().time + room_log::receipt_time <= clocks_.wall) {
       record& quiet = with_surplus_.front();
-      quiet.log.remove_before(quiet.log.head().before_last(quiet.kept.size) + 1);
+      quiet.log.remove_before(quiet.log.head().before_last(quiet.limits.size) + 1);
       account(quiet);
     } else {
       return false;
@@ -214,17 +220,17 @@ shards::shard_page log_store::page(shard_index shard, const std::string& cursor)
   return {encode(data, now()), next->first};
 }
 
-void log_store::combine(shard_index shard, const shard_times& other) {
-  shard_times& own = shards_[shard].times;
+void log_store::combine(shard_index shard, const shard_times& remote) {
+  shard_times& times = shards_[shard].times;
   // A copy that began earlier has what the other one has lost.
-  if (other.origin != 0 && (own.origin == 0 || other.began_at < own.began_at)) {
-    own.began_at = other.began_at;
-    own.is_lost = other.is_lost;
+  if (remote.origin != 0 && (times.origin == 0 || remote.began_at < times.began_at)) {
+    times.began_at = remote.began_at;
+    times.is_lost = remote.is_lost;
   }
-  if (other.origin != 0 && (own.origin == 0 || other.origin < own.origin))
-    own.origin = other.origin;
-  own.evicted = std::max(own.evicted, other.evicted);
-  own.newest = std::max(own.newest, other.newest);
+  if (remote.origin != 0 && (times.origin == 0 || remote.origin < times.origin))
+    times.origin = remote.origin;
+  times.evicted = std::max(times.evicted, remote.evicted);
+  times.newest = std::max(times.newest, remote.newest);
 }
 
 void log_store::merge(shard_index shard, const bytes& page) {
@@ -257,16 +263,16 @@ bytes log_store::open(shard_index shard, bool is_lost) {
 }
 
 void log_store::apply(shard_index shard, const bytes& data) {
-  auto read = decode_shard_data(data.view(), clocks_);
-  if (!read) return;
-  combine(shard, read->times);
-  if (read->times.is_lost) {
-    shards_[shard].times.began_at = read->times.began_at;
+  auto decoded = decode_shard_data(data.view(), clocks_);
+  if (!decoded) return;
+  combine(shard, decoded->times);
+  if (decoded->times.is_lost) {
+    shards_[shard].times.began_at = decoded->times.began_at;
     shards_[shard].times.is_lost = true;
   }
-  for (auto& [room, slice] : read->rooms) {
+  for (auto& [room, slice] : decoded->rooms) {
     record& target = obtain(shard, room);
-    target.log.adopt(std::move(slice), read->has_whole_logs);
+    target.log.adopt(std::move(slice), decoded->has_whole_logs);
     account(target);
     make_room();
   }
@@ -284,22 +290,23 @@ bool log_store::has_lost(shard_index shard) const {
 
 std::size_t log_store::item_count(shard_index shard) const {
   return static_cast<std::size_t>(std::ranges::count_if(
-      shards_[shard].rooms, [](const auto& one) { return one.second.log.content_bytes() != 0; }));
+      shards_[shard].rooms,
+      [](const auto& room_entry) { return room_entry.second.log.content_bytes() != 0; }));
 }
 
 void log_store::audit() const {
   totals sum;
   const auto add = [&sum](const record_map& rooms) {
-    for (const auto& [name, one] : rooms) {
-      const log_head& head = one.log.head();
-      GOSSAMER_CHECK(one.is_linked() && one.log.begin() <= head.first);
+    for (const auto& [name, room_record] : rooms) {
+      const log_head& head = room_record.log.head();
+      GOSSAMER_CHECK(room_record.is_linked() && room_record.log.begin() <= head.first);
       GOSSAMER_CHECK(head.base < head.first && head.first <= head.end + 1 &&
                      head.answered <= head.end);
       ++sum.rooms;
-      sum.size_bytes += one.size_bytes;
+      sum.size_bytes += room_record.size_bytes;
     }
   };
-  for (const shard_logs& one : shards_) add(one.rooms);
+  for (const shard_logs& logs : shards_) add(logs.rooms);
   std::ranges::for_each(dropped_, add);
   GOSSAMER_CHECK(sum.rooms == counts_.rooms && sum.size_bytes == counts_.size_bytes);
 }

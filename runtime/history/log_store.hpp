@@ -64,9 +64,9 @@ class log_store final : public shards::shard_store {
   [[nodiscard]] const room_log& find(shard_index shard, std::string_view room);
   /// Adds an entry as the owner, and returns it with the new head. With `keeps_all`, the log may
   /// exceed its size until the next entry.
-  [[nodiscard]] log_slice append(shard_index shard, std::string_view room, entry added,
+  [[nodiscard]] log_slice append(shard_index shard, std::string_view room, entry new_entry,
                                  bool keeps_all);
-  void set_answered(shard_index shard, std::string_view room, const position& at);
+  void set_answered(shard_index shard, std::string_view room, const position& place);
   /// Frees some of what has expired or was dropped. True if more is due.
   [[nodiscard]] bool sweep();
 
@@ -88,7 +88,7 @@ class log_store final : public shards::shard_store {
     room_log log;
     const std::string* room = nullptr;
     wall_time oldest = 0;
-    retention kept;
+    retention limits;
     std::size_t size_bytes = 0;
     shard_index shard = 0;
     std::uint8_t size_class = 0;
@@ -101,7 +101,7 @@ class log_store final : public shards::shard_store {
   using by_age = boost::intrusive::multiset<record, boost::intrusive::constant_time_size<false>>;
   struct expires_first {
     bool operator()(const record& a, const record& b) const {
-      return a.oldest + a.kept.age < b.oldest + b.kept.age;
+      return a.oldest + a.limits.age < b.oldest + b.limits.age;
     }
   };
   struct shard_logs {
@@ -113,21 +113,21 @@ class log_store final : public shards::shard_store {
   [[nodiscard]] record* look_up(shard_index shard, std::string_view room);
   [[nodiscard]] record& obtain(shard_index shard, std::string_view room);
   [[nodiscard]] room_log empty_log(shard_index shard) const;
-  [[nodiscard]] bool has_expired(const record& in, wall_time time) const {
-    return time + in.kept.age <= clocks_.wall;
+  [[nodiscard]] bool has_expired(const record& room_record, wall_time time) const {
+    return time + room_record.limits.age <= clocks_.wall;
   }
   /// A log whose oldest entry has expired, or null.
   [[nodiscard]] record* next_expired();
   /// Call it after each change of a log.
-  void account(record& changed);
-  void erase(record_map& from, record_map::iterator which);
-  void drop_oldest_of(record& one);
+  void account(record& room_record);
+  void erase(record_map& rooms, record_map::iterator room_entry);
+  void drop_oldest_of(record& room_record);
   [[nodiscard]] bool free_dropped();
   /// The log with the oldest entry, or null.
   [[nodiscard]] record* oldest_with_entries();
   [[nodiscard]] record& next_to_evict();
   void make_room();
-  void combine(shard_index shard, const shard_times& other);
+  void combine(shard_index shard, const shard_times& remote);
 
   const log_limits limits_;
   random_source& random_;

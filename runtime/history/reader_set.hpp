@@ -73,7 +73,7 @@ class reader_set {
   };
   struct cached_entry {
     entry value;
-    position at;
+    position place;
     std::shared_ptr<const void> encoded{};  // for the driver
     position replaces{};                    // Its offset is 0 if the entry replaces none.
     position original{};                    // See `storage::log_row`.
@@ -82,16 +82,17 @@ class reader_set {
   class driver {
    public:
     /// Makes this call for its lane, and gives the reply to `fetched`.
-    virtual void fetch(request what) = 0;
+    virtual void fetch(request query) = 0;
     virtual void unwatch(const std::string& room) = 0;
     /// Sends the entry to each reader that is not removed, and sets its cursor as it does.
-    virtual void send(const std::string& room, cached_entry& what, std::span<reader* const> to) = 0;
+    virtual void send(const std::string& room, cached_entry& cached,
+                      std::span<reader* const> receivers) = 0;
     /// False while a replay should wait for the reader's client.
-    [[nodiscard]] virtual bool is_writable(const reader& who) = 0;
+    [[nodiscard]] virtual bool is_writable(const reader& subscriber) = 0;
     /// The reader continues from its new cursor. With `ok`, it has asked for entries again.
-    virtual void reset(const std::string& room, reader& who, reply_status why) = 0;
+    virtual void on_reset(const std::string& room, reader& subscriber, reply_status reason) = 0;
     /// The reader has all entries, or must wait because a fetch has failed.
-    virtual void settled(const std::string& room, reader& who, reply_status how) = 0;
+    virtual void on_settled(const std::string& room, reader& subscriber, reply_status status) = 0;
 
    protected:
     ~driver() = default;
@@ -100,11 +101,11 @@ class reader_set {
   virtual ~reader_set() = default;
 
   /// A reader with neither a start nor a cursor begins now.
-  virtual void add(reader& who, std::string_view room, wall_time now) = 0;
-  /// Gives the reader the start in `from`, if that has one. `settled` follows.
-  virtual void restart(reader& who, const reader_state& from) = 0;
+  virtual void add(reader& subscriber, std::string_view room, wall_time now) = 0;
+  /// Gives the reader the start in `start`, if that has one. `settled` follows.
+  virtual void restart(reader& subscriber, const reader_state& start) = 0;
   /// Afterwards the reader's state has all that another lane needs to continue it.
-  virtual void remove(reader& who) = 0;
+  virtual void remove(reader& subscriber) = 0;
   /// Does a bounded part of what is due, and returns the time for the next call. Also call it soon
   /// after the other functions.
   [[nodiscard]] virtual time_point run(time_point now, wall_time wall) = 0;

@@ -6,277 +6,301 @@
 namespace gossamer::room_history {
 namespace {
 
-reader_state placed_at(const log_head& in, std::uint64_t offset) {
-  return {.cursor = in.position_at(offset), .began = offset};
+reader_state placed_at(const log_head& head, std::uint64_t offset) {
+  return {.cursor = head.position_at(offset), .began = offset};
 }
 
 }  // namespace
 
-void reader_table::move_to(list_of<reader>& list, reader& who) {
-  who.unlink();
-  list.push_back(who);
+void reader_table::move_to(list_of<reader>& list, reader& subscriber) {
+  subscriber.unlink();
+  list.push_back(subscriber);
 }
 
-void reader_table::move_to(list_of<feed>& list, feed& which) {
-  which.hook<feed>::unlink();
-  list.push_back(which);
+void reader_table::move_to(list_of<feed>& list, feed& room_feed) {
+  room_feed.hook<feed>::unlink();
+  list.push_back(room_feed);
 }
 
 reader_table::feed* reader_table::find(const std::string& room) {
   auto& feeds = feeds_[shards::shard_of(room)];
-  const auto found = feeds.find(room);
-  return found == feeds.end() ? nullptr : &found->second;
+  const auto feed_entry = feeds.find(room);
+  return feed_entry == feeds.end() ? nullptr : &feed_entry->second;
 }
 
-void reader_table::add(reader& who, std::string_view room, wall_time now) {
-  auto& [name, in] = *feeds_[shards::shard_of(room)].try_emplace(std::string(room)).first;
-  in.room = &name;
-  in.kept = limits_.of(room);
-  ++in.reader_count;
-  who.feed_ = &in;
-  if (!who.state.has_start() && !who.state.cursor) {
-    who.state = in.is_current() ? placed_at(in.head, in.head.end) : reader_state{.from_time = now};
+void reader_table::add(reader& subscriber, std::string_view room, wall_time now) {
+  auto& [name, room_feed] = *feeds_[shards::shard_of(room)].try_emplace(std::string(room)).first;
+  room_feed.room = &name;
+  room_feed.limits = limits_.retention_of(room);
+  ++room_feed.reader_count;
+  subscriber.feed_ = &room_feed;
+  if (!subscriber.state.has_start() && !subscriber.state.cursor) {
+    subscriber.state = room_feed.is_current() ? placed_at(room_feed.head, room_feed.head.end)
+                                              : reader_state{.from_time = now};
   }
-  restart(who, {});
+  restart(subscriber, {});
 }
 
-void reader_table::restart(reader& who, const reader_state& from) {
-  if (from.has_start()) who.lacks_entries = false;
-  if (from.has_start())
-    who.state = {from.since, from.last, from.from_time, who.state.cursor, who.state.began};
-  who.fetch_ = feed_of(who).fetch_count + 1;
-  move_to(ready_, who);
+void reader_table::restart(reader& subscriber, const reader_state& start) {
+  if (start.has_start()) subscriber.lacks_entries = false;
+  if (start.has_start())
+    subscriber.state = {start.since, start.last, start.from_time, subscriber.state.cursor,
+                        subscriber.state.began};
+  subscriber.fetch_ = feed_of(subscriber).fetch_count + 1;
+  move_to(ready_, subscriber);
 }
 
-void reader_table::note_quiet_time(reader& who) const {
-  const feed& in = feed_of(who);
-  if (who.state.cursor != in.head.position_at(in.head.end)) return;
-  who.state.quiet_until = in.is_current() ? progress_[shards::shard_of(*in.room)] : in.quiet_until;
+void reader_table::note_quiet_time(reader& subscriber) const {
+  const feed& room_feed = feed_of(subscriber);
+  if (subscriber.state.cursor != room_feed.head.position_at(room_feed.head.end)) return;
+  subscriber.state.quiet_until =
+      room_feed.is_current() ? progress_[shards::shard_of(*room_feed.room)] : room_feed.quiet_until;
   // An earlier time could fit the log of another branch, which a merge has given the same entries.
-  if (in.head.end != 0 && who.state.quiet_until < in.head.time) who.state.quiet_until = 0;
+  if (room_feed.head.end != 0 && subscriber.state.quiet_until < room_feed.head.time)
+    subscriber.state.quiet_until = 0;
 }
 
-void reader_table::remove(reader& who) {
-  note_quiet_time(who);
-  who.unlink();
-  feed& in = feed_of(who);
-  who.feed_ = nullptr;
-  if (--in.reader_count == 0) move_to(due_, in);
+void reader_table::remove(reader& subscriber) {
+  note_quiet_time(subscriber);
+  subscriber.unlink();
+  feed& room_feed = feed_of(subscriber);
+  subscriber.feed_ = nullptr;
+  if (--room_feed.reader_count == 0) move_to(due_, room_feed);
 }
 
 // -- what the owner sends -------------------------------------------------------------------------
 
 // The owner has evicted the log, or had none. Live readers have missed nothing by that.
-void reader_table::follow_new_log(feed& in, const log_head& next) {
-  if (next.born == in.head.born && next.has(in.head.position_at(in.head.end))) return;
-  clear_cache(in);
-  in.has_seen_first = false;
-  for (reader& one : in.live) note_quiet_time(one);
-  if (!in.is_current() || next.end > 1) return ready_.splice(ready_.end(), in.live);
-  for (reader& one : in.live) one.state = placed_at(next, 0);
-  in.head.end = 0;
+void reader_table::follow_new_log(feed& room_feed, const log_head& new_head) {
+  if (new_head.born == room_feed.head.born &&
+      new_head.has(room_feed.head.position_at(room_feed.head.end)))
+    return;
+  clear_cache(room_feed);
+  room_feed.has_seen_first = false;
+  for (reader& subscriber : room_feed.live) note_quiet_time(subscriber);
+  if (!room_feed.is_current() || new_head.end > 1)
+    return ready_.splice(ready_.end(), room_feed.live);
+  for (reader& subscriber : room_feed.live) subscriber.state = placed_at(new_head, 0);
+  room_feed.head.end = 0;
 }
 
-void reader_table::store(feed& in, const log_slice& news, std::uint64_t last) {
+void reader_table::cache_slice(feed& room_feed, const log_slice& slice, std::uint64_t last) {
   constexpr std::size_t overhead = 256;
-  std::uint64_t offset = last - news.entries.size();
-  const bool is_adjacent = news.entries.empty() || offset - in.before_cache() <= in.cache.size();
-  if (!is_adjacent || news.head.base != in.head.base) clear_cache(in);
-  for (const entry& one : news.entries) {
+  std::uint64_t offset = last - slice.entries.size();
+  const bool is_adjacent =
+      slice.entries.empty() || offset - room_feed.before_cache() <= room_feed.cache.size();
+  if (!is_adjacent || slice.head.base != room_feed.head.base) clear_cache(room_feed);
+  for (const entry& log_entry : slice.entries) {
     ++offset;
-    if (!in.cache.empty() && offset <= in.cache.back().at.offset) continue;
-    in.cache.push_back({one, news.head.position_at(offset)});
-    const std::size_t size = 2 * one.content.size() + overhead;  // with the driver's form of it
-    in.cache_bytes += size;
+    if (!room_feed.cache.empty() && offset <= room_feed.cache.back().place.offset) continue;
+    room_feed.cache.push_back({log_entry, slice.head.position_at(offset)});
+    const std::size_t size =
+        2 * log_entry.content.size() + overhead;  // with the driver's form of it
+    room_feed.cache_bytes += size;
     cache_bytes_ += size;
   }
-  in.head = news.head;
+  room_feed.head = slice.head;
 }
 
-void reader_table::keep_cache(feed& of, time_point until) {
-  of.hook<cached_entry>::unlink();
-  of.cached_until = until;
-  if (!of.cache.empty()) cached_.push_back(of);
+void reader_table::keep_cache(feed& room_feed, time_point until) {
+  room_feed.hook<cached_entry>::unlink();
+  room_feed.cached_until = until;
+  if (!room_feed.cache.empty()) cached_.push_back(room_feed);
 }
 
-void reader_table::clear_cache(feed& of) {
-  of.hook<cached_entry>::unlink();
-  of.cache = std::vector<cached_entry>();
-  cache_bytes_ -= std::exchange(of.cache_bytes, 0);
-  if (of.reader_count == 0) move_to(due_, of);
+void reader_table::clear_cache(feed& room_feed) {
+  room_feed.hook<cached_entry>::unlink();
+  room_feed.cache = std::vector<cached_entry>();
+  cache_bytes_ -= std::exchange(room_feed.cache_bytes, 0);
+  if (room_feed.reader_count == 0) move_to(due_, room_feed);
 }
 
-void reader_table::pushed(const push& what, time_point now) {
-  feed* const in = find(what.room);
-  if (in == nullptr) return driver_.unwatch(what.room);
-  if (!in->is_current()) return;  // The answer to its fetch comes later, and has the entry.
-  const log_head& next = what.news.head;
-  follow_new_log(*in, next);
-  const std::uint64_t gap = in->head.gap;  // Only the reply to a fetch has it.
-  if (next.end != in->head.end + 1 || next.base == next.end) ready_.splice(ready_.end(), in->live);
-  if (std::exchange(in->is_provisional, false)) ready_.splice(ready_.end(), in->blocked);
-  in->has_seen_first = in->has_seen_first || next.end == 1;
+void reader_table::on_push(const push& incoming, time_point now) {
+  feed* const room_feed = find(incoming.room);
+  if (room_feed == nullptr) return driver_.unwatch(incoming.room);
+  if (!room_feed->is_current()) return;  // The answer to its fetch comes later, and has the entry.
+  const log_head& new_head = incoming.slice.head;
+  follow_new_log(*room_feed, new_head);
+  const std::uint64_t gap = room_feed->head.gap;  // Only the reply to a fetch has it.
+  if (new_head.end != room_feed->head.end + 1 || new_head.base == new_head.end)
+    ready_.splice(ready_.end(), room_feed->live);
+  if (std::exchange(room_feed->is_provisional, false))
+    ready_.splice(ready_.end(), room_feed->blocked);
+  room_feed->has_seen_first = room_feed->has_seen_first || new_head.end == 1;
   // The cache may have an earlier part of the log, which a replay needs.
   const bool is_behind =
-      in->before_cache() + in->cache.size() != in->head.end && next.base == in->head.base;
-  is_behind ? void(in->head = next) : store(*in, what.news, next.end);
-  in->head.gap = gap;
-  cached_entry uncached{what.news.entries.back(), next.position_at(next.end)};
+      room_feed->before_cache() + room_feed->cache.size() != room_feed->head.end &&
+      new_head.base == room_feed->head.base;
+  is_behind ? void(room_feed->head = new_head)
+            : cache_slice(*room_feed, incoming.slice, new_head.end);
+  room_feed->head.gap = gap;
+  cached_entry uncached{incoming.slice.entries.back(), new_head.position_at(new_head.end)};
   receivers_.clear();
-  for (reader& one : in->live) receivers_.push_back(&one);
+  for (reader& subscriber : room_feed->live) receivers_.push_back(&subscriber);
   if (!receivers_.empty())
-    driver_.send(what.room, is_behind ? uncached : in->cache.back(), receivers_);
-  if (in->hook<cached_entry>::is_linked()) return;
-  receivers_.size() < in->reader_count ? keep_cache(*in, now + pause_time) : clear_cache(*in);
+    driver_.send(incoming.room, is_behind ? uncached : room_feed->cache.back(), receivers_);
+  if (room_feed->hook<cached_entry>::is_linked()) return;
+  receivers_.size() < room_feed->reader_count ? keep_cache(*room_feed, now + pause_time)
+                                              : clear_cache(*room_feed);
 }
 
-void reader_table::fetched(const std::string& room, const reply& what, time_point now,
-                           wall_time wall) {
-  feed& in = *find(room);  // A feed does not end while it fetches.
-  in.is_fetching = false;
-  if (what.status >= reply_status::overloaded) {
+void reader_table::on_fetched(const std::string& room, const reply& answer, time_point now,
+                              wall_time wall) {
+  feed& room_feed = *find(room);  // A feed does not end while it fetches.
+  room_feed.is_fetching = false;
+  if (answer.status >= reply_status::overloaded) {
     receivers_.clear();
-    for (reader& one : in.blocked) receivers_.push_back(&one);
-    for (reader* const one : receivers_) {
-      if (!one->is_removed()) driver_.settled(room, *one, what.status);
+    for (reader& subscriber : room_feed.blocked) receivers_.push_back(&subscriber);
+    for (reader* const subscriber : receivers_) {
+      if (!subscriber->is_removed()) driver_.on_settled(room, *subscriber, answer.status);
     }
-    return move_to(retrying_, in);
+    return move_to(retrying_, room_feed);
   }
-  const auto& [next, entries] = what.found;
-  follow_new_log(in, next);
-  if (next.end != in.head.end) ready_.splice(ready_.end(), in.live);
-  ready_.splice(ready_.begin(), in.blocked);
-  store(in, what.found, what.last);
+  const auto& [new_head, entries] = answer.slice;
+  follow_new_log(room_feed, new_head);
+  if (new_head.end != room_feed.head.end) ready_.splice(ready_.end(), room_feed.live);
+  ready_.splice(ready_.begin(), room_feed.blocked);
+  cache_slice(room_feed, answer.slice, answer.last);
   // The owner decides about the age of entries, so the cache ends when its oldest one may expire.
-  const wall_time expiry = in.cache.empty() ? wall : in.cache.front().value.time + in.kept.age;
-  const milliseconds left(
+  const wall_time expiry =
+      room_feed.cache.empty() ? wall : room_feed.cache.front().value.time + room_feed.limits.age;
+  const milliseconds time_left(
       std::min<wall_time>((expiry - std::min(expiry, wall)) / 1000, cache_time.count()));
-  keep_cache(in, now + std::max(left, pause_time));
-  in.answered = in.fetch_count;
-  in.lag = what.lag;
-  in.is_provisional = what.status == reply_status::provisional;
+  keep_cache(room_feed, now + std::max(time_left, pause_time));
+  room_feed.answered_fetch = room_feed.fetch_count;
+  room_feed.lag = answer.lag;
+  room_feed.is_provisional = answer.status == reply_status::provisional;
   // The readers say again what they still lack.
-  in.wanted.reset();
-  move_to(due_, in);
+  room_feed.next_fetch.reset();
+  move_to(due_, room_feed);
 }
 
-void reader_table::interrupted(shard_index shard) {
-  for (auto& [room, in] : feeds_[shard]) {
-    if (in.is_current()) in.quiet_until = progress_[shard];
+void reader_table::on_interrupted(shard_index shard) {
+  for (auto& [room, room_feed] : feeds_[shard]) {
+    if (room_feed.is_current()) room_feed.quiet_until = progress_[shard];
     // The answer to a fetch that is under way follows the missed pushes too.
-    in.current_from = in.fetch_count + (in.is_fetching ? 0 : 1);
-    wanted_entries& wanted = want(in);
-    if (!in.live.empty()) wanted.after = std::min(wanted.after, in.head.end);
+    room_feed.current_from = room_feed.fetch_count + (room_feed.is_fetching ? 0 : 1);
+    wanted_entries& range = plan_fetch(room_feed);
+    if (!room_feed.live.empty()) range.after = std::min(range.after, room_feed.head.end);
   }
 }
 
-void reader_table::progressed(const progress& what) {
-  for (const shard_progress& one : what.shards) progress_[one.shard] = one.time;
+void reader_table::on_progress_report(const progress& report) {
+  for (const shard_progress& shard_report : report.shards)
+    progress_[shard_report.shard] = shard_report.time;
 }
 
 // -- fetching -------------------------------------------------------------------------------------
 
-reader_table::wanted_entries& reader_table::want(feed& of) {
-  move_to(due_, of);
-  return of.wanted ? *of.wanted : of.wanted.emplace(wanted_entries{});
+reader_table::wanted_entries& reader_table::plan_fetch(feed& room_feed) {
+  move_to(due_, room_feed);
+  return room_feed.next_fetch ? *room_feed.next_fetch
+                              : room_feed.next_fetch.emplace(wanted_entries{});
 }
 
-void reader_table::block(reader& who) {
-  feed& in = feed_of(who);
-  move_to(in.blocked, who);
-  auto& [after, count, from_time] = want(in);
-  const reader_state& state = who.state;
+void reader_table::block(reader& subscriber) {
+  feed& room_feed = feed_of(subscriber);
+  move_to(room_feed.blocked, subscriber);
+  auto& [after, count, from_time] = plan_fetch(room_feed);
+  const reader_state& state = subscriber.state;
   if (state.since) after = std::min(after, state.since->offset);
   if (state.cursor && !state.has_start()) after = std::min(after, state.cursor->offset);
-  count = std::max(count, std::min<std::uint64_t>(state.last.value_or(0), feed_of(who).kept.size));
+  count = std::max(
+      count, std::min<std::uint64_t>(state.last.value_or(0), feed_of(subscriber).limits.size));
   from_time = std::min(from_time, state.from_time.value_or(request::none));
 }
 
-void reader_table::fetch_or_end(feed& which, wall_time wall) {
-  which.hook<feed>::unlink();
-  if (which.is_fetching) return;
-  if (which.reader_count == 0) {
+void reader_table::fetch_or_end(feed& room_feed, wall_time wall) {
+  room_feed.hook<feed>::unlink();
+  if (room_feed.is_fetching) return;
+  if (room_feed.reader_count == 0) {
     // Otherwise a client that joins and leaves in a loop would cause a fetch each time.
-    if (!which.cache.empty()) return;
-    driver_.unwatch(*which.room);
-    auto& feeds = feeds_[shards::shard_of(*which.room)];
-    feeds.erase(feeds.find(*which.room));
-  } else if (const auto wanted = std::exchange(which.wanted, std::nullopt)) {
-    which.is_fetching = true;
-    ++which.fetch_count;
+    if (!room_feed.cache.empty()) return;
+    driver_.unwatch(*room_feed.room);
+    auto& feeds = feeds_[shards::shard_of(*room_feed.room)];
+    feeds.erase(feeds.find(*room_feed.room));
+  } else if (const auto range = std::exchange(room_feed.next_fetch, std::nullopt)) {
+    room_feed.is_fetching = true;
+    ++room_feed.fetch_count;
     driver_.fetch({operation::fetch,
-                   *which.room,
+                   *room_feed.room,
                    {},
-                   {0, wanted->after},
-                   wanted->count,
-                   wanted->from_time,
+                   {0, range->after},
+                   range->count,
+                   range->from_time,
                    wall});
-  } else if (!which.blocked.empty()) {
-    retrying_.push_back(which);
+  } else if (!room_feed.blocked.empty()) {
+    retrying_.push_back(room_feed);
   }
 }
 
 // -- one reader -----------------------------------------------------------------------------------
 
-void reader_table::reset(reader& who, std::uint64_t offset, reply_status why) {
-  who.state = placed_at(feed_of(who).head, offset);
-  driver_.reset(*feed_of(who).room, who, why);
+void reader_table::reset(reader& subscriber, std::uint64_t offset, reply_status reason) {
+  subscriber.state = placed_at(feed_of(subscriber).head, offset);
+  driver_.on_reset(*feed_of(subscriber).room, subscriber, reason);
 }
 
 // A position that the lane does not know may come from a node that is ahead of it. It may
 // also be made up, so the lane asks only for the head.
-bool reader_table::is_decided(reader& who, const position& at) {
-  if (feed_of(who).head.has(at) || feed_of(who).answered >= who.fetch_) return true;
-  move_to(feed_of(who).blocked, who);
-  want(feed_of(who));
+bool reader_table::is_decided(reader& subscriber, const position& place) {
+  if (feed_of(subscriber).head.has(place) ||
+      feed_of(subscriber).answered_fetch >= subscriber.fetch_)
+    return true;
+  move_to(feed_of(subscriber).blocked, subscriber);
+  plan_fetch(feed_of(subscriber));
   return false;
 }
 
-bool reader_table::resolve_time(reader& who) {
-  const feed& in = feed_of(who);
-  const wall_time from = *who.state.from_time - in.lag;
-  const auto older = std::ranges::count_if(
-      in.cache, [from](const cached_entry& one) { return one.value.time < from; });
-  const std::uint64_t start = in.before_cache() + static_cast<std::uint64_t>(older);
-  if (in.head.time < from) {
-    who.state = placed_at(in.head, in.head.end);
-  } else if (in.continues(start) &&
-             (older != 0 || (start < in.head.first && in.head.removed < from))) {
-    who.state = placed_at(in.head, start);
+bool reader_table::resolve_time(reader& subscriber) {
+  const feed& room_feed = feed_of(subscriber);
+  const wall_time start_time = *subscriber.state.from_time - room_feed.lag;
+  const auto older_count = std::ranges::count_if(
+      room_feed.cache,
+      [start_time](const cached_entry& cached) { return cached.value.time < start_time; });
+  const std::uint64_t start = room_feed.before_cache() + static_cast<std::uint64_t>(older_count);
+  if (room_feed.head.time < start_time) {
+    subscriber.state = placed_at(room_feed.head, room_feed.head.end);
+  } else if (room_feed.continues(start) &&
+             (older_count != 0 ||
+              (start < room_feed.head.first && room_feed.head.removed < start_time))) {
+    subscriber.state = placed_at(room_feed.head, start);
   } else {
-    in.head.removed < from ? block(who) : reset(who, in.head.end, reply_status::entries_removed);
+    room_feed.head.removed < start_time
+        ? block(subscriber)
+        : reset(subscriber, room_feed.head.end, reply_status::entries_removed);
     return false;
   }
   return true;
 }
 
-bool reader_table::resolve(reader& who) {
-  reader_state& state = who.state;
-  const log_head& head = feed_of(who).head;
-  if (state.from_time) return resolve_time(who);
-  if (state.since && !is_decided(who, *state.since)) return false;
-  if (state.cursor && !is_decided(who, *state.cursor)) return false;
+bool reader_table::resolve_start(reader& subscriber) {
+  reader_state& state = subscriber.state;
+  const log_head& head = feed_of(subscriber).head;
+  if (state.from_time) return resolve_time(subscriber);
+  if (state.since && !is_decided(subscriber, *state.since)) return false;
+  if (state.cursor && !is_decided(subscriber, *state.cursor)) return false;
   if (state.since && !head.has(*state.since)) {
-    reset(who, head.end, reply_status::unknown_position);
+    reset(subscriber, head.end, reply_status::unknown_position);
     return false;
   }
-  const std::uint64_t oldest = head.before_last(feed_of(who).kept.size);
-  who.lacks_entries =
-      state.last &&
-      head.spans_gap(head.end, std::min<std::uint64_t>(*state.last, feed_of(who).kept.size));
+  const std::uint64_t oldest = head.before_last(feed_of(subscriber).limits.size);
+  subscriber.lacks_entries =
+      state.last && head.spans_gap(head.end, std::min<std::uint64_t>(
+                                                 *state.last, feed_of(subscriber).limits.size));
   const std::uint64_t start =
       state.since ? state.since->offset : std::max(oldest, head.before_last(*state.last));
   if (state.cursor && head.has(*state.cursor) && start >= state.began &&
       (state.last || start <= state.cursor->offset)) {
     state = {.cursor = state.cursor, .began = state.began};
   } else if (start < oldest || (state.since && head.precedes_gap(start))) {
-    reset(who, head.end, reply_status::entries_removed);
+    reset(subscriber, head.end, reply_status::entries_removed);
     return false;
-  } else if (!feed_of(who).continues(start)) {
-    block(who);  // Entries may have expired, which changes the start.
+  } else if (!feed_of(subscriber).continues(start)) {
+    block(subscriber);  // Entries may have expired, which changes the start.
     return false;
   } else if (state.cursor && start < state.began && state.cursor->offset > state.began) {
-    reset(who, start, reply_status::ok);
+    reset(subscriber, start, reply_status::ok);
     return false;
   } else {
     state = placed_at(head, start);
@@ -284,54 +308,58 @@ bool reader_table::resolve(reader& who) {
   return true;
 }
 
-bool reader_table::check_cursor(reader& who) {
-  feed& in = feed_of(who);
-  const log_head& head = in.head;
-  const position cursor = *who.state.cursor;
-  if (!is_decided(who, cursor)) return false;
-  if (!head.has(cursor) && head.evicted != 0 && head.has({who.state.quiet_until, 0})) {
-    who.state = placed_at(head, 0);
-  } else if (!head.has(cursor) && in.is_provisional) {
-    move_to(in.blocked, who);
-    move_to(due_, in);
-    driver_.settled(*in.room, who, reply_status::ok);
+bool reader_table::check_cursor(reader& subscriber) {
+  feed& room_feed = feed_of(subscriber);
+  const log_head& head = room_feed.head;
+  const position cursor = *subscriber.state.cursor;
+  if (!is_decided(subscriber, cursor)) return false;
+  if (!head.has(cursor) && head.evicted != 0 && head.has({subscriber.state.quiet_until, 0})) {
+    subscriber.state = placed_at(head, 0);
+  } else if (!head.has(cursor) && room_feed.is_provisional) {
+    move_to(room_feed.blocked, subscriber);
+    move_to(due_, room_feed);
+    driver_.on_settled(*room_feed.room, subscriber, reply_status::ok);
   } else if (!head.has(cursor)) {
-    reset(who, in.has_seen_first && head.first == 1 ? 0 : head.end, reply_status::unknown_position);
-  } else if (cursor.offset >= head.base && in.continues(cursor.offset)) {
+    reset(subscriber, room_feed.has_seen_first && head.first == 1 ? 0 : head.end,
+          reply_status::unknown_position);
+  } else if (cursor.offset >= head.base && room_feed.continues(cursor.offset)) {
     return true;
   } else if (cursor.offset + 1 < head.first) {
-    reset(who, head.base + 1 == head.first ? head.base : head.end, reply_status::entries_removed);
+    reset(subscriber, head.base + 1 == head.first ? head.base : head.end,
+          reply_status::entries_removed);
   } else {
-    block(who);
+    block(subscriber);
   }
   return false;
 }
 
 // The reader stays the first of `ready_` until this moves it.
-void reader_table::advance(reader& who, time_point now) {
-  feed& in = feed_of(who);
-  if (in.cached_until < now) clear_cache(in);
-  if (!in.is_current()) return block(who);
-  if (!driver_.is_writable(who)) return move_to(paused_, who);
-  if ((who.state.has_start() && !resolve(who)) || !check_cursor(who)) return;
-  who.fetch_ = who.state.quiet_until = 0;
-  const std::array<reader*, 1> one{&who};
-  for (std::uint64_t offset = who.state.cursor->offset; offset < in.head.end; ++offset) {
-    if (!in.continues(offset)) return;
-    driver_.send(*in.room, in.cache[offset - in.before_cache()], one);
-    if (++steps_ >= steps_max || who.is_removed() || who.state.has_start() ||
-        !driver_.is_writable(who))
+void reader_table::advance(reader& subscriber, time_point now) {
+  feed& room_feed = feed_of(subscriber);
+  if (room_feed.cached_until < now) clear_cache(room_feed);
+  if (!room_feed.is_current()) return block(subscriber);
+  if (!driver_.is_writable(subscriber)) return move_to(paused_, subscriber);
+  if ((subscriber.state.has_start() && !resolve_start(subscriber)) || !check_cursor(subscriber))
+    return;
+  subscriber.fetch_ = subscriber.state.quiet_until = 0;
+  const std::array<reader*, 1> receivers{&subscriber};
+  for (std::uint64_t offset = subscriber.state.cursor->offset; offset < room_feed.head.end;
+       ++offset) {
+    if (!room_feed.continues(offset)) return;
+    driver_.send(*room_feed.room, room_feed.cache[offset - room_feed.before_cache()], receivers);
+    if (++steps_ >= steps_max || subscriber.is_removed() || subscriber.state.has_start() ||
+        !driver_.is_writable(subscriber))
       return;
   }
-  who.state.cursor = in.head.position_at(in.head.end);
-  move_to(in.live, who);
-  driver_.settled(*in.room, who, reply_status::ok);
+  subscriber.state.cursor = room_feed.head.position_at(room_feed.head.end);
+  move_to(room_feed.live, subscriber);
+  driver_.on_settled(*room_feed.room, subscriber, reply_status::ok);
 }
 
 time_point reader_table::run(time_point now, wall_time wall) {
   constexpr std::size_t steps_per_call = 10;
   if (now >= resume_at_) ready_.splice(ready_.end(), paused_);
-  while (now >= retry_at_ && !retrying_.empty()) want(retrying_.front());
+  while (now >= retry_at_ && !retrying_.empty()) plan_fetch(retrying_.front());
   for (steps_ = 0; steps_ < steps_max && !ready_.empty(); steps_ += steps_per_call)
     advance(ready_.front(), now);
   for (steps_ = 0; steps_ < steps_max && !due_.empty(); steps_ += steps_per_call)
@@ -344,8 +372,10 @@ time_point reader_table::run(time_point now, wall_time wall) {
     steps_ += oldest.cache.size();
     clear_cache(oldest);
   }
-  const auto plan = [now](time_point& at, bool is_needed, duration pause) {
-    at = !is_needed ? time_point::max() : at <= now ? now + pause : std::min(at, now + pause);
+  const auto plan = [now](time_point& deadline, bool is_needed, duration pause) {
+    deadline = !is_needed        ? time_point::max()
+               : deadline <= now ? now + pause
+                                 : std::min(deadline, now + pause);
   };
   plan(resume_at_, !paused_.empty(), pause_time);
   plan(retry_at_, !retrying_.empty(), retry_time);

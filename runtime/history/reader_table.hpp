@@ -32,16 +32,16 @@ class reader_table final : public reader_set {
 
   reader_table(driver& owner, log_limits limits) : driver_(owner), limits_(std::move(limits)) {}
 
-  void add(reader& who, std::string_view room, wall_time now) override;
-  void restart(reader& who, const reader_state& from) override;
-  void remove(reader& who) override;
+  void add(reader& subscriber, std::string_view room, wall_time now) override;
+  void restart(reader& subscriber, const reader_state& start) override;
+  void remove(reader& subscriber) override;
   [[nodiscard]] time_point run(time_point now, wall_time wall) override;
 
-  void pushed(const push& what, time_point now);
-  void fetched(const std::string& room, const reply& what, time_point now, wall_time wall);
+  void on_push(const push& incoming, time_point now);
+  void on_fetched(const std::string& room, const reply& answer, time_point now, wall_time wall);
   /// The lane may have missed pushes of this shard.
-  void interrupted(shard_index shard);
-  void progressed(const progress& what);
+  void on_interrupted(shard_index shard);
+  void on_progress_report(const progress& report);
 
  private:
   struct wanted_entries {
@@ -52,7 +52,7 @@ class reader_table final : public reader_set {
   /// What the lane knows of one room.
   struct feed : any_feed, hook<feed>, hook<cached_entry> {
     const std::string* room = nullptr;
-    retention kept;
+    retention limits;
     log_head head;
     std::vector<cached_entry> cache;  // consecutive
     std::size_t cache_bytes = 0;
@@ -60,9 +60,9 @@ class reader_table final : public reader_set {
     list_of<reader> live;
     list_of<reader> blocked;
     std::size_t reader_count = 0;
-    std::optional<wanted_entries> wanted;  // by the next fetch
+    std::optional<wanted_entries> next_fetch;  // by the next fetch
     std::uint64_t fetch_count = 0;
-    std::uint64_t answered = 0;
+    std::uint64_t answered_fetch = 0;
     std::uint64_t current_from = 1;  // From the answer to this fetch on, no push is missing.
     wall_time lag = 0;
     wall_time quiet_until = 0;  // when it was last current
@@ -70,9 +70,9 @@ class reader_table final : public reader_set {
     bool is_provisional = false;
     bool has_seen_first = false;  // The entry 1 came as a push.
 
-    [[nodiscard]] bool is_current() const { return answered >= current_from; }
+    [[nodiscard]] bool is_current() const { return answered_fetch >= current_from; }
     [[nodiscard]] std::uint64_t before_cache() const {
-      return cache.empty() ? head.end : cache.front().at.offset - 1;
+      return cache.empty() ? head.end : cache.front().place.offset - 1;
     }
     /// True if a reader at this offset needs no fetch to go on.
     [[nodiscard]] bool continues(std::uint64_t offset) const {
@@ -80,26 +80,28 @@ class reader_table final : public reader_set {
     }
   };
 
-  [[nodiscard]] static feed& feed_of(const reader& who) { return *static_cast<feed*>(who.feed_); }
+  [[nodiscard]] static feed& feed_of(const reader& subscriber) {
+    return *static_cast<feed*>(subscriber.feed_);
+  }
   [[nodiscard]] feed* find(const std::string& room);
-  static void move_to(list_of<reader>& list, reader& who);
-  static void move_to(list_of<feed>& list, feed& which);
-  wanted_entries& want(feed& of);
-  void block(reader& who);
-  void follow_new_log(feed& in, const log_head& next);
-  void note_quiet_time(reader& who) const;
-  void store(feed& in, const log_slice& news, std::uint64_t last);
-  void keep_cache(feed& of, time_point until);
-  void clear_cache(feed& of);
-  void fetch_or_end(feed& which, wall_time wall);
+  static void move_to(list_of<reader>& list, reader& subscriber);
+  static void move_to(list_of<feed>& list, feed& room_feed);
+  wanted_entries& plan_fetch(feed& room_feed);
+  void block(reader& subscriber);
+  void follow_new_log(feed& room_feed, const log_head& new_head);
+  void note_quiet_time(reader& subscriber) const;
+  void cache_slice(feed& room_feed, const log_slice& slice, std::uint64_t last);
+  void keep_cache(feed& room_feed, time_point until);
+  void clear_cache(feed& room_feed);
+  void fetch_or_end(feed& room_feed, wall_time wall);
 
   // These return false if the reader waits, or has had a reset.
-  [[nodiscard]] bool is_decided(reader& who, const position& at);
-  [[nodiscard]] bool resolve_time(reader& who);
-  [[nodiscard]] bool resolve(reader& who);
-  [[nodiscard]] bool check_cursor(reader& who);
-  void reset(reader& who, std::uint64_t offset, reply_status why);
-  void advance(reader& who, time_point now);
+  [[nodiscard]] bool is_decided(reader& subscriber, const position& place);
+  [[nodiscard]] bool resolve_time(reader& subscriber);
+  [[nodiscard]] bool resolve_start(reader& subscriber);
+  [[nodiscard]] bool check_cursor(reader& subscriber);
+  void reset(reader& subscriber, std::uint64_t offset, reply_status reason);
+  void advance(reader& subscriber, time_point now);
 
   driver& driver_;
   const log_limits limits_;

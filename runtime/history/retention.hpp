@@ -22,17 +22,17 @@ struct retention {
 
 struct retention_rule {
   std::string pattern;
-  retention kept;
+  retention limits;
 };
 
 /// The rule with the room's name, or else with its longest prefix. Null if none matches.
-[[nodiscard]] inline const retention_rule* rule_for(std::span<const retention_rule> all,
+[[nodiscard]] inline const retention_rule* rule_for(std::span<const retention_rule> rules,
                                                     std::string_view room) {
   const retention_rule* best = nullptr;
-  for (const retention_rule& one : all) {
-    if (!matches_room({&one.pattern, 1}, room)) continue;
-    if (!one.pattern.ends_with('*')) return &one;
-    if (best == nullptr || one.pattern.size() > best->pattern.size()) best = &one;
+  for (const retention_rule& rule : rules) {
+    if (!matches_room({&rule.pattern, 1}, room)) continue;
+    if (!rule.pattern.ends_with('*')) return &rule;
+    if (best == nullptr || rule.pattern.size() > best->pattern.size()) best = &rule;
   }
   return best;
 }

@@ -26,7 +26,7 @@ class room_log {
   static constexpr wall_time keyed_receipt_time = 300 * wall_second;
 
   room_log() = default;
-  explicit room_log(log_slice from);
+  explicit room_log(log_slice source);
 
   [[nodiscard]] const log_head& head() const { return head_; }
   [[nodiscard]] bool empty() const { return entries_.empty(); }
@@ -41,7 +41,7 @@ class room_log {
   [[nodiscard]] std::size_t heap_bytes() const;
 
   /// The entry gets the next number, unless it has a higher one. One without content is a `forget`.
-  void append(entry added, std::uint64_t epoch_id);
+  void append(entry new_entry, std::uint64_t epoch_id);
   void set_answered(std::uint64_t offset);
   /// Turns the entries before this offset into receipts, and drops the receipts that are due.
   void remove_before(std::uint64_t offset);
@@ -49,7 +49,7 @@ class room_log {
   void drop_front();
 
   /// Takes what the owner has sent: its whole log, or else its newest entry.
-  void adopt(log_slice from, bool is_whole);
+  void adopt(log_slice source, bool is_whole);
   /// One of the two copies keeps its positions, and gets the other's answered entries appended. A
   /// `forget` of either removes what is older. `epoch_id` must be new. Returns the number of
   /// answered entries that cannot be appended, because a limit has removed them or the receipts of
@@ -59,7 +59,7 @@ class room_log {
  private:
   using call_set = std::unordered_set<std::uint64_t>;
 
-  void push(entry added);
+  void push(entry new_entry);
   void remove_first();
   [[nodiscard]] bool beats(const room_log& other) const;
   [[nodiscard]] bool has_forget_of(const room_log& other) const;

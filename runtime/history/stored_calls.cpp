@@ -16,66 +16,68 @@ constexpr std::size_t commit_bytes_max = std::size_t{4} << 20U;
 constexpr std::size_t query_ranges_max = 512;
 constexpr std::size_t query_rows_max = 100'000;
 
-std::size_t cost_of_write(const request& one) {
-  return call_overhead_bytes + one.room.size() + one.added.content.size();
+std::size_t cost_of_write(const request& query) {
+  return call_overhead_bytes + query.room.size() + query.new_entry.content.size();
 }
 
-bool is_join(const request& one) {
-  return one.op == operation::fetch || one.op == operation::resume;
+bool is_join(const request& query) {
+  return query.op == operation::fetch || query.op == operation::resume;
 }
 
-reply_status status_of(const request& what, const storage::log_receipt& got) {
+reply_status status_of(const request& query, const storage::log_receipt& receipt) {
   using storage::write_status;
-  if (got.status == write_status::not_found) return reply_status::not_found;
-  if (got.status == write_status::already_replaced) return reply_status::already_replaced;
-  if (got.call == what.added.call) return reply_status::ok;
-  return what.op == operation::append && got.digest != what.added.digest ? reply_status::key_reused
-                                                                         : reply_status::repeated;
+  if (receipt.status == write_status::not_found) return reply_status::not_found;
+  if (receipt.status == write_status::already_replaced) return reply_status::already_replaced;
+  if (receipt.call == query.new_entry.call) return reply_status::ok;
+  return query.op == operation::append && receipt.digest != query.new_entry.digest
+             ? reply_status::key_reused
+             : reply_status::repeated;
 }
 
 }  // namespace
 
-void stored_calls::call(request what, reply_handler done, time_point now) {
-  const bool is_write = what.op <= operation::find;
+void stored_calls::call(request query, reply_handler done, time_point now) {
+  const bool is_write = query.op <= operation::find;
   if ((is_write ? write_bytes_ : reads_.size() * call_overhead_bytes) > bytes_max ||
-      (is_write && write_bytes_ > locked_bytes_max && locked_rooms_.contains(what.room) &&
-       written_rooms_.contains(what.room)))
+      (is_write && write_bytes_ > locked_bytes_max && locked_rooms_.contains(query.room) &&
+       written_rooms_.contains(query.room)))
     return done({.status = reply_status::overloaded, .cause = "too many calls wait for the store"});
-  open_call made{std::move(what), std::move(done), now, ++last_number_};
-  const std::string& room = made.what.room;
+  open_call new_call{std::move(query), std::move(done), now, ++last_number_};
+  const std::string& room = new_call.query.room;
   if (is_write) {
     // The hashes of publishers' keys are odd. Ids that follow each other share pages of the index.
-    made.what.added.call = (seed_ + made.number) << 1U;
-    write_bytes_ += cost_of_write(made.what);
+    new_call.query.new_entry.call = (seed_ + new_call.number) << 1U;
+    write_bytes_ += cost_of_write(new_call.query);
     room_writes& pending = written_rooms_[room];
-    if (pending.count++ == 0) pending.ended_number = made.number - 1;
-    pending.last_number = made.number;
-    return writes_.push_back(std::move(made));
+    if (pending.count++ == 0) pending.ended_number = new_call.number - 1;
+    pending.last_number = new_call.number;
+    return writes_.push_back(std::move(new_call));
   }
   // Readers get the entries of these writes as pushes.
   if (const auto pending = written_rooms_.find(room);
-      pending != written_rooms_.end() && made.what.op < operation::resume)
-    made.awaited_write = pending->second.last_number;
-  made.range = range_for(made.what, limits_.of(room), entry_bytes_max_);
-  reads_.push_back(std::move(made));
+      pending != written_rooms_.end() && new_call.query.op < operation::resume)
+    new_call.awaited_write = pending->second.last_number;
+  new_call.range = range_for(new_call.query, limits_.retention_of(room), entry_bytes_max_);
+  reads_.push_back(std::move(new_call));
 }
 
-void stored_calls::answer(open_call& one, reply with) {
-  if (one.done) std::exchange(one.done, nullptr)(std::move(with));
+void stored_calls::answer(open_call& waiting, reply response) {
+  if (waiting.done) std::exchange(waiting.done, nullptr)(std::move(response));
 }
 
-void stored_calls::fail(open_call& one, storage::fault why) {
-  const bool is_unknown = one.may_be_applied && one.what.op == operation::append;
-  answer(one, {.status = is_unknown ? reply_status::outcome_unknown : reply_status::unavailable,
-               .cause = storage::text_of(why)});
+void stored_calls::fail(open_call& waiting, storage::fault cause) {
+  const bool is_unknown = waiting.may_be_applied && waiting.query.op == operation::append;
+  answer(waiting, {.status = is_unknown ? reply_status::outcome_unknown : reply_status::unavailable,
+                   .cause = storage::text_of(cause)});
 }
 
 // -- writes ---------------------------------------------------------------------------------------
 
 bool stored_calls::follows_read(const open_call& write) const {
-  if (!write.what.added.content.empty() && write.what.at.offset == 0) return false;
-  return std::ranges::any_of(reads_, [&write](const open_call& one) {
-    return one.number < write.number && !is_join(one.what) && one.what.room == write.what.room;
+  if (!write.query.new_entry.content.empty() && write.query.read_position.offset == 0) return false;
+  return std::ranges::any_of(reads_, [&write](const open_call& waiting) {
+    return waiting.number < write.number && !is_join(waiting.query) &&
+           waiting.query.room == write.query.room;
   });
 }
 
@@ -84,28 +86,28 @@ std::vector<storage::log_write> stored_calls::begin_write(time_point now) {
   if (!commit_.empty() || now < write_at_) return batch;
   std::size_t size_bytes = 0;
   for (auto write = writes_.begin(); write != writes_.end(); ++write) {
-    const request& change = write->what;
+    const request& change = write->query;
     const auto locked = locked_rooms_.find(change.room);
     const bool was_locked = locked != locked_rooms_.end();
     if (was_locked && now < locked->second) continue;
     if (follows_read(*write)) break;
     // Only the first write of a locked room is tried.
     if (was_locked) locked->second = now + retry_pause;
-    const entry& added = change.added;
+    const entry& new_entry = change.new_entry;
     batch.push_back({.room = change.room,
-                     .key = added.id != 0 ? added.id : added.call,
-                     .digest = added.digest,
-                     .call = added.call,
-                     .number_min = added.number,
-                     .replaces = {change.at.epoch, change.at.offset},
-                     .content = added.content,
-                     .may_repeat = added.id != 0 || write->may_be_applied,
+                     .key = new_entry.id != 0 ? new_entry.id : new_entry.call,
+                     .digest = new_entry.digest,
+                     .call = new_entry.call,
+                     .number_min = new_entry.number,
+                     .replaces = {change.read_position.epoch, change.read_position.offset},
+                     .content = new_entry.content,
+                     .may_repeat = new_entry.id != 0 || write->may_be_applied,
                      .only_finds = change.op == operation::find,
                      .is_deletion = change.is_deletion,
                      .was_locked = was_locked});
     write->is_committing = true;
     commit_.push_back(write);
-    size_bytes += added.content.size();
+    size_bytes += new_entry.content.size();
     if (write->number <= alone_until_ || batch.size() == commit_calls_max ||
         size_bytes >= commit_bytes_max)
       break;
@@ -114,8 +116,8 @@ std::vector<storage::log_write> stored_calls::begin_write(time_point now) {
 }
 
 void stored_calls::erase_write(call_list::iterator write) {
-  write_bytes_ -= cost_of_write(write->what);
-  const auto pending = written_rooms_.find(write->what.room);
+  write_bytes_ -= cost_of_write(write->query);
+  const auto pending = written_rooms_.find(write->query.room);
   pending->second.ended_number = std::max(pending->second.ended_number, write->number);
   if (--pending->second.count == 0) written_rooms_.erase(pending);
   writes_.erase(write);
@@ -124,7 +126,7 @@ void stored_calls::erase_write(call_list::iterator write) {
 void stored_calls::expire_writes(time_point began_by, storage::fault cause, bool only_locked) {
   for (auto next = writes_.begin(); next != writes_.end() && next->began <= began_by;) {
     const auto write = next++;
-    if (only_locked && !locked_rooms_.contains(write->what.room)) continue;
+    if (only_locked && !locked_rooms_.contains(write->query.room)) continue;
     write->may_be_applied |= write->is_committing;
     fail(*write, cause);
     if (!write->is_committing) erase_write(write);
@@ -140,7 +142,7 @@ std::vector<stored_push> stored_calls::end_write(std::vector<storage::log_receip
   for (std::size_t i = 0; i < receipts.size(); ++i) {
     storage::log_receipt& receipt = receipts[i];
     const auto write = commit_[i];
-    const request& change = write->what;
+    const request& change = write->query;
     if (receipt.status == storage::write_status::locked) {
       write->is_committing = false;
       locked_rooms_[change.room] = now + retry_pause;
@@ -152,8 +154,9 @@ std::vector<stored_push> stored_calls::end_write(std::vector<storage::log_receip
     answer(*write, {.status = status,
                     .page = std::make_shared<const stored_page>(stored_page{{receipt.row}})});
     // An entry of an earlier attempt may have been erased since.
-    if (receipt.status == storage::write_status::added) receipt.row.content = change.added.content;
-    receipt.row.replaces = {change.at.epoch, change.at.offset};
+    if (receipt.status == storage::write_status::added)
+      receipt.row.content = change.new_entry.content;
+    receipt.row.replaces = {change.read_position.epoch, change.read_position.offset};
     if (status <= reply_status::repeated) pushes.push_back({change.room, std::move(receipt.row)});
     erase_write(write);
   }
@@ -165,86 +168,88 @@ std::vector<stored_push> stored_calls::end_write(std::vector<storage::log_receip
   return pushes;
 }
 
-void stored_calls::fail_write(storage::fault why, time_point now) {
-  const bool tries_each = why == storage::fault::rejected && commit_.size() > 1;
+void stored_calls::fail_write(storage::fault cause, time_point now) {
+  const bool tries_each = cause == storage::fault::rejected && commit_.size() > 1;
   if (tries_each) alone_until_ = commit_.back()->number;
   for (const auto write : std::exchange(commit_, {})) {
     write->is_committing = false;
-    write->may_be_applied |= why == storage::fault::interrupted;
-    if (!is_transient(why) && !tries_each) fail(*write, why);
+    write->may_be_applied |= cause == storage::fault::interrupted;
+    if (!is_transient(cause) && !tries_each) fail(*write, cause);
     if (!write->done) erase_write(write);
   }
-  if (!is_transient(why)) return;
+  if (!is_transient(cause)) return;
   write_at_ = now + retry_pause;
-  expire_writes(now - retry_time_max, why);
+  expire_writes(now - retry_time_max, cause);
 }
 
 // -- reads ----------------------------------------------------------------------------------------
 
-bool stored_calls::follows_write(const open_call& read) const {
-  if (read.awaited_write == 0) return false;
-  const auto pending = written_rooms_.find(read.what.room);
-  return pending != written_rooms_.end() && pending->second.ended_number < read.awaited_write;
+bool stored_calls::follows_write(const open_call& read_call) const {
+  if (read_call.awaited_write == 0) return false;
+  const auto pending = written_rooms_.find(read_call.query.room);
+  return pending != written_rooms_.end() && pending->second.ended_number < read_call.awaited_write;
 }
 
 bool stored_calls::is_due(time_point now) const {
   if (is_reading_ || now < read_at_) return false;
   return now >= join_at_ || reads_.size() >= query_ranges_max / 2 ||
-         !std::ranges::all_of(reads_, is_join, &open_call::what);
+         !std::ranges::all_of(reads_, is_join, &open_call::query);
 }
 
 std::vector<storage::log_range> stored_calls::begin_read(time_point now) {
-  std::vector<storage::log_range> all;
-  if (!is_due(now)) return all;
+  std::vector<storage::log_range> ranges;
+  if (!is_due(now)) return ranges;
   std::map<std::tuple<operation, std::uint64_t, storage::log_range>, std::size_t> places;
   std::size_t size_bytes = 0;
   std::size_t row_count = 0;
   bool has_only_joins = true;
-  for (open_call& one : reads_) {
-    if (follows_write(one)) continue;
-    const auto [place, is_new] =
-        places.try_emplace({one.what.op, one.what.at.epoch, one.range}, all.size());
+  for (open_call& waiting : reads_) {
+    if (follows_write(waiting)) continue;
+    const auto [place, is_new] = places.try_emplace(
+        {waiting.query.op, waiting.query.read_position.epoch, waiting.range}, ranges.size());
     if (is_new) {
-      if (all.size() == query_ranges_max || size_bytes >= bytes_max || row_count >= query_rows_max)
+      if (ranges.size() == query_ranges_max || size_bytes >= bytes_max ||
+          row_count >= query_rows_max)
         break;
-      all.push_back(one.range);
-      size_bytes += one.range.bytes_max;
-      row_count += one.range.count;
+      ranges.push_back(waiting.range);
+      size_bytes += waiting.range.bytes_max;
+      row_count += waiting.range.count;
     }
-    one.part = place->second;
-    has_only_joins &= is_join(one.what);
+    waiting.part = place->second;
+    has_only_joins &= is_join(waiting.query);
   }
-  is_reading_ = !all.empty();
+  is_reading_ = !ranges.empty();
   if (is_reading_ && has_only_joins)
     join_at_ = std::clamp(join_at_, now - join_burst * join_interval, now) + join_interval;
-  return all;
+  return ranges;
 }
 
 void stored_calls::drop_answered_reads() {
-  reads_.remove_if([](const open_call& one) { return !one.done; });
+  reads_.remove_if([](const open_call& waiting) { return !waiting.done; });
 }
 
 void stored_calls::end_read(std::vector<storage::log_part> parts) {
   is_reading_ = false;
   std::map<std::size_t, std::pair<storage::log_range, std::optional<reply>>> results;
-  for (open_call& one : reads_) {
-    if (!one.part) continue;
-    const auto [found, is_new] =
-        results.try_emplace(*std::exchange(one.part, std::nullopt), one.range, std::nullopt);
-    auto& [next, made] = found->second;
-    if (is_new) made = reply_to(one.what, next, std::move(parts.at(found->first)));
-    made ? answer(one, *made) : void(one.range = next);
+  for (open_call& waiting : reads_) {
+    if (!waiting.part) continue;
+    const auto [result_entry, is_new] = results.try_emplace(
+        *std::exchange(waiting.part, std::nullopt), waiting.range, std::nullopt);
+    auto& [next_range, response] = result_entry->second;
+    if (is_new)
+      response = reply_to(waiting.query, next_range, std::move(parts.at(result_entry->first)));
+    response ? answer(waiting, *response) : void(waiting.range = next_range);
   }
   drop_answered_reads();
 }
 
-void stored_calls::fail_read(storage::fault why, time_point now) {
+void stored_calls::fail_read(storage::fault cause, time_point now) {
   is_reading_ = false;
   read_at_ = now + retry_pause;
-  for (open_call& one : reads_) {
-    if ((std::exchange(one.part, std::nullopt) && !is_transient(why)) ||
-        one.began + retry_time_max <= now)
-      fail(one, why);
+  for (open_call& waiting : reads_) {
+    if ((std::exchange(waiting.part, std::nullopt) && !is_transient(cause)) ||
+        waiting.began + retry_time_max <= now)
+      fail(waiting, cause);
   }
   drop_answered_reads();
 }
@@ -256,8 +261,8 @@ time_point stored_calls::tick(time_point now) {
     fail(reads_.front(), storage::fault::interrupted);
   if (now == time_point::max() || (writes_.empty() && reads_.empty())) return time_point::max();
   time_point next = now + (locked_rooms_.empty() ? check_interval : retry_pause);
-  for (const time_point one : {write_at_, read_at_, join_at_}) {
-    if (one > now) next = std::min(next, one);
+  for (const time_point deadline : {write_at_, read_at_, join_at_}) {
+    if (deadline > now) next = std::min(next, deadline);
   }
   return next;
 }

@@ -48,19 +48,19 @@ class stored_calls {
   stored_calls(log_limits limits, std::size_t entry_bytes_max, std::uint64_t seed)
       : limits_(std::move(limits)), entry_bytes_max_(entry_bytes_max), seed_(seed) {}
 
-  void call(request what, reply_handler done, time_point now);
+  void call(request query, reply_handler done, time_point now);
 
   /// The next commit, or nothing. One of the next two functions ends it.
   [[nodiscard]] std::vector<storage::log_write> begin_write(time_point now);
   /// Returns what the readers must learn.
   [[nodiscard]] std::vector<stored_push> end_write(std::vector<storage::log_receipt> receipts,
                                                    time_point now);
-  void fail_write(storage::fault why, time_point now);
+  void fail_write(storage::fault cause, time_point now);
 
   /// The same for the next query.
   [[nodiscard]] std::vector<storage::log_range> begin_read(time_point now);
   void end_read(std::vector<storage::log_part> parts);
-  void fail_read(storage::fault why, time_point now);
+  void fail_read(storage::fault cause, time_point now);
 
   /// Ends the calls whose time is over, and returns when to call this and the `begin`s again.
   time_point tick(time_point now);
@@ -68,7 +68,7 @@ class stored_calls {
 
  private:
   struct open_call {
-    request what;
+    request query;
     reply_handler done;  // empty once it is answered
     time_point began;
     std::uint64_t number = 0;
@@ -87,15 +87,15 @@ class stored_calls {
     std::uint64_t ended_number = 0;  // The room's writes up to this number have ended.
   };
 
-  [[nodiscard]] bool follows_write(const open_call& read) const;
+  [[nodiscard]] bool follows_write(const open_call& read_call) const;
   [[nodiscard]] bool follows_read(const open_call& write) const;
   [[nodiscard]] bool is_due(time_point now) const;
   void erase_write(call_list::iterator write);
   /// Fails the writes that began by this time. With `only_locked`, it spares the other rooms.
   void expire_writes(time_point began_by, storage::fault cause, bool only_locked = false);
   void drop_answered_reads();
-  static void answer(open_call& one, reply with);
-  static void fail(open_call& one, storage::fault why);
+  static void answer(open_call& waiting, reply response);
+  static void fail(open_call& waiting, storage::fault cause);
 
   const log_limits limits_;
   const std::size_t entry_bytes_max_;

@@ -30,10 +30,11 @@ class stored_feeds {
   /// `lanes` has one bit for each lane.
   class driver {
    public:
-    virtual void send(const node_id& to, bytes encoded) = 0;
+    virtual void send(const node_id& target, bytes encoded) = 0;
     [[nodiscard]] virtual std::vector<node_id> nodes_with(const std::string& room) = 0;
-    virtual void deliver(std::uint64_t lanes, const stored_push& news) = 0;
-    virtual void compared(std::uint64_t lanes, const std::string& room, const position& newest) = 0;
+    virtual void deliver(std::uint64_t lanes, const stored_push& committed) = 0;
+    virtual void on_compared(std::uint64_t lanes, const std::string& room,
+                             const position& newest) = 0;
 
    protected:
     ~driver() = default;
@@ -43,12 +44,12 @@ class stored_feeds {
 
   /// Call it for each fetch, and again for its reply.
   void watch(const std::string& room, std::uint8_t lane, time_point now);
-  void end_watch(const unwatch& what);
-  void publish(const stored_push& news);
+  void end_watch(const unwatch& notice);
+  void publish(const stored_push& committed);
 
-  void set_roster(const cluster::roster& now);
-  void receive(const node_id& from, std::string_view encoded);
-  void lost(const node_id& who);
+  void set_roster(const cluster::roster& members);
+  void receive(const node_id& sender, std::string_view encoded);
+  void lost(const node_id& peer_id);
   /// True while a member keeps this history in its memory, or has done so and may return.
   [[nodiscard]] bool has_member_without_store() const { return !without_store_.empty(); }
 
@@ -61,14 +62,14 @@ class stored_feeds {
  private:
   struct watched_room {
     std::uint64_t lanes = 0;
-    std::optional<position> told{};  // The lanes have heard nothing since this head.
+    std::optional<position> reported_head{};  // The lanes have heard nothing since this head.
   };
   struct push_window {
     std::uint64_t sent_bytes = 0;
     std::uint64_t owed_bytes = 0;
   };
 
-  void deliver(const stored_push& news);
+  void deliver(const stored_push& committed);
 
   driver& driver_;
   std::map<std::string, watched_room> rooms_;

@@ -34,10 +34,10 @@ struct stored_page {
 };
 
 /// The range's time is by this node's clock; the caller converts it for the store.
-[[nodiscard]] storage::log_range range_for(const request& what, const retention& kept,
+[[nodiscard]] storage::log_range range_for(const request& query, const retention& limits,
                                            std::size_t entry_bytes_max);
 /// Empty if the reply needs another query. `range` is then changed to that one.
-[[nodiscard]] std::optional<reply> reply_to(const request& what, storage::log_range& range,
-                                            storage::log_part found);
+[[nodiscard]] std::optional<reply> reply_to(const request& query, storage::log_range& range,
+                                            storage::log_part part);
 
 }  // namespace gossamer::room_history

@@ -30,16 +30,16 @@ class stored_readers final : public reader_set {
 
   explicit stored_readers(driver& owner) : driver_(owner) {}
 
-  void add(reader& who, std::string_view room, wall_time now) override;
-  void restart(reader& who, const reader_state& from) override;
-  void remove(reader& who) override;
+  void add(reader& subscriber, std::string_view room, wall_time now) override;
+  void restart(reader& subscriber, const reader_state& start) override;
+  void remove(reader& subscriber) override;
   [[nodiscard]] time_point run(time_point now, wall_time wall) override;
 
-  void pushed(const stored_push& what, time_point now);
+  void on_push(const stored_push& incoming, time_point now);
   /// A query has found this to be the room's newest entry.
-  void compared(const std::string& room, const position& newest, time_point now);
+  void on_compared(const std::string& room, const position& newest, time_point now);
   /// Takes the reply to the fetch with this `request::number`.
-  void fetched(std::uint64_t number, reply what);
+  void on_fetched(std::uint64_t number, reply answer);
 
  private:
   struct recent_entry {
@@ -53,32 +53,34 @@ class stored_readers final : public reader_set {
     std::size_t fetch_count = 0;
     /// Pushes that some reader may need yet, by offset.
     std::map<std::uint64_t, recent_entry> recent;
-    wall_time newest = 0;
+    wall_time newest_time = 0;
     /// While the feed is in `checked_`: live readers must have got so far by that time.
-    wall_time expected = 0;
+    wall_time expected_time = 0;
     time_point check_at{};
   };
   using fetch_key =
       std::tuple<const feed*, operation, wall_time, std::uint64_t, std::uint64_t, wall_time>;
   struct open_fetch {
-    feed* of = nullptr;
-    request what;
+    feed* room_feed = nullptr;
+    request query;
     list_of<reader> readers;
-    wall_time newest = 0;  // that of the feed when the fetch was sent
+    wall_time newest_time = 0;  // that of the feed when the fetch was sent
     reply answer;
     std::shared_ptr<std::vector<cached_entry>> entries;
   };
 
-  [[nodiscard]] static feed& feed_of(const reader& who) { return *static_cast<feed*>(who.feed_); }
-  [[nodiscard]] static fetch_key key_of(const feed& in, const request& what);
-  static void move_to(list_of<reader>& list, reader& who);
-  void plan_check(feed& in, time_point now);
-  void check(feed& in, time_point now);
-  void fetch_for(reader& who);
+  [[nodiscard]] static feed& feed_of(const reader& subscriber) {
+    return *static_cast<feed*>(subscriber.feed_);
+  }
+  [[nodiscard]] static fetch_key key_of(const feed& room_feed, const request& query);
+  static void move_to(list_of<reader>& list, reader& subscriber);
+  void plan_check(feed& room_feed, time_point now);
+  void check(feed& room_feed, time_point now);
+  void fetch_for(reader& subscriber);
   void send_fetches();
   /// False if the reader does not take the entries of this reply.
-  [[nodiscard]] bool place(reader& who, const reply& answer);
-  void advance(reader& who, open_fetch& from, time_point now);
+  [[nodiscard]] bool place(reader& subscriber, const reply& answer);
+  void advance(reader& subscriber, open_fetch& fetch, time_point now);
   void take_answers(time_point now);
 
   driver& driver_;

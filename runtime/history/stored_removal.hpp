@@ -20,19 +20,19 @@ inline constexpr std::size_t removal_entries_max = 2000;
 /// One batch for up to `removal_rooms_max` rooms.
 [[nodiscard]] inline std::vector<storage::log_removal> removals_for(
     std::span<const storage::room_summary> rooms, const stored_rules& rules) {
-  std::vector<storage::log_removal> all;
+  std::vector<storage::log_removal> removals;
   for (const auto& [room, head, oldest] : rooms) {
-    const retention kept = rules.kept_in(room);
-    const storage::log_removal one{
-        room, oldest.id.offset, head.ordinal - std::min(head.ordinal, kept.size),
-        head.now - std::min(head.now, kept.age), head.now - stored_time_min};
-    const bool is_hidden = oldest.id.offset <= head.forgotten || oldest.ordinal <= one.ordinal ||
-                           oldest.id.time <= one.time;
-    if (oldest.id.offset != 0 && is_hidden && oldest.id.time <= one.spared_after)
-      all.push_back(one);
+    const retention limits = rules.kept_in(room);
+    const storage::log_removal removal{
+        room, oldest.id.offset, head.ordinal - std::min(head.ordinal, limits.size),
+        head.now - std::min(head.now, limits.age), head.now - stored_time_min};
+    const bool is_hidden = oldest.id.offset <= head.forgotten ||
+                           oldest.ordinal <= removal.ordinal || oldest.id.time <= removal.time;
+    if (oldest.id.offset != 0 && is_hidden && oldest.id.time <= removal.spared_after)
+      removals.push_back(removal);
   }
-  for (auto& one : all) one.end += removal_entries_max / all.size();
-  return all;
+  for (auto& removal : removals) removal.end += removal_entries_max / removals.size();
+  return removals;
 }
 
 }  // namespace gossamer::room_history

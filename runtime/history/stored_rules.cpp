@@ -44,13 +44,13 @@ std::string text_of_rule(const rule_row& rule) {
 
 stored_rules::stored_rules(std::vector<std::string> patterns, log_limits limits)
     : patterns_(std::move(patterns)), limits_(std::move(limits)) {
-  const auto add = [this](const std::string& pattern, bool is_rule, const retention& kept) {
+  const auto add = [this](const std::string& pattern, bool is_rule, const retention& bounds) {
     // A longer pattern matches no room of a store, and would not fit into an index.
     if (pattern.size() <= storage::name_bytes_max + 1)
-      own_.push_back({pattern, is_rule, kept.size == unlimited ? 0 : kept.size,
-                      kept.age == unlimited ? 0 : kept.age});
+      own_rules_.push_back({pattern, is_rule, bounds.size == unlimited ? 0 : bounds.size,
+                            bounds.age == unlimited ? 0 : bounds.age});
   };
-  for (const retention_rule& rule : limits_.rules) add(rule.pattern, true, rule.kept);
+  for (const retention_rule& rule : limits_.rules) add(rule.pattern, true, rule.limits);
   if (const log_limits defaults; limits_.size == defaults.size && limits_.age == defaults.age)
     return;
   for (const std::string& pattern : patterns_) {
@@ -66,20 +66,20 @@ std::vector<std::string> stored_rules::compare(std::vector<rule_row> recorded) {
   for (const rule_row& rule : recorded_) rooms.push_back(rule.pattern);
   const auto earlier = std::exchange(warnings_, {});
   for (const std::string& room : rooms) {
-    const rule_row* const stored = highest_rule(recorded_, room);
-    if (stored == nullptr || !matches_room(patterns_, room)) continue;
-    const rule_row* const own = highest_rule(own_, room);
+    const rule_row* const stored_rule = highest_rule(recorded_, room);
+    if (stored_rule == nullptr || !matches_room(patterns_, room)) continue;
+    const rule_row* const own_rule = highest_rule(own_rules_, room);
     if (!may_trim(room)) {
       warnings_.insert(
           fmt::format("the store has recorded {}, and this node has no such rule. It shows these "
                       "rooms by its own limits, but does not trim them. If the rule is right, give "
                       "it to this node; otherwise delete it from the table rules",
-                      text_of_rule(*stored)));
-    } else if (keeps_less(*own, *stored)) {
+                      text_of_rule(*stored_rule)));
+    } else if (keeps_less(*own_rule, *stored_rule)) {
       warnings_.insert(
           fmt::format("this node's {} keeps less than the recorded {}, so it deletes older entries "
                       "for all nodes",
-                      text_of_rule(*own), text_of_rule(*stored)));
+                      text_of_rule(*own_rule), text_of_rule(*stored_rule)));
     }
   }
   std::vector<std::string> new_warnings;
@@ -89,25 +89,26 @@ std::vector<std::string> stored_rules::compare(std::vector<rule_row> recorded) {
 
 std::vector<rule_row> stored_rules::unrecorded() const {
   std::vector<rule_row> rows;
-  for (const rule_row& own : own_) {
-    const auto stored = std::ranges::find_if(recorded_, [&own](const rule_row& rule) {
-      return rule.pattern == own.pattern && rule.is_rule == own.is_rule;
+  for (const rule_row& own_rule : own_rules_) {
+    const auto stored_rule = std::ranges::find_if(recorded_, [&own_rule](const rule_row& rule) {
+      return rule.pattern == own_rule.pattern && rule.is_rule == own_rule.is_rule;
     });
-    if (stored == recorded_.end() ||
-        (*stored != own && (!has_recorded_ || !keeps_less(own, *stored))))
-      rows.push_back(own);
+    if (stored_rule == recorded_.end() ||
+        (*stored_rule != own_rule && (!has_recorded_ || !keeps_less(own_rule, *stored_rule))))
+      rows.push_back(own_rule);
   }
   return rows;
 }
 
 bool stored_rules::may_trim(std::string_view room) const {
-  const rule_row* const stored = highest_rule(recorded_, room);
-  const rule_row* const own = highest_rule(own_, room);
-  return stored == nullptr || (own != nullptr && rank_of(*own) >= rank_of(*stored));
+  const rule_row* const stored_rule = highest_rule(recorded_, room);
+  const rule_row* const own_rule = highest_rule(own_rules_, room);
+  return stored_rule == nullptr ||
+         (own_rule != nullptr && rank_of(*own_rule) >= rank_of(*stored_rule));
 }
 
 retention stored_rules::kept_in(std::string_view room) const {
-  return may_trim(room) ? limits_.of(room) : retention{unlimited, unlimited};
+  return may_trim(room) ? limits_.retention_of(room) : retention{unlimited, unlimited};
 }
 
 }  // namespace gossamer::room_history

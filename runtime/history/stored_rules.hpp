@@ -39,7 +39,7 @@ class stored_rules {
 
   const std::vector<std::string> patterns_;
   const log_limits limits_;
-  std::vector<storage::rule_row> own_;
+  std::vector<storage::rule_row> own_rules_;
   std::vector<storage::rule_row> recorded_;
   std::set<std::string> warnings_;
   bool has_recorded_ = false;

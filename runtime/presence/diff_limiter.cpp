@@ -5,10 +5,10 @@
 
 namespace gossamer::room_presence {
 
-void diff_limiter::note(large_room& room, const presence_change& change) const {
+void diff_limiter::note_change(large_room& room, const presence_change& change) const {
   room.count = change.count;
   room.has_changed = true;
-  for (const present_user& one : change.joined) room.left.erase(one.user);
+  for (const present_user& user : change.joined) room.left.erase(user.user);
   room.needs_list |= room.left.size() + change.left.size() > users_max_;
   if (room.needs_list) return room.left.clear();
   room.left.insert(change.left.begin(), change.left.end());
@@ -16,20 +16,20 @@ void diff_limiter::note(large_room& room, const presence_change& change) const {
 
 diff_limiter::for_subscribers diff_limiter::pass(std::span<const presence_change> changes,
                                                  time_point now) {
-  for_subscribers made;
-  for (const presence_change& one : changes) {
-    const bool has_other_users = !one.joined.empty() || !one.left.empty();
-    if (one.count > users_max_ + users_max_ / 10 || rooms_.contains(one.room)) {
-      if (has_other_users) note(rooms_[one.room], one);
-    } else if (has_other_users || (sends_updates_ && !one.updated.empty())) {
-      made.diffs.push_back(one);
-      if (!sends_updates_) made.diffs.back().updated.clear();
+  for_subscribers output;
+  for (const presence_change& change : changes) {
+    const bool has_other_users = !change.joined.empty() || !change.left.empty();
+    if (change.count > users_max_ + users_max_ / 10 || rooms_.contains(change.room)) {
+      if (has_other_users) note_change(rooms_[change.room], change);
+    } else if (has_other_users || (sends_updates_ && !change.updated.empty())) {
+      output.diffs.push_back(change);
+      if (!sends_updates_) output.diffs.back().updated.clear();
     }
   }
   wake_ = time_point::max();
-  for (auto at = rooms_.begin(); at != rooms_.end();) {
-    const auto here = at++;
-    auto& [name, room] = *here;
+  for (auto next = rooms_.begin(); next != rooms_.end();) {
+    const auto room_entry = next++;
+    auto& [name, room] = *room_entry;
     if (!room.has_changed) continue;
     if (now < room.next_at) {
       wake_ = std::min(wake_, room.next_at);
@@ -37,9 +37,9 @@ diff_limiter::for_subscribers diff_limiter::pass(std::span<const presence_change
     }
     const bool is_small = room.count <= users_max_;
     if (std::exchange(room.needs_list, false) || is_small) {
-      made.rooms_to_list.push_back(name);
+      output.rooms_to_list.push_back(name);
     } else {
-      presence_change& diff = made.diffs.emplace_back();
+      presence_change& diff = output.diffs.emplace_back();
       diff.room = name;
       diff.count = room.count;
       diff.left.assign(room.left.begin(), room.left.end());
@@ -48,9 +48,9 @@ diff_limiter::for_subscribers diff_limiter::pass(std::span<const presence_change
     room.next_at = now + std::min<duration>(sizes * interval_per_size, interval_max);
     room.has_changed = false;
     room.left.clear();
-    if (is_small) rooms_.erase(here);
+    if (is_small) rooms_.erase(room_entry);
   }
-  return made;
+  return output;
 }
 
 }  // namespace gossamer::room_presence

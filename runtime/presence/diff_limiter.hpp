@@ -51,7 +51,7 @@ class diff_limiter {
     time_point next_at = time_point::min();
   };
 
-  void note(large_room& room, const presence_change& change) const;
+  void note_change(large_room& room, const presence_change& change) const;
 
   const std::size_t users_max_;
   const bool sends_updates_;

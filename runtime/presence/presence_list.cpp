@@ -6,57 +6,57 @@ namespace gossamer {
 namespace {
 
 std::string head_of(const std::string& room, std::size_t count) {
-  std::string out = R"({"room":)";
-  append_json_string(out, room);
-  out += R"(,"count":)";
-  out += std::to_string(count);
-  return out;
+  std::string output = R"({"room":)";
+  append_json_string(output, room);
+  output += R"(,"count":)";
+  output += std::to_string(count);
+  return output;
 }
 
-void append_item(std::string& out, const std::string& user) {
-  append_json_string(out, user);
+void append_item(std::string& output, const std::string& user) {
+  append_json_string(output, user);
 }
 
-void append_item(std::string& out, const present_user& one) {
-  out += R"({"user":)";
-  append_json_string(out, one.user);
-  out += R"(,"info":)";
-  out += one.info_json;
-  out += '}';
+void append_item(std::string& output, const present_user& user) {
+  output += R"({"user":)";
+  append_json_string(output, user.user);
+  output += R"(,"info":)";
+  output += user.info_json;
+  output += '}';
 }
 
 template <class Item>
-void append_list(std::string& out, std::string_view name, const std::vector<Item>& items) {
-  out += ',';
-  append_json_string(out, name);
-  out += ":[";
-  for (const auto& one : items) {
-    if (&one != items.data()) out += ',';
-    append_item(out, one);
+void append_list(std::string& output, std::string_view name, const std::vector<Item>& items) {
+  output += ',';
+  append_json_string(output, name);
+  output += ":[";
+  for (const auto& item : items) {
+    if (&item != items.data()) output += ',';
+    append_item(output, item);
   }
-  out += ']';
+  output += ']';
 }
 
 }  // namespace
 
 std::string json_of(const presence_list& list) {
-  auto out = head_of(list.room, list.count);
-  append_list(out, "users", list.users);
-  return out += '}';
+  auto output = head_of(list.room, list.count);
+  append_list(output, "users", list.users);
+  return output += '}';
 }
 
 std::string json_of(const presence_change& change) {
-  auto out = head_of(change.room, change.count);
-  append_list(out, "joined", change.joined);
-  append_list(out, "left", change.left);
-  return out += '}';
+  auto output = head_of(change.room, change.count);
+  append_list(output, "joined", change.joined);
+  append_list(output, "left", change.left);
+  return output += '}';
 }
 
 std::string detail::json_with_updates(const presence_change& change) {
-  auto out = json_of(change);
-  out.pop_back();
-  if (!change.updated.empty()) append_list(out, "updated", change.updated);
-  return out += '}';
+  auto output = json_of(change);
+  output.pop_back();
+  if (!change.updated.empty()) append_list(output, "updated", change.updated);
+  return output += '}';
 }
 
 }  // namespace gossamer

@@ -51,8 +51,8 @@ class tracker {
   void want_publication() { is_wanted_ = true; }
 
   void set_roster(const cluster::roster& members, time_point now);
-  void receive(const node_id& from, presence_message message, time_point now);
-  void lost(const node_id& who);
+  void receive(const node_id& sender, presence_message message, time_point now);
+  void lost(const node_id& peer_id);
 
   [[nodiscard]] effects tick(time_point now);
   [[nodiscard]] time_point wake() const { return wake_; }
@@ -71,7 +71,7 @@ class tracker {
     std::optional<time_point> retry_at{};  // while a receipt is missing
   };
   struct incoming_stream {
-    source from{};
+    source reporter{};
     std::uint32_t round = 0;
     std::uint64_t number = 0;            // of the last update
     std::optional<time_point> ask_at{};  // while a first update is missing
@@ -79,15 +79,18 @@ class tracker {
     bool owes_receipt = false;
   };
   struct peer {
-    outgoing_stream out;
-    incoming_stream in;
+    outgoing_stream outgoing;
+    incoming_stream incoming;
   };
 
-  static void send_all(outgoing_stream& to) { to = {to.number, to.with_others}; }
-  void changed(const user_key& key);
-  void take(incoming_stream& in, update changes, time_point now);
-  [[nodiscard]] std::optional<update> next_update(outgoing_stream& out, time_point now) const;
-  [[nodiscard]] std::optional<receipt> next_receipt(incoming_stream& in, time_point now) const;
+  static void send_all(outgoing_stream& outgoing) {
+    outgoing = {outgoing.number, outgoing.with_others};
+  }
+  void note_change(const user_key& key);
+  void take_update(incoming_stream& incoming, update changes, time_point now);
+  [[nodiscard]] std::optional<update> next_update(outgoing_stream& outgoing, time_point now) const;
+  [[nodiscard]] std::optional<receipt> next_receipt(incoming_stream& incoming,
+                                                    time_point now) const;
   [[nodiscard]] bool awaits_users() const;
   [[nodiscard]] time_point publication_due(time_point now);
 

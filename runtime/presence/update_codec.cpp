@@ -5,18 +5,19 @@
 namespace gossamer::room_presence {
 
 template <class Io>
-void fields(Io& io, user_entry& m) {
-  io(m.key.room, m.key.user, m.state, m.info.version, m.info.json, m.linger_ms);
+void fields(Io& io, user_entry& entry) {
+  io(entry.key.room, entry.key.user, entry.state, entry.info.version, entry.info.json,
+     entry.linger_ms);
 }
 
 template <class Io>
-void fields(Io& io, update& m) {
-  io(m.number, m.is_first, m.is_complete, m.entries);
+void fields(Io& io, update& message) {
+  io(message.number, message.is_first, message.is_complete, message.entries);
 }
 
 template <class Io>
-void fields(Io& io, receipt& m) {
-  io(m.number, m.wants_all, m.wants_others);
+void fields(Io& io, receipt& message) {
+  io(message.number, message.wants_all, message.wants_others);
 }
 
 bytes encode(const presence_message& message) {

@@ -42,10 +42,11 @@ class user_table {
 
   /// `round` counts how often the source has begun to report all. True if this node has a socket of
   /// the user and has taken over the info.
-  [[nodiscard]] bool report(source from, std::uint32_t round, const user_key& key, user_info info);
-  void withdraw(source from, const user_key& key, time_point now);
+  [[nodiscard]] bool report(source reporter, std::uint32_t round, const user_key& key,
+                            user_info info);
+  void withdraw(source reporter, const user_key& key, time_point now);
   /// Withdraws all that the source has not reported in `round`. O(users).
-  void withdraw_all(source from, std::optional<std::uint32_t> round, time_point now);
+  void withdraw_all(source reporter, std::optional<std::uint32_t> round, time_point now);
   /// Lists an unknown user for the rest of its linger on another node.
   void adopt(const user_entry& lingering, time_point now);
 
@@ -68,7 +69,7 @@ class user_table {
 
  private:
   struct holder {
-    source from{};
+    source reporter{};
     std::uint32_t round_or_sockets = 0;  // sockets for `source::self`
     user_info info;
   };
@@ -77,7 +78,7 @@ class user_table {
     user_info info;               // the greatest of the holders', or else the last one
     time_point until{};           // without holders
     std::optional<bytes> listed;  // the published info
-    [[nodiscard]] holder* held_by(source from);
+    [[nodiscard]] holder* held_by(source reporter);
   };
   using place = std::map<user_key, user>::iterator;
   struct by_key {
@@ -90,10 +91,10 @@ class user_table {
     }
   };
 
-  [[nodiscard]] holder& hold(place at, source from);
-  void release(place at, const holder& gone, time_point now);
-  void choose_info(place at);
-  void publish(place at, time_point now, presence_change& into);
+  [[nodiscard]] holder& hold(place entry, source reporter);
+  void release(place entry, const holder& leaving, time_point now);
+  void choose_info(place entry);
+  void publish(place entry, time_point now, presence_change& change);
 
   const duration linger_;
   std::map<user_key, user> users_;

@@ -13,8 +13,8 @@ std::size_t bucket_of(std::string_view user) {
   return directory::siphash({}, user) % entry_table::bucket_count;
 }
 
-std::uint64_t digest_of(std::string_view user, wall_time at, wall_time until) {
-  return directory::mixed(directory::mixed(directory::siphash({}, user) + at) + until);
+std::uint64_t digest_of(std::string_view user, wall_time called_at, wall_time until) {
+  return directory::mixed(directory::mixed(directory::siphash({}, user) + called_at) + until);
 }
 
 bool is_forgotten(wall_time end, wall_time now) {
@@ -25,53 +25,60 @@ bool is_forgotten(wall_time end, wall_time now) {
 
 const entry_table::times* entry_table::find(std::string_view user) const {
   const auto& bucket = buckets_.at(bucket_of(user));
-  const auto found = bucket.find(user);
-  return found == bucket.end() ? nullptr : &found->second;
+  const auto user_entry = bucket.find(user);
+  return user_entry == bucket.end() ? nullptr : &user_entry->second;
 }
 
 bool entry_table::covers(std::string_view user, std::optional<double> iat, wall_time now) const {
-  const times* const known = find(user);
-  return known != nullptr && now < known->until && !(iat > static_cast<double>(known->at) / 1e6);
+  const times* const stored_times = find(user);
+  return stored_times != nullptr && now < stored_times->until &&
+         !(iat > static_cast<double>(stored_times->called_at) / 1e6);
 }
 
 std::optional<entry> entry_table::set(std::string user, wall_time until, wall_time now,
-                                      wall_time at_min) {
+                                      wall_time time_min) {
   expire(now);
   if (until > now && active_.size() >= active_max_ && !covers(user, std::nullopt, now))
     return std::nullopt;
-  const times* const known = find(user);
-  entry made{std::move(user), std::max({now, at_min, known == nullptr ? 0 : known->at + 1}), until};
-  merge(made, now);
-  return made;
+  const times* const stored_times = find(user);
+  entry new_entry{
+      std::move(user),
+      std::max({now, time_min, stored_times == nullptr ? 0 : stored_times->called_at + 1}), until};
+  merge(new_entry, now);
+  return new_entry;
 }
 
-bool entry_table::lacks(const entry& one) const {
-  const times* const known = find(one.user);
-  return known == nullptr || *known < times{one.at, one.until};
+bool entry_table::lacks(const entry& candidate) const {
+  const times* const stored_times = find(candidate.user);
+  return stored_times == nullptr || *stored_times < times{candidate.called_at, candidate.until};
 }
 
-bool entry_table::merge(const entry& one, wall_time now) {
-  const times told{one.at, one.until};
-  const times* const known = find(one.user);
-  if (one.user.size() > key_bytes_max_ || (known != nullptr && *known >= told)) return false;
-  if (known != nullptr) erase(one.user);
-  const std::size_t index = bucket_of(one.user);
-  const std::string& user = buckets_.at(index).emplace(one.user, told).first->first;
-  digests_.at(index) ^= digest_of(user, one.at, one.until);
-  (one.until > now ? active_ : ended_).emplace(std::max(one.at, one.until), user);
+bool entry_table::merge(const entry& candidate, wall_time now) {
+  const times new_times{candidate.called_at, candidate.until};
+  const times* const stored_times = find(candidate.user);
+  if (candidate.user.size() > key_bytes_max_ ||
+      (stored_times != nullptr && *stored_times >= new_times))
+    return false;
+  if (stored_times != nullptr) erase(candidate.user);
+  const std::size_t index = bucket_of(candidate.user);
+  const std::string& user = buckets_.at(index).emplace(candidate.user, new_times).first->first;
+  digests_.at(index) ^= digest_of(user, candidate.called_at, candidate.until);
+  (candidate.until > now ? active_ : ended_)
+      .emplace(std::max(candidate.called_at, candidate.until), user);
   if (size() <= 2 * active_max_) return true;
   erase((ended_.empty() ? active_ : ended_).begin()->second);
-  return find(one.user) != nullptr;
+  return find(candidate.user) != nullptr;
 }
 
 void entry_table::erase(std::string_view user) {
   const std::size_t index = bucket_of(user);
-  const auto found = buckets_.at(index).find(user);
-  GOSSAMER_CHECK(found != buckets_.at(index).end());
-  const auto [at, until] = found->second;
-  digests_.at(index) ^= digest_of(user, at, until);
-  for (users_by_end* const list : {&active_, &ended_}) list->erase({std::max(at, until), user});
-  buckets_.at(index).erase(found);
+  const auto user_entry = buckets_.at(index).find(user);
+  GOSSAMER_CHECK(user_entry != buckets_.at(index).end());
+  const auto [called_at, until] = user_entry->second;
+  digests_.at(index) ^= digest_of(user, called_at, until);
+  for (users_by_end* const list : {&active_, &ended_})
+    list->erase({std::max(called_at, until), user});
+  buckets_.at(index).erase(user_entry);
 }
 
 void entry_table::expire(wall_time now) {
@@ -80,18 +87,20 @@ void entry_table::expire(wall_time now) {
   while (!ended_.empty() && is_forgotten(ended_.begin()->first, now)) erase(ended_.begin()->second);
 }
 
-void entry_table::append_bucket(std::size_t index, std::vector<entry>& out) const {
-  for (const auto& [user, known] : buckets_.at(index)) out.push_back({user, known.at, known.until});
+void entry_table::append_bucket(std::size_t index, std::vector<entry>& output) const {
+  for (const auto& [user, stored_times] : buckets_.at(index))
+    output.push_back({user, stored_times.called_at, stored_times.until});
 }
 
 void entry_table::audit() const {
   std::size_t count = 0;
   for (std::size_t index = 0; index < bucket_count; ++index) {
     std::uint64_t digest = 0;
-    for (const auto& [user, known] : buckets_.at(index)) {
-      const users_by_end::value_type key(std::max(known.at, known.until), user);
+    for (const auto& [user, stored_times] : buckets_.at(index)) {
+      const users_by_end::value_type key(std::max(stored_times.called_at, stored_times.until),
+                                         user);
       GOSSAMER_CHECK(active_.contains(key) != ended_.contains(key));
-      digest ^= digest_of(user, known.at, known.until);
+      digest ^= digest_of(user, stored_times.called_at, stored_times.until);
       ++count;
     }
     GOSSAMER_CHECK(digest == digests_.at(index));

@@ -27,9 +27,9 @@ namespace gossamer::revocation {
 using wall_time = std::uint64_t;
 
 struct entry {
-  std::string user;     // or a `room_key`
-  wall_time at = 0;     // of the call
-  wall_time until = 0;  // 0 lifts the revocation
+  std::string user;         // or a `room_key`
+  wall_time called_at = 0;  // of the call
+  wall_time until = 0;      // 0 lifts the revocation
   friend auto operator<=>(const entry&, const entry&) = default;
 };
 
@@ -45,30 +45,30 @@ class entry_table {
   entry_table& operator=(const entry_table&) = delete;
 
   /// Records a call that is later than all that the table knows for the user, whatever the clocks
-  /// say. Its time is at least `at_min`. Empty if it would revoke more than `active_max` users.
+  /// say. Its time is at least `time_min`. Empty if it would revoke more than `active_max` users.
   [[nodiscard]] std::optional<entry> set(std::string user, wall_time until, wall_time now,
-                                         wall_time at_min = 0);
+                                         wall_time time_min = 0);
   /// Takes another node's entry. False if it changes nothing.
-  bool merge(const entry& one, wall_time now);
+  bool merge(const entry& candidate, wall_time now);
   void expire(wall_time now);
 
   /// True if a token of the user with this `iat`, in seconds, is revoked.
   [[nodiscard]] bool covers(std::string_view user, std::optional<double> iat, wall_time now) const;
   [[nodiscard]] bool has(std::string_view user) const { return find(user) != nullptr; }
   /// True unless it has this entry or a later one for its user.
-  [[nodiscard]] bool lacks(const entry& one) const;
+  [[nodiscard]] bool lacks(const entry& candidate) const;
   /// The revoked users, as of the last `expire`.
   [[nodiscard]] std::size_t active_count() const { return active_.size(); }
   [[nodiscard]] std::size_t size() const { return active_.size() + ended_.size(); }
   [[nodiscard]] const digest_list& digests() const { return digests_; }
-  void append_bucket(std::size_t index, std::vector<entry>& out) const;
+  void append_bucket(std::size_t index, std::vector<entry>& output) const;
 
   /// Checks the invariants of the whole state, and aborts if one is broken. Tests call it.
   void audit() const;
 
  private:
   struct times {
-    wall_time at;
+    wall_time called_at;
     wall_time until;
     friend auto operator<=>(const times&, const times&) = default;
   };

@@ -21,149 +21,158 @@ bool replica::retry_timer::fires(time_point now) {
   return true;
 }
 
-void replica::note_early_token(std::string_view user, wall_time iat, wall_time date) {
-  const auto [known, is_new] = early_tokens_.try_emplace(std::string(user));
-  if (iat > known->second.iat) known->second = {iat, date};
-  if (is_new) early_order_.push_back(known);
+void replica::note_early_token(std::string_view user, wall_time iat, wall_time wall) {
+  const auto [token, is_new] = early_tokens_.try_emplace(std::string(user));
+  if (iat > token->second.iat) token->second = {iat, wall};
+  if (is_new) early_order_.push_back(token);
   if (early_order_.size() <= early_tokens_max) return;
   early_tokens_.erase(early_order_.front());
   early_order_.pop_front();
 }
 
-bool replica::extend(entry& one, bool is_fresh, wall_time date) {
-  const auto found = early_tokens_.find(kind_.user_of(one.user));
-  if (found == early_tokens_.end() || one.until <= date) return false;
-  const auto [iat, accepted_at] = found->second;
-  if (iat <= one.at || (!is_fresh && accepted_at > one.at)) return false;
-  one.at = iat;
-  return table_.merge(one, date);
+bool replica::extend(entry& revoked, bool is_fresh, wall_time wall) {
+  const auto token = early_tokens_.find(kind_.user_of(revoked.user));
+  if (token == early_tokens_.end() || revoked.until <= wall) return false;
+  const auto [iat, accepted_at] = token->second;
+  if (iat <= revoked.called_at || (!is_fresh && accepted_at > revoked.called_at)) return false;
+  revoked.called_at = iat;
+  return table_.merge(revoked, wall);
 }
 
-bool replica::revoke(std::string user, wall_time until, time_point now, wall_time date,
-                     wall_time at_min) {
-  auto made = table_.set(std::move(user), until, date, at_min);
-  if (!made) return false;
-  extend(*made, true, date);
-  if (until > date) todo_.revoked.push_back(made->user);
-  calls_.push_back({++last_call_, std::move(*made), now + call_time_max});
+bool replica::revoke(std::string user, wall_time until, time_point now, wall_time wall,
+                     wall_time time_min) {
+  auto new_entry = table_.set(std::move(user), until, wall, time_min);
+  if (!new_entry) return false;
+  extend(*new_entry, true, wall);
+  if (until > wall) effects_.revoked.push_back(new_entry->user);
+  calls_.push_back({++last_call_, std::move(*new_entry), now + call_time_max});
   return true;
 }
 
-void replica::begin_pull(peer& from) {
-  from.pull_number = ++last_pull_;
-  from.buckets_left = entry_table::bucket_count;
-  from.next_pull = {};
+void replica::begin_pull(peer& peer_state) {
+  peer_state.pull_number = ++last_pull_;
+  peer_state.buckets_left = entry_table::bucket_count;
+  peer_state.next_pull = {};
 }
 
 void replica::set_roster(const cluster::roster& members, time_point now) {
   // A peer that goes in the middle of a pull may have given the rest to one that has answered
   // before.
-  const bool is_cut_short = !is_current_ && std::ranges::any_of(peers_, [&](const auto& one) {
-    return one.second.buckets_left != 0 && !may_serve(members.find(one.first));
-  });
+  const bool is_cut_short =
+      !is_current_ && std::ranges::any_of(peers_, [&](const auto& peer_entry) {
+        return peer_entry.second.buckets_left != 0 && !may_serve(members.find(peer_entry.first));
+      });
   const bool may_lack = is_cut_short || members.merges != roster_.merges ||
                         members.self != roster_.self || members.has_joined != roster_.has_joined;
   was_paused_ = was_paused_ || members.pauses != roster_.pauses;
   roster_ = members;
   is_current_ = is_current_ && !may_lack;
-  auto before = std::exchange(peers_, {});
+  auto old_peers = std::exchange(peers_, {});
   for (const auto& member : members.peers) {
     if (!may_serve(&member)) continue;
-    const auto known = before.find(member.id);
+    const auto old_entry = old_peers.find(member.id);
     // Pulls from different peers begin at different buckets, so most buckets come only once.
-    peer& one = peers_[member.id] =
-        known != before.end() ? known->second
-                              : peer{.next_bucket = static_cast<std::uint8_t>(member.id.low)};
-    const bool was_leaving = std::exchange(one.is_leaving, member.state == service_state::leaving);
-    if (known != before.end() && !may_lack && was_leaving == one.is_leaving) continue;
-    begin_pull(one);
-    one.heard_at = now;
+    peer& peer_state = peers_[member.id] =
+        old_entry != old_peers.end()
+            ? old_entry->second
+            : peer{.next_bucket = static_cast<std::uint8_t>(member.id.low)};
+    const bool was_leaving =
+        std::exchange(peer_state.is_leaving, member.state == service_state::leaving);
+    if (old_entry != old_peers.end() && !may_lack && was_leaving == peer_state.is_leaving) continue;
+    begin_pull(peer_state);
+    peer_state.heard_at = now;
   }
 }
 
-void replica::lost(const node_id& who) {
-  const auto found = peers_.find(who);
-  if (found == peers_.end()) return;
-  found->second.next_push = {};
-  begin_pull(found->second);
+void replica::lost(const node_id& peer_id) {
+  const auto peer_entry = peers_.find(peer_id);
+  if (peer_entry == peers_.end()) return;
+  peer_entry->second.next_push = {};
+  begin_pull(peer_entry->second);
 }
 
 // Extended entries go to all peers before the caller gets its ack. Pulls repair a loss of them.
-void replica::merge(const std::vector<entry>& entries, bool are_fresh, wall_time date) {
+void replica::merge(const std::vector<entry>& entries, bool are_fresh, wall_time wall) {
   push extended;
-  for (entry one : entries) {
-    if (!table_.merge(one, date) || one.until <= date) continue;
-    todo_.revoked.push_back(one.user);
-    if (extend(one, are_fresh, date)) extended.entries.push_back(std::move(one));
+  for (entry revoked : entries) {
+    if (!table_.merge(revoked, wall) || revoked.until <= wall) continue;
+    effects_.revoked.push_back(revoked.user);
+    if (extend(revoked, are_fresh, wall)) extended.entries.push_back(std::move(revoked));
   }
   if (extended.entries.empty()) return;
   for (const auto& member : roster_.peers) {
-    if (member.serves()) todo_.messages.emplace_back(member.id, extended);
+    if (member.serves()) effects_.messages.emplace_back(member.id, extended);
   }
 }
 
-pull_answer replica::answer(const pull& asked) const {
-  pull_answer made{asked.number, 0, has_list_};
-  const std::size_t count = std::min(asked.digests.size(), entry_table::bucket_count);
-  for (; made.bucket_count < count && made.entries.size() < batch_entries_max;
-       ++made.bucket_count) {
+pull_answer replica::answer(const pull& request) const {
+  pull_answer response{request.number, 0, has_list_};
+  const std::size_t count = std::min(request.digests.size(), entry_table::bucket_count);
+  for (; response.bucket_count < count && response.entries.size() < batch_entries_max;
+       ++response.bucket_count) {
     const std::size_t index =
-        (std::size_t{asked.first_bucket} + made.bucket_count) % entry_table::bucket_count;
-    if (table_.digests().at(index) != asked.digests[made.bucket_count])
-      table_.append_bucket(index, made.entries);
+        (std::size_t{request.first_bucket} + response.bucket_count) % entry_table::bucket_count;
+    if (table_.digests().at(index) != request.digests[response.bucket_count])
+      table_.append_bucket(index, response.entries);
   }
-  return made;
+  return response;
 }
 
-void replica::receive(const node_id& from, const message& what, time_point now, wall_time date) {
-  const auto found = peers_.find(from);
-  if (found == peers_.end()) return;
-  peer& sender = found->second;
-  if (const auto* const pushed = std::get_if<push>(&what)) {
-    merge(pushed->entries, pushed->number != 0, date);
-    todo_.messages.emplace_back(from, push_ack{pushed->number});
-  } else if (const auto* const ack = std::get_if<push_ack>(&what)) {
-    if (ack->number <= sender.acked || ack->number > last_call_) return;
-    sender.acked = ack->number;
-    sender.next_push = {};
-  } else if (const auto* const asked = std::get_if<pull>(&what)) {
-    todo_.messages.emplace_back(from, answer(*asked));
-  } else if (std::holds_alternative<pull_done>(what)) {
-    sender.has_copy = true;
+void replica::receive(const node_id& sender, const message& incoming, time_point now,
+                      wall_time wall) {
+  const auto peer_entry = peers_.find(sender);
+  if (peer_entry == peers_.end()) return;
+  peer& peer_state = peer_entry->second;
+  if (const auto* const pushed = std::get_if<push>(&incoming)) {
+    merge(pushed->entries, pushed->number != 0, wall);
+    effects_.messages.emplace_back(sender, push_ack{pushed->number});
+  } else if (const auto* const ack = std::get_if<push_ack>(&incoming)) {
+    if (ack->number <= peer_state.acked || ack->number > last_call_) return;
+    peer_state.acked = ack->number;
+    peer_state.next_push = {};
+  } else if (const auto* const request = std::get_if<pull>(&incoming)) {
+    effects_.messages.emplace_back(sender, answer(*request));
+  } else if (std::holds_alternative<pull_done>(incoming)) {
+    peer_state.has_copy = true;
   } else {
-    const auto& got = std::get<pull_answer>(what);
-    merge(got.entries, date);
-    if (got.number != sender.pull_number || got.bucket_count > sender.buckets_left) return;
-    sender.pull_number = ++last_pull_;
-    sender.next_bucket = static_cast<std::uint8_t>(sender.next_bucket + got.bucket_count);
-    sender.buckets_left -= got.bucket_count;
-    sender.next_pull = {};
-    sender.heard_at = now;
-    has_list_ |= sender.buckets_left == 0 && got.has_list;
-    if (sender.buckets_left == 0 && sender.is_leaving)
-      todo_.messages.emplace_back(from, pull_done{});
+    const auto& response = std::get<pull_answer>(incoming);
+    merge(response.entries, wall);
+    if (response.number != peer_state.pull_number ||
+        response.bucket_count > peer_state.buckets_left)
+      return;
+    peer_state.pull_number = ++last_pull_;
+    peer_state.next_bucket =
+        static_cast<std::uint8_t>(peer_state.next_bucket + response.bucket_count);
+    peer_state.buckets_left -= response.bucket_count;
+    peer_state.next_pull = {};
+    peer_state.heard_at = now;
+    has_list_ |= peer_state.buckets_left == 0 && response.has_list;
+    if (peer_state.buckets_left == 0 && peer_state.is_leaving)
+      effects_.messages.emplace_back(sender, pull_done{});
   }
 }
 
-void replica::send_requests(const node_id& id, peer& to, time_point now) {
-  const auto first = std::ranges::upper_bound(calls_, to.acked, {}, &call::number);
-  if (first != calls_.end() && to.next_push.fires(now)) {
-    push made;
-    for (auto at = first; at != calls_.end() && made.entries.size() < batch_entries_max; ++at) {
-      made.number = at->number;
-      made.entries.push_back(at->what);
+void replica::send_requests(const node_id& id, peer& peer_state, time_point now) {
+  const auto first = std::ranges::upper_bound(calls_, peer_state.acked, {}, &call::number);
+  if (first != calls_.end() && peer_state.next_push.fires(now)) {
+    push request;
+    for (auto next = first; next != calls_.end() && request.entries.size() < batch_entries_max;
+         ++next) {
+      request.number = next->number;
+      request.entries.push_back(next->change);
     }
-    todo_.messages.emplace_back(id, std::move(made));
+    effects_.messages.emplace_back(id, std::move(request));
   }
-  if (first != calls_.end()) wake_ = std::min(wake_, to.next_push.due);
-  if (to.buckets_left == 0) return;
-  if (to.next_pull.fires(now)) {
-    pull made{to.pull_number, to.next_bucket};
-    for (std::size_t i = 0; i < to.buckets_left; ++i)
-      made.digests.push_back(table_.digests().at((to.next_bucket + i) % entry_table::bucket_count));
-    todo_.messages.emplace_back(id, std::move(made));
+  if (first != calls_.end()) wake_ = std::min(wake_, peer_state.next_push.due);
+  if (peer_state.buckets_left == 0) return;
+  if (peer_state.next_pull.fires(now)) {
+    pull request{peer_state.pull_number, peer_state.next_bucket};
+    for (std::size_t i = 0; i < peer_state.buckets_left; ++i)
+      request.digests.push_back(
+          table_.digests().at((peer_state.next_bucket + i) % entry_table::bucket_count));
+    effects_.messages.emplace_back(id, std::move(request));
   }
-  wake_ = std::min(wake_, to.next_pull.due);
+  wake_ = std::min(wake_, peer_state.next_pull.due);
 }
 
 // A member without the service enforces nothing, so it is named at once.
@@ -172,15 +181,15 @@ void replica::end_calls(time_point now) {
     const call& oldest = calls_.front();
     std::vector<node_id> missing;
     for (const auto& member : roster_.peers) {
-      const auto found = peers_.find(member.id);
-      if (found != peers_.end() && found->second.acked >= oldest.number) continue;
-      if (found != peers_.end() && now < oldest.until) {
+      const auto peer_entry = peers_.find(member.id);
+      if (peer_entry != peers_.end() && peer_entry->second.acked >= oldest.number) continue;
+      if (peer_entry != peers_.end() && now < oldest.until) {
         wake_ = std::min(wake_, oldest.until);
         return;
       }
       missing.push_back(member.id);
     }
-    todo_.ended_calls.push_back(std::move(missing));
+    effects_.ended_calls.push_back(std::move(missing));
   }
 }
 
@@ -188,10 +197,11 @@ void replica::end_calls(time_point now) {
 // another member has answered for the cluster.
 void replica::check_current(time_point now) {
   if (is_current_ || !roster_.has_joined || lacks_stored_list()) return;
-  for (const auto& [id, one] : peers_) {
-    if (one.buckets_left == 0) continue;
+  for (const auto& [id, peer_state] : peers_) {
+    if (peer_state.buckets_left == 0) continue;
     if (!has_list_ && !roster_.any(service_state::absent)) return;
-    const time_point until = one.heard_at + (was_paused_ ? silence_after_pause_max : silence_max);
+    const time_point until =
+        peer_state.heard_at + (was_paused_ ? silence_after_pause_max : silence_max);
     if (now >= until) continue;
     wake_ = std::min(wake_, until);
     return;
@@ -200,8 +210,8 @@ void replica::check_current(time_point now) {
   was_paused_ = false;
 }
 
-replica::effects replica::tick(time_point now, wall_time date) {
-  table_.expire(date);
+replica::effects replica::tick(time_point now, wall_time wall) {
+  table_.expire(wall);
   if (now >= next_pull_) {
     next_pull_ = now + pull_interval;
     auto next = peers_.upper_bound(last_pulled_);
@@ -217,19 +227,21 @@ replica::effects replica::tick(time_point now, wall_time date) {
   }
   end_calls(now);
   check_current(now);
-  return std::exchange(todo_, {});
+  return std::exchange(effects_, {});
 }
 
 bool replica::is_handed_over() const {
-  return table_.size() == 0 || std::ranges::any_of(peers_, [this](const auto& each) {
-           const peer& one = each.second;
-           return one.has_copy && !one.is_leaving && (calls_.empty() || one.acked == last_call_);
+  return table_.size() == 0 || std::ranges::any_of(peers_, [this](const auto& peer_entry) {
+           const peer& peer_state = peer_entry.second;
+           return peer_state.has_copy && !peer_state.is_leaving &&
+                  (calls_.empty() || peer_state.acked == last_call_);
          });
 }
 
 bool replica::may_leave() const {
-  return is_handed_over() ||
-         std::ranges::all_of(peers_, [](const auto& one) { return one.second.is_leaving; });
+  return is_handed_over() || std::ranges::all_of(peers_, [](const auto& peer_entry) {
+           return peer_entry.second.is_leaving;
+         });
 }
 
 }  // namespace gossamer::revocation

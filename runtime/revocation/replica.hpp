@@ -59,23 +59,23 @@ class replica {
       : kind_(kind), table_(active_max, kind.key_bytes_max) {}
 
   /// A token has been accepted whose `iat` is ahead of the slowest clock of the cluster.
-  void note_early_token(std::string_view user, wall_time iat, wall_time date);
+  void note_early_token(std::string_view user, wall_time iat, wall_time wall);
 
   [[nodiscard]] bool takes_calls() const { return calls_.size() < calls_max; }
   /// Call it only if `takes_calls`. False if the table is full. See `entry_table::set`.
-  [[nodiscard]] bool revoke(std::string user, wall_time until, time_point now, wall_time date,
-                            wall_time at_min = 0);
+  [[nodiscard]] bool revoke(std::string user, wall_time until, time_point now, wall_time wall,
+                            wall_time time_min = 0);
   void set_roster(const cluster::roster& members, time_point now);
-  void receive(const node_id& from, const message& what, time_point now, wall_time date);
-  void lost(const node_id& who);
+  void receive(const node_id& sender, const message& incoming, time_point now, wall_time wall);
+  void lost(const node_id& peer_id);
   /// Takes entries of another node or of a file.
-  void merge(const std::vector<entry>& entries, wall_time date) { merge(entries, false, date); }
+  void merge(const std::vector<entry>& entries, wall_time wall) { merge(entries, false, wall); }
 
   /// A store has the list, so this node is not current before it has that or a peer's.
   void expect_stored_list() { expects_stored_list_ = true; }
   void set_has_stored_list() { has_list_ = true; }
 
-  [[nodiscard]] effects tick(time_point now, wall_time date);
+  [[nodiscard]] effects tick(time_point now, wall_time wall);
   [[nodiscard]] time_point wake() const { return wake_; }
 
   [[nodiscard]] const entry_table& table() const { return table_; }
@@ -90,7 +90,7 @@ class replica {
  private:
   struct call {
     std::uint64_t number;
-    entry what;
+    entry change;
     time_point until;
   };
   struct retry_timer {
@@ -118,11 +118,11 @@ class replica {
 
   /// False if the entry needs no change. An entry that `is_fresh` comes straight from its call, so
   /// it follows all accepted tokens, whatever its time says.
-  bool extend(entry& one, bool is_fresh, wall_time date);
-  void merge(const std::vector<entry>& entries, bool are_fresh, wall_time date);
-  void begin_pull(peer& from);
-  [[nodiscard]] pull_answer answer(const pull& asked) const;
-  void send_requests(const node_id& id, peer& to, time_point now);
+  bool extend(entry& revoked, bool is_fresh, wall_time wall);
+  void merge(const std::vector<entry>& entries, bool are_fresh, wall_time wall);
+  void begin_pull(peer& peer_state);
+  [[nodiscard]] pull_answer answer(const pull& request) const;
+  void send_requests(const node_id& id, peer& peer_state, time_point now);
   void end_calls(time_point now);
   [[nodiscard]] bool lacks_stored_list() const { return expects_stored_list_ && !has_list_; }
   void check_current(time_point now);
@@ -142,7 +142,7 @@ class replica {
   bool expects_stored_list_ = false;
   bool is_current_ = false;
   bool was_paused_ = false;  // since it was last current
-  effects todo_;
+  effects effects_;
   time_point wake_ = time_point::max();
 };
 

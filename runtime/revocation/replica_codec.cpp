@@ -7,35 +7,35 @@ namespace gossamer::revocation {
 constexpr std::string_view file_head = "gossamer revocations 1\n";
 
 template <class Io>
-void fields(Io& io, entry& m) {
-  io(m.user, m.at, m.until);
+void fields(Io& io, entry& value) {
+  io(value.user, value.called_at, value.until);
 }
 
 template <class Io>
-void fields(Io& io, push& m) {
-  io(m.number, m.entries);
+void fields(Io& io, push& value) {
+  io(value.number, value.entries);
 }
 
 template <class Io>
-void fields(Io& io, push_ack& m) {
-  io(m.number);
+void fields(Io& io, push_ack& value) {
+  io(value.number);
 }
 
 template <class Io>
-void fields(Io& io, pull& m) {
-  io(m.number, m.first_bucket, m.digests);
+void fields(Io& io, pull& value) {
+  io(value.number, value.first_bucket, value.digests);
 }
 
 template <class Io>
-void fields(Io& io, pull_answer& m) {
-  io(m.number, m.bucket_count, m.has_list, m.entries);
+void fields(Io& io, pull_answer& value) {
+  io(value.number, value.bucket_count, value.has_list, value.entries);
 }
 
 template <class Io>
 void fields(Io&, pull_done&) {}
 
-bytes encode(const message& what) {
-  return wire::write_message(what);
+bytes encode(const message& outgoing) {
+  return wire::write_message(outgoing);
 }
 
 std::optional<message> decode(std::string_view input) {

@@ -41,7 +41,7 @@ struct pull_answer {
 struct pull_done {};
 using message = std::variant<push, push_ack, pull, pull_answer, pull_done>;
 
-[[nodiscard]] bytes encode(const message& what);
+[[nodiscard]] bytes encode(const message& outgoing);
 /// Empty if the input is malformed, or of an unknown kind.
 [[nodiscard]] std::optional<message> decode(std::string_view input);
 

@@ -103,49 +103,49 @@ using messages_with =
 using message = messages_with<>;
 
 template <class Io>
-void fields(Io& io, copy_version& m) {
-  io(m.term, m.writes);
+void fields(Io& io, copy_version& value) {
+  io(value.term, value.writes);
 }
 
 template <class Io>
-void fields(Io& io, shard_version& m) {
-  io(m.shard, m.version);
+void fields(Io& io, shard_version& value) {
+  io(value.shard, value.version);
 }
 
 template <class Io>
-void fields(Io& io, survey& m) {
-  io(m.number, m.digest, m.cause);
+void fields(Io& io, survey& value) {
+  io(value.number, value.digest, value.cause);
 }
 
 template <class Io>
-void fields(Io& io, report& m) {
-  io(m.number, m.copies, m.has_joined);
-  wire::later_fields(io, m.served_before);
+void fields(Io& io, report& value) {
+  io(value.number, value.copies, value.has_joined);
+  wire::later_fields(io, value.served_before);
 }
 
 template <class Io>
-void fields(Io& io, pull& m) {
-  io(m.shard, m.term, m.version, m.cursor);
+void fields(Io& io, pull& value) {
+  io(value.shard, value.term, value.version, value.cursor);
 }
 
 template <class Io>
-void fields(Io& io, pulled& m) {
-  io(m.shard, m.term, m.page.data, m.page.next);
+void fields(Io& io, pulled& value) {
+  io(value.shard, value.term, value.page.data, value.page.next);
 }
 
 template <class Io>
-void fields(Io& io, update& m) {
-  io(m.shard, m.term, m.from, m.to, m.data);
+void fields(Io& io, update& value) {
+  io(value.shard, value.term, value.from, value.to, value.data);
 }
 
 template <class Io>
-void fields(Io& io, confirmation& m) {
-  io(m.shard, m.term, m.version);
+void fields(Io& io, confirmation& value) {
+  io(value.shard, value.term, value.version);
 }
 
 template <class Io>
-void fields(Io& io, announcement& m) {
-  io(m.shards);
+void fields(Io& io, announcement& value) {
+  io(value.shards);
 }
 
 }  // namespace gossamer::shards

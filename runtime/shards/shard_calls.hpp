@@ -34,8 +34,8 @@ class open_calls {
   /// Calls `send(entry&)` for each call that the route and the window allow. `send` may call
   /// `take`.
   template <class Send>
-  void send_waiting(const shard_replication::route& to, const Send& send) {
-    while (to.term != 0 && !waiting_.empty() && units_ < Window) {
+  void send_waiting(const shard_replication::route& route, const Send& send) {
+    while (route.term != 0 && !waiting_.empty() && units_ < Window) {
       sent_.splice(sent_.end(), waiting_, waiting_.begin());
       units_ += sent_.back().units;
       ++sent_.back().attempt_count;
@@ -46,18 +46,18 @@ class open_calls {
   /// Removes the sent call that a reply belongs to. Empty if there is none, or if it was abandoned.
   template <class Matches>
   [[nodiscard]] std::optional<entry> take(const Matches& matches) {
-    const auto found = std::ranges::find_if(sent_, matches, &entry::call);
-    if (found == sent_.end()) return std::nullopt;
-    GOSSAMER_CHECK(units_ >= found->units);
-    units_ -= found->units;
-    auto taken = found->is_abandoned ? std::nullopt : std::optional(std::move(*found));
-    sent_.erase(found);
-    return taken;
+    const auto match = std::ranges::find_if(sent_, matches, &entry::call);
+    if (match == sent_.end()) return std::nullopt;
+    GOSSAMER_CHECK(units_ >= match->units);
+    units_ -= match->units;
+    auto answered = match->is_abandoned ? std::nullopt : std::optional(std::move(*match));
+    sent_.erase(match);
+    return answered;
   }
 
   /// The route has changed, so the sent calls wait again.
   void reroute() {
-    sent_.remove_if([](const entry& one) { return one.is_abandoned; });
+    sent_.remove_if([](const entry& sent_call) { return sent_call.is_abandoned; });
     waiting_.splice(waiting_.begin(), sent_);
     units_ = 0;
   }
@@ -66,9 +66,9 @@ class open_calls {
   /// its reply.
   template <class Ends>
   void abandon_while(const Ends& ends) {
-    for (entry& one : sent_) {
-      if (!one.is_abandoned && !ends(one)) return;
-      one.is_abandoned = true;
+    for (entry& sent_call : sent_) {
+      if (!sent_call.is_abandoned && !ends(sent_call)) return;
+      sent_call.is_abandoned = true;
     }
     while (!waiting_.empty() && ends(waiting_.front())) waiting_.pop_front();
   }
@@ -86,18 +86,18 @@ class held_replies {
  public:
   /// Holds the reply until the replicas have so many writes.
   void push(std::uint64_t written, Reply reply) {
-    GOSSAMER_CHECK(held_.empty() || held_.back().first <= written);
-    held_.emplace_back(written, std::move(reply));
+    GOSSAMER_CHECK(replies_.empty() || replies_.back().first <= written);
+    replies_.emplace_back(written, std::move(reply));
   }
   /// Calls `send(Reply&)` for each reply that need not wait any longer.
   template <class Send>
   void release(std::uint64_t confirmed, const Send& send) {
-    for (; !held_.empty() && held_.front().first <= confirmed; held_.pop_front())
-      send(held_.front().second);
+    for (; !replies_.empty() && replies_.front().first <= confirmed; replies_.pop_front())
+      send(replies_.front().second);
   }
 
  private:
-  std::list<std::pair<std::uint64_t, Reply>> held_;
+  std::list<std::pair<std::uint64_t, Reply>> replies_;
 };
 
 }  // namespace gossamer::shards

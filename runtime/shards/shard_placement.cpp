@@ -28,11 +28,11 @@ void choose_holder(const std::string& shard, std::size_t rank, bool spreads,
     std::swap(nodes[a], nodes[b]);
     std::swap(names[a], names[b]);
   };
-  const auto uses_of = [&](const provider& one) {
+  const auto uses_of = [&](const provider& candidate) {
     std::pair<int, int> uses;
     for (const provider& holder : std::span(nodes).first(rank)) {
-      uses.first += holder.domain.zone == one.domain.zone ? 1 : 0;
-      uses.second += holder.domain.host == one.domain.host ? 1 : 0;
+      uses.first += holder.domain.zone == candidate.domain.zone ? 1 : 0;
+      uses.second += holder.domain.host == candidate.domain.host ? 1 : 0;
     }
     return uses;
   };
@@ -48,29 +48,29 @@ void choose_holder(const std::string& shard, std::size_t rank, bool spreads,
 
 }  // namespace
 
-void shard_placement::update(const cluster::roster& now, bool is_leaving) {
-  std::vector<provider> nodes{{now.self, now.domain, is_leaving}};
+void shard_placement::update(const cluster::roster& members, bool is_leaving) {
+  std::vector<provider> nodes{{members.self, members.domain, is_leaving}};
   has_several_hosts_ = false;
-  for (const auto& one : now.peers) {
-    const bool leaves = one.state == cluster::service_state::leaving;
-    if (one.serves()) nodes.push_back({one.id, one.domain, leaves});
-    has_several_hosts_ |= !leaves && one.domain.host != now.domain.host;
+  for (const auto& peer : members.peers) {
+    const bool leaves = peer.state == cluster::service_state::leaving;
+    if (peer.serves()) nodes.push_back({peer.id, peer.domain, leaves});
+    has_several_hosts_ |= !leaves && peer.domain.host != members.domain.host;
   }
   std::ranges::sort(nodes, {}, &provider::id);
   const bool spreads = std::ranges::all_of(nodes, &failure_domain::is_announced, &provider::domain);
-  std::string described;
-  for (const provider& one : nodes) {
-    described += one.id.text() + (one.is_leaving ? '-' : '+');
-    if (spreads) described += fmt::format("{}/{} ", one.domain.zone, one.domain.host);
+  std::string description;
+  for (const provider& node : nodes) {
+    description += node.id.text() + (node.is_leaving ? '-' : '+');
+    if (spreads) description += fmt::format("{}/{} ", node.domain.zone, node.domain.host);
   }
-  const auto digest = directory::siphash({}, described);
+  const auto digest = directory::siphash({}, description);
   if (std::exchange(digest_, digest) == digest) return;
 
   if (!std::ranges::all_of(nodes, &provider::is_leaving))
-    std::erase_if(nodes, [](const provider& one) { return one.is_leaving; });
+    std::erase_if(nodes, [](const provider& node) { return node.is_leaving; });
   std::vector<std::string> names;
   names.reserve(nodes.size());
-  for (const provider& one : nodes) names.push_back(one.id.text());
+  for (const provider& node : nodes) names.push_back(node.id.text());
   for (std::size_t shard = 0; shard < shard_count; ++shard) {
     holders_[shard].clear();
     is_on_one_host_[shard] = copies_ > 1;

@@ -20,7 +20,7 @@ class shard_placement {
  public:
   explicit shard_placement(std::size_t copies) : copies_(copies) {}
 
-  void update(const cluster::roster& now, bool is_leaving);
+  void update(const cluster::roster& members, bool is_leaving);
   /// Equal on nodes that agree on who has the service, and who leaves.
   [[nodiscard]] std::uint64_t digest() const { return digest_; }
   /// The owner comes first. Empty before the first `update`.

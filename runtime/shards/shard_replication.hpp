@@ -70,7 +70,7 @@ class shard_replication {
   class driver {
    public:
     /// Never called for this node.
-    virtual void send(const node_id& to, const message& what) = 0;
+    virtual void send(const node_id& target, const message& outgoing) = 0;
     /// `confirmed` has grown.
     virtual void on_confirmed(shard_index shard) = 0;
     /// This node has begun or ended a term. Its unconfirmed writes may survive that, or not.
@@ -78,7 +78,7 @@ class shard_replication {
     /// `route_of` has changed. Requests on the earlier route may get no answer.
     virtual void on_route(shard_index shard) = 0;
     /// Messages to or from this node may be lost, or it is no provider any more.
-    virtual void on_loss(const node_id& who) = 0;
+    virtual void on_loss(const node_id& peer_id) = 0;
     /// True if the shard should be taken over before those for which nobody waits.
     [[nodiscard]] virtual bool is_awaited(shard_index /*shard*/) const { return false; }
 
@@ -101,12 +101,12 @@ class shard_replication {
         needs_quorum_(needs_quorum),
         placement_(copies) {}
 
-  void set_roster(const cluster::roster& now);
-  void lost(const node_id& who);
+  void set_roster(const cluster::roster& members);
+  void lost(const node_id& peer_id);
   /// Another node may have taken over. Ends all terms, so that reads and writes wait for a survey.
   void doubt_terms();
-  /// `from` must be a provider.
-  void receive(const node_id& from, const message& what);
+  /// `sender` must be a provider.
+  void receive(const node_id& sender, const message& incoming);
   /// Call it soon after the other functions, and at `wake`.
   void tick(time_point now);
   [[nodiscard]] time_point wake() const {
@@ -120,7 +120,9 @@ class shard_replication {
   /// Sends the replicas a change that the driver has made to this node's copy.
   void write(shard_index shard, const bytes& data);
   /// The number of writes in this term, and of those that all replicas have.
-  [[nodiscard]] std::uint64_t written(shard_index shard) const { return shards_[shard].own.writes; }
+  [[nodiscard]] std::uint64_t written(shard_index shard) const {
+    return shards_[shard].own_copy.writes;
+  }
   [[nodiscard]] std::uint64_t confirmed(shard_index shard) const;
   [[nodiscard]] const route& route_of(shard_index shard) const { return shards_[shard].served_at; }
 
@@ -157,7 +159,7 @@ class shard_replication {
  private:
   enum class phase : std::uint8_t { foreign, waiting, pulling, copying, serving };
   struct shard_state {
-    copy_version own;
+    copy_version own_copy;
     node_id writer;  // Only this node may change the copy.
     route served_at;
     bool was_served = false;
@@ -177,14 +179,14 @@ class shard_replication {
   };
 
   void change_view(const std::set<node_id>& after_loss);
-  void forget(const node_id& who);
+  void forget(const node_id& peer_id);
   void end_term(shard_index shard);
-  void set_route(shard_index shard, const route& to);
+  void set_route(shard_index shard, const route& new_route);
   void start_survey(survey_cause cause, const std::set<node_id>& after_loss = {});
-  void ask(const node_id& who, survey_cause cause);
+  void send_survey(const node_id& peer_id, survey_cause cause);
   /// True if all nodes that may have copies have reported them.
   [[nodiscard]] bool knows_all_copies() const;
-  void announce(const std::set<node_id>& to, std::span<const shard_index> shards);
+  void announce(const std::set<node_id>& targets, std::span<const shard_index> shards);
   void take_over_waiting();
   void take_over(shard_index shard);
   void pull_next(shard_index shard);
@@ -194,17 +196,17 @@ class shard_replication {
   [[nodiscard]] std::uint64_t new_term(std::uint64_t generation);
   /// A term for a copy in the middle of a transfer, which equals no other and is as whole as
   /// before.
-  [[nodiscard]] std::uint64_t transfer_term(std::uint64_t before);
+  [[nodiscard]] std::uint64_t transfer_term(std::uint64_t old_term);
   [[nodiscard]] bool lacks_quorum() const { return needs_quorum_ && !roster_.has_quorum; }
   [[nodiscard]] std::size_t missing_count() const;
 
-  void on(const node_id& from, const survey& m);
-  void on(const node_id& from, const report& m);
-  void on(const node_id& from, const pull& m);
-  void on(const node_id& from, const pulled& m);
-  void on(const node_id& from, const update& m);
-  void on(const node_id& from, const confirmation& m);
-  void on(const node_id& from, const announcement& m);
+  void on(const node_id& sender, const survey& incoming);
+  void on(const node_id& sender, const report& incoming);
+  void on(const node_id& sender, const pull& incoming);
+  void on(const node_id& sender, const pulled& incoming);
+  void on(const node_id& sender, const update& incoming);
+  void on(const node_id& sender, const confirmation& incoming);
+  void on(const node_id& sender, const announcement& incoming);
 
   driver& driver_;
   shard_store& store_;

@@ -10,13 +10,13 @@ namespace {
 struct view_notice {
   std::uint64_t number = 0;
   std::uint64_t digest = 0;
-  std::uint64_t heard = 0;  // the receiver's number
-  bool asks = false;
+  std::uint64_t heard_number = 0;  // the receiver's number
+  bool wants_answer = false;
 };
 
 template <class Io>
-void fields(Io& io, view_notice& m) {
-  io(m.number, m.digest, m.heard, m.asks);
+void fields(Io& io, view_notice& notice) {
+  io(notice.number, notice.digest, notice.heard_number, notice.wants_answer);
 }
 
 }  // namespace
@@ -27,38 +27,38 @@ std::uint64_t view_agreement::change(std::uint64_t digest, time_point now) {
   return current_.number;
 }
 
-void view_agreement::released(std::uint64_t number) {
+void view_agreement::on_released(std::uint64_t number) {
   if (number != current_.number) return;
   announced_ = current_;
-  for (const auto& [id, one] : peers_) announce(id, true);
+  for (const auto& [id, peer_state] : peers_) announce(id, true);
 }
 
-void view_agreement::announce(const node_id& to, bool asks) {
-  send_(to, wire::write_fields(
-                view_notice{announced_.number, announced_.digest, peers_[to].its.number, asks}));
+void view_agreement::announce(const node_id& target, bool wants_answer) {
+  send_(target, wire::write_fields(view_notice{announced_.number, announced_.digest,
+                                               peers_[target].last_view.number, wants_answer}));
 }
 
-void view_agreement::set_roster(const cluster::roster& now) {
-  roster_ = now;
-  std::erase_if(peers_, [&](const auto& one) {
-    const auto* const is = now.find(one.first);
-    return is == nullptr || !is->serves();
+void view_agreement::set_roster(const cluster::roster& members) {
+  roster_ = members;
+  std::erase_if(peers_, [&](const auto& peer_entry) {
+    const auto* const member = members.find(peer_entry.first);
+    return member == nullptr || !member->serves();
   });
-  for (const auto& one : now.peers) {
-    if (one.serves() && !peers_.contains(one.id)) announce(one.id, true);
+  for (const auto& member : members.peers) {
+    if (member.serves() && !peers_.contains(member.id)) announce(member.id, true);
   }
 }
 
-void view_agreement::receive(const node_id& from, std::string_view message) {
-  const auto m = wire::read_fields<view_notice>(message);
-  const auto found = peers_.find(from);
-  if (!m || found == peers_.end()) return;
-  found->second = {{m->number, m->digest}, m->heard};
-  if (m->asks) announce(from, false);
+void view_agreement::receive(const node_id& peer_id, std::string_view message) {
+  const auto notice = wire::read_fields<view_notice>(message);
+  const auto peer_entry = peers_.find(peer_id);
+  if (!notice || peer_entry == peers_.end()) return;
+  peer_entry->second = {{notice->number, notice->digest}, notice->heard_number};
+  if (notice->wants_answer) announce(peer_id, false);
 }
 
-void view_agreement::lost(const node_id& who) {
-  if (peers_.contains(who)) announce(who, true);
+void view_agreement::lost(const node_id& peer_id) {
+  if (peers_.contains(peer_id)) announce(peer_id, true);
 }
 
 bool view_agreement::is_agreed(time_point now) const {
@@ -67,8 +67,9 @@ bool view_agreement::is_agreed(time_point now) const {
       roster_.any(cluster::service_state::unknown)) {
     return false;
   }
-  return std::ranges::all_of(peers_, [this](const auto& one) {
-    return one.second.answered == current_.number && one.second.its.digest == current_.digest;
+  return std::ranges::all_of(peers_, [this](const auto& peer_entry) {
+    return peer_entry.second.answered == current_.number &&
+           peer_entry.second.last_view.digest == current_.digest;
   });
 }
 

@@ -23,17 +23,17 @@ class view_agreement {
  public:
   static constexpr duration timeout = seconds(5);
 
-  using sender = std::function<void(const node_id& to, bytes message)>;
+  using sender = std::function<void(const node_id& target, bytes message)>;
   explicit view_agreement(sender send) : send_(std::move(send)) {}
 
   /// Records a new view of this node, and returns the view's number.
   std::uint64_t change(std::uint64_t digest, time_point now);
   /// Reports that this node has released all keys that it loses in the view with this number.
-  void released(std::uint64_t number);
+  void on_released(std::uint64_t number);
 
-  void set_roster(const cluster::roster& now);
-  void receive(const node_id& from, std::string_view message);
-  void lost(const node_id& who);
+  void set_roster(const cluster::roster& members);
+  void receive(const node_id& peer_id, std::string_view message);
+  void lost(const node_id& peer_id);
 
   /// True if this node may take all keys of its view.
   [[nodiscard]] bool is_agreed(time_point now) const;
@@ -44,10 +44,10 @@ class view_agreement {
     std::uint64_t digest = 0;
   };
   struct peer {
-    view its;
+    view last_view;
     std::uint64_t answered = 0;  // the last number of this node that it has heard
   };
-  void announce(const node_id& to, bool asks);
+  void announce(const node_id& target, bool wants_answer);
 
   const sender send_;
   cluster::roster roster_;

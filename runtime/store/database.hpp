@@ -62,8 +62,8 @@ enum class fault : std::uint8_t {
 class error : public std::exception {
  public:
   /// `details` are for the operator, and never contain the URL.
-  error(fault its_kind, const std::string& details)
-      : kind(its_kind), text_(text_of(its_kind) + (": " + details)) {}
+  error(fault cause, const std::string& details)
+      : kind(cause), text_(text_of(cause) + (": " + details)) {}
   [[nodiscard]] const char* what() const noexcept override { return text_.c_str(); }
   fault kind;
 
@@ -101,15 +101,16 @@ class session {
 
   /// These two return one result for each request. The writes of a room keep their order.
   [[nodiscard]] virtual std::vector<log_receipt> write(std::string_view nsp,
-                                                       std::span<const log_write> all) = 0;
+                                                       std::span<const log_write> writes) = 0;
   [[nodiscard]] virtual std::vector<log_part> read(std::string_view nsp,
-                                                   std::span<const log_range> all) = 0;
+                                                   std::span<const log_range> ranges) = 0;
   /// The first rooms whose names follow `after`, in their order.
   [[nodiscard]] virtual std::vector<room_summary> rooms(std::string_view nsp,
                                                         std::string_view after,
                                                         std::size_t count) = 0;
   /// True if a room has lost all entries before its `end`, and has more.
-  [[nodiscard]] virtual bool remove(std::string_view nsp, std::span<const log_removal> all) = 0;
+  [[nodiscard]] virtual bool remove(std::string_view nsp,
+                                    std::span<const log_removal> removals) = 0;
   [[nodiscard]] virtual std::vector<rule_row> rules(std::string_view nsp) = 0;
   /// Each row replaces the one with the same `pattern` and `is_rule`.
   virtual void record_rules(std::string_view nsp, std::span<const rule_row> rows) = 0;
@@ -118,12 +119,12 @@ class session {
   [[nodiscard]] virtual entity_row load(std::string_view type, std::string_view key,
                                         std::uint64_t fence) = 0;
   [[nodiscard]] virtual bool save(std::string_view type, std::string_view key, std::uint64_t fence,
-                                  const entity_row& what) = 0;
+                                  const entity_row& row) = 0;
   [[nodiscard]] virtual std::vector<std::string> due_keys(std::string_view type,
                                                           std::int64_t until_ms) = 0;
 
   /// Of two entries for one key, the later one stays. Each change gets a higher number.
-  virtual void revoke(std::string_view list, std::span<const revocation::entry> all) = 0;
+  virtual void revoke(std::string_view list, std::span<const revocation::entry> entries) = 0;
   [[nodiscard]] virtual revocation_page revocations(std::string_view list,
                                                     std::uint64_t after_number) = 0;
   /// Deletes some of the entries that have ended so many microseconds ago.

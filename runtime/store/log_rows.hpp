@@ -73,9 +73,9 @@ struct log_range {
   std::uint64_t anchor_offset = 0;
   std::uint64_t anchor_time = 0;
   /// The rows are the first `count` from this offset on that are within `size` and `age`,
-  std::uint64_t from = 0;
+  std::uint64_t from_offset = 0;
   /// or the last `count` before this offset. Erased and forgotten entries are never among them.
-  std::uint64_t before = 0;
+  std::uint64_t before_offset = 0;
   std::uint64_t count = 0;
   std::uint64_t bytes_max = 0;  // The rows that follow so much content come without theirs.
   std::uint64_t size = 0;

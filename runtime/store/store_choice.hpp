@@ -19,19 +19,19 @@ struct store_claim {
 };
 
 template <class Io>
-void fields(Io& io, store_claim& m) {
-  io(m.id, m.since, m.is_in_use);
+void fields(Io& io, store_claim& claim) {
+  io(claim.id, claim.since, claim.is_in_use);
 }
 
 /// The id that most nodes use, or of equal ones the earliest. So starting nodes never displace a
 /// running one. 0 if no node has an id.
-[[nodiscard]] inline std::uint64_t chosen_store(std::span<const store_claim> all) {
+[[nodiscard]] inline std::uint64_t chosen_store(std::span<const store_claim> claims) {
   std::map<std::uint64_t, int> user_counts;
-  for (const store_claim& one : all) user_counts[one.id] += one.is_in_use ? 1 : 0;
-  const auto best = std::ranges::min_element(all, {}, [&user_counts](const store_claim& one) {
-    return std::tuple(one.id == 0, -user_counts[one.id], one.since, one.id);
+  for (const store_claim& claim : claims) user_counts[claim.id] += claim.is_in_use ? 1 : 0;
+  const auto best = std::ranges::min_element(claims, {}, [&user_counts](const store_claim& claim) {
+    return std::tuple(claim.id == 0, -user_counts[claim.id], claim.since, claim.id);
   });
-  return best == all.end() ? 0 : best->id;
+  return best == claims.end() ? 0 : best->id;
 }
 
 }  // namespace gossamer::storage

@@ -22,9 +22,9 @@ namespace {
 class blocked_signals {
  public:
   blocked_signals() {
-    sigset_t all;
-    sigfillset(&all);
-    pthread_sigmask(SIG_BLOCK, &all, &before_);
+    sigset_t all_signals;
+    sigfillset(&all_signals);
+    pthread_sigmask(SIG_BLOCK, &all_signals, &before_);
   }
   blocked_signals(const blocked_signals&) = delete;
   blocked_signals& operator=(const blocked_signals&) = delete;
@@ -42,8 +42,8 @@ class blocked_signals {
 };
 
 bool await_writable(int fd, int timeout_ms) {
-  pollfd out{fd, POLLOUT, 0};
-  return ::poll(&out, 1, timeout_ms) == 1;
+  pollfd descriptor{fd, POLLOUT, 0};
+  return ::poll(&descriptor, 1, timeout_ms) == 1;
 }
 
 }  // namespace
@@ -52,36 +52,36 @@ bool await_writable(int fd, int timeout_ms) {
 // would affect the shell too, so a terminal is opened again.
 std::optional<std::size_t> write_without_waiting(int fd, std::string_view text) {
   const bool is_terminal = ::isatty(fd) == 1;
-  const unique_fd again(!is_terminal ? -1
-                                     : ::open(("/proc/self/fd/" + std::to_string(fd)).c_str(),
-                                              O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
-  const std::size_t piece_max = is_terminal && !again ? 1 : PIPE_BUF;
-  std::size_t done = 0;
-  while (done < text.size() && await_writable(fd, 0)) {
-    const auto written = ::write(again ? again.get() : fd, text.data() + done,
-                                 std::min(text.size() - done, piece_max));
+  const unique_fd reopened(!is_terminal ? -1
+                                        : ::open(("/proc/self/fd/" + std::to_string(fd)).c_str(),
+                                                 O_WRONLY | O_NONBLOCK | O_NOCTTY | O_CLOEXEC));
+  const std::size_t piece_max = is_terminal && !reopened ? 1 : PIPE_BUF;
+  std::size_t written_bytes = 0;
+  while (written_bytes < text.size() && await_writable(fd, 0)) {
+    const auto written = ::write(reopened ? reopened.get() : fd, text.data() + written_bytes,
+                                 std::min(text.size() - written_bytes, piece_max));
     if (written < 0 && errno != EAGAIN && errno != EINTR) return std::nullopt;
     if (written <= 0) break;
-    done += static_cast<std::size_t>(written);
+    written_bytes += static_cast<std::size_t>(written);
   }
-  return done;
+  return written_bytes;
 }
 
 line_output& line_output::standard_output() {
-  static auto* const only = new line_output(STDOUT_FILENO);
-  return *only;
+  static auto* const instance = new line_output(STDOUT_FILENO);
+  return *instance;
 }
 
 line_output& line_output::standard_error() {
-  static auto* const only = new line_output(STDERR_FILENO);
-  return *only;
+  static auto* const instance = new line_output(STDERR_FILENO);
+  return *instance;
 }
 
 void line_output::write(std::string_view lines) {
   const std::lock_guard lock(mutex_);
   if (unwritten_bytes_ + lines.size() > bytes_max) return drop(lines);
   if (!has_thread_) {
-    const blocked_signals inherited;
+    const blocked_signals signal_guard;
     std::thread([this] { work(); }).detach();
     has_thread_ = true;
   }
@@ -97,15 +97,15 @@ void line_output::write_through(std::string_view lines) {
 std::string_view line_output::try_write(std::string_view lines) {
   const std::lock_guard lock(mutex_);
   if (unwritten_bytes_ != 0) return lines;
-  const blocked_signals meanwhile;
+  const blocked_signals signal_guard;
   const auto written = write_without_waiting(fd_, lines);
   if (!written) drop(lines);
   return lines.substr(written.value_or(lines.size()));
 }
 
-void line_output::flush(duration at_most) {
+void line_output::flush(duration timeout) {
   std::unique_lock lock(mutex_);
-  changed_.wait_for(lock, at_most, [this] { return unwritten_bytes_ == 0; });
+  changed_.wait_for(lock, timeout, [this] { return unwritten_bytes_ == 0; });
 }
 
 void line_output::work() {

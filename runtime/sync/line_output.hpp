@@ -37,7 +37,7 @@ class line_output {
   /// The same, but it never starts the thread. Returns the rest, for which the reader is not ready.
   std::string_view try_write(std::string_view lines);
   /// Waits until all lines are written, but at most so long.
-  void flush(duration at_most);
+  void flush(duration timeout);
 
   [[nodiscard]] std::uint64_t dropped_count() const { return dropped_count_; }
 

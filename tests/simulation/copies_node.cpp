@@ -50,7 +50,7 @@ struct copies_node::entity final : entities::entity_state::driver {
   void answer(call_list& calls, call_status status) {
     for (auto& one : std::exchange(calls, {})) {
       of.from_lanes_.post(0, [&at = of, one, status] {
-        at.owners_.executed(one.first, status, bytes(one.second), at.now());
+        at.owners_.on_executed(one.first, status, bytes(one.second), at.now());
       });
     }
   }
@@ -143,7 +143,7 @@ void copies_node::call(time_point now, const std::string& key, const std::string
   settle();
 }
 
-void copies_node::finished(std::uint64_t number, call_status status, bytes answer) {
+void copies_node::on_finished(std::uint64_t number, call_status status, bytes answer) {
   callers_.extract(number).mapped()(status, answer.view());
 }
 
@@ -183,7 +183,7 @@ void copies_node::proceed(shard_index shard) {
   in = {};
   std::vector<bytes> parts;
   if (!moved.empty()) parts.push_back(write_entities(moved));
-  from_lanes_.post(0, [this, shard, parts] { owners_.stopped(shard, parts, now()); });
+  from_lanes_.post(0, [this, shard, parts] { owners_.on_stopped(shard, parts, now()); });
 }
 
 void copies_node::execute(const entities::call_ticket& ticket, shard_index shard,
@@ -210,7 +210,7 @@ void copies_node::import(shard_index shard, bytes moved) {
   });
 }
 
-void copies_node::written(shard_index shard, entities::write_result result) {
+void copies_node::on_written(shard_index shard, entities::write_result result) {
   on_table(shard, [this, result](auto&) {
     entity& one = entity_of(result.current.key);
     if (!one.is_copying || !one.state.is_result_of_copy(result)) return;

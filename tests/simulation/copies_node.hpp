@@ -62,11 +62,11 @@ class copies_node final : public service_node,
   void stop_shard(shard_index shard) override;
   void import(shard_index shard, bytes moved) override;
   void reload(shard_index) override {}
-  void finished(std::uint64_t number, entities::call_status status, bytes answer) override;
+  void on_finished(std::uint64_t number, entities::call_status status, bytes answer) override;
   [[nodiscard]] std::uint64_t wall_microseconds() override { return machine_.wall_microseconds(); }
 
   void send(const node_id& to, bytes encoded) override;
-  void written(shard_index shard, entities::write_result result) override;
+  void on_written(shard_index shard, entities::write_result result) override;
   void restore(shard_index shard, std::vector<entities::record_value> all) override;
   void suspend(shard_index shard, bool is_blocked) override;
 

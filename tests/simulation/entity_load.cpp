@@ -203,7 +203,7 @@ void entity_load::send(const node_id& to, const entities::entity_message& messag
 void entity_load::execute(const entities::call_ticket& ticket, shard_index shard,
                           entities::entity_call call) {
   add_task(shard, [this, ticket, shard, call = std::move(call)] {
-    core_.executed(ticket, run(shard, call), call.request, node_.now());
+    core_.on_executed(ticket, run(shard, call), call.request, node_.now());
   });
 }
 
@@ -217,7 +217,7 @@ void entity_load::stop_shard(shard_index shard) {
           {{key, one.copy, padding_of(key), {wire::write_fields(one.calls)}}}));
     }
     shards_.erase(shard);
-    core_.stopped(shard, parts, node_.now());
+    core_.on_stopped(shard, parts, node_.now());
     report_terms();
   });
 }
@@ -237,7 +237,7 @@ void entity_load::reload(shard_index shard) {
   if (store_ != nullptr) add_task(shard, [this, shard] { unload(shard); });
 }
 
-void entity_load::finished(std::uint64_t number, entities::call_status status, bytes answer) {
+void entity_load::on_finished(std::uint64_t number, entities::call_status status, bytes answer) {
   --open_count_;
   GOSSAMER_CHECK(status != entities::call_status::done || answer == wire::write_fields(number));
   calls_.finished(number, status);

@@ -75,7 +75,7 @@ class entity_load final : public cluster::service, private entities::sharding::d
   void stop_shard(shards::shard_index shard) override;
   void import(shards::shard_index shard, bytes entities) override;
   void reload(shards::shard_index shard) override;
-  void finished(std::uint64_t number, entities::call_status status, bytes answer) override;
+  void on_finished(std::uint64_t number, entities::call_status status, bytes answer) override;
   std::uint64_t wall_microseconds() override { return env_.wall_microseconds(); }
 
   void add_task(shards::shard_index shard, std::function<void()> what);

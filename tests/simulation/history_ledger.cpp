@@ -43,13 +43,13 @@ void history_ledger::answered(std::uint64_t id, const room_history::reply& answe
       wrong(fmt::format("{}: #{} fails with {}", one.room, id, static_cast<int>(answer.status)));
     return;
   }
-  if (answer.found.entries.at(0).id != id) wrong(fmt::format("#{} gets another's answer", id));
+  if (answer.slice.entries.at(0).id != id) wrong(fmt::format("#{} gets another's answer", id));
   one.answered_at = world_.now();
-  one.born = answer.found.head.born;
+  one.born = answer.slice.head.born;
   one.first_offset = answer.last;
   world_.trace(fmt::format("{}: {} #{} of {:.3f} is at {}", one.room,
                            one.forgets ? "forget" : "publish", id, world_.at_seconds(one.called_at),
-                           short_text(answer.found.head.position_at(answer.last))));
+                           short_text(answer.slice.head.position_at(answer.last))));
 }
 
 void history_ledger::saw(const std::string& room, const log_slice& what, std::uint64_t last) {
@@ -110,14 +110,14 @@ void history_ledger::delivered(history_reader& who,
                                const room_history::reader_table::cached_entry& what) {
   ++delivered_count_;
   const std::uint64_t id = what.value.id;
-  const known_entry* const known = find(who.room, what.at);
+  const known_entry* const known = find(who.room, what.place);
   if (known == nullptr || known->id != id ||
       !what.value.content.view().starts_with(std::to_string(id)))
-    return wrong_for(who, "gets a wrong entry at " + short_text(what.at));
+    return wrong_for(who, "gets a wrong entry at " + short_text(what.place));
   continue_from(who, known->before);
   if (!who.got.ids.insert(id).second && !may_repeat(id))
     wrong_for(who, fmt::format("gets #{} twice", id));
-  who.got.at = what.at;
+  who.got.at = what.place;
 }
 
 void history_ledger::reset(history_reader& who, reply_status why) {

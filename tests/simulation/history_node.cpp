@@ -55,17 +55,17 @@ struct history_node::lane final : reader_table::driver {
     });
   }
   void interrupt(room_history::shard_index shard) {
-    if (watched[shard]) post([this, shard] { table.interrupted(shard); });
+    if (watched[shard]) post([this, shard] { table.on_interrupted(shard); });
     watched.reset(shard);
   }
 
   void fetch(room_history::request what) override {
     what.lane = index;
     const auto done = [this, room = what.room](const room_history::reply& answer) {
-      of.seen_.saw(room, answer.found, answer.last);
+      of.seen_.saw(room, answer.slice, answer.last);
       watched.set(answer.shard);
       post([this, room, answer] {
-        table.fetched(room, answer, of.now(), of.machine_.wall_microseconds());
+        table.on_fetched(room, answer, of.now(), of.machine_.wall_microseconds());
       });
     };
     of.from_lanes_.post(index, [this, what, done] { of.use_logs().call(what, done); });
@@ -78,7 +78,7 @@ struct history_node::lane final : reader_table::driver {
     for (reader* const one : to) {
       auto& who = static_cast<history_reader&>(*one);
       of.seen_.delivered(who, what);
-      who.state.cursor = what.at;
+      who.state.cursor = what.place;
       if (who.number % 4 == 0 && of.random().below(8) == 0)
         who.slow_until = std::max(who.slow_until, of.now() + milliseconds(10));
     }
@@ -86,10 +86,10 @@ struct history_node::lane final : reader_table::driver {
   bool is_writable(const reader& who) override {
     return static_cast<const history_reader&>(who).slow_until <= of.now();
   }
-  void reset(const std::string&, reader& who, room_history::reply_status why) override {
+  void on_reset(const std::string&, reader& who, room_history::reply_status why) override {
     of.seen_.reset(static_cast<history_reader&>(who), why);
   }
-  void settled(const std::string&, reader& who, room_history::reply_status how) override {
+  void on_settled(const std::string&, reader& who, room_history::reply_status how) override {
     of.seen_.settled(static_cast<history_reader&>(who), how);
   }
 
@@ -127,7 +127,7 @@ void history_node::call(time_point now, room_history::request what,
                         room_history::reply_handler done) {
   begin_turn(now);
   auto note = [this, room = what.room, done = std::move(done)](room_history::reply answer) {
-    seen_.saw(room, answer.found, answer.last);
+    seen_.saw(room, answer.slice, answer.last);
     done(std::move(answer));
   };
   use_logs().call(std::move(what), std::move(note));
@@ -158,23 +158,24 @@ void history_node::send(const node_id& to, bytes encoded) {
 }
 
 void history_node::deliver(room_history::push news) {
-  seen_.saw(news.room, news.news, news.news.head.end);
+  seen_.saw(news.room, news.slice, news.slice.head.end);
   for (const auto& one : lanes_) {
     if (((news.lanes >> one->index) & 1U) == 0) continue;
     const bool is_full = !seen_.promised().trims && random().below(100) == 0;
     if (is_full) {
       one->interrupt(shards::shard_of(news.room));
     } else {
-      one->post([this, &table = one->table, news] { table.pushed(news, now()); });
+      one->post([this, &table = one->table, news] { table.on_push(news, now()); });
     }
   }
 }
 
-void history_node::progressed(const room_history::progress& what) {
-  for (const auto& one : lanes_) one->post([&table = one->table, what] { table.progressed(what); });
+void history_node::on_progress_report(const room_history::progress& what) {
+  for (const auto& one : lanes_)
+    one->post([&table = one->table, what] { table.on_progress_report(what); });
 }
 
-void history_node::interrupted(room_history::shard_index shard) {
+void history_node::on_interrupted(room_history::shard_index shard) {
   for (const auto& one : lanes_) one->interrupt(shard);
 }
 

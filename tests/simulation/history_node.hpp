@@ -40,9 +40,11 @@ class history_node final : public service_node, private room_history::history_no
 
   void send(const node_id& to, bytes encoded) override;
   void deliver(room_history::push news) override;
-  void progressed(const room_history::progress& what) override;
-  void differs(const room_history::shared_limits&) override { seen_.wrong("equal limits differ"); }
-  void interrupted(room_history::shard_index shard) override;
+  void on_progress_report(const room_history::progress& what) override;
+  void on_other_limits(const room_history::shared_limits&) override {
+    seen_.wrong("equal limits differ");
+  }
+  void on_interrupted(room_history::shard_index shard) override;
   [[nodiscard]] time_point to_local(const node_id& of, time_point remote) const override {
     return core().exchange().to_local(of, remote, now());
   }

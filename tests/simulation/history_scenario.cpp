@@ -196,11 +196,11 @@ void history_scenario::publish(history_node& at, std::size_t room) {
   if (!sides_.empty()) made.side = sides_[at.boot().machine];
   if (is_one_sided_ && made.side != room % 2) return;
   room_history::request what{.room = made.room};
-  what.added.id = seen_->called(made);
-  what.added.digest = made.is_keyed ? what.added.id : 0;
+  what.new_entry.id = seen_->called(made);
+  what.new_entry.digest = made.is_keyed ? what.new_entry.id : 0;
   if (!made.forgets)
-    what.added.content =
-        bytes(fmt::format("{:<{}}", what.added.id, is_large_room(room) ? 5000 : 8));
+    what.new_entry.content =
+        bytes(fmt::format("{:<{}}", what.new_entry.id, is_large_room(room) ? 5000 : 8));
   send(at, what);
   if (!made.is_keyed || plan_.script == fault_script::single_partition) return;
   after(milliseconds(random_.below(random_.below(2) == 0 ? 5 : 3000)),
@@ -209,7 +209,7 @@ void history_scenario::publish(history_node& at, std::size_t room) {
 
 void history_scenario::send(history_node& at, const room_history::request& what) {
   at.call(world_->now(), what,
-          [this, id = what.added.id](const auto& answer) { seen_->answered(id, answer); });
+          [this, id = what.new_entry.id](const auto& answer) { seen_->answered(id, answer); });
 }
 
 void history_scenario::connect(history_node& at, history_reader& who) {
@@ -324,7 +324,7 @@ void history_scenario::read_all(logs_by_room& into) {
           !promised.is_lossless && (!promised.keeps_processes || promised.trims || promised.evicts);
       if (answer.status == room_history::reply_status::ok ||
           (may_lack && answer.status == room_history::reply_status::entries_removed))
-        into[room] = std::move(answer.found);
+        into[room] = std::move(answer.slice);
     };
     world_->visit(all().front()->boot().machine, [&](node& n) {
       static_cast<history_node&>(n).call(

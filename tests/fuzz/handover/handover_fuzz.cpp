@@ -94,7 +94,7 @@ class entity_driver final : public sharding::driver {
   void stop_shard(shard_index shard) override { GOSSAMER_CHECK(stopping.insert(shard).second); }
   void import(shard_index, bytes) override {}
   void reload(shard_index) override {}
-  void finished(std::uint64_t number, call_status status, bytes) override {
+  void on_finished(std::uint64_t number, call_status status, bytes) override {
     GOSSAMER_CHECK(status != call_status::wrong_term && status <= call_status::unknown);
     GOSSAMER_CHECK(calls.erase(number) == 1);
   }
@@ -164,12 +164,12 @@ class driver {
   }
   void work() {
     for (const auto& ticket : std::exchange(entity_host_.running, {})) {
-      entities_.executed(ticket, call_status::done, {}, now_);
+      entities_.on_executed(ticket, call_status::done, {}, now_);
     }
     while (!entity_host_.stopping.empty()) {
       const shard_index shard =
           entity_host_.stopping.extract(entity_host_.stopping.begin()).value();
-      entities_.stopped(shard, {bytes("state")}, now_);
+      entities_.on_stopped(shard, {bytes("state")}, now_);
     }
   }
   /// Each byte is the state of one peer.

@@ -13,10 +13,10 @@ struct checking_host final : history_node::driver {
   void send(const node_id&, bytes encoded) override {
     GOSSAMER_CHECK(decode(encoded.view()).has_value());
   }
-  void deliver(push news) override { GOSSAMER_CHECK(news.news.is_consistent()); }
-  void interrupted(shard_index) override {}
-  void progressed(const progress&) override {}
-  void differs(const shared_limits&) override {}
+  void deliver(push news) override { GOSSAMER_CHECK(news.slice.is_consistent()); }
+  void on_interrupted(shard_index) override {}
+  void on_progress_report(const progress&) override {}
+  void on_other_limits(const shared_limits&) override {}
 };
 
 struct checking_lanes final : stored_feeds::driver {
@@ -25,7 +25,7 @@ struct checking_lanes final : stored_feeds::driver {
   void deliver(std::uint64_t lanes, const stored_push& news) override {
     GOSSAMER_CHECK(lanes == 1 && news.room == "r");
   }
-  void compared(std::uint64_t, const std::string&, const position&) override {}
+  void on_compared(std::uint64_t, const std::string&, const position&) override {}
 };
 
 void as_shard_data(log_store& store, const bytes& part, bool merges) {

@@ -123,7 +123,7 @@ class record_cluster {
       (void)core.tick({});
     }
     void send(const node_id& to, bytes encoded) override { in.links_[{id, to}].push_back(encoded); }
-    void written(shard_index, write_result result) override {
+    void on_written(shard_index, write_result result) override {
       const record_value own = open.extract(result.current.key).mapped();
       known[own.key] = result.status == write_status::stored ? own : result.current;
       in.results_[result.stamp] = result.status;
@@ -167,7 +167,7 @@ class record_cluster {
 
 struct watching_node final : record_node::driver {
   void send(const node_id&, bytes encoded) override { sent.push_back(std::move(encoded)); }
-  void written(shard_index, write_result) override { ADD_FAILURE(); }
+  void on_written(shard_index, write_result) override { ADD_FAILURE(); }
   void suspend(shard_index, bool) override {}
   void restore(shard_index, std::vector<record_value>) override {
     served_at_restore = core.copies().served_count();

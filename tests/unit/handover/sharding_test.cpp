@@ -28,7 +28,7 @@ class sharding_node : public ::testing::Test, public sharding::driver {
   void stop_shard(shard_index) override {}
   void import(shard_index, bytes) override { ++imports; }
   void reload(shard_index) override { ++reloads; }
-  void finished(std::uint64_t number, call_status status, bytes) override {
+  void on_finished(std::uint64_t number, call_status status, bytes) override {
     EXPECT_TRUE(ended.emplace(number, status).second);
   }
   std::uint64_t wall_microseconds() override { return 1000; }
@@ -179,7 +179,7 @@ TEST_F(Sharding, RunsTwiceAsManyCallsAsItMakes) {
   serve_here();
   for (std::uint64_t number = 1; number <= 7; ++number) be_called(number);
   ASSERT_EQ(running.size(), 6U);
-  core.executed(running[0], call_status::done, {}, t0);
+  core.on_executed(running[0], call_status::done, {}, t0);
   be_called(8);
 
   EXPECT_EQ(running.size(), 7U);

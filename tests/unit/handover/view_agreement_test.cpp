@@ -41,7 +41,7 @@ class agreeing_nodes {
     const auto [number, view] = one.unreleased.front();
     one.unreleased.pop_front();
     one.owns = one.owns && view % size == i;
-    one.core->released(number);
+    one.core->on_released(number);
   }
   void deliver(std::size_t from, std::size_t to) {
     auto& link = links_[from][to];
@@ -138,7 +138,7 @@ TEST(ViewAgreement, WaitsForAPeerWithAnotherViewUntilItsPatienceEnds) {
 
 TEST(ViewAgreement, WaitsForAnUnknownPeerButNotForOneWithoutTheService) {
   view_agreement core([](const node_id&, const bytes&) { ADD_FAILURE() << "nobody can read it"; });
-  core.released(core.change(7, t0));
+  core.on_released(core.change(7, t0));
 
   core.set_roster(roster_with({{there, service_state::unknown}}));
   EXPECT_FALSE(core.is_agreed(t0));

@@ -12,9 +12,9 @@ struct paired_node final : history_node::driver {
   }
   void send(const node_id&, bytes encoded) override { sent.push_back(std::move(encoded)); }
   void deliver(push) override {}
-  void interrupted(shard_index) override {}
-  void progressed(const progress&) override {}
-  void differs(const shared_limits& other) override { other_size = other.size; }
+  void on_interrupted(shard_index) override {}
+  void on_progress_report(const progress&) override {}
+  void on_other_limits(const shared_limits& other) override { other_size = other.size; }
   void meet(const paired_node& other, bool has_joined = true) {
     core.set_roster({id, has_joined, {{other.id, cluster::service_state::present}}});
   }
@@ -102,7 +102,7 @@ TEST(PausedHistoryNode, AnswersNoReadBeforeItHasWhatTheOthersHaveWritten) {
   a.core.on_pause();
   for (std::size_t i = 0; i < room_count; ++i) {
     a.core.call({operation::read_last, std::to_string(i)},
-                [&](const reply& answer) { ends.push_back(answer.found.head.end); });
+                [&](const reply& answer) { ends.push_back(answer.slice.head.end); });
   }
   exchange_messages(a, b);
   EXPECT_TRUE(ends.empty());
@@ -145,7 +145,7 @@ TEST_F(HistoryNodes, AnswerAFetchWithOnePage) {
   reply fetched;
   b.core.call({operation::fetch, "0"}, [&](reply answer) { fetched = std::move(answer); });
   run();
-  EXPECT_EQ(fetched.found.head.end, 10U);
+  EXPECT_EQ(fetched.slice.head.end, 10U);
   EXPECT_EQ(fetched.last, 3U);
 }
 

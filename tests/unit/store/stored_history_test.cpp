@@ -54,10 +54,10 @@ struct test_node final : stored_feeds::driver, reader_set::driver {
   }
   std::vector<node_id> nodes_with(const std::string&) override { return {other}; }
   void deliver(std::uint64_t, const stored_push& news) override {
-    if (!in.happens(10)) readers.pushed(news, in.now);
+    if (!in.happens(10)) readers.on_push(news, in.now);
   }
-  void compared(std::uint64_t, const std::string& room, const position& newest) override {
-    readers.compared(room, newest, in.now);
+  void on_compared(std::uint64_t, const std::string& room, const position& newest) override {
+    readers.on_compared(room, newest, in.now);
   }
 
   void fetch(request what) override {
@@ -66,7 +66,7 @@ struct test_node final : stored_feeds::driver, reader_set::driver {
         what,
         [this, what](const reply& answer) {
           feeds.watch(what.room, 0, in.now);
-          readers.fetched(what.number, answer);
+          readers.on_fetched(what.number, answer);
         },
         in.now);
   }
@@ -74,13 +74,13 @@ struct test_node final : stored_feeds::driver, reader_set::driver {
   void send(const std::string&, reader_set::cached_entry& what,
             std::span<reader_set::reader* const> to) override {
     for (auto* const one : to)
-      static_cast<noting_reader*>(one)->got.push_back(one->state.cursor.emplace(what.at));
+      static_cast<noting_reader*>(one)->got.push_back(one->state.cursor.emplace(what.place));
   }
   bool is_writable(const reader_set::reader&) override { return !in.happens(20); }
-  void reset(const std::string&, reader_set::reader&, reply_status) override {
+  void on_reset(const std::string&, reader_set::reader&, reply_status) override {
     ADD_FAILURE() << "a reader has got a reset";
   }
-  void settled(const std::string&, reader_set::reader&, reply_status) override {}
+  void on_settled(const std::string&, reader_set::reader&, reply_status) override {}
 
   // A commit may be lost on its way to the database, or its answer on the way back.
   void turn() {
@@ -202,7 +202,8 @@ TEST_F(StoredHistory, AStormOfReadersSharesFewQueries) {
 TEST_F(StoredHistory, APageBeginsAtTheOldestKeptEntryAndIsWhole) {
   std::vector<storage::log_write> writes;
   for (std::uint64_t key = 1; key <= 40; ++key)
-    writes.push_back({.room = "r", .key = key, .content = publish_request("r", 900).added.content});
+    writes.push_back(
+        {.room = "r", .key = key, .content = publish_request("r", 900).new_entry.content});
   (void)database->write("/", writes);
   const request since{.op = operation::read_since, .room = "r", .count = 3};
   for (std::uint64_t size = 3; size <= 40; ++size) {

@@ -20,7 +20,7 @@ TEST(StoredRules, OnlyALimitOfTheSameRankTrims) {
     ASSERT_EQ(warnings.size(), 1U);
     EXPECT_NE(warnings[0].find(kept_size == 5 ? "keeps less" : "no such rule"), std::string::npos);
     EXPECT_EQ(rules.kept_in("chat:vip:1").size, kept_size);
-    EXPECT_EQ(rules.kept_in("chat:1").size, limits.of("chat:1").size);
+    EXPECT_EQ(rules.kept_in("chat:1").size, limits.retention_of("chat:1").size);
     EXPECT_TRUE(rules.compare(recorded).empty());
   }
 }

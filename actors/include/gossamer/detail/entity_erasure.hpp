@@ -52,10 +52,10 @@ struct entity_handler {
   std::function<task<std::optional<args>>(void* state, entity& self, const args& given)> start{};
 };
 
-void add_handler(entity_driver& to, std::string_view event, entity_handler handler);
-[[nodiscard]] task<result<args>> call_entity(std::shared_ptr<entity_driver> in, std::string key,
-                                             std::string event, args values);
-[[nodiscard]] std::size_t entity_count(const entity_driver& of);
+void add_handler(entity_driver& type, std::string_view event, entity_handler handler);
+[[nodiscard]] task<result<args>> call_entity(std::shared_ptr<entity_driver> type, std::string key,
+                                             std::string event, args arguments);
+[[nodiscard]] std::size_t entity_count(const entity_driver& type);
 
 template <class State>
 void erase_store(entity_options<State>& how, entity_definition& into) {
