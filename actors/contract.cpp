@@ -25,11 +25,14 @@ using kind = json_shape::kind;
 /// `trading::place_order` as `PlaceOrder`, or as `TradingPlaceOrder` if the short name is taken.
 std::string in_pascal_case(std::string_view cpp_name) {
   std::string name;
-  bool begins = true;
-  for (const char c : cpp_name) {
-    const bool is_letter = is_alphanumeric(c);
-    if (is_letter) name += begins && c >= 'a' && c <= 'z' ? static_cast<char>(c - 'a' + 'A') : c;
-    begins = !is_letter;
+  bool starts_word = true;
+  for (const char character : cpp_name) {
+    const bool is_letter = is_alphanumeric(character);
+    if (is_letter)
+      name += starts_word && character >= 'a' && character <= 'z'
+                  ? static_cast<char>(character - 'a' + 'A')
+                  : character;
+    starts_word = !is_letter;
   }
   return name;
 }
@@ -37,70 +40,71 @@ std::string in_pascal_case(std::string_view cpp_name) {
 using names = std::map<std::type_index, std::string>;
 
 names names_of(const named_shapes& types) {
-  names all;
+  names type_names;
   // Names that the module uses itself, and those that everybody expects to mean something else.
-  std::set<std::string> taken{"Binary",
-                              "Failure",
-                              "ClientToServerEvents",
-                              "ServerToClientEvents",
-                              "Array",
-                              "ArrayBuffer",
-                              "Uint8Array",
-                              "Record",
-                              "Object",
-                              "String",
-                              "Number",
-                              "Boolean",
-                              "Function",
-                              "Symbol",
-                              "Date",
-                              "Error",
-                              "Map",
-                              "Set",
-                              "Promise"};
+  std::set<std::string> used_names{"Binary",
+                                   "Failure",
+                                   "ClientToServerEvents",
+                                   "ServerToClientEvents",
+                                   "Array",
+                                   "ArrayBuffer",
+                                   "Uint8Array",
+                                   "Record",
+                                   "Object",
+                                   "String",
+                                   "Number",
+                                   "Boolean",
+                                   "Function",
+                                   "Symbol",
+                                   "Date",
+                                   "Error",
+                                   "Map",
+                                   "Set",
+                                   "Promise"};
   for (const auto& [type, shape] : types) {
-    const std::string_view whole = shape.cpp_name;
-    const auto last = whole.substr(0, whole.find('<')).rfind("::");
-    auto name = in_pascal_case(last == std::string_view::npos ? whole : whole.substr(last + 2));
+    const std::string_view full_name = shape.cpp_name;
+    const auto last = full_name.substr(0, full_name.find('<')).rfind("::");
+    auto name =
+        in_pascal_case(last == std::string_view::npos ? full_name : full_name.substr(last + 2));
     if (name.empty() || (name[0] >= '0' && name[0] <= '9')) name.insert(0, 1, 'T');
-    if (taken.contains(name)) name = in_pascal_case(whole);
-    while (!taken.insert(name).second) name += '_';
-    all.emplace(type, name);
+    if (used_names.contains(name)) name = in_pascal_case(full_name);
+    while (!used_names.insert(name).second) name += '_';
+    type_names.emplace(type, name);
   }
-  return all;
+  return type_names;
 }
 
 /// By name, because the order of types differs from run to run.
 std::vector<std::pair<std::string, const named_shape*>> sorted(const named_shapes& types,
-                                                               const names& called) {
-  std::vector<std::pair<std::string, const named_shape*>> all;
-  for (const auto& [type, shape] : types) all.emplace_back(called.at(type), &shape);
-  std::sort(all.begin(), all.end());
-  return all;
+                                                               const names& type_names) {
+  std::vector<std::pair<std::string, const named_shape*>> sorted_types;
+  for (const auto& [type, shape] : types) sorted_types.emplace_back(type_names.at(type), &shape);
+  std::sort(sorted_types.begin(), sorted_types.end());
+  return sorted_types;
 }
 
-/// What `of` makes of each type.
+/// What `convert` makes of each type.
 template <class List, class Of>
-List each_of(const std::vector<json_shape>& types, const Of& of) {
-  List all;
-  all.reserve(types.size());
-  for (const auto& one : types) all.push_back(of(one));
-  return all;
+List convert_all(const std::vector<json_shape>& types, const Of& convert) {
+  List results;
+  results.reserve(types.size());
+  for (const auto& type : types) results.push_back(convert(type));
+  return results;
 }
 
 // -- TypeScript -----------------------------------------------------------------------------------
 
 std::string string_literal(std::string_view text) {
-  std::string out;
-  append_json_string(out, text);
-  return out;
+  std::string literal;
+  append_json_string(literal, text);
+  return literal;
 }
 
 class typescript_types {
  public:
-  explicit typescript_types(names called) : names_(std::move(called)) {}
+  explicit typescript_types(names type_names) : names_(std::move(type_names)) {}
 
-  [[nodiscard]] std::string of(const json_shape& type) const {
+  [[nodiscard]] std::string describe(const json_shape& type) const {
     switch (type.what) {
       case kind::any: break;
       case kind::null: return "null";
@@ -109,11 +113,11 @@ class typescript_types {
       case kind::number: return "number";
       case kind::string: return "string";
       case kind::binary: return "Binary";
-      case kind::list: return "Array<" + of(type.parts[0]) + ">";
-      case kind::tuple: return fmt::format("[{}]", fmt::join(all_of(type.parts), ", "));
-      case kind::map: return "Record<string, " + of(type.parts[0]) + ">";
-      case kind::choice: return fmt::format("{}", fmt::join(all_of(type.parts), " | "));
-      case kind::optional: return of(type.parts[0]) + " | null";
+      case kind::list: return "Array<" + describe(type.parts[0]) + ">";
+      case kind::tuple: return fmt::format("[{}]", fmt::join(describe_all(type.parts), ", "));
+      case kind::map: return "Record<string, " + describe(type.parts[0]) + ">";
+      case kind::choice: return fmt::format("{}", fmt::join(describe_all(type.parts), " | "));
+      case kind::optional: return describe(type.parts[0]) + " | null";
       case kind::named: return names_.at(type.type);
     }
     return "unknown";
@@ -121,48 +125,50 @@ class typescript_types {
   [[nodiscard]] std::string definition(const std::string& name, const named_shape& type) const {
     if (!type.enumerators.empty()) {
       std::vector<std::string> words;
-      for (const auto& one : type.enumerators) words.push_back(string_literal(one));
+      for (const auto& enumerator : type.enumerators) words.push_back(string_literal(enumerator));
       return fmt::format("export type {} = {};\n", name, fmt::join(words, " | "));
     }
     std::string text = fmt::format("export interface {} {{\n", name);
     for (const auto& [member, shape] : type.members) {
-      text +=
-          fmt::format("  {}{}: {};\n", member, shape.what == kind::optional ? "?" : "", of(shape));
+      text += fmt::format("  {}{}: {};\n", member, shape.what == kind::optional ? "?" : "",
+                          describe(shape));
     }
     return text + "}\n";
   }
   /// `answers_may_fail`: the server answers with a failure if a handler has none.
-  [[nodiscard]] std::string event(const described_event& one, bool answers_may_fail) const {
+  [[nodiscard]] std::string event(const described_event& description, bool answers_may_fail) const {
     std::vector<std::string> parameters;
-    parameters.reserve(one.arguments.size() + 1);
-    for (const auto& argument : one.arguments) {
+    parameters.reserve(description.arguments.size() + 1);
+    for (const auto& argument : description.arguments) {
       // A last one that may be null may also be left out.
       const auto number = parameters.size() + 1;
       const bool may_be_missing =
-          !one.has_answer &&
-          std::all_of(one.arguments.begin() + static_cast<long>(number) - 1, one.arguments.end(),
-                      [](const json_shape& each) { return each.what == kind::optional; });
+          !description.has_answer &&
+          std::all_of(description.arguments.begin() + static_cast<long>(number) - 1,
+                      description.arguments.end(),
+                      [](const json_shape& shape) { return shape.what == kind::optional; });
       parameters.push_back(
-          fmt::format("value{}{}: {}", number, may_be_missing ? "?" : "", of(argument)));
+          fmt::format("value{}{}: {}", number, may_be_missing ? "?" : "", describe(argument)));
     }
-    if (one.has_answer) {
+    if (description.has_answer) {
       std::vector<std::string> answers;
-      for (const auto& answer : one.answer) {
+      for (const auto& answer : description.answer) {
         const bool may_fail = answers_may_fail && answers.empty();
         const bool may_be_missing = answers_may_fail && !may_fail;  // a failure comes alone
         answers.push_back(fmt::format("answer{}{}: {}{}", answers.size() + 1,
-                                      may_be_missing ? "?" : "", of(answer),
+                                      may_be_missing ? "?" : "", describe(answer),
                                       may_fail ? " | Failure" : ""));
       }
       parameters.push_back(fmt::format("done: ({}) => void", fmt::join(answers, ", ")));
     }
-    return fmt::format("  {}: ({}) => void;\n", string_literal(one.name),
+    return fmt::format("  {}: ({}) => void;\n", string_literal(description.name),
                        fmt::join(parameters, ", "));
   }
 
  private:
-  [[nodiscard]] std::vector<std::string> all_of(const std::vector<json_shape>& types) const {
-    return each_of<std::vector<std::string>>(types, [this](const auto& one) { return of(one); });
+  [[nodiscard]] std::vector<std::string> describe_all(const std::vector<json_shape>& types) const {
+    return convert_all<std::vector<std::string>>(
+        types, [this](const auto& type) { return describe(type); });
   }
   names names_;
 };
@@ -173,9 +179,9 @@ namespace json = boost::json;
 
 class json_schemas {
  public:
-  explicit json_schemas(names called) : names_(std::move(called)) {}
+  explicit json_schemas(names type_names) : names_(std::move(type_names)) {}
 
-  [[nodiscard]] json::object of(const json_shape& type) const {
+  [[nodiscard]] json::object describe(const json_shape& type) const {
     switch (type.what) {
       case kind::any: break;
       case kind::null: return {{"type", "null"}};
@@ -184,11 +190,13 @@ class json_schemas {
       case kind::number: return {{"type", "number"}};
       case kind::string: return {{"type", "string"}};
       case kind::binary: return {{"type", "string"}, {"format", "binary"}};
-      case kind::list: return {{"type", "array"}, {"items", of(type.parts[0])}};
+      case kind::list: return {{"type", "array"}, {"items", describe(type.parts[0])}};
       case kind::tuple: return tuple_of(type.parts);
-      case kind::map: return {{"type", "object"}, {"additionalProperties", of(type.parts[0])}};
-      case kind::choice: return {{"anyOf", all_of(type.parts)}};
-      case kind::optional: return {{"anyOf", json::array{of(type.parts[0]), {{"type", "null"}}}}};
+      case kind::map:
+        return {{"type", "object"}, {"additionalProperties", describe(type.parts[0])}};
+      case kind::choice: return {{"anyOf", describe_all(type.parts)}};
+      case kind::optional:
+        return {{"anyOf", json::array{describe(type.parts[0]), {{"type", "null"}}}}};
       case kind::named: return {{"$ref", "#/components/schemas/" + names_.at(type.type)}};
     }
     return {};
@@ -201,22 +209,22 @@ class json_schemas {
     json::object properties;
     json::array required;
     for (const auto& [member, shape] : type.members) {
-      properties[member] = of(shape);
+      properties[member] = describe(shape);
       if (shape.what != kind::optional) required.emplace_back(member);
     }
-    json::object made{{"type", "object"}, {"properties", std::move(properties)}};
-    if (!required.empty()) made["required"] = std::move(required);
-    return made;
+    json::object schema{{"type", "object"}, {"properties", std::move(properties)}};
+    if (!required.empty()) schema["required"] = std::move(required);
+    return schema;
   }
   [[nodiscard]] json::object tuple_of(const std::vector<json_shape>& parts) const {
-    json::object made{{"type", "array"}, {"minItems", parts.size()}, {"maxItems", parts.size()}};
-    if (!parts.empty()) made["items"] = all_of(parts);
-    return made;
+    json::object schema{{"type", "array"}, {"minItems", parts.size()}, {"maxItems", parts.size()}};
+    if (!parts.empty()) schema["items"] = describe_all(parts);
+    return schema;
   }
 
  private:
-  [[nodiscard]] json::array all_of(const std::vector<json_shape>& types) const {
-    return each_of<json::array>(types, [this](const auto& one) { return of(one); });
+  [[nodiscard]] json::array describe_all(const std::vector<json_shape>& types) const {
+    return convert_all<json::array>(types, [this](const auto& type) { return describe(type); });
   }
   names names_;
 };
@@ -224,7 +232,8 @@ class json_schemas {
 /// A key in AsyncAPI's objects: letters, digits, `-` and `_`.
 std::string key_of(std::string_view name) {
   std::string key;
-  for (const char c : name) key += is_alphanumeric(c) || c == '_' ? c : '-';
+  for (const char character : name)
+    key += is_alphanumeric(character) || character == '_' ? character : '-';
   return key;
 }
 
@@ -239,54 +248,58 @@ std::string detail::cpp_name_of(const std::type_info& type) {
 }
 
 std::string contract::typescript() const {
-  const auto called = names_of(types_);
-  const typescript_types types(called);
+  const auto type_names = names_of(types_);
+  const typescript_types types(type_names);
   std::string text = fmt::format(
       "// {} {}: the events of namespace {}. Made from the server's contract; do not change "
       "it.\n\n",
       title_, version_, nsp_);
   text += "export type Binary = ArrayBuffer | Uint8Array;\n";
   text += "export interface Failure {\n  error: { code: string; message: string };\n}\n";
-  for (const auto& [name, shape] : sorted(types_, called)) text += types.definition(name, *shape);
+  for (const auto& [name, shape] : sorted(types_, type_names))
+    text += types.definition(name, *shape);
   text += "\nexport interface ClientToServerEvents {\n";
-  for (const auto& one : from_clients_) text += types.event(one, true);
+  for (const auto& description : from_clients_) text += types.event(description, true);
   text += "}\nexport interface ServerToClientEvents {\n";
-  for (const auto& one : to_clients_) text += types.event(one, false);
+  for (const auto& description : to_clients_) text += types.event(description, false);
   return text + "}\n";
 }
 
 std::string contract::asyncapi() const {
-  const auto called = names_of(types_);
-  const json_schemas types(called);
+  const auto type_names = names_of(types_);
+  const json_schemas types(type_names);
   json::object messages;
   json::object operations;
-  const auto add = [&](const described_event& one, const char* action) {
-    std::string key = fmt::format("{}-{}", action, key_of(one.name));
+  const auto add = [&](const described_event& description, const char* action) {
+    std::string key = fmt::format("{}-{}", action, key_of(description.name));
     while (messages.contains(key)) key += "-";  // `a.b` and `a-b` have the same letters
-    messages[key] = {{"name", one.name}, {"payload", types.tuple_of(one.arguments)}};
+    messages[key] = {{"name", description.name},
+                     {"payload", types.tuple_of(description.arguments)}};
     json::object operation{{"action", action},
                            {"channel", reference("")},
                            {"messages", json::array{reference("/messages/" + key)}}};
-    if (one.has_answer) {
+    if (description.has_answer) {
       const std::string answer = "answer-to-" + key;
-      messages[answer] = {{"name", one.name}, {"payload", types.tuple_of(one.answer)}};
+      messages[answer] = {{"name", description.name},
+                          {"payload", types.tuple_of(description.answer)}};
       operation["reply"] = {{"channel", reference("")},
                             {"messages", json::array{reference("/messages/" + answer)}}};
     }
     operations[key] = std::move(operation);
   };
-  for (const auto& one : from_clients_) add(one, "receive");
-  for (const auto& one : to_clients_) add(one, "send");
+  for (const auto& description : from_clients_) add(description, "receive");
+  for (const auto& description : to_clients_) add(description, "send");
   json::object schemas;
-  for (const auto& [name, shape] : sorted(types_, called)) schemas[name] = types.definition(*shape);
-  const json::object whole{
+  for (const auto& [name, shape] : sorted(types_, type_names))
+    schemas[name] = types.definition(*shape);
+  const json::object document{
       {"asyncapi", "3.0.0"},
       {"info", {{"title", title_}, {"version", version_}}},
       {"defaultContentType", "application/json"},
       {"channels", {{"events", {{"address", nsp_}, {"messages", std::move(messages)}}}}},
       {"operations", std::move(operations)},
       {"components", {{"schemas", std::move(schemas)}}}};
-  return json::serialize(whole) + "\n";
+  return json::serialize(document) + "\n";
 }
 
 }  // namespace gossamer

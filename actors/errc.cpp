@@ -47,11 +47,11 @@ std::string_view text_of(errc code) {
   return words_of(code).text;
 }
 
-std::string code_of(const error_code& why) {
-  if (why.category() == gossamer_category()) {
-    return std::string(words_of(static_cast<errc>(why.value())).name);
+std::string code_of(const error_code& error) {
+  if (error.category() == gossamer_category()) {
+    return std::string(words_of(static_cast<errc>(error.value())).name);
   }
-  return std::string(why.category().name()) + ":" + std::to_string(why.value());
+  return std::string(error.category().name()) + ":" + std::to_string(error.value());
 }
 
 /// An error code has no room for a text, so its source location stands for one of these.
@@ -66,17 +66,17 @@ struct recent_cycles {
 };
 
 recent_cycles& cycles() {
-  static recent_cycles all;
-  return all;
+  static recent_cycles instance;
+  return instance;
 }
 
-std::string message_of(const error_code& why) {
-  if (why != errc::call_cycle) return why.message();
+std::string message_of(const error_code& error) {
+  if (error != errc::call_cycle) return error.message();
   const std::lock_guard lock(cycles().mutex);
-  for (const auto& one : cycles().slots) {
-    if (&one.place == &why.location()) return why.message() + ": " + one.entities;
+  for (const auto& cycle : cycles().slots) {
+    if (&cycle.place == &error.location()) return error.message() + ": " + cycle.entities;
   }
-  return why.message();
+  return error.message();
 }
 
 }  // namespace
@@ -98,21 +98,21 @@ error_code detail::partly_sent() noexcept {
   return {make_error_code(errc::lane_full), &partly_sent_at};
 }
 
-bool was_partly_sent(const error_code& failed) noexcept {
-  return failed.has_location() && &failed.location() == &partly_sent_at;
+bool was_partly_sent(const error_code& error) noexcept {
+  return error.has_location() && &error.location() == &partly_sent_at;
 }
 
 error_code detail::call_cycle(std::string entities) {
   const std::lock_guard lock(cycles().mutex);
-  auto& one = cycles().slots[cycles().count++ % cycles().slots.size()];
-  one.entities = std::move(entities);
-  return {make_error_code(errc::call_cycle), &one.place};
+  auto& cycle = cycles().slots[cycles().count++ % cycles().slots.size()];
+  cycle.entities = std::move(entities);
+  return {make_error_code(errc::call_cycle), &cycle.place};
 }
 
-failure::failure(const error_code& why) : code(code_of(why)), message(message_of(why)) {}
+failure::failure(const error_code& error) : code(code_of(error)), message(message_of(error)) {}
 
-void throw_exception_from_error(const failure& why, const boost::source_location&) {
-  throw std::runtime_error(why.code + ": " + why.message);
+void throw_exception_from_error(const failure& error, const boost::source_location&) {
+  throw std::runtime_error(error.code + ": " + error.message);
 }
 
 }  // namespace gossamer

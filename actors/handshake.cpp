@@ -38,10 +38,10 @@ args handshake::auth_member(std::string_view key) const {
 }
 
 boost::json::value handshake::auth(std::string_view key) const {
-  const auto all = auth();
-  const auto* object = all.if_object();
-  const auto* found = object == nullptr ? nullptr : object->if_contains(key);
-  return found == nullptr ? boost::json::value() : *found;
+  const auto payload = auth();
+  const auto* object = payload.if_object();
+  const auto* member = object == nullptr ? nullptr : object->if_contains(key);
+  return member == nullptr ? boost::json::value() : *member;
 }
 
 refusal refuse(std::string message, const boost::json::value& data) {

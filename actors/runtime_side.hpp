@@ -52,10 +52,10 @@ class runtime_side {
 };
 
 /// An actor system that belongs to the server. `with_links`: prepared for links to other nodes.
-/// `more` may change its configuration.
+/// `customize` may change its configuration.
 [[nodiscard]] std::unique_ptr<runtime_side> own_runtime(
     lane_options options, bool with_links = false,
-    const std::function<void(caf::actor_system_config&)>& more = {});
+    const std::function<void(caf::actor_system_config&)>& customize = {});
 /// The program's actor system, for one or several servers; its lanes run until it ends.
 /// Errors: throws boost::system::system_error if gossamer::configure has not configured the system.
 [[nodiscard]] std::unique_ptr<runtime_side> attached_runtime(caf::actor_system& system);

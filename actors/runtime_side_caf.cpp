@@ -16,12 +16,12 @@ namespace {
 class owned_system final : public runtime_side {
  public:
   owned_system(lane_options options, bool with_links,
-               const std::function<void(caf::actor_system_config&)>& more)
+               const std::function<void(caf::actor_system_config&)>& customize)
       : runtime_(std::move(options), [&](caf::actor_system_config& config) {
           add_room_groups(config);
           add_error_texts(config);
           if (with_links) links::configure(config);
-          if (more) more(config);
+          if (customize) customize(config);
         }) {}
   [[nodiscard]] lane_group& lanes() override { return runtime_.lanes(); }
   [[nodiscard]] caf::actor_system& system() override { return runtime_.system(); }
@@ -32,7 +32,7 @@ class owned_system final : public runtime_side {
   runtime_left stop(milliseconds deadline, std::function<bool()> after_lanes) override {
     const auto report = runtime_.stop(deadline, after_lanes);
     runtime_left left{report.lanes.dropped, report.actors_alive, {}, report.system_left};
-    for (const auto& each : report.lanes.stuck) left.handlers.push_back(each.handler);
+    for (const auto& stuck_lane : report.lanes.stuck) left.handlers.push_back(stuck_lane.handler);
     return left;
   }
 
@@ -68,8 +68,8 @@ class shared_system final : public runtime_side {
 
 std::unique_ptr<runtime_side> own_runtime(
     lane_options options, bool with_links,
-    const std::function<void(caf::actor_system_config&)>& more) {
-  return std::make_unique<owned_system>(std::move(options), with_links, more);
+    const std::function<void(caf::actor_system_config&)>& customize) {
+  return std::make_unique<owned_system>(std::move(options), with_links, customize);
 }
 
 std::unique_ptr<runtime_side> attached_runtime(caf::actor_system& system) {

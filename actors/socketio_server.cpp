@@ -10,8 +10,9 @@ namespace gossamer::detail {
 
 socketio_server::socketio_server(lane_group& lanes, socketio_options options, logger log)
     : lanes_(lanes), table_(lanes, std::move(options), std::move(log)), acceptor_(table_) {
-  const auto& how = table_.options().connection_state_recovery;
-  if (how) recovery_ = std::make_unique<recovery>(table_, *how, lanes.size());
+  const auto& recovery_options = table_.options().connection_state_recovery;
+  if (recovery_options)
+    recovery_ = std::make_unique<recovery>(table_, *recovery_options, lanes.size());
   table_.recovering = recovery_.get();
 }
 
@@ -20,8 +21,8 @@ socketio_server::~socketio_server() {
 }
 
 void socketio_server::on_new_namespace(server_core::nsp_handler handler) {
-  table_.on_new_namespace([call = std::move(handler)](nsp_core& made) {
-    call_user(made, "new_namespace", [&] { call(made); });
+  table_.on_new_namespace([call = std::move(handler)](nsp_core& nsp) {
+    call_user(nsp, "new_namespace", [&] { call(nsp); });
   });
 }
 
@@ -47,8 +48,9 @@ void socketio_server::stopped() {
   dismiss_actors(lanes_, table_.rooms());
 }
 
-void socketio_server::clear_lane(const lane& here) {
-  if (recovery_ != nullptr && !here.is_service()) recovery_->clear_lane(here.index());
+void socketio_server::clear_lane(const lane& current_lane) {
+  if (recovery_ != nullptr && !current_lane.is_service())
+    recovery_->clear_lane(current_lane.index());
 }
 
 void socketio_server::close() {

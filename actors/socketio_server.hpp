@@ -39,8 +39,8 @@ class socketio_server {
   /// while the lanes still run.
   void stopped();
   /// Destroys what this server has on a lane that keeps running without it.
-  /// Runs on: `here`.
-  void clear_lane(const lane& here);
+  /// Runs on: `current_lane`.
+  void clear_lane(const lane& current_lane);
   /// Destroys what is left. Call when the lanes have ended, or after `clear_lane` on those that
   /// stay.
   void close();

@@ -7,26 +7,26 @@
 
 namespace gossamer::detail {
 
-arrived_event::arrived_event(cluster::event_image image, std::string from,
+arrived_event::arrived_event(cluster::event_image image, std::string sender_id,
                              std::optional<std::uint32_t> id)
-    : image_(std::move(image)), from_(std::move(from)), id_(id) {}
+    : image_(std::move(image)), sender_id_(std::move(sender_id)), ack_id_(id) {}
 
 const socketio::packet* arrived_event::open(const selection_job& job) const {
   opened_([&] {
-    auto found = socketio::event_in(image_);
-    if (!found) return;
+    auto packet = socketio::event_in(image_);
+    if (!packet) return;
     // Redis, older nodes and nodes with another parser have not checked this.
     if (job.nsp.address().parser == nullptr &&
-        !socketio::fits_default_parser(found->payload, image_.attachments.size())) {
+        !socketio::fits_default_parser(packet->payload, image_.attachments.size())) {
       job.nsp.server().log().debug("event dropped nsp={} event={} code=bad_arguments",
-                                   job.nsp.name(), found->name());
+                                   job.nsp.name(), packet->name());
       return;
     }
     job.notification_once([&] {
-      job.notification =
-          room_notification{job.nsp.name(), std::string(found->name()), found->args.keep(), from_};
+      job.notification = room_notification{job.nsp.name(), std::string(packet->name()),
+                                           packet->args.keep(), sender_id_};
     });
-    event_ = std::move(*found);
+    event_ = std::move(*packet);
   });
   return event_ ? &*event_ : nullptr;
 }
@@ -34,7 +34,7 @@ const socketio::packet* arrived_event::open(const selection_job& job) const {
 const socketio::frame_set& arrived_event::frames(const nsp_core& nsp) const {
   encoded_([&] {
     const std::optional<socketio::ack_id> id =
-        id_ ? std::optional<socketio::ack_id>(*id_) : std::nullopt;
+        ack_id_ ? std::optional<socketio::ack_id>(*ack_id_) : std::nullopt;
     frames_ = socketio::encode_packet(socketio::packet_type::event, nsp.address(), id,
                                       event_->payload, event_->args.attachments());
     if (!image_.compress) frames_.set_plain_only();

@@ -20,8 +20,10 @@ namespace gossamer::detail {
 
 class arrived_event {
  public:
-  /// `from` is the id of the socket that emits, or empty; `id` if clients are asked for an answer.
-  arrived_event(cluster::event_image image, std::string from, std::optional<std::uint32_t> id = {});
+  /// `sender_id` is the id of the socket that emits, or empty; `id` if clients are asked for an
+  /// answer.
+  arrived_event(cluster::event_image image, std::string sender_id,
+                std::optional<std::uint32_t> id = {});
   arrived_event(const arrived_event&) = delete;
   arrived_event& operator=(const arrived_event&) = delete;
 
@@ -32,8 +34,8 @@ class arrived_event {
 
  private:
   const cluster::event_image image_;
-  const std::string from_;
-  const std::optional<std::uint32_t> id_;
+  const std::string sender_id_;
+  const std::optional<std::uint32_t> ack_id_;
   mutable once opened_;
   mutable once encoded_;
   mutable std::optional<socketio::packet> event_;

@@ -33,71 +33,77 @@ bytes as_array(const args& values) {
 }
 
 std::vector<bytes> attachments_of(const args& values) {
-  const auto all = values.attachments();
-  return {all.begin(), all.end()};
+  const auto attachments = values.attachments();
+  return {attachments.begin(), attachments.end()};
 }
 
-recipients on_this_node(cluster::selection sockets, std::shared_ptr<const void> held = nullptr) {
-  recipients which;
-  which.sockets = std::move(sockets);
-  which.local = true;
-  which.held = std::move(held);
-  return which;
+recipients on_this_node(cluster::selection sockets, std::shared_ptr<const void> guard = nullptr) {
+  recipients selection;
+  selection.sockets = std::move(sockets);
+  selection.local = true;
+  selection.held = std::move(guard);
+  return selection;
 }
 
 /// Sends the acks to the node that has asked, as they come.
 class ack_forwarder final : public ack_sink {
  public:
-  /// `unasked` sockets count as asked, but never answer.
-  ack_forwarder(int lanes, std::uint32_t unasked, std::shared_ptr<cluster::adapter> nodes,
-                const node_id& to, cluster::request_id request)
-      : nodes_(std::move(nodes)), to_(to), request_(request), asked_(unasked), lanes_left_(lanes) {}
+  /// `unasked_count` sockets count as asked, but never answer.
+  ack_forwarder(int lane_count, std::uint32_t unasked_count,
+                std::shared_ptr<cluster::adapter> nodes, const node_id& requester,
+                cluster::request_id request)
+      : nodes_(std::move(nodes)),
+        requester_(requester),
+        request_(request),
+        asked_count_(unasked_count),
+        lanes_left_(lane_count) {}
 
-  void expect(const socket_id&) override { asked_.fetch_add(1, std::memory_order_relaxed); }
-  void settle(const socket_id& who, const result<args>& answer) override {
+  void expect(const socket_id&) override { asked_count_.fetch_add(1, std::memory_order_relaxed); }
+  void settle(const socket_id& responder, const result<args>& answer) override {
     if (!answer) {  // the node that asks has its own clock
       if (answer.error() != errc::ack_timeout)
-        nodes_->send_to(to_, cluster::ack_left{request_, who});
+        nodes_->send_to(requester_, cluster::ack_left{request_, responder});
       return;
     }
-    nodes_->send_to(to_,
-                    cluster::ack_answer{request_, who, as_array(*answer), attachments_of(*answer)});
+    nodes_->send_to(requester_, cluster::ack_answer{request_, responder, as_array(*answer),
+                                                    attachments_of(*answer)});
   }
   void lane_done() override {
     if (lanes_left_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
-    nodes_->send_to(to_, cluster::ack_expect{request_, asked_.load(std::memory_order_relaxed)});
+    nodes_->send_to(requester_,
+                    cluster::ack_expect{request_, asked_count_.load(std::memory_order_relaxed)});
   }
 
  private:
   const std::shared_ptr<cluster::adapter> nodes_;
-  const node_id to_;
+  const node_id requester_;
   const cluster::request_id request_;
-  std::atomic<std::uint32_t> asked_;
+  std::atomic<std::uint32_t> asked_count_;
   std::atomic<int> lanes_left_;
 };
 
-void send_found(cluster::adapter& nodes, const node_id& to, cluster::request_id request,
-                const fetched_sockets& all, bool with_handshakes) {
+void send_found(cluster::adapter& nodes, const node_id& requester, cluster::request_id request,
+                const fetched_sockets& fetched, bool with_handshakes) {
   cluster::sockets_found part{request, 0, false, {}};
   std::size_t part_bytes = 0;
   std::size_t sent_bytes = 0;
-  for (const auto& one : all.sockets) {
+  for (const auto& snapshot : fetched.sockets) {
     if (sent_bytes > cluster::request_limits{}.bytes_max)
-      return nodes.send_to(to, cluster::request_refusal{request, "the answer is too large"});
-    part.sockets.push_back(described(one, with_handshakes));
+      return nodes.send_to(requester, cluster::request_refusal{request, "the answer is too large"});
+    part.sockets.push_back(described(snapshot, with_handshakes));
     const auto& last = part.sockets.back();
     part_bytes += last.handshake_json.size() + last.data_json.size();
     for (const auto& room : last.rooms) part_bytes += room.size();
     if (part.sockets.size() < part_sockets_max && part_bytes < part_bytes_max) continue;
-    nodes.send_to(to, std::exchange(part, {request, part.part + 1, false, {}}));
+    nodes.send_to(requester, std::exchange(part, {request, part.part + 1, false, {}}));
     sent_bytes += std::exchange(part_bytes, 0);
   }
   part.last = true;
-  part.omitted = all.omitted;
-  nodes.send_to(to, std::move(part));
+  part.omitted = fetched.omitted;
+  nodes.send_to(requester, std::move(part));
 }
 
-void send_found(cluster::adapter& nodes, const node_id& to, cluster::request_id request,
+void send_found(cluster::adapter& nodes, const node_id& requester, cluster::request_id request,
                 std::vector<std::string> rooms) {
   cluster::rooms_found part{request, 0, false, {}};
   std::size_t part_bytes = 0;
@@ -105,23 +111,24 @@ void send_found(cluster::adapter& nodes, const node_id& to, cluster::request_id 
     part_bytes += sizeof(std::string) + room.size();
     part.rooms.push_back(std::move(room));
     if (part_bytes < part_bytes_max) continue;
-    nodes.send_to(to, std::exchange(part, {request, part.part + 1, false, {}}));
+    nodes.send_to(requester, std::exchange(part, {request, part.part + 1, false, {}}));
     part_bytes = 0;
   }
   part.last = true;
-  nodes.send_to(to, std::move(part));
+  nodes.send_to(requester, std::move(part));
 }
 
 }  // namespace
 
 struct node_messages::receipt_guard {
-  receipt_guard(std::shared_ptr<cluster::adapter> its_adapter, const cluster::receipt& its_receipt)
-      : adapter(std::move(its_adapter)), of(its_receipt) {}
+  receipt_guard(std::shared_ptr<cluster::adapter> source_adapter,
+                const cluster::receipt& message_receipt)
+      : adapter(std::move(source_adapter)), receipt(message_receipt) {}
   receipt_guard(const receipt_guard&) = delete;
   receipt_guard& operator=(const receipt_guard&) = delete;
-  ~receipt_guard() { adapter->handled(of); }
+  ~receipt_guard() { adapter->handled(receipt); }
   const std::shared_ptr<cluster::adapter> adapter;
-  cluster::receipt of;
+  cluster::receipt receipt;
 };
 
 node_messages::node_messages(server_core& server, std::shared_ptr<cluster::adapter> adapter)
@@ -129,45 +136,48 @@ node_messages::node_messages(server_core& server, std::shared_ptr<cluster::adapt
   adapter_->set_receiver(this);
 }
 
-void node_messages::receive(const cluster::receipt& of, cluster::message&& what) {
-  if (std::holds_alternative<cluster::broadcast>(what)) {
-    cluster::arrived_message one{of.from, of.place, std::move(what), 0, of.size_bytes};
-    return receive_events({&one, 1});
+void node_messages::receive(const cluster::receipt& receipt, cluster::message&& message) {
+  if (std::holds_alternative<cluster::broadcast>(message)) {
+    cluster::arrived_message arrival{receipt.from, receipt.place, std::move(message), 0,
+                                     receipt.size_bytes};
+    return receive_events({&arrival, 1});
   }
-  const auto held = std::make_shared<const receipt_guard>(adapter_, of);
-  const std::string* const name = scoped_name_of(what);
-  const request r{name == nullptr ? nsp_ref() : server_.find_ref(*name), of, held};
-  std::unique_lock<std::mutex> in_order;
-  if (server_.recovering != nullptr) server_.recovering->hear(of.from, what, in_order);
+  const auto guard = std::make_shared<const receipt_guard>(adapter_, receipt);
+  const std::string* const name = scoped_name_of(message);
+  const request incoming{name == nullptr ? nsp_ref() : server_.find_ref(*name), receipt, guard};
+  std::unique_lock<std::mutex> order_lock;
+  if (server_.recovering != nullptr) server_.recovering->hear(receipt.from, message, order_lock);
   std::visit(
-      [&](auto& m) {
-        if constexpr (requires { execute(r, m); }) execute(r, m);
+      [&](auto& content) {
+        if constexpr (requires { execute(incoming, content); }) execute(incoming, content);
       },
-      what);
+      message);
 }
 
 // -- gaps -----------------------------------------------------------------------------------------
 
-void node_messages::missed(const gap& what) {
-  report(what, ~cluster::lane_set{0} >> (lane_count_max - server_.lanes().size()));
+void node_messages::missed(const gap& loss) {
+  report_gap(loss, ~cluster::lane_set{0} >> (lane_count_max - server_.lanes().size()));
 }
 
-void node_messages::report(const gap& what, cluster::lane_set lanes) {
-  if (!what.affects_clients) lanes = 0;
-  for (auto left = lanes; server_.recovering != nullptr && left != 0; left &= left - 1) {
-    server_.recovering->missed(lane_index(std::countr_zero(left)));
+void node_messages::report_gap(const gap& loss, cluster::lane_set lanes) {
+  if (!loss.affects_clients) lanes = 0;
+  for (auto remaining = lanes; server_.recovering != nullptr && remaining != 0;
+       remaining &= remaining - 1) {
+    server_.recovering->missed(lane_index(std::countr_zero(remaining)));
   }
-  if (server_.on_gap) server_.on_gap(what, lanes);
+  if (server_.on_gap) server_.on_gap(loss, lanes);
 }
 
-cluster::lane_set node_messages::assign(const cluster::receipt& of, cluster::lane_set wanted,
-                                        priority how, bool is_for_clients) {
-  const auto allowed = adapter_->assign(of, wanted, how);
-  if (allowed != wanted && how != priority::optional) {
-    report({gap_cause::blocked_lane, adapter_->name_of(of.from), is_for_clients},
-           wanted & ~allowed);
+cluster::lane_set node_messages::assign_lanes(const cluster::receipt& receipt,
+                                              cluster::lane_set wanted_lanes, priority urgency,
+                                              bool is_for_clients) {
+  const auto allowed_lanes = adapter_->assign(receipt, wanted_lanes, urgency);
+  if (allowed_lanes != wanted_lanes && urgency != priority::optional) {
+    report_gap({gap_cause::blocked_lane, adapter_->name_of(receipt.from), is_for_clients},
+               wanted_lanes & ~allowed_lanes);
   }
-  return allowed;
+  return allowed_lanes;
 }
 
 // -- events ---------------------------------------------------------------------------------------
@@ -179,44 +189,46 @@ struct node_messages::event_group {
   static constexpr std::size_t bytes_max = 64U << 10U;
 
   struct event {
-    event(cluster::broadcast& m, nsp_core& nsp, const recipients& to)
-        : content(std::move(m.image), std::move(m.from)), job(nsp, to), serial(m.serial) {}
+    event(cluster::broadcast& message, nsp_core& nsp, const recipients& selection)
+        : content(std::move(message.image), std::move(message.from)),
+          job(nsp, selection),
+          serial(message.serial) {}
     const arrived_event content;
     const selection_job job;
     const std::uint64_t serial;
   };
 
   event_group(std::shared_ptr<cluster::adapter> adapter, const cluster::receipt& first)
-      : held(std::move(adapter), {first.from, first.place, 0, 0}) {}
+      : guard(std::move(adapter), {first.from, first.place, 0, 0}) {}
 
-  [[nodiscard]] bool takes(const event& next, cluster::lane_set its_lanes) const {
-    return cost_bytes < bytes_max && its_lanes == lanes &&
+  [[nodiscard]] bool accepts(const event& next, cluster::lane_set next_lanes) const {
+    return cost_bytes < bytes_max && next_lanes == lanes &&
            next.job.flags.is_volatile == events.front()->job.flags.is_volatile;
   }
 
-  void deliver(const event& one, lane_index here) const {
-    const selection_job& job = one.job;
-    if (one.content.open(job) == nullptr) return;
-    if (recovering == nullptr && job.trace == nullptr && !job.has_sockets(here))
-      return tell_actors(job, here, {});
-    lane_event now(recovering, job.nsp, here, one.content.frames(job.nsp), stamp, held.of.from,
-                   one.serial);
-    fan_out(job, here, now);
+  void deliver(const event& entry, lane_index current_lane) const {
+    const selection_job& job = entry.job;
+    if (entry.content.open(job) == nullptr) return;
+    if (recovering == nullptr && job.trace == nullptr && !job.has_sockets(current_lane))
+      return notify_actors(job, current_lane, {});
+    lane_event outgoing(recovering, job.nsp, current_lane, entry.content.frames(job.nsp), stamp,
+                        guard.receipt.from, entry.serial);
+    fan_out(job, current_lane, outgoing);
   }
 
-  void deliver(lane& here) const {
-    for (const auto& one : events) {
+  void deliver(lane& current_lane) const {
+    for (const auto& entry : events) {
       try {
-        deliver(*one, here.index());
+        deliver(*entry, current_lane.index());
       } catch (...) {  // A parser of the application may throw.
-        here.report_exception();
+        current_lane.report_exception();
       }
     }
-    here.count_deliveries(events.size() - 1);
-    held.adapter->handled(held.of, cluster::set_of(here.index()));
+    current_lane.count_deliveries(events.size() - 1);
+    guard.adapter->handled(guard.receipt, cluster::set_of(current_lane.index()));
   }
 
-  receipt_guard held;
+  receipt_guard guard;
   boost::container::static_vector<std::unique_ptr<const event>, events_max> events;
   std::size_t cost_bytes = 0;
   cluster::lane_set lanes = 0;
@@ -230,40 +242,41 @@ void node_messages::receive_events(std::span<cluster::arrived_message> events) {
   while (!events.empty()) {
     const std::span part = events.first(std::min(events.size(), event_group::events_max));
     events = events.subspan(part.size());
-    std::unique_lock<std::mutex> in_order;
-    for (auto& one : part) {
-      if (server_.recovering != nullptr) server_.recovering->hear(one.from, one.content, in_order);
+    std::unique_lock<std::mutex> order_lock;
+    for (auto& arrival : part) {
+      if (server_.recovering != nullptr)
+        server_.recovering->hear(arrival.from, arrival.content, order_lock);
     }
     // As for every other message, the namespace is locked after the lock of `hear`.
-    if (const nsp_use in(nsp); in) {
-      pass_on(*nsp.core, part);
+    if (const nsp_use pinned_nsp(nsp); pinned_nsp) {
+      post_events(*nsp.core, part);
     } else {
-      for (const auto& one : part) adapter_->handled(cluster::receipt_of(one));
+      for (const auto& arrival : part) adapter_->handled(cluster::receipt_of(arrival));
     }
   }
 }
 
-void node_messages::pass_on(nsp_core& nsp, std::span<cluster::arrived_message> events) {
+void node_messages::post_events(nsp_core& nsp, std::span<cluster::arrived_message> events) {
   stamped(server_.recovering, [&](std::uint64_t stamp) {
     std::shared_ptr<event_group> group;
-    for (auto& one : events) {
-      auto& m = std::get<cluster::broadcast>(one.content);
-      auto to = on_this_node(std::move(m.to));
-      to.flags.is_volatile = m.image.is_volatile;
-      const std::size_t cost = delivery_cost + m.image.size_bytes();
-      auto next = std::make_unique<const event_group::event>(m, nsp, to);
+    for (auto& arrival : events) {
+      auto& message = std::get<cluster::broadcast>(arrival.content);
+      auto selection = on_this_node(std::move(message.to));
+      selection.flags.is_volatile = message.image.is_volatile;
+      const std::size_t cost = delivery_cost + message.image.size_bytes();
+      auto next = std::make_unique<const event_group::event>(message, nsp, selection);
       const cluster::lane_set lanes = next->job.lanes();
-      if (group == nullptr || !group->takes(*next, lanes)) {
+      if (group == nullptr || !group->accepts(*next, lanes)) {
         if (group != nullptr) post(group);
-        group = std::make_shared<event_group>(adapter_, cluster::receipt_of(one));
+        group = std::make_shared<event_group>(adapter_, cluster::receipt_of(arrival));
         group->lanes = lanes;
-        group->recovering = to.flags.is_volatile ? nullptr : server_.recovering;
+        group->recovering = selection.flags.is_volatile ? nullptr : server_.recovering;
         group->stamp = stamp;
       }
       group->events.push_back(std::move(next));
       group->cost_bytes += cost;
-      group->held.of.size_bytes += one.size_bytes;
-      ++group->held.of.count;
+      group->guard.receipt.size_bytes += arrival.size_bytes;
+      ++group->guard.receipt.count;
     }
     post(group);
   });
@@ -272,110 +285,123 @@ void node_messages::pass_on(nsp_core& nsp, std::span<cluster::arrived_message> e
 // The link's window limits what waits for the lanes, so their queues accept all of it.
 void node_messages::post(const std::shared_ptr<event_group>& group) {
   const selection_job& first = group->events.front()->job;
-  const auto allowed = assign(group->held.of, group->lanes,
-                              first.flags.is_volatile ? priority::optional : priority::data);
+  const auto allowed_lanes =
+      assign_lanes(group->guard.receipt, group->lanes,
+                   first.flags.is_volatile ? priority::optional : priority::data);
   (void)on_lanes(
-      job_ptr(group, &first), allowed, group->cost_bytes, post_kind::control,
-      [group, &lanes = server_.lanes()](lane_index here) { group->deliver(lanes.at(here)); },
-      [&](lane_index here) {
-        if (group->recovering != nullptr) group->recovering->missed(here);
+      job_ptr(group, &first), allowed_lanes, group->cost_bytes, post_kind::control,
+      [group, &lanes = server_.lanes()](lane_index current_lane) {
+        group->deliver(lanes.at(current_lane));
+      },
+      [&](lane_index current_lane) {
+        if (group->recovering != nullptr) group->recovering->missed(current_lane);
       });
 }
 
-void node_messages::execute(const request& r, cluster::barrier& m) {
-  if (server_.recovering != nullptr) server_.recovering->receive(r.of.from, m);
+void node_messages::execute(const request& incoming, cluster::barrier& message) {
+  if (server_.recovering != nullptr) server_.recovering->receive(incoming.receipt.from, message);
 }
 
-void node_messages::execute(const request& r, cluster::cursor_answer& m) {
-  if (server_.recovering != nullptr) server_.recovering->receive(r.of.from, m);
+void node_messages::execute(const request& incoming, cluster::cursor_answer& message) {
+  if (server_.recovering != nullptr) server_.recovering->receive(incoming.receipt.from, message);
 }
 
-void node_messages::execute(const request& r, cluster::broadcast_ack& m) {
-  const nsp_use in(r.nsp);
+void node_messages::execute(const request& incoming, cluster::broadcast_ack& message) {
+  const nsp_use pinned_nsp(incoming.nsp);
   std::uint64_t lanes = 0;
   job_ptr job;
-  if (in) {
-    auto to = on_this_node(std::move(m.to), r.held);
-    to.flags.timeout = m.timeout;
-    job = std::make_shared<const selection_job>(*r.nsp.core, to);
+  if (pinned_nsp) {
+    auto selection = on_this_node(std::move(message.to), incoming.guard);
+    selection.flags.timeout = message.timeout;
+    job = std::make_shared<const selection_job>(*incoming.nsp.core, selection);
     lanes = job->lanes();
   }
-  if (lanes == 0) return adapter_->send_to(r.of.from, cluster::ack_expect{m.request, 0});
-  const auto allowed = assign(r.of, lanes, priority::data);
-  const auto unasked = static_cast<std::uint32_t>(std::popcount(lanes & ~allowed));
-  if (allowed == 0) return adapter_->send_to(r.of.from, cluster::ack_expect{m.request, unasked});
-  const auto id = server_.ack_id_in ? server_.ack_id_in(m.image) : next_ack_id(r.nsp);
-  const auto cost = delivery_cost + m.image.size_bytes();
+  if (lanes == 0)
+    return adapter_->send_to(incoming.receipt.from, cluster::ack_expect{message.request, 0});
+  const auto allowed_lanes = assign_lanes(incoming.receipt, lanes, priority::data);
+  const auto unasked_count = static_cast<std::uint32_t>(std::popcount(lanes & ~allowed_lanes));
+  if (allowed_lanes == 0)
+    return adapter_->send_to(incoming.receipt.from,
+                             cluster::ack_expect{message.request, unasked_count});
+  const auto id = server_.ack_id_in ? server_.ack_id_in(message.image) : next_ack_id(incoming.nsp);
+  const auto cost = delivery_cost + message.image.size_bytes();
   const auto event =
-      std::make_shared<const arrived_event>(std::move(m.image), std::move(m.from), id);
-  const std::shared_ptr<ack_sink> sink = std::make_shared<ack_forwarder>(
-      std::popcount(allowed), unasked, adapter_, r.of.from, m.request);
+      std::make_shared<const arrived_event>(std::move(message.image), std::move(message.from), id);
+  const std::shared_ptr<ack_sink> sink =
+      std::make_shared<ack_forwarder>(std::popcount(allowed_lanes), unasked_count, adapter_,
+                                      incoming.receipt.from, message.request);
   (void)on_lanes(
-      job, allowed, cost, post_kind::control,
-      [job, event, sink, id, adapter = adapter_, of = r.of](lane_index here) {
+      job, allowed_lanes, cost, post_kind::control,
+      [job, event, sink, id, adapter = adapter_,
+       receipt = incoming.receipt](lane_index current_lane) {
         if (event->open(*job) == nullptr) {
           sink->lane_done();
         } else {
-          fan_out_with_ack(*job, here, {event->frames(job->nsp), id}, sink);
+          fan_out_with_ack(*job, current_lane, {event->frames(job->nsp), id}, sink);
         }
-        adapter->handled(of, cluster::set_of(here));
+        adapter->handled(receipt, cluster::set_of(current_lane));
       },
       [&](lane_index) { sink->lane_done(); });
 }
 
 // -- sockets --------------------------------------------------------------------------------------
 
-void node_messages::execute(const request& r, cluster::sockets_join& m) {
-  (void)sockets_join(r.nsp, on_this_node(std::move(m.which), r.held), std::move(m.rooms),
-                     {r.of.from, m.issued_at});
+void node_messages::execute(const request& incoming, cluster::sockets_join& message) {
+  (void)sockets_join(incoming.nsp, on_this_node(std::move(message.which), incoming.guard),
+                     std::move(message.rooms), {incoming.receipt.from, message.issued_at});
 }
 
-void node_messages::execute(const request& r, cluster::sockets_leave& m) {
-  (void)sockets_leave(r.nsp, on_this_node(std::move(m.which), r.held), std::move(m.rooms),
-                      {r.of.from, m.issued_at});
+void node_messages::execute(const request& incoming, cluster::sockets_leave& message) {
+  (void)sockets_leave(incoming.nsp, on_this_node(std::move(message.which), incoming.guard),
+                      std::move(message.rooms), {incoming.receipt.from, message.issued_at});
 }
 
-void node_messages::execute(const request& r, cluster::sockets_disconnect& m) {
-  (void)disconnect_sockets(r.nsp, on_this_node(std::move(m.which), r.held), m.close,
-                           {r.of.from, m.issued_at});
+void node_messages::execute(const request& incoming, cluster::sockets_disconnect& message) {
+  (void)disconnect_sockets(incoming.nsp, on_this_node(std::move(message.which), incoming.guard),
+                           message.close, {incoming.receipt.from, message.issued_at});
 }
 
-void node_messages::execute(const request& r, cluster::sockets_close& m) {
-  (void)close_connections(r.nsp, on_this_node(std::move(m.which), r.held),
-                          {r.of.from, m.issued_at});
+void node_messages::execute(const request& incoming, cluster::sockets_close& message) {
+  (void)close_connections(incoming.nsp, on_this_node(std::move(message.which), incoming.guard),
+                          {incoming.receipt.from, message.issued_at});
 }
 
-void node_messages::execute(const request& r, cluster::fetch_sockets& m) {
-  const fetch_options how{m.limit, m.with_handshakes};
+void node_messages::execute(const request& incoming, cluster::fetch_sockets& message) {
+  const fetch_options options{message.limit, message.with_handshakes};
   fetch_sockets(
-      r.nsp, on_this_node(std::move(m.which), r.held),
-      [adapter = adapter_, to = r.of.from, request = m.request, how](const fetched_sockets& found) {
-        send_found(*adapter, to, request, found, how.with_handshakes);
+      incoming.nsp, on_this_node(std::move(message.which), incoming.guard),
+      [adapter = adapter_, requester = incoming.receipt.from, request = message.request,
+       options](const fetched_sockets& fetched) {
+        send_found(*adapter, requester, request, fetched, options.with_handshakes);
       },
-      how);
+      options);
 }
 
-void node_messages::execute(const request& r, cluster::count_sockets& m) {
-  if (m.only_confirms()) {
-    return confirm_commands(
-        r.nsp, on_this_node(std::move(m.which), r.held),
-        m.purpose == cluster::count_purpose::published,
-        [adapter = adapter_, to = r.of.from, request = m.request](applied_commands found) {
-          adapter->send_to(to, cluster::socket_count{request, 0, std::move(found.missing)});
-        });
+void node_messages::execute(const request& incoming, cluster::count_sockets& message) {
+  if (message.only_confirms()) {
+    return confirm_commands(incoming.nsp, on_this_node(std::move(message.which), incoming.guard),
+                            message.purpose == cluster::count_purpose::published,
+                            [adapter = adapter_, requester = incoming.receipt.from,
+                             request = message.request](applied_commands applied) {
+                              adapter->send_to(
+                                  requester,
+                                  cluster::socket_count{request, 0, std::move(applied.missing)});
+                            });
   }
-  const bool with_connecting = m.purpose == cluster::count_purpose::with_connecting;
-  count_selected(
-      r.nsp, on_this_node(std::move(m.which), r.held), with_connecting,
-      [adapter = adapter_, to = r.of.from, request = m.request](const counted_sockets& found) {
-        adapter->send_to(to, cluster::socket_count{request, found.sockets});
-      });
+  const bool with_connecting = message.purpose == cluster::count_purpose::with_connecting;
+  count_selected(incoming.nsp, on_this_node(std::move(message.which), incoming.guard),
+                 with_connecting,
+                 [adapter = adapter_, requester = incoming.receipt.from,
+                  request = message.request](const counted_sockets& counted) {
+                   adapter->send_to(requester, cluster::socket_count{request, counted.sockets});
+                 });
 }
 
-void node_messages::execute(const request& r, cluster::fetch_rooms& m) {
-  fetch_rooms(r.nsp, on_this_node({}, r.held),
-              [adapter = adapter_, to = r.of.from, request = m.request](found_rooms found) {
-                send_found(*adapter, to, request, std::move(found.rooms));
+void node_messages::execute(const request& incoming, cluster::fetch_rooms& message) {
+  fetch_rooms(incoming.nsp, on_this_node({}, incoming.guard),
+              [adapter = adapter_, requester = incoming.receipt.from,
+               request = message.request](found_rooms fetched) {
+                send_found(*adapter, requester, request, std::move(fetched.rooms));
               });
 }
 
@@ -386,53 +412,56 @@ std::size_t node_messages::room_size(std::string_view nsp, std::string_view room
 
 // -- the program ----------------------------------------------------------------------------------
 
-void node_messages::execute(const request& r, cluster::server_emit& m) {
-  if (m.image.nsp == server_core::report_nsp) {
-    const auto event = socketio::event_in(m.image);
-    if (event && server_.on_report) server_.on_report(adapter_->name_of(r.of.from), event->args);
+void node_messages::execute(const request& incoming, cluster::server_emit& message) {
+  if (message.image.nsp == server_core::report_nsp) {
+    const auto event = socketio::event_in(message.image);
+    if (event && server_.on_report)
+      server_.on_report(adapter_->name_of(incoming.receipt.from), event->args);
     return;
   }
-  call_handlers(r, std::move(m.image), std::nullopt);
+  call_handlers(incoming, std::move(message.image), std::nullopt);
 }
 
-void node_messages::execute(const request& r, cluster::server_emit_ack& m) {
-  if (m.image.nsp == server_core::report_nsp) {
-    const auto event = socketio::event_in(m.image);
+void node_messages::execute(const request& incoming, cluster::server_emit_ack& message) {
+  if (message.image.nsp == server_core::report_nsp) {
+    const auto event = socketio::event_in(message.image);
     const args answer = event && server_.on_request ? server_.on_request(event->args) : args();
-    return adapter_->send_to(r.of.from, cluster::server_answer{m.request, as_array(answer), {}});
+    return adapter_->send_to(incoming.receipt.from,
+                             cluster::server_answer{message.request, as_array(answer), {}});
   }
-  call_handlers(r, std::move(m.image), m.request);
+  call_handlers(incoming, std::move(message.image), message.request);
 }
 
 /// Handlers run on the first lane, in the order of the events.
-void node_messages::call_handlers(const request& r, cluster::event_image image,
-                                  std::optional<cluster::request_id> asked) {
-  const auto answered = std::make_shared<std::atomic<bool>>(!asked);
-  const auto answer = [adapter = adapter_, to = r.of.from, asked,
-                       answered](const result<args>& values) {
-    if (answered->exchange(true)) return;
+void node_messages::call_handlers(const request& incoming, cluster::event_image image,
+                                  std::optional<cluster::request_id> request_id) {
+  const auto is_answered = std::make_shared<std::atomic<bool>>(!request_id);
+  const auto answer = [adapter = adapter_, requester = incoming.receipt.from, request_id,
+                       is_answered](const result<args>& values) {
+    if (is_answered->exchange(true)) return;
     if (!values)
-      return adapter->send_to(to, cluster::request_refusal{*asked, values.error().message()});
-    adapter->send_to(to,
-                     cluster::server_answer{*asked, as_array(*values), attachments_of(*values)});
+      return adapter->send_to(requester,
+                              cluster::request_refusal{*request_id, values.error().message()});
+    adapter->send_to(
+        requester, cluster::server_answer{*request_id, as_array(*values), attachments_of(*values)});
   };
   lane& home = server_.lanes().at(std::size_t{0});
-  if (assign(r.of, cluster::set_of(home.index()), priority::data, false) == 0) {
+  if (assign_lanes(incoming.receipt, cluster::set_of(home.index()), priority::data, false) == 0) {
     return answer(errc::lane_full);
   }
   const auto cost = delivery_cost + image.size_bytes();
   const auto posted = home.post(
-      [&home, nsp = r.nsp, held = r.held, image = std::move(image), answer] {
+      [&home, nsp = incoming.nsp, guard = incoming.guard, image = std::move(image), answer] {
         const callback_scope scope(home);
         const auto event = socketio::event_in(image);
-        const nsp_use in(nsp);
-        if (!event || !in) return answer(errc::not_supported);
+        const nsp_use pinned_nsp(nsp);
+        if (!event || !pinned_nsp) return answer(errc::not_supported);
         const auto handlers = nsp.core->shard(home.index()).handlers;
-        const auto found = handlers->server_events.find(event->name());
-        if (found == handlers->server_events.end()) return answer(errc::not_supported);
+        const auto event_entry = handlers->server_events.find(event->name());
+        if (event_entry == handlers->server_events.end()) return answer(errc::not_supported);
         const args values = event->args.keep();
         const turn_scope turn(nsp.core->turns());
-        for (const auto& handler : found->second) {
+        for (const auto& handler : event_entry->second) {
           if (!call_user(*nsp.core, "server event", [&] { handler(values, answer); })) {
             answer(errc::request_failed);
           }

@@ -27,9 +27,9 @@ class node_messages final : public cluster::adapter::receiver {
   void close() { adapter_->set_receiver(nullptr); }
 
  private:
-  void receive(const cluster::receipt& of, cluster::message&& what) override;
+  void receive(const cluster::receipt& receipt, cluster::message&& message) override;
   void receive_events(std::span<cluster::arrived_message> events) override;
-  void missed(const gap& what) override;
+  void missed(const gap& loss) override;
   [[nodiscard]] std::size_t room_size(std::string_view nsp, std::string_view room) override;
 
   // What a message holds until all lanes are done with it.
@@ -37,31 +37,33 @@ class node_messages final : public cluster::adapter::receiver {
   using held_ptr = std::shared_ptr<const receipt_guard>;
   struct request {
     nsp_ref nsp;
-    const cluster::receipt& of;
-    held_ptr held;
+    const cluster::receipt& receipt;
+    held_ptr guard;
   };
   struct event_group;
-  void pass_on(nsp_core& nsp, std::span<cluster::arrived_message> events);
+  void post_events(nsp_core& nsp, std::span<cluster::arrived_message> events);
   void post(const std::shared_ptr<event_group>& group);
-  void execute(const request& r, cluster::barrier& m);
-  void execute(const request& r, cluster::cursor_answer& m);
-  void execute(const request& r, cluster::broadcast_ack& m);
-  void execute(const request& r, cluster::sockets_join& m);
-  void execute(const request& r, cluster::sockets_leave& m);
-  void execute(const request& r, cluster::sockets_disconnect& m);
-  void execute(const request& r, cluster::sockets_close& m);
-  void execute(const request& r, cluster::fetch_sockets& m);
-  void execute(const request& r, cluster::count_sockets& m);
-  void execute(const request& r, cluster::fetch_rooms& m);
-  void execute(const request& r, cluster::server_emit& m);
-  void execute(const request& r, cluster::server_emit_ack& m);
-  void call_handlers(const request& r, cluster::event_image image,
-                     std::optional<cluster::request_id> asked);
+  void execute(const request& incoming, cluster::barrier& message);
+  void execute(const request& incoming, cluster::cursor_answer& message);
+  void execute(const request& incoming, cluster::broadcast_ack& message);
+  void execute(const request& incoming, cluster::sockets_join& message);
+  void execute(const request& incoming, cluster::sockets_leave& message);
+  void execute(const request& incoming, cluster::sockets_disconnect& message);
+  void execute(const request& incoming, cluster::sockets_close& message);
+  void execute(const request& incoming, cluster::fetch_sockets& message);
+  void execute(const request& incoming, cluster::count_sockets& message);
+  void execute(const request& incoming, cluster::fetch_rooms& message);
+  void execute(const request& incoming, cluster::server_emit& message);
+  void execute(const request& incoming, cluster::server_emit_ack& message);
+  void call_handlers(const request& incoming, cluster::event_image image,
+                     std::optional<cluster::request_id> request_id);
 
-  /// Of `wanted`, the lanes that may get the message. For the others it is a gap.
-  [[nodiscard]] cluster::lane_set assign(const cluster::receipt& of, cluster::lane_set wanted,
-                                         cluster::priority how, bool is_for_clients = true);
-  void report(const gap& what, cluster::lane_set lanes);
+  /// Of `wanted_lanes`, the lanes that may get the message. For the others it is a gap.
+  [[nodiscard]] cluster::lane_set assign_lanes(const cluster::receipt& receipt,
+                                               cluster::lane_set wanted_lanes,
+                                               cluster::priority urgency,
+                                               bool is_for_clients = true);
+  void report_gap(const gap& loss, cluster::lane_set lanes);
 
   server_core& server_;
   const std::shared_ptr<cluster::adapter> adapter_;

@@ -10,23 +10,23 @@ acceptor::acceptor(server_core& server)
       parts_(std::make_unique<lane_part[]>(server.lanes().size())) {}
 
 std::unique_ptr<gossamer::client> acceptor::on_session(engine_session& session) {
-  auto made = std::make_unique<client_core>(*this, session);
-  if (session.revision() == 3) made->connect_main();
-  return made;
+  auto core = std::make_unique<client_core>(*this, session);
+  if (session.revision() == 3) core->connect_main();
+  return core;
 }
 
-void acceptor::hold_unfinished(lane_index here, client_core& who, account_id account,
+void acceptor::hold_unfinished(lane_index current_lane, client_core& holder, account_id account,
                                std::size_t bytes) {
-  auto& all = parts_[static_cast<std::size_t>(here)].unfinished;
-  auto& counts = server_.counts(here);
-  const auto before = all.bytes();
-  all.set(&who, account, bytes);
-  for (auto* oldest : all.over(bytes_max_)) {
-    all.forget(oldest);
+  auto& packets = parts_[static_cast<std::size_t>(current_lane)].unfinished;
+  auto& counts = server_.counts(current_lane);
+  const auto bytes_before = packets.bytes();
+  packets.set(&holder, account, bytes);
+  for (auto* oldest : packets.over(bytes_max_)) {
+    packets.forget(oldest);
     counts.unfinished_closed.add();
-    oldest->give_way();
+    oldest->evict();
   }
-  counts.unfinished_bytes.add(all.bytes() - before);  // modulo 2^64
+  counts.unfinished_bytes.add(packets.bytes() - bytes_before);  // modulo 2^64
 }
 
 }  // namespace gossamer::detail

@@ -20,10 +20,10 @@ class acceptor final : public session_acceptor {
   [[nodiscard]] std::unique_ptr<gossamer::client> on_session(engine_session& session) override;
 
   [[nodiscard]] server_core& server() const { return server_; }
-  /// Records how many bytes of an incomplete packet `who` holds. While this lane's clients together
-  /// hold too many, closes those that `unfinished_packets` names.
-  /// Runs on: `here`.
-  void hold_unfinished(lane_index here, client_core& who, account_id account, std::size_t bytes);
+  /// Records how many bytes of an incomplete packet `holder` holds. While this lane's clients
+  /// together hold too many, closes those that `unfinished_packets` names. Runs on: `current_lane`.
+  void hold_unfinished(lane_index current_lane, client_core& holder, account_id account,
+                       std::size_t bytes);
 
  private:
   struct alignas(64) lane_part {

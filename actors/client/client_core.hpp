@@ -32,7 +32,7 @@ namespace gossamer::detail {
 
 class client_core final : public gossamer::client, public socket_owner, public heartbeat_listener {
  public:
-  client_core(acceptor& from, engine_session& session);
+  client_core(acceptor& owner, engine_session& session);
   ~client_core() override;
   /// Joins `/` for a client of Engine.IO revision 3, which does not ask for it.
   void connect_main();
@@ -48,7 +48,7 @@ class client_core final : public gossamer::client, public socket_owner, public h
   void disconnect(socket_core& socket, bool close) override;
   void replace() override;
   /// Closes the connection, because other clients need the memory of its unfinished packet.
-  void give_way();
+  void evict();
 
  private:
   struct pending_join;  // a namespace that is being joined
@@ -58,7 +58,7 @@ class client_core final : public gossamer::client, public socket_owner, public h
   struct entry {
     socket_core* socket = nullptr;  // null until the namespace is found
     std::unique_ptr<pending_join> pending;
-    [[nodiscard]] bool used() const { return socket != nullptr || pending != nullptr; }
+    [[nodiscard]] bool is_used() const { return socket != nullptr || pending != nullptr; }
   };
 
   [[nodiscard]] server_core& server() const { return acceptor_.server(); }
@@ -67,43 +67,43 @@ class client_core final : public gossamer::client, public socket_owner, public h
   template <class Decode, class Message>
   [[nodiscard]] result<std::optional<socketio::packet>> decode_with(Decode decode,
                                                                     const Message& message);
-  void take(result<std::optional<socketio::packet>> packet);
-  void hold_unfinished(std::size_t before);
-  [[nodiscard]] socketio::decoder_options decoding() const;
+  void on_decoded(result<std::optional<socketio::packet>> packet);
+  void hold_unfinished(std::size_t bytes_before);
+  [[nodiscard]] socketio::decoder_options decoder_limits() const;
   void handle(socketio::packet& packet);
-  void tell_recovery(void (recovery::*what)(const socket_core&));
-  void fail(const error_code& why);
+  void notify_recovery(void (recovery::*notify)(const socket_core&));
+  void fail(const error_code& error);
   void send(const socketio::frame_set& frames);
 
   // -- joining
   void handle_connect(std::string_view name, args auth);
   /// Ends a join without an answer.
-  [[nodiscard]] std::unique_ptr<pending_join> take_back(entry& joining, disconnect_reason why);
+  [[nodiscard]] std::unique_ptr<pending_join> cancel_join(entry& joining, disconnect_reason reason);
   /// Takes the next step of a join.
-  void proceed(entry& one);
-  void ask_parent(entry& one);
-  void make_child(entry& one);
-  void claim_session(entry& one);
-  void ask_middleware(entry& one);
-  void middleware_said(entry& one, const admission& decision);
-  void begin_socket(entry& one);
-  void join_anew(entry& one, const std::string& nsp);
-  void admit(entry& one);
+  void proceed(entry& joining);
+  void ask_parent(entry& joining);
+  void make_child(entry& joining);
+  void claim_session(entry& joining);
+  void ask_middleware(entry& joining);
+  void on_middleware_decision(entry& joining, const admission& decision);
+  void begin_socket(entry& joining);
+  void join_anew(entry& joining, const std::string& nsp);
+  void admit(entry& joining);
   /// True if the socket continues its earlier session. The events it missed have then been sent.
   [[nodiscard]] bool resume(socket_core& socket, const pending_join& join);
-  void turn_away(entry& one);
+  void refuse_join(entry& joining);
   void send_connect(const socket_core& socket);
-  void send_refusal(std::string_view nsp, const refusal& why);
+  void send_refusal(std::string_view nsp, const refusal& rejection);
   /// Gives a new number to the request that a join is about to make.
-  [[nodiscard]] static std::uint64_t ask(pending_join& join);
+  [[nodiscard]] static std::uint64_t begin_request(pending_join& join);
   /// The join that waits for the answer to this request; null if the answer is late.
-  [[nodiscard]] entry* asked(std::uint64_t request_number);
+  [[nodiscard]] entry* find_waiting(std::uint64_t request_number);
 
   // -- the namespaces of this client
-  [[nodiscard]] std::string_view name_of(const entry& one) const;
+  [[nodiscard]] std::string_view name_of(const entry& nsp_entry) const;
   [[nodiscard]] entry* find(std::string_view nsp);
   void add(entry joining);
-  void erase(entry& which);
+  void erase(entry& removed);
   [[nodiscard]] std::size_t entry_count() const;
   [[nodiscard]] entry& last();
   void forget(const socket_core& socket);
@@ -112,14 +112,14 @@ class client_core final : public gossamer::client, public socket_owner, public h
   [[nodiscard]] bool is_late(std::string_view nsp) const;
   /// Later answers find the client through this; the inner pointer is null once the client is gone.
   [[nodiscard]] std::shared_ptr<client_core*> self();
-  [[nodiscard]] cold_state& more();
+  [[nodiscard]] cold_state& cold();
 
   acceptor& acceptor_;
   engine_session& session_;
   socketio::decoder decoder_;
   // Nearly all clients are in one namespace. The others, and what few clients need, are in `more_`.
   entry first_;
-  std::unique_ptr<cold_state> more_;
+  std::unique_ptr<cold_state> cold_;
   std::unique_ptr<join_guard> guard_;  // until the first namespace is joined
 };
 

@@ -17,8 +17,8 @@
 namespace gossamer::detail {
 
 struct client_core::pending_join final : timer {
-  pending_join(client_core& session, std::string_view name, args its_auth)
-      : owner(session), nsp(name), auth(std::move(its_auth)) {}
+  pending_join(client_core& core, std::string_view name, args connect_auth)
+      : owner(core), nsp(name), auth(std::move(connect_auth)) {}
   void on_timer(time_point) override;  // destroys this
 
   client_core& owner;
@@ -26,17 +26,17 @@ struct client_core::pending_join final : timer {
   args auth;
   std::optional<join_procedure> state;
   std::vector<nsp_core*> parents;
-  nsp_core* found = nullptr;
+  nsp_core* entered_nsp = nullptr;
   std::optional<return_ticket> ticket;  // names the session to continue
   recovery_offset offset = no_offset;   // as presented, even without a session
   std::uint64_t request_number = 0;     // number of the open request
   std::size_t restarts = 0;             // attempts before this one that were given up
-  refusal why;                          // the refusal of a middleware
+  refusal rejection;                    // the refusal of a middleware
 };
 
 // Closes a client that has joined no namespace in time.
 struct client_core::join_guard final : timer {
-  explicit join_guard(client_core& session) : owner(session) {}
+  explicit join_guard(client_core& core) : owner(core) {}
   void on_timer(time_point) override {
     if (has_listened(owner.session_.home(), *this))
       owner.session_.close(disconnect_reason::forced_close);
@@ -50,14 +50,14 @@ struct client_core::left_namespace {
   std::string name;
   time_point until;
 };
-inline constexpr milliseconds left_for{30'000};
-inline constexpr std::size_t left_max = 16;  // the oldest is dropped first
+inline constexpr milliseconds late_packet_time{30'000};
+inline constexpr std::size_t left_namespaces_max = 16;  // the oldest is dropped first
 
 struct client_core::cold_state {
   std::vector<entry> entries;
   std::shared_ptr<client_core*> self;
   parser_memory_ptr unfinished;
-  bool checks_budget = false;  // a check is on its way
+  bool is_budget_check_posted = false;  // a check is on its way
   std::vector<left_namespace> left;
 };
 

@@ -30,59 +30,59 @@ enum class join_step : std::uint8_t {
 
 class join_procedure {
  public:
-  /// `parents` is the number of parent namespaces to ask if the namespace does not exist.
-  join_procedure(bool exists, std::size_t parents, bool has_ticket)
-      : parents_(static_cast<std::uint32_t>(parents)), has_ticket_(has_ticket) {
+  /// `parent_count` is the number of parent namespaces to ask if the namespace does not exist.
+  join_procedure(bool exists, std::size_t parent_count, bool has_ticket)
+      : parent_count_(static_cast<std::uint32_t>(parent_count)), has_ticket_(has_ticket) {
     if (exists) {
-      found();
+      on_namespace_found();
     } else {
       ask_parent(0);
     }
   }
 
   [[nodiscard]] join_step next() const { return next_; }
-  [[nodiscard]] std::size_t at() const { return at_; }
+  [[nodiscard]] std::size_t index() const { return index_; }
   [[nodiscard]] bool is_refused() const { return next_ >= join_step::refuse_unknown; }
 
-  void parent_said(bool yes) {
-    if (yes) {
+  void parent_said(bool is_match) {
+    if (is_match) {
       next_ = join_step::make_child;
     } else {
-      ask_parent(at_ + 1);
+      ask_parent(index_ + 1);
     }
   }
-  void child_made(bool yes) {
-    if (yes) return found();
+  void child_made(bool is_made) {
+    if (is_made) return on_namespace_found();
     next_ = join_step::refuse_too_many;
   }
-  /// `yes` if the session is there and nothing is missing; otherwise the client begins anew.
-  void session_claimed(bool yes, bool skips_middleware) {
+  /// `is_claimed` if the session is there and nothing is missing; otherwise the client begins anew.
+  void session_claimed(bool is_claimed, bool skips_middleware) {
     ask_middleware(0);
-    if (yes && skips_middleware) next_ = join_step::admit;
+    if (is_claimed && skips_middleware) next_ = join_step::admit;
   }
-  void middleware_said(bool yes) {
-    if (yes) return ask_middleware(at_ + 1);
+  void middleware_said(bool is_accepted) {
+    if (is_accepted) return ask_middleware(index_ + 1);
     next_ = join_step::refuse_as_told;
   }
   void no_more_middleware() { next_ = join_step::admit; }
   void time_is_up() { next_ = join_step::refuse_timed_out; }
 
  private:
-  void ask_parent(std::uint32_t which) {
-    at_ = which;
-    next_ = which < parents_ ? join_step::ask_parent : join_step::refuse_unknown;
+  void ask_parent(std::uint32_t position) {
+    index_ = position;
+    next_ = position < parent_count_ ? join_step::ask_parent : join_step::refuse_unknown;
   }
-  void found() {
+  void on_namespace_found() {
     ask_middleware(0);
     if (has_ticket_) next_ = join_step::claim_session;
   }
-  void ask_middleware(std::uint32_t which) {
-    at_ = which;
+  void ask_middleware(std::uint32_t position) {
+    index_ = position;
     next_ = join_step::ask_middleware;
   }
 
-  std::uint32_t parents_;
-  std::uint32_t at_ = 0;
+  std::uint32_t parent_count_;
+  std::uint32_t index_ = 0;
   bool has_ticket_;
   join_step next_ = join_step::refuse_unknown;
 };

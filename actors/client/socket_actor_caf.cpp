@@ -16,13 +16,13 @@ namespace {
 
 std::size_t size_of(const emit_event& event) {
   std::size_t sum = event.name.size() + event.arguments.view().items().size();
-  for (const auto& each : event.arguments.view().attachments()) sum += each.size();
+  for (const auto& attachment : event.arguments.view().attachments()) sum += attachment.size();
   return sum;
 }
 
 std::size_t size_of(const std::vector<std::string>& names) {
   std::size_t sum = 0;
-  for (const auto& each : names) sum += sizeof(each) + each.size();
+  for (const auto& name : names) sum += sizeof(name) + name.size();
   return sum;
 }
 
@@ -56,15 +56,15 @@ class socket_actor final : public lean_actor, public socket_core {
   void on_message(caf::mailbox_element& message) override {
     const callback_scope scope(lean_actor::home());
     if (message.mid.is_response()) return take_answer(*this, message);
-    const auto who = ref();
-    caf::message_handler known{
-        [&](emit_event& event) { (void)socket(who).emit(event.name, event.arguments); },
-        [&](join_rooms& rooms) { (void)join(who, rooms.names); },
-        [&](leave_rooms& rooms) { (void)leave(who, rooms.names); },
-        [&](disconnect_socket& how) { (void)disconnect(who, how.close); },
+    const auto socket_handle = ref();
+    caf::message_handler handlers{
+        [&](emit_event& event) { (void)socket(socket_handle).emit(event.name, event.arguments); },
+        [&](join_rooms& rooms) { (void)join(socket_handle, rooms.names); },
+        [&](leave_rooms& rooms) { (void)leave(socket_handle, rooms.names); },
+        [&](disconnect_socket& order) { (void)disconnect(socket_handle, order.close); },
     };
     auto content = message.move_content_to_message();
-    if (!known(content)) drop_unknown(message);
+    if (!handlers(content)) drop_unknown(message);
   }
 
   void on_exit_message(caf::error reason) override {
@@ -86,11 +86,11 @@ socket_core& make_socket_actor(nsp_core& nsp, socket_owner& owner, engine_sessio
 
 }  // namespace detail
 
-caf::actor actor_of(const socket& who) {
-  const auto& ref = who.ref();
-  const detail::nsp_use in(ref);
-  if (!in) return {};
-  auto* core = detail::on_lane(ref);
+caf::actor actor_of(const socket& target) {
+  const auto& socket_handle = target.ref();
+  const detail::nsp_use pinned_nsp(socket_handle);
+  if (!pinned_nsp) return {};
+  auto* core = detail::on_lane(socket_handle);
   if (core == nullptr) return {};
   return caf::actor_cast<caf::actor>(static_cast<detail::socket_actor*>(core));
 }

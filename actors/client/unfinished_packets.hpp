@@ -22,32 +22,32 @@ class client_core;
 
 class unfinished_packets {
  public:
-  /// Sets how many bytes `who` holds now; 0 forgets it.
-  void set(client_core* who, account_id account, std::size_t bytes) {
-    if (bytes == 0) return forget(who);
-    const auto [at, is_new] = held_.try_emplace(who);
-    if (is_new) at->second.order = ++last_order_;
-    bytes_ += bytes - at->second.bytes;
-    at->second.bytes = bytes;
-    at->second.account = account;
+  /// Sets how many bytes `holder` holds now; 0 forgets it.
+  void set(client_core* holder, account_id account, std::size_t bytes) {
+    if (bytes == 0) return forget(holder);
+    const auto [entry, is_new] = packets_.try_emplace(holder);
+    if (is_new) entry->second.order = ++last_order_;
+    bytes_ += bytes - entry->second.bytes;
+    entry->second.bytes = bytes;
+    entry->second.account = account;
   }
-  void forget(client_core* who) {
-    const auto at = held_.find(who);
-    if (at == held_.end()) return;
-    bytes_ -= at->second.bytes;
-    held_.erase(at);
+  void forget(client_core* holder) {
+    const auto entry = packets_.find(holder);
+    if (entry == packets_.end()) return;
+    bytes_ -= entry->second.bytes;
+    packets_.erase(entry);
   }
   /// The clients to close, so that the rest hold at most `bytes_max`.
   [[nodiscard]] std::vector<client_core*> over(std::size_t bytes_max) const {
     if (bytes_ <= bytes_max) return {};
-    std::vector<holding> all;
-    all.reserve(held_.size());
-    for (const auto& [who, one] : held_)
-      all.push_back({one.account, one.bytes, ~one.order, false, who});
-    std::vector<client_core*> chosen;
-    for (const std::size_t i : choose_evictions(all, bytes_max))
-      chosen.push_back(static_cast<client_core*>(all[i].holder));
-    return chosen;
+    std::vector<holding> holdings;
+    holdings.reserve(packets_.size());
+    for (const auto& [holder, packet] : packets_)
+      holdings.push_back({packet.account, packet.bytes, ~packet.order, false, holder});
+    std::vector<client_core*> evicted;
+    for (const std::size_t i : choose_evictions(holdings, bytes_max))
+      evicted.push_back(static_cast<client_core*>(holdings[i].holder));
+    return evicted;
   }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
@@ -57,7 +57,7 @@ class unfinished_packets {
     std::uint64_t order = 0;
     std::size_t bytes = 0;
   };
-  std::unordered_map<client_core*, held_packet> held_;
+  std::unordered_map<client_core*, held_packet> packets_;
   std::size_t bytes_ = 0;
   std::uint64_t last_order_ = 0;
 };

@@ -17,23 +17,23 @@ bool blocking_pool::runs_here() noexcept {
   return is_pool_thread;
 }
 
-error_code blocking_pool::run(std::function<void()> what) {
+error_code blocking_pool::run(std::function<void()> work) {
   const std::lock_guard lock(mutex_);
   if (closed_) return errc::server_stopped;
   if (waiting_ == waiting_max) return errc::lane_full;
   if (!threads_) threads_.emplace(thread_count_);
   ++waiting_;
-  boost::asio::post(*threads_, [this, what = std::move(what)]() mutable {
+  boost::asio::post(*threads_, [this, work = std::move(work)]() mutable {
     {
-      const std::lock_guard begins(mutex_);
+      const std::lock_guard start_lock(mutex_);
       --waiting_;
       if (closed_) return;
       ++running_;
     }
     is_pool_thread = true;
-    what();
-    what = nullptr;
-    const std::lock_guard ends(mutex_);
+    work();
+    work = nullptr;
+    const std::lock_guard end_lock(mutex_);
     if (--running_ == 0) idle_.notify_all();
   });
   return {};

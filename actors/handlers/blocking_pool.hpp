@@ -20,11 +20,11 @@ class blocking_pool {
   static constexpr std::size_t waiting_max = 10'000;
 
   /// The threads start with the first function.
-  explicit blocking_pool(std::size_t threads) : thread_count_(threads) {}
+  explicit blocking_pool(std::size_t thread_count) : thread_count_(thread_count) {}
 
-  /// Calls `what` on one of the threads, the earliest first. It must not throw.
+  /// Calls `work` on one of the threads, the earliest first. It must not throw.
   /// Errors: lane_full, if `waiting_max` functions wait; server_stopped after `close`.
-  [[nodiscard]] error_code run(std::function<void()> what);
+  [[nodiscard]] error_code run(std::function<void()> work);
   /// Begins no function any more. False if one still runs at `until`.
   [[nodiscard]] bool close(time_point until);
   /// Destroys the functions that wait. Call it when none runs.

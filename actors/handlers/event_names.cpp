@@ -39,10 +39,10 @@ void refuse_reserved_name(std::string_view event) {
 void warn_of_misleading_name(const nsp_ref& nsp, std::string_view event) {
   for (const auto& [name, advice] : misleading) {
     if (name != event) continue;
-    const auto to = outlet_of(nsp, "handler of " + std::string(name));
-    if (to && to->may_warn) {
-      to->log.warn("handler of an event that only clients send nsp={} event={} advice={}", to->nsp,
-                   name, advice);
+    const auto reporter = outlet_of(nsp, "handler of " + std::string(name));
+    if (reporter && reporter->may_warn) {
+      reporter->log.warn("handler of an event that only clients send nsp={} event={} advice={}",
+                         reporter->nsp, name, advice);
     }
   }
 }

@@ -7,8 +7,9 @@
 namespace gossamer::detail {
 namespace {
 
-args default_answer(const failure& why) {
-  return make_args(boost::json::value{{"error", {{"code", why.code}, {"message", why.message}}}});
+args default_answer(const failure& error) {
+  return make_args(
+      boost::json::value{{"error", {{"code", error.code}, {"message", error.message}}}});
 }
 
 const failure& internal_error() {
@@ -16,26 +17,28 @@ const failure& internal_error() {
   return hidden;
 }
 
-void answer_by(const outlet& to, const socket_ref& who, socketio::ack_id id, const failure& why) {
+void answer_by(const outlet& reporter, const socket_ref& socket_handle, socketio::ack_id id,
+               const failure& error) {
   std::optional<std::string> text;
-  bool threw = false;
-  if (to.handlers->map_errors) {
+  bool has_thrown = false;
+  if (reporter.handlers->map_errors) {
     try {
-      text = to.handlers->map_errors(why);
+      text = reporter.handlers->map_errors(error);
     } catch (...) {
-      threw = true;
-      report_exception(who.in(), "map_errors", std::current_exception());
+      has_thrown = true;
+      report_exception(socket_handle.in(), "map_errors", std::current_exception());
     }
   }
   if (text && text->empty()) return;
-  (void)answer(who, id, text ? args(*text, 1) : default_answer(threw ? internal_error() : why));
+  (void)answer(socket_handle, id,
+               text ? args(*text, 1) : default_answer(has_thrown ? internal_error() : error));
 }
 
 }  // namespace
 
-std::string text_of(const std::exception_ptr& thrown) {
+std::string text_of(const std::exception_ptr& exception) {
   try {
-    std::rethrow_exception(thrown);
+    std::rethrow_exception(exception);
   } catch (const std::exception& caught) {
     return caught.what();
   } catch (...) {
@@ -43,43 +46,44 @@ std::string text_of(const std::exception_ptr& thrown) {
   }
 }
 
-std::optional<outlet> outlet_of(const nsp_ref& nsp, std::string_view warning_about) {
-  const nsp_use in(nsp);
-  if (!in) return std::nullopt;
+std::optional<outlet> outlet_of(const nsp_ref& nsp, std::string_view warning_topic) {
+  const nsp_use pinned_nsp(nsp);
+  if (!pinned_nsp) return std::nullopt;
   auto& server = nsp.core->server();
-  outlet found{server.log(), nsp.core->name(), nsp.core->handlers()};
-  if (!warning_about.empty()) {
-    const auto* here = lane::current();
-    found.may_warn =
-        server.limiter().allows(warning_about, here != nullptr ? here->now() : clock::now());
+  outlet reporter{server.log(), nsp.core->name(), nsp.core->handlers()};
+  if (!warning_topic.empty()) {
+    const auto* current_lane = lane::current();
+    reporter.may_warn = server.limiter().allows(
+        warning_topic, current_lane != nullptr ? current_lane->now() : clock::now());
   }
-  return found;
+  return reporter;
 }
 
 // If memory runs out, only the log line is lost.
-void report_exception(const nsp_ref& in, std::string_view where,
-                      const std::exception_ptr& thrown) noexcept {
+void report_exception(const nsp_ref& nsp, std::string_view handler_name,
+                      const std::exception_ptr& exception) noexcept {
   try {
-    const auto to = outlet_of(in);
-    if (!to) return;
-    to->log.error("handler threw nsp={} event={} what={}", to->nsp, where, text_of(thrown));
+    const auto reporter = outlet_of(nsp);
+    if (!reporter) return;
+    reporter->log.error("handler threw nsp={} event={} what={}", reporter->nsp, handler_name,
+                        text_of(exception));
   } catch (...) {
   }
 }
 
-error_code answer(const socket_ref& to, socketio::ack_id id, const args_view& items) {
-  const packet_origin from(to.in());
-  if (!from) return errc::disconnected;
-  auto frames = socketio::encode_ack(*from, id, items);
-  if (frames.frames().empty() && (*from).parser == nullptr) {
-    const failure why{"bad_arguments", "the answer has binary data and a reserved key"};
-    frames = socketio::encode_ack(*from, id, default_answer(why));
+error_code answer(const socket_ref& target, socketio::ack_id id, const args_view& arguments) {
+  const packet_origin origin(target.in());
+  if (!origin) return errc::disconnected;
+  auto frames = socketio::encode_ack(*origin, id, arguments);
+  if (frames.frames().empty() && (*origin).parser == nullptr) {
+    const failure error{"bad_arguments", "the answer has binary data and a reserved key"};
+    frames = socketio::encode_ack(*origin, id, default_answer(error));
   }
-  const nsp_use in(to);
-  if (!in) return errc::disconnected;
+  const nsp_use pinned_nsp(target);
+  if (!pinned_nsp) return errc::disconnected;
   const auto cost = delivery_cost + frames.size_bytes();
-  return to.nsp->server().on_socket(
-      to, cost, post_kind::control,
+  return target.nsp->server().on_socket(
+      target, cost, post_kind::control,
       [frames = std::move(frames)](socket_core& socket) -> error_code {
         if (socket.state != socket_state::connected) return errc::disconnected;
         return socket.send(frames.frames()) == send_status::closed
@@ -89,30 +93,30 @@ error_code answer(const socket_ref& to, socketio::ack_id id, const args_view& it
 }
 
 // If memory runs out, only the log line and the answer are lost.
-void answer_failure(const socket_ref& to, std::optional<socketio::ack_id> id,
-                    std::string_view event, const failure& why) noexcept {
+void answer_failure(const socket_ref& target, std::optional<socketio::ack_id> id,
+                    std::string_view event, const failure& error) noexcept {
   try {
     // Without an ack, the client never learns that its arguments do not fit: the log warns of it.
-    const bool unnoticed = !id && why.code == "bad_arguments";
-    const auto found = outlet_of(to.in(), unnoticed ? event : std::string_view());
-    if (!found) return;
-    if (found->may_warn) {
-      found->log.warn("event dropped nsp={} event={} code={} message={}", found->nsp, event,
-                      why.code, why.message);
+    const bool is_unnoticed = !id && error.code == "bad_arguments";
+    const auto reporter = outlet_of(target.in(), is_unnoticed ? event : std::string_view());
+    if (!reporter) return;
+    if (reporter->may_warn) {
+      reporter->log.warn("event dropped nsp={} event={} code={} message={}", reporter->nsp, event,
+                         error.code, error.message);
     } else {
       // Debug only, because a client can provoke any number of these lines.
-      found->log.debug("handler failed nsp={} event={} code={} message={}", found->nsp, event,
-                       why.code, why.message);
+      reporter->log.debug("handler failed nsp={} event={} code={} message={}", reporter->nsp, event,
+                          error.code, error.message);
     }
-    if (id) answer_by(*found, to, *id, why);
+    if (id) answer_by(*reporter, target, *id, error);
   } catch (...) {
   }
 }
 
-void answer_exception(const socket_ref& to, std::optional<socketio::ack_id> id,
-                      std::string_view event, const std::exception_ptr& thrown) noexcept {
-  report_exception(to.in(), event, thrown);
-  if (id) answer_failure(to, id, event, internal_error());
+void answer_exception(const socket_ref& target, std::optional<socketio::ack_id> id,
+                      std::string_view event, const std::exception_ptr& exception) noexcept {
+  report_exception(target.in(), event, exception);
+  if (id) answer_failure(target, id, event, internal_error());
 }
 
 }  // namespace gossamer::detail

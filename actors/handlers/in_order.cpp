@@ -9,23 +9,24 @@
 namespace gossamer::detail {
 namespace {
 
-void next_ordered(const socket_ref& who);
+void next_ordered(const socket_ref& socket_handle);
 
 // Starts the next event once, at the latest when nobody can say any more that the present one has
 // ended: its coroutine may be destroyed while it waits.
 class turn_end {
  public:
-  explicit turn_end(const socket_ref& who) : who_(who) {}
+  explicit turn_end(const socket_ref& socket_handle) : socket_(socket_handle) {}
   turn_end(const turn_end&) = delete;
   turn_end& operator=(const turn_end&) = delete;
-  ~turn_end() { come(); }
-  void come() {
-    if (!ended_.exchange(true)) where_.run([who = who_] { next_ordered(who); });
+  ~turn_end() { signal(); }
+  void signal() {
+    if (!ended_.exchange(true))
+      context_.run([socket_handle = socket_] { next_ordered(socket_handle); });
   }
 
  private:
-  const socket_ref who_;
-  const resumption where_;
+  const socket_ref socket_;
+  const resumption context_;
   std::atomic<bool> ended_{false};
 };
 
@@ -33,8 +34,8 @@ class turn_end {
 void start_ordered(socket_core& socket, const invocation& call,
                    const ordered_events::runner& runner) {
   socket.extras->ordered->busy = true;
-  const auto done = [end = std::make_shared<turn_end>(call.who)] { end->come(); };
-  const handler_scope named(socket.home(), call.event);
+  const auto done = [end = std::make_shared<turn_end>(call.who)] { end->signal(); };
+  const handler_scope watchdog_label(socket.home(), call.event);
   call_user(call.who, call.wants_ack, call.event, [&] {
     try {
       runner(call, done);
@@ -47,44 +48,44 @@ void start_ordered(socket_core& socket, const invocation& call,
 
 std::size_t bytes_of(const args_view& arguments) {
   std::size_t sum = arguments.items().size();
-  for (const auto& each : arguments.attachments()) sum += each.size();
+  for (const auto& attachment : arguments.attachments()) sum += attachment.size();
   return sum;
 }
 
 // A loop instead of recursion, because many events in a row may be done immediately.
-void next_ordered(const socket_ref& who) {
-  const nsp_use in(who);
-  auto* socket = in ? who.nsp->server().find(who) : nullptr;
+void next_ordered(const socket_ref& socket_handle) {
+  const nsp_use pinned_nsp(socket_handle);
+  auto* socket = pinned_nsp ? socket_handle.nsp->server().find(socket_handle) : nullptr;
   if (socket == nullptr || socket->state != socket_state::connected) return;
-  auto& all = *socket->extras->ordered;
-  all.busy = false;
-  if (std::exchange(all.draining, true)) return;
-  while (!all.busy && !all.waiting.empty() && socket->state == socket_state::connected) {
-    const auto event = std::move(all.waiting.front());
-    all.waiting.pop_front();
-    all.waiting_bytes -= bytes_of(event.arguments.view());
+  auto& queue = *socket->extras->ordered;
+  queue.busy = false;
+  if (std::exchange(queue.draining, true)) return;
+  while (!queue.busy && !queue.waiting.empty() && socket->state == socket_state::connected) {
+    const auto event = std::move(queue.waiting.front());
+    queue.waiting.pop_front();
+    queue.waiting_bytes -= bytes_of(event.arguments.view());
     const args_view view = event.arguments.view();
-    start_ordered(*socket, {who, event.name, view, event.id}, event.run);
+    start_ordered(*socket, {socket_handle, event.name, view, event.id}, event.run);
   }
-  all.draining = false;
+  queue.draining = false;
 }
 
 }  // namespace
 
-void run_in_order(const invocation& call, ordered_events::runner what) {
+void run_in_order(const invocation& call, ordered_events::runner runner) {
   auto* socket = call.who.nsp->server().find(call.who);
   if (socket == nullptr) return;
   auto& extra = socket->extra();
   if (extra.ordered == nullptr) extra.ordered = std::make_unique<ordered_events>();
-  auto& all = *extra.ordered;
-  if (!all.busy && all.waiting.empty()) return start_ordered(*socket, call, what);
+  auto& queue = *extra.ordered;
+  if (!queue.busy && queue.waiting.empty()) return start_ordered(*socket, call, runner);
   const std::size_t size = bytes_of(call.arguments);
-  const bool fits = all.waiting.empty() || all.waiting_bytes + size <= ordered_bytes_max;
-  if (fits && all.waiting.size() < ordered_events_max) {
-    all.waiting_bytes += size;
+  const bool fits = queue.waiting.empty() || queue.waiting_bytes + size <= ordered_bytes_max;
+  if (fits && queue.waiting.size() < ordered_events_max) {
+    queue.waiting_bytes += size;
     if (socket->session != nullptr) socket->session->note_buffered(size);
-    all.waiting.push_back(
-        {std::string(call.event), call.arguments.keep(), call.wants_ack, std::move(what)});
+    queue.waiting.push_back(
+        {std::string(call.event), call.arguments.keep(), call.wants_ack, std::move(runner)});
     return;
   }
   counts_of(*socket).ordered_overflows.add();
@@ -95,17 +96,17 @@ void run_in_order(const invocation& call, ordered_events::runner what) {
 
 void drop_waiting_events(socket_core& socket) {
   if (socket.extras == nullptr || socket.extras->ordered == nullptr) return;
-  auto& all = *socket.extras->ordered;
-  counts_of(socket).ordered_abandoned.add(all.waiting.size());
-  all.waiting.clear();
-  all.waiting_bytes = 0;
+  auto& queue = *socket.extras->ordered;
+  counts_of(socket).ordered_abandoned.add(queue.waiting.size());
+  queue.waiting.clear();
+  queue.waiting_bytes = 0;
 }
 
-bool parameter_source::read(void* out, const socketio::value_reader& type) {
+bool parameter_source::read(void* output, const socketio::value_reader& type) {
   if (problem_) return false;
-  auto wrong = call_.arguments.read(at_++, out, type);
-  if (!wrong) return true;
-  problem_ = failure{"bad_arguments", std::move(*wrong).under(call_.event).message()};
+  auto problem = call_.arguments.read(at_++, output, type);
+  if (!problem) return true;
+  problem_ = failure{"bad_arguments", std::move(*problem).under(call_.event).message()};
   return false;
 }
 
@@ -117,8 +118,8 @@ event_handler handler_of(std::unique_ptr<event_code> code) {
 
 event_handler ordered_handler_of(std::unique_ptr<event_code> code) {
   return [code = std::shared_ptr<event_code>(std::move(code))](const invocation& call) {
-    run_in_order(call, [code](const invocation& now, std::function<void()> done) {
-      code->run(code, now, std::move(done));
+    run_in_order(call, [code](const invocation& queued_call, std::function<void()> done) {
+      code->run(code, queued_call, std::move(done));
     });
   };
 }

@@ -11,31 +11,32 @@
 namespace gossamer::detail {
 namespace {
 
-socket_extras* extras_of(const socket_ref& who) {
-  auto* socket = on_lane(who);
+socket_extras* extras_of(const socket_ref& socket_handle) {
+  auto* socket = on_lane(socket_handle);
   return socket == nullptr ? nullptr : socket->extras.get();
 }
 
 template <class Handler>
-handler_id add(socket_core& socket, std::vector<socket_extras::catch_all<Handler>>& to,
-               Handler handler, position where) {
+handler_id add(socket_core& socket, std::vector<socket_extras::catch_all<Handler>>& handlers,
+               Handler handler, position placement) {
   const auto id = socket.extra().next_handler_id();
-  to.insert(where == position::first ? to.begin() : to.end(),
-            {id, std::make_shared<const Handler>(std::move(handler))});
+  handlers.insert(placement == position::first ? handlers.begin() : handlers.end(),
+                  {id, std::make_shared<const Handler>(std::move(handler))});
   return id;
 }
 
 template <class List>
-bool remove(List& from, handler_id which) {
-  return std::erase_if(from, [which](const auto& one) { return one.id == which; }) != 0;
+bool remove(List& handlers, handler_id id) {
+  return std::erase_if(handlers, [id](const auto& handler) { return handler.id == id; }) != 0;
 }
 
 }  // namespace
 
-handler_id on(const socket_ref& who, std::string event, event_handler handler, bool once) {
+handler_id on(const socket_ref& socket_handle, std::string event, event_handler handler,
+              bool once) {
   refuse_reserved_name(event);
-  warn_of_misleading_name(who.in(), event);
-  auto* socket = on_lane(who);
+  warn_of_misleading_name(socket_handle.in(), event);
+  auto* socket = on_lane(socket_handle);
   if (socket == nullptr) return {};
   auto& extra = socket->extra();
   const auto id = extra.next_handler_id();
@@ -44,81 +45,85 @@ handler_id on(const socket_ref& who, std::string event, event_handler handler, b
   return id;
 }
 
-void off(const socket_ref& who, std::string_view event) {
-  if (auto* extra = extras_of(who)) {
-    std::erase_if(extra->handlers, [&](const auto& one) { return one.event == event; });
+void off(const socket_ref& socket_handle, std::string_view event) {
+  if (auto* extra = extras_of(socket_handle)) {
+    std::erase_if(extra->handlers, [&](const auto& handler) { return handler.event == event; });
   }
 }
 
-bool off(const socket_ref& who, handler_id which) {
-  auto* socket = on_lane(who);
+bool off(const socket_ref& socket_handle, handler_id id) {
+  auto* socket = on_lane(socket_handle);
   if (socket == nullptr || socket->extras == nullptr) return false;
   auto& extra = *socket->extras;
-  const bool removed = remove(extra.handlers, which) || remove(extra.any, which) ||
-                       remove(extra.any_outgoing, which);
+  const bool removed = remove(extra.handlers, id) || remove(extra.any_incoming, id) ||
+                       remove(extra.any_outgoing, id);
   socket->watches_outgoing = !extra.any_outgoing.empty();
   return removed;
 }
 
-std::size_t listeners(const socket_ref& who, std::string_view event) {
-  const auto* extra = extras_of(who);
+std::size_t listeners(const socket_ref& socket_handle, std::string_view event) {
+  const auto* extra = extras_of(socket_handle);
   if (extra == nullptr) return 0;
   return static_cast<std::size_t>(
       std::count_if(extra->handlers.begin(), extra->handlers.end(),
-                    [event](const auto& one) { return one.event == event; }));
+                    [event](const auto& handler) { return handler.event == event; }));
 }
 
-handler_id on_any(const socket_ref& who, event_handler handler, position where) {
-  auto* socket = on_lane(who);
-  return socket == nullptr ? handler_id{}
-                           : add(*socket, socket->extra().any, std::move(handler), where);
+handler_id on_any(const socket_ref& socket_handle, event_handler handler, position placement) {
+  auto* socket = on_lane(socket_handle);
+  return socket == nullptr
+             ? handler_id{}
+             : add(*socket, socket->extra().any_incoming, std::move(handler), placement);
 }
 
-void off_any(const socket_ref& who) {
-  if (auto* extra = extras_of(who)) extra->any.clear();
+void off_any(const socket_ref& socket_handle) {
+  if (auto* extra = extras_of(socket_handle)) extra->any_incoming.clear();
 }
 
-std::size_t listeners_any(const socket_ref& who) {
-  const auto* extra = extras_of(who);
-  return extra == nullptr ? 0 : extra->any.size();
+std::size_t listeners_any(const socket_ref& socket_handle) {
+  const auto* extra = extras_of(socket_handle);
+  return extra == nullptr ? 0 : extra->any_incoming.size();
 }
 
-handler_id on_any_outgoing(const socket_ref& who, outgoing_handler handler, position where) {
-  auto* socket = on_lane(who);
+handler_id on_any_outgoing(const socket_ref& socket_handle, outgoing_handler handler,
+                           position placement) {
+  auto* socket = on_lane(socket_handle);
   if (socket == nullptr) return {};
   socket->watches_outgoing = true;
-  return add(*socket, socket->extra().any_outgoing, std::move(handler), where);
+  return add(*socket, socket->extra().any_outgoing, std::move(handler), placement);
 }
 
-void off_any_outgoing(const socket_ref& who) {
-  auto* socket = on_lane(who);
+void off_any_outgoing(const socket_ref& socket_handle) {
+  auto* socket = on_lane(socket_handle);
   if (socket == nullptr || socket->extras == nullptr) return;
   socket->extras->any_outgoing.clear();
   socket->watches_outgoing = false;
 }
 
-std::size_t listeners_any_outgoing(const socket_ref& who) {
-  const auto* extra = extras_of(who);
+std::size_t listeners_any_outgoing(const socket_ref& socket_handle) {
+  const auto* extra = extras_of(socket_handle);
   return extra == nullptr ? 0 : extra->any_outgoing.size();
 }
 
-void on_disconnecting(const socket_ref& who, disconnect_handler handler) {
-  if (auto* socket = on_lane(who)) socket->extra().disconnecting.push_back(std::move(handler));
+void on_disconnecting(const socket_ref& socket_handle, disconnect_handler handler) {
+  if (auto* socket = on_lane(socket_handle))
+    socket->extra().disconnecting.push_back(std::move(handler));
 }
 
-void on_disconnect(const socket_ref& who, disconnect_handler handler) {
-  if (auto* socket = on_lane(who)) socket->extra().disconnect.push_back(std::move(handler));
+void on_disconnect(const socket_ref& socket_handle, disconnect_handler handler) {
+  if (auto* socket = on_lane(socket_handle))
+    socket->extra().disconnect.push_back(std::move(handler));
 }
 
-void use(const socket_ref& who, packet_handler handler) {
-  if (auto* socket = on_lane(who)) {
+void use(const socket_ref& socket_handle, packet_handler handler) {
+  if (auto* socket = on_lane(socket_handle)) {
     socket->extra().middleware.push_back(
         std::make_shared<const packet_handler>(std::move(handler)));
   }
 }
 
-void on_error(const socket_ref& who, error_handler handler) {
-  if (auto* socket = on_lane(who)) socket->extra().errors.push_back(std::move(handler));
+void on_error(const socket_ref& socket_handle, error_handler handler) {
+  if (auto* socket = on_lane(socket_handle)) socket->extra().errors.push_back(std::move(handler));
 }
 
 }  // namespace gossamer::detail

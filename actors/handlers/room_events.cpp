@@ -7,35 +7,36 @@
 namespace gossamer::detail {
 namespace {
 
-void call_room_handlers(socket_core& socket, std::string_view room, room_change what) {
+void call_room_handlers(socket_core& socket, std::string_view room, room_change kind) {
   const auto handlers = socket.nsp.shard(socket.home().index()).handlers;
   if (handlers->rooms.empty()) return;
-  const auto ref = socket.ref();
+  const auto socket_handle = socket.ref();
   for (const auto& [change, handler] : handlers->rooms) {
-    if (change != what) continue;
-    call_user(ref, {}, "room", [&handler = handler, room, &ref] { handler(room, ref); });
+    if (change != kind) continue;
+    call_user(socket_handle, {}, "room",
+              [&handler = handler, room, &socket_handle] { handler(room, socket_handle); });
   }
 }
 
 }  // namespace
 
-void dispatch_room(socket_core& socket, std::string_view room, room_change what) {
-  if (what == room_change::joined) trace_step(socket, socket_step::join, room);
-  if (what == room_change::left) trace_step(socket, socket_step::leave, room);
+void dispatch_room(socket_core& socket, std::string_view room, room_change kind) {
+  if (kind == room_change::joined) trace_step(socket, socket_step::join, room);
+  if (kind == room_change::left) trace_step(socket, socket_step::leave, room);
   if (member_observer* const observer = socket.nsp.observer) {
-    if (what == room_change::joined) observer->on_joined(socket, room);
-    if (what == room_change::left) observer->on_left(socket, room);
+    if (kind == room_change::joined) observer->on_joined(socket, room);
+    if (kind == room_change::left) observer->on_left(socket, room);
   }
-  call_room_handlers(socket, room, what);
+  call_room_handlers(socket, room, kind);
 }
 
-void dispatch_own_room(socket_core& socket, room_change what) {
+void dispatch_own_room(socket_core& socket, room_change kind) {
   if (member_observer* const observer = socket.nsp.observer) {
-    what == room_change::created ? observer->on_connected(socket) : observer->on_closed(socket);
+    kind == room_change::created ? observer->on_connected(socket) : observer->on_closed(socket);
   }
   if (socket.nsp.shard(socket.home().index()).handlers->rooms.empty()) return;
   const auto id = id_of(socket.ref());
-  if (what == room_change::created) {
+  if (kind == room_change::created) {
     call_room_handlers(socket, id, room_change::created);
     call_room_handlers(socket, id, room_change::joined);
   } else {
@@ -50,13 +51,13 @@ turn_taking* room_turns(const socket_core& socket) {
 }
 
 void leave_all_rooms(socket_core& socket) {
-  const auto here = socket.home().index();
+  const auto current_lane = socket.home().index();
   auto* turns = room_turns(socket);
-  if (turns == nullptr) return rooms::room::leave_all(here, socket);
+  if (turns == nullptr) return rooms::room::leave_all(current_lane, socket);
   const turn_scope turn(turns);
   while (!socket.memberships().empty()) {
-    const auto room = socket.memberships().back().where;
-    const auto change = room->leave(here, socket);
+    const auto room = socket.memberships().back().joined_room;
+    const auto change = room->leave(current_lane, socket);
     call_room_handlers(socket, room->name(), room_change::left);
     if (change.edge) call_room_handlers(socket, room->name(), room_change::deleted);
   }

@@ -13,9 +13,9 @@
 namespace gossamer::detail {
 
 /// Calls the namespace's handlers for a change of a room.
-void dispatch_room(socket_core& socket, std::string_view room, room_change what);
+void dispatch_room(socket_core& socket, std::string_view room, room_change kind);
 /// The same for the room named after the socket: `created` and `joined`, or `left` and `deleted`.
-void dispatch_own_room(socket_core& socket, room_change what);
+void dispatch_own_room(socket_core& socket, room_change kind);
 /// Hold this turn while rooms change and their handlers run: handlers on all lanes then see the
 /// changes of a room in the order in which they happened. Null if the namespace has no handlers for
 /// rooms.

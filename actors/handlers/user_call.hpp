@@ -26,38 +26,38 @@ struct outlet {
   std::shared_ptr<const nsp_handlers> handlers;
   bool may_warn = false;  // see outlet_of
 };
-/// Empty if the namespace is gone. `may_warn` is true if a warning about `warning_about` may be
+/// Empty if the namespace is gone. `may_warn` is true if a warning about `warning_topic` may be
 /// logged now; see log_limiter.
 [[nodiscard]] std::optional<outlet> outlet_of(const nsp_ref& nsp,
-                                              std::string_view warning_about = {});
+                                              std::string_view warning_topic = {});
 
 /// The text of an exception, for a log line.
-[[nodiscard]] std::string text_of(const std::exception_ptr& thrown);
+[[nodiscard]] std::string text_of(const std::exception_ptr& exception);
 
 /// Calls a function for a socket, in the turn of its namespace. If it throws, returns false, and a
 /// client that waits for an ack gets an error.
 /// Runs on: the socket's lane.
 template <class Call>
-bool call_user(const socket_ref& who, std::optional<socketio::ack_id> id, std::string_view where,
-               Call&& call) noexcept {
-  const turn_scope turn(who.nsp->turns());
+bool call_user(const socket_ref& socket_handle, std::optional<socketio::ack_id> id,
+               std::string_view handler_name, Call&& call) noexcept {
+  const turn_scope turn(socket_handle.nsp->turns());
   try {
     call();
     return true;
   } catch (...) {
-    answer_exception(who, id, where, std::current_exception());
+    answer_exception(socket_handle, id, handler_name, std::current_exception());
     return false;
   }
 }
 
 /// The same for a namespace, without a turn and an ack. Any thread.
 template <class Call>
-bool call_user(const nsp_core& in, std::string_view where, Call&& call) noexcept {
+bool call_user(const nsp_core& nsp, std::string_view handler_name, Call&& call) noexcept {
   try {
     call();
     return true;
   } catch (...) {
-    report_exception(ref_of(in), where, std::current_exception());
+    report_exception(ref_of(nsp), handler_name, std::current_exception());
     return false;
   }
 }

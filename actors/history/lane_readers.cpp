@@ -175,7 +175,7 @@ void lane_readers::on_connected(socket_core& socket) {
     std::erase_if(socket.extras->typed_data, holds_readers);
   }
   for (const auto& membership : socket.memberships()) {
-    const std::string_view room = membership.where->name();
+    const std::string_view room = membership.joined_room->name();
     add(socket, room, earlier.rooms.empty() ? reader_state() : earlier.rooms[std::string(room)]);
   }
 }

@@ -6,37 +6,37 @@ namespace gossamer::detail {
 
 template <class Change>
 void away_sessions::change_account(account_id account, Change change) {
-  account_sessions& own = by_account_[account];
+  account_sessions& sessions = by_account_[account];
   const auto rank = [&] {
-    return account_rank(-static_cast<std::ptrdiff_t>(own.weight), own.by_age.begin()->first,
-                        account);
+    return account_rank(-static_cast<std::ptrdiff_t>(sessions.weight),
+                        sessions.by_age.begin()->first, account);
   };
-  if (!own.by_age.empty()) ranks_.erase(rank());
-  total_weight_ -= own.weight;
-  change(own);
-  total_weight_ += own.weight;
-  own.by_age.empty() ? (void)by_account_.erase(account) : (void)ranks_.insert(rank());
+  if (!sessions.by_age.empty()) ranks_.erase(rank());
+  total_weight_ -= sessions.weight;
+  change(sessions);
+  total_weight_ += sessions.weight;
+  sessions.by_age.empty() ? (void)by_account_.erase(account) : (void)ranks_.insert(rank());
 }
 
 void away_sessions::put(session_ptr session, const void* nsp, std::span<const void* const> rooms,
                         std::size_t weight) {
   recovery_session& added = *session;
-  const auto at = by_age_.emplace(added.until, entry{std::move(session), {}, weight});
-  auto& groups = at->second.groups;
+  const auto position = by_age_.emplace(added.until, entry{std::move(session), {}, weight});
+  auto& groups = position->second.groups;
   groups.reserve(rooms.size() + 1);
   groups.push_back({nsp});
   for (const void* room : rooms) groups.push_back({room});
-  for (membership& one : groups) {
-    auto& members = by_group_[one.group];
-    one.place = members.size();
-    members.push_back({&added, &one});
+  for (membership& link : groups) {
+    auto& members = by_group_[link.group];
+    link.place = members.size();
+    members.push_back({&added, &link});
   }
-  change_account(added.tail.account, [&](account_sessions& own) {
-    at->second.in_account = own.by_age.emplace(added.until, &added);
-    own.weight += weight;
+  change_account(added.tail.account, [&](account_sessions& sessions) {
+    position->second.in_account = sessions.by_age.emplace(added.until, &added);
+    sessions.weight += weight;
   });
-  by_pid_[added.pid] = at;
-  by_id_[added.id] = &at->second;
+  by_pid_[added.pid] = position;
+  by_id_[added.id] = &position->second;
 }
 
 recovery_session* away_sessions::find(const session_id& pid) const {
@@ -47,21 +47,21 @@ recovery_session* away_sessions::find(const session_id& pid) const {
 session_ptr away_sessions::take(const session_id& pid) {
   const auto found = by_pid_.find(pid);
   if (found == by_pid_.end()) return nullptr;
-  const auto gone = by_age_.extract(found->second);
+  const auto removed = by_age_.extract(found->second);
   by_pid_.erase(found);
-  for (const membership& one : gone.mapped().groups) {
-    auto& members = by_group_.at(one.group);
-    members[one.place] = members.back();
-    members.back().of->place = one.place;
+  for (const membership& link : removed.mapped().groups) {
+    auto& members = by_group_.at(link.group);
+    members[link.place] = members.back();
+    members.back().back_link->place = link.place;
     members.pop_back();
-    if (members.empty()) by_group_.erase(one.group);
+    if (members.empty()) by_group_.erase(link.group);
   }
-  change_account(gone.mapped().session->tail.account, [&](account_sessions& own) {
-    own.by_age.erase(gone.mapped().in_account);
-    own.weight -= gone.mapped().weight;
+  change_account(removed.mapped().session->tail.account, [&](account_sessions& sessions) {
+    sessions.by_age.erase(removed.mapped().in_account);
+    sessions.weight -= removed.mapped().weight;
   });
-  by_id_.erase(gone.mapped().session->id);
-  return std::move(gone.mapped().session);
+  by_id_.erase(removed.mapped().session->id);
+  return std::move(removed.mapped().session);
 }
 
 recovery_session* away_sessions::oldest() const {
@@ -79,8 +79,8 @@ recovery_session* away_sessions::next_to_evict(
 }
 
 void away_sessions::each(const std::function<bool(recovery_session&)>& visit) const {
-  for (const auto& [until, one] : by_age_) {
-    if (!visit(*one.session)) return;
+  for (const auto& [until, stored] : by_age_) {
+    if (!visit(*stored.session)) return;
   }
 }
 

@@ -22,9 +22,9 @@ namespace gossamer::detail {
 
 /// A session, whether its client is connected or away.
 struct recovery_session {
-  recovery_session(recovery_log& log, const session_id& its_pid, const socket_id& its_id,
+  recovery_session(recovery_log& log, const session_id& private_id, const socket_id& public_id,
                    recovery_offset start = no_offset)
-      : tail(log, start), pid(its_pid), id(its_id) {}
+      : tail(log, start), pid(private_id), id(public_id) {}
 
   std::uint64_t mark = 0;  // of the last selection that has seen it
   session_recovery::cursor_list cursors;
@@ -35,7 +35,7 @@ struct recovery_session {
   time_point until{};         // while it is away
   time_point connected_at{};  // when its last connection on this lane began
   /// What the lane holds for the session while it is away.
-  std::shared_ptr<void> holds;
+  std::shared_ptr<void> resources;
 };
 using session_ptr = std::unique_ptr<recovery_session>;
 
@@ -69,16 +69,17 @@ class away_sessions {
   /// Calls `visit` for the sessions, oldest first, until it returns false. It must not put or take.
   void each(const std::function<bool(recovery_session&)>& visit) const;
   /// Calls `visit` once for each selected session. It must not put or take. Looks only at the
-  /// sessions that `to` names.
+  /// sessions that `selection` names.
   template <class Visit>
-  void select(const recovery_selection& to, Visit visit) {
+  void select(const recovery_selection& selection, Visit visit) {
     const std::uint64_t mark = ++last_mark_;
-    const auto exclude = [mark](recovery_session& one) { one.mark = mark; };
-    const auto once = [&](recovery_session& one) {
-      if (std::exchange(one.mark, mark) != mark) visit(one);
+    const auto exclude = [mark](recovery_session& session) { session.mark = mark; };
+    const auto visit_once = [&](recovery_session& session) {
+      if (std::exchange(session.mark, mark) != mark) visit(session);
     };
-    each_named(to.nsp, to.except, to.except_ids, exclude);
-    each_named(to.nsp, to.whole_nsp ? std::span(&to.nsp, 1) : to.rooms, to.ids, once);
+    each_named(selection.nsp, selection.except, selection.except_ids, exclude);
+    each_named(selection.nsp, selection.whole_nsp ? std::span(&selection.nsp, 1) : selection.rooms,
+               selection.ids, visit_once);
   }
 
  private:
@@ -89,7 +90,7 @@ class away_sessions {
   };
   struct member {
     recovery_session* session = nullptr;
-    membership* of = nullptr;
+    membership* back_link = nullptr;
   };
   struct account_sessions {
     std::multimap<time_point, recovery_session*> by_age;
@@ -111,7 +112,7 @@ class away_sessions {
     for (const void* group : groups) {
       const auto found = by_group_.find(group);
       if (found == by_group_.end()) continue;
-      for (const member& one : found->second) visit(*one.session);
+      for (const member& group_member : found->second) visit(*group_member.session);
     }
     for (const socket_id& id : ids) {
       const auto found = by_id_.find(id);

@@ -26,24 +26,24 @@ struct type_table {
 
 // Never destroyed, because a server may stop after `main`.
 type_table& data_types() {
-  static auto* const all = new type_table;
-  return *all;
+  static auto* const table = new type_table;
+  return *table;
 }
 
 // g++ writes `f() [with T = user]`, and clang `f() [T = user]`.
 std::string name_in(std::string_view signature) {
-  constexpr std::string_view before = "T = ";
-  signature.remove_prefix(signature.find(before) + before.size());
+  constexpr std::string_view marker = "T = ";
+  signature.remove_prefix(signature.find(marker) + marker.size());
   return std::string(signature.substr(0, std::min(signature.find(';'), signature.rfind(']'))));
 }
 
-void warn_once(const logger& log, const std::string& name, std::string_view why) {
+void warn_once(const logger& log, const std::string& name, std::string_view reason) {
   constexpr std::size_t names_max = 1024;
   {
     const std::lock_guard lock(data_types().mutex);
     if (data_types().logged.size() >= names_max || !data_types().logged.insert(name).second) return;
   }
-  log.warn("recovery: sessions with data<{}> do not recover on another node: {}", name, why);
+  log.warn("recovery: sessions with data<{}> do not recover on another node: {}", name, reason);
 }
 
 struct found_type {
@@ -68,11 +68,11 @@ const void* key_of(const std::string& name) {
 
 bool add_data_type(const data_type& type) {
   const std::lock_guard lock(data_types().mutex);
-  known_type& known = data_types().by_key[type.key];
-  if (known.codec.key != nullptr) return true;
-  known.codec = type;
-  known.name = name_in(type.signature);
-  data_types().by_name.emplace(known.name, type.key);
+  known_type& entry = data_types().by_key[type.key];
+  if (entry.codec.key != nullptr) return true;
+  entry.codec = type;
+  entry.name = name_in(type.signature);
+  data_types().by_name.emplace(entry.name, type.key);
   return true;
 }
 
@@ -96,51 +96,51 @@ bool can_move(const session_data& data, const logger& log) {
 
 moved_data write_data(const session_data& data) {
   const socketio::lossless_scope lossless;
-  moved_data all;
-  if (!data.untyped.empty()) all.push_back({{}, to_json(data.untyped), {}});
+  moved_data encoded;
+  if (!data.untyped.empty()) encoded.push_back({{}, to_json(data.untyped), {}});
   for (const auto& [key, value] : data.typed) {
     const known_type type = find_type(key).type;
     if (type.is_attached) continue;
-    auto& made = all.emplace_back();
-    made.type = type.name;
-    made.json = type.codec.write(value.get(), made.attachments);
+    auto& item = encoded.emplace_back();
+    item.type = type.name;
+    item.json = type.codec.write(value.get(), item.attachments);
   }
-  return all;
+  return encoded;
 }
 
 std::optional<session_data> read_data(const moved_data& data, const logger& log) {
   const socketio::lossless_scope lossless;
-  session_data all;
-  for (const auto& one : data) {
-    if (one.type.empty()) {
-      auto untyped = from_json<boost::json::object>(one.json);
+  session_data decoded;
+  for (const auto& item : data) {
+    if (item.type.empty()) {
+      auto untyped = from_json<boost::json::object>(item.json);
       if (!untyped) return std::nullopt;
-      all.untyped = std::move(*untyped);
+      decoded.untyped = std::move(*untyped);
       continue;
     }
-    const auto [type, is_ambiguous] = find_type(key_of(one.type));
+    const auto [type, is_ambiguous] = find_type(key_of(item.type));
     const bool is_known = type.codec.read != nullptr && !is_ambiguous;
-    auto value = is_known ? type.codec.read(one.json, one.attachments) : nullptr;
+    auto value = is_known ? type.codec.read(item.json, item.attachments) : nullptr;
     if (value == nullptr) {
-      warn_once(log, one.type,
+      warn_once(log, item.type,
                 is_known ? "its members differ here; make new ones std::optional"
                          : "this program has no such described type");
       return std::nullopt;
     }
-    all.typed.emplace_back(type.codec.key, std::move(value));
+    decoded.typed.emplace_back(type.codec.key, std::move(value));
   }
-  return all;
+  return decoded;
 }
 
-void write_account(account_id account, moved_data& to) {
-  if (to.empty() || !to.front().type.empty()) to.insert(to.begin(), {{}, "{}", {}});
-  to.front().attachments.emplace_back(std::to_string(static_cast<std::uint64_t>(account)));
+void write_account(account_id account, moved_data& data) {
+  if (data.empty() || !data.front().type.empty()) data.insert(data.begin(), {{}, "{}", {}});
+  data.front().attachments.emplace_back(std::to_string(static_cast<std::uint64_t>(account)));
 }
 
-std::optional<account_id> read_account(const moved_data& from) {
-  if (from.empty() || !from.front().type.empty() || from.front().attachments.empty())
+std::optional<account_id> read_account(const moved_data& data) {
+  if (data.empty() || !data.front().type.empty() || data.front().attachments.empty())
     return std::nullopt;
-  const std::string_view digits = from.front().attachments.front().view();
+  const std::string_view digits = data.front().attachments.front().view();
   std::uint64_t number = 0;
   (void)std::from_chars(digits.data(), digits.data() + digits.size(), number);
   return account_id{number};

@@ -29,8 +29,8 @@ using moved_data = std::vector<session_recovery::session_states::value>;
 [[nodiscard]] std::optional<session_data> read_data(const moved_data& data, const logger& log);
 
 /// Adds the session's account, as an attachment of the untyped data, which release 0.4 ignores.
-void write_account(account_id account, moved_data& to);
+void write_account(account_id account, moved_data& data);
 /// Empty for the data of a node of release 0.4 or earlier.
-[[nodiscard]] std::optional<account_id> read_account(const moved_data& from);
+[[nodiscard]] std::optional<account_id> read_account(const moved_data& data);
 
 }  // namespace gossamer::detail

@@ -23,7 +23,7 @@ seeded_random random_for(const lane_group& lanes) {
 }
 
 // `["a",1]` becomes `["a",1,"offset"]`.
-std::string with_last(std::string_view array, std::string_view offset) {
+std::string with_last_argument(std::string_view array, std::string_view offset) {
   const auto end = array.rfind(']');
   std::string longer;
   longer.reserve(array.size() + offset.size() + 3);
@@ -39,24 +39,24 @@ socketio::frame_set with_offset(const nsp_core& nsp, const socketio::frame_set& 
   const auto list = frames.frames();
   if (list.empty()) return frames;
   const auto text = to_text(offset);
-  const bool plain = list.front().plain_only();
+  const bool is_plain = list.front().plain_only();
   if (nsp.address().parser == nullptr) {
-    const auto before = list.front().payload();  // ends with the array
+    const auto payload = list.front().payload();  // ends with the array
     auto first = shared_frame::make(frame_kind::text,
-                                    {before.substr(0, before.rfind(']')), ",\"", text, "\"]"});
-    if (plain) first.set_plain_only();
+                                    {payload.substr(0, payload.rfind(']')), ",\"", text, "\"]"});
+    if (is_plain) first.set_plain_only();
     if (list.size() == 1) return socketio::frame_set(std::move(first));
-    std::vector<shared_frame> all(list.begin(), list.end());
-    all.front() = std::move(first);
-    return socketio::frame_set(std::move(all));
+    std::vector<shared_frame> extended(list.begin(), list.end());
+    extended.front() = std::move(first);
+    return socketio::frame_set(std::move(extended));
   }
   // The messages of another parser cannot be extended, so the event is decoded and encoded again.
   const auto packet = socketio::read_back(frames, nsp.address().parser);
   if (!packet) return frames;
-  auto longer =
-      socketio::encode_packet(socketio::packet_type::event, nsp.address(), std::nullopt,
-                              with_last(packet->payload, text), packet->args.attachments());
-  if (plain) longer.set_plain_only();
+  auto longer = socketio::encode_packet(socketio::packet_type::event, nsp.address(), std::nullopt,
+                                        with_last_argument(packet->payload, text),
+                                        packet->args.attachments());
+  if (is_plain) longer.set_plain_only();
   return longer;
 }
 
@@ -91,8 +91,8 @@ recovery::recovery(server_core& server, const connection_state_recovery_options&
 void recovery::enter_cluster() {
   if (server_.services == nullptr) return;
   auto random = random_for(server_.lanes());
-  for (const auto& one : parts_) {
-    node_sides_.push_back(std::make_unique<node_side>(*this, one->index, random.next()));
+  for (const auto& each_part : parts_) {
+    node_sides_.push_back(std::make_unique<node_side>(*this, each_part->index, random.next()));
   }
   service_ = std::make_shared<node_service>(*this);
   service_->start();
@@ -101,26 +101,26 @@ void recovery::enter_cluster() {
 recovery::~recovery() = default;
 
 void recovery::clear_lane(lane_index lane) {
-  auto& its_part = part(lane);
-  its_part.cancel();
-  its_part.arrivals.clear();
+  auto& lane_state = part(lane);
+  lane_state.cancel();
+  lane_state.arrivals.clear();
   if (!node_sides_.empty()) node_sides_[static_cast<std::size_t>(lane)]->clear();
-  while (const auto* const session = its_part.away.oldest()) (void)its_part.take(session->pid);
+  while (const auto* const session = lane_state.away.oldest()) (void)lane_state.take(session->pid);
 }
 
 void recovery::close() {
-  for (const auto& one : parts_) clear_lane(one->index);
+  for (const auto& each_part : parts_) clear_lane(each_part->index);
 }
 
 recovery_totals recovery::totals() const {
-  const auto now = [](const auto& of) { return of.load(std::memory_order_relaxed); };
-  recovery_totals sum{now(counts_.recovered), now(counts_.unknown),
-                      now(counts_.gaps),      now(counts_.sessions_dropped),
-                      now(stored_.dropped),   now(counts_.given),
-                      now(counts_.taken)};
-  for (const auto& one : parts_) sum.sessions += now(one->shown_sessions);
-  sum.events = now(stored_.events);
-  sum.bytes = now(stored_.bytes);
+  const auto load = [](const auto& counter) { return counter.load(std::memory_order_relaxed); };
+  recovery_totals sum{load(counts_.recovered), load(counts_.unknown),
+                      load(counts_.gaps),      load(counts_.sessions_dropped),
+                      load(stored_.dropped),   load(counts_.given),
+                      load(counts_.taken)};
+  for (const auto& each_part : parts_) sum.sessions += load(each_part->away_count);
+  sum.events = load(stored_.events);
+  sum.bytes = load(stored_.bytes);
   return sum;
 }
 
@@ -150,7 +150,7 @@ void recovery::lane_part::discard_due() {
 
 void recovery::lane_part::sweep() {
   log().sweep(now(), steps_per_turn);
-  if (!events.is_shrinking() && std::exchange(shrinks, false)) --owner.shrinking_lanes_;
+  if (!events.is_shrinking() && std::exchange(is_shrinking, false)) --owner.shrinking_lanes_;
   arm();
 }
 
@@ -164,35 +164,37 @@ void recovery::lane_part::arm() {
 // An event is freed when all lanes have dropped it. So near the limit, they all shrink by the same
 // part, in small steps. A lane that finds the node over the limit cannot wait for the others, and
 // falls back to an equal share at once.
-void recovery::make_room(lane_part& here) {
+void recovery::make_room(lane_part& lane_state) {
   const std::size_t total = stored_.bytes;
-  if (total <= options_.bytes_max / 16 * 15) return here.arm();
+  if (total <= options_.bytes_max / 16 * 15) return lane_state.arm();
   const std::size_t target = options_.bytes_max / 8 * 7;
   const std::size_t share = target / parts_.size();
   const auto shrink = [share, ratio = static_cast<double>(target) /
-                                      static_cast<double>(total)](lane_part& one) {
-    one.shrinks = true;
-    one.log().shrink_to(
-        std::max(share, static_cast<std::size_t>(static_cast<double>(one.events.bytes()) * ratio)));
-    one.sweep();
+                                      static_cast<double>(total)](lane_part& each_part) {
+    each_part.is_shrinking = true;
+    each_part.log().shrink_to(std::max(
+        share, static_cast<std::size_t>(static_cast<double>(each_part.events.bytes()) * ratio)));
+    each_part.sweep();
   };
   if (std::size_t none = 0; shrinking_lanes_.compare_exchange_strong(none, parts_.size())) {
-    for (const auto& one : parts_) {
-      if (one.get() != &here) (void)one->home().post([shrink, &other = *one] { shrink(other); });
+    for (const auto& each_part : parts_) {
+      if (each_part.get() != &lane_state)
+        (void)each_part->home().post([shrink, &other = *each_part] { shrink(other); });
     }
-    return shrink(here);
+    return shrink(lane_state);
   }
-  if (total > options_.bytes_max && here.events.bytes() > options_.bytes_max / parts_.size()) {
-    here.log().shrink_to(share);
-    here.events.sweep(here.now());
+  if (total > options_.bytes_max &&
+      lane_state.events.bytes() > options_.bytes_max / parts_.size()) {
+    lane_state.log().shrink_to(share);
+    lane_state.events.sweep(lane_state.now());
   }
-  here.sweep();
+  lane_state.sweep();
 }
 
 // -- sending --------------------------------------------------------------------------------------
 
 void recovery::missed(lane_index lane) {
-  part(lane).missed.fetch_add(1);
+  part(lane).gap_count.fetch_add(1);
 }
 
 namespace {
@@ -201,27 +203,27 @@ namespace {
 struct resolved_selection {
   std::vector<const void*> rooms, except;
   std::vector<socket_id> ids, except_ids;
-  recovery_selection to;
+  recovery_selection selection;
 
   explicit resolved_selection(const selection_job& job) {
     for (const auto& room : job.rooms) rooms.push_back(room.get());
     for (const auto& room : job.except) except.push_back(room.get());
-    for (const auto& one : job.ids) {
-      if (!one.old_name) ids.push_back(one.id);
+    for (const auto& own_room : job.ids) {
+      if (!own_room.old_name) ids.push_back(own_room.id);
     }
-    for (const auto& one : job.except_ids) {
-      if (!one.old_name) except_ids.push_back(one.id);
+    for (const auto& own_room : job.except_ids) {
+      if (!own_room.old_name) except_ids.push_back(own_room.id);
     }
     if (job.sender) except_ids.push_back(job.sender->id);
-    to = {&job.nsp, job.whole_nsp, rooms, ids, except, except_ids};
+    selection = {&job.nsp, job.whole_nsp, rooms, ids, except, except_ids};
   }
 };
 
 }  // namespace
 
-recovery::recorder::recorder(recovery& owner, const nsp_core& nsp, lane_index here,
+recovery::recorder::recorder(recovery& owner, const nsp_core& nsp, lane_index current_lane,
                              const socketio::frame_set& frames, const event_stamp& stamp)
-    : part_(owner.part(here)), nsp_(nsp), frames_(frames), stamp_(stamp) {}
+    : part_(owner.part(current_lane)), nsp_(nsp), frames_(frames), stamp_(stamp) {}
 
 recovery::recorder::~recorder() {
   if (stored_ == nullptr) return;
@@ -250,57 +252,59 @@ bool recovery::recorder::record(recovery_session& session) {
 
 bool recovery::recorder::record(const socket_core& socket) {
   if (stored_ == nullptr) store();
-  recovery_session* const session = part_.of(socket).session.get();
+  recovery_session* const session = part_.slot_of(socket).session.get();
   return session == nullptr || record(*session);
 }
 
 void recovery::recorder::record_away(const selection_job& job) {
   job_ = &job;
   if (part_.away.size() == 0) return;
-  part_.away.select(resolved_selection(job).to, [this](recovery_session& one) { record(one); });
+  part_.away.select(resolved_selection(job).selection,
+                    [this](recovery_session& session) { record(session); });
 }
 
 bool recovery::recorder::record_away(const socket_id& id) {
   part_.away.select({.nsp = &nsp_, .ids = {&id, 1}},
-                    [this](recovery_session& one) { record(one); });
+                    [this](recovery_session& session) { record(session); });
   return stored_ != nullptr;
 }
 
 // -- ending sessions ------------------------------------------------------------------------------
 
-void recovery::discard(lane_index here, const session_id& pid) {
-  if (const auto gone = part(here).take(pid)) forget(gone->pid, gone->id);
+void recovery::discard(lane_index current_lane, const session_id& pid) {
+  if (const auto session = part(current_lane).take(pid)) forget(session->pid, session->id);
 }
 
 // Many sessions take long to destroy. So all are marked at once, and end in several turns.
-void recovery::discard(lane_index here, const selection_job& job) {
-  auto& mine = part(here);
-  if (mine.away.size() == 0) return;
-  mine.away.select(resolved_selection(job).to, [&](recovery_session& one) {
-    if (!std::exchange(one.is_revoked, true)) mine.revoked.push_back(one.pid);
+void recovery::discard(lane_index current_lane, const selection_job& job) {
+  auto& lane_state = part(current_lane);
+  if (lane_state.away.size() == 0) return;
+  lane_state.away.select(resolved_selection(job).selection, [&](recovery_session& session) {
+    if (!std::exchange(session.is_revoked, true)) lane_state.revoked.push_back(session.pid);
   });
-  mine.discard_due();
-  mine.arm();
+  lane_state.discard_due();
+  lane_state.arm();
 }
 
 bool recovery::has_ended(const recovery_session& session) const {
   using session_recovery::cursor_state;
-  const auto from =
+  const auto threshold =
       server_.gaps_end_sessions ? cursor_state::lacks_events : cursor_state::lacks_removals;
-  return session.is_revoked || std::ranges::any_of(session.cursors, [from](const auto& one) {
-           return one->state >= from;
+  return session.is_revoked ||
+         std::ranges::any_of(session.cursors, [threshold](const auto& cursor) {
+           return cursor->state >= threshold;
          });
 }
 
 // Sessions that are away fail when they are claimed or offered.
-void recovery::close_ended(lane_index here) {
-  auto& mine = part(here);
-  mine.will_close_ended = false;
+void recovery::close_ended(lane_index current_lane) {
+  auto& lane_state = part(current_lane);
+  lane_state.will_close_ended = false;
   std::vector<socket_ref> ended;
-  for (const auto& [pid, socket] : mine.connected) {
-    if (has_ended(*mine.of(*socket).session)) ended.push_back(socket->ref());
+  for (const auto& [pid, socket] : lane_state.connected) {
+    if (has_ended(*lane_state.slot_of(*socket).session)) ended.push_back(socket->ref());
   }
-  for (const socket_ref& one : ended) (void)close_connection(one);
+  for (const socket_ref& socket_handle : ended) (void)close_connection(socket_handle);
 }
 
 // -- sockets --------------------------------------------------------------------------------------
@@ -310,50 +314,53 @@ void recovery::begin(socket_core& socket, recovery_offset start) {
 }
 
 void recovery::begin(socket_core& socket, recovery_offset start, const session_id& pid) {
-  auto& mine = part(socket.home_lane);
-  mine.of(socket) = {pid, std::make_unique<recovery_session>(mine.log(), pid, socket.id, start)};
-  mine.of(socket).session->connected_at = mine.now();
+  auto& lane_state = part(socket.home_lane);
+  lane_state.slot_of(socket) = {
+      pid, std::make_unique<recovery_session>(lane_state.log(), pid, socket.id, start)};
+  lane_state.slot_of(socket).session->connected_at = lane_state.now();
   update_account(socket);
-  mine.connected[pid] = &socket;
+  lane_state.connected[pid] = &socket;
 }
 
 const session_id& recovery::pid_of(const socket_core& socket) const {
-  return part(socket.home_lane).of(socket).pid;
+  return part(socket.home_lane).slot_of(socket).pid;
 }
 
 void recovery::update_account(const socket_core& socket) {
-  if (const auto& session = part(socket.home_lane).of(socket).session)
+  if (const auto& session = part(socket.home_lane).slot_of(socket).session)
     session->tail.account = socket.session->account();
 }
 
 void recovery::pinged(const socket_core& socket) {
   update_account(socket);
-  auto& mine = part(socket.home_lane);
-  if (const auto& session = mine.of(socket).session) mine.log().pinged(session->tail);
+  auto& lane_state = part(socket.home_lane);
+  if (const auto& session = lane_state.slot_of(socket).session)
+    lane_state.log().pinged(session->tail);
 }
 
 void recovery::ponged(const socket_core& socket) {
-  auto& mine = part(socket.home_lane);
-  if (const auto& session = mine.of(socket).session) mine.log().ponged(session->tail);
+  auto& lane_state = part(socket.home_lane);
+  if (const auto& session = lane_state.slot_of(socket).session)
+    lane_state.log().ponged(session->tail);
 }
 
 bool recovery::leave(const socket_core& socket, disconnect_reason reason) {
-  auto& mine = part(socket.home_lane);
+  auto& lane_state = part(socket.home_lane);
   update_account(socket);
-  session_ptr session = std::exchange(mine.of(socket), {}).session;
+  session_ptr session = std::exchange(lane_state.slot_of(socket), {}).session;
   if (session == nullptr) return false;
-  mine.connected.erase(session->pid);
+  lane_state.connected.erase(session->pid);
   if (!is_recoverable(reason)) {
     forget(session->pid, socket.id);
     return false;
   }
-  session->until = mine.now() + options_.max_disconnection_duration;
+  session->until = lane_state.now() + options_.max_disconnection_duration;
   std::vector<rooms::room_ptr> rooms;
-  for (const auto& one : socket.memberships()) rooms.push_back(one.where);
-  session->holds =
+  for (const auto& membership : socket.memberships()) rooms.push_back(membership.joined_room);
+  session->resources =
       std::make_shared<away_state>(socket.nsp, socket.home_lane, socket.id, std::move(rooms));
-  put(socket.home_lane, std::move(session));
-  evict_surplus(mine);
+  put_away(socket.home_lane, std::move(session));
+  evict_surplus(lane_state);
   return true;
 }
 
@@ -361,72 +368,73 @@ void recovery::store_data(socket_core& socket, const session_id& pid) {
   if (socket.extras == nullptr) return;
   const auto* session = part(socket.home_lane).away.find(pid);
   if (session == nullptr) return;
-  auto& held = away_state::of(*session);
-  held.data = {socket.extras->data, socket.extras->typed_data};
+  auto& state = away_state::of(*session);
+  state.data = {socket.extras->data, socket.extras->typed_data};
 }
 
-void recovery::put(lane_index here, session_ptr session) {
-  auto& mine = part(here);
-  (void)mine.take(session->pid);
+void recovery::put_away(lane_index current_lane, session_ptr session) {
+  auto& lane_state = part(current_lane);
+  (void)lane_state.take(session->pid);
   recovery_log::disconnected(session->tail);
-  mine.index_away(std::move(session));
-  mine.arm();
+  lane_state.index_away(std::move(session));
+  lane_state.arm();
 }
 
-void recovery::evict_surplus(lane_part& here, const session_id& arriving) {
-  while (here.away.total_weight() >
+void recovery::evict_surplus(lane_part& lane_state, const session_id& arriving) {
+  while (lane_state.away.total_weight() >
          std::max<std::size_t>(1, options_.sessions_max / parts_.size())) {
     // A moving session is about to leave, or has not brought its account from another node yet.
-    const auto* const session = here.away.next_to_evict([&](const recovery_session& one) {
-      return !away_state::of(one).is_moving && one.pid != arriving;
-    });
+    const auto* const session =
+        lane_state.away.next_to_evict([&](const recovery_session& candidate) {
+          return !away_state::of(candidate).is_moving && candidate.pid != arriving;
+        });
     if (session == nullptr) return;
-    discard(here.index, session->pid);
+    discard(lane_state.index, session->pid);
     counts_.sessions_dropped.fetch_add(1, std::memory_order_relaxed);
   }
 }
 
 void recovery::lane_part::index_away(session_ptr session) {
-  const auto& held = away_state::of(*session);
+  const auto& state = away_state::of(*session);
   std::vector<const void*> rooms;
-  rooms.reserve(held.rooms.size());
+  rooms.reserve(state.rooms.size());
   // Clients choose the names, so a session with very long ones counts as several.
   constexpr std::size_t name_bytes_per_session = 8U << 10U;
   std::size_t name_bytes = 0;
-  for (const auto& room : held.rooms) {
+  for (const auto& room : state.rooms) {
     rooms.push_back(room.get());
     name_bytes += room->name().size();
   }
-  away.put(std::move(session), &held.nsp, rooms, 1 + name_bytes / name_bytes_per_session);
-  shown_sessions.store(away.size(), std::memory_order_relaxed);
+  away.put(std::move(session), &state.nsp, rooms, 1 + name_bytes / name_bytes_per_session);
+  away_count.store(away.size(), std::memory_order_relaxed);
 }
 
-void recovery::join(lane_index here, const selection_job& job,
+void recovery::join(lane_index current_lane, const selection_job& job,
                     std::span<const rooms::room_ptr> joined, bool is_late) {
-  auto& mine = part(here);
-  if (mine.away.size() == 0) return;
+  auto& lane_state = part(current_lane);
+  if (lane_state.away.size() == 0) return;
   std::vector<recovery_session*> selected;
-  mine.away.select(resolved_selection(job).to,
-                   [&](recovery_session& one) { selected.push_back(&one); });
+  lane_state.away.select(resolved_selection(job).selection,
+                         [&](recovery_session& session) { selected.push_back(&session); });
   for (recovery_session* const session : selected) {
-    auto& held = away_state::of(*session);
-    const auto is_in = [&held](const rooms::room_ptr& room) {
-      return std::ranges::count(held.rooms, room.get(), &rooms::room_ptr::get) != 0;
+    auto& state = away_state::of(*session);
+    const auto is_in = [&state](const rooms::room_ptr& room) {
+      return std::ranges::count(state.rooms, room.get(), &rooms::room_ptr::get) != 0;
     };
     if (std::ranges::all_of(joined, is_in)) continue;
-    if (is_late || held.is_offered) {
-      if (!std::exchange(session->is_revoked, true)) mine.revoked.push_back(session->pid);
+    if (is_late || state.is_offered) {
+      if (!std::exchange(session->is_revoked, true)) lane_state.revoked.push_back(session->pid);
       continue;
     }
     for (const auto& room : joined) {
       if (is_in(room)) continue;
-      held.join(room);
-      if (member_observer* const observer = held.nsp.observer)
-        observer->on_joined_away(held.data.typed, room->name());
+      state.join(room);
+      if (member_observer* const observer = state.nsp.observer)
+        observer->on_joined_away(state.data.typed, room->name());
     }
-    mine.index_away(mine.take(session->pid));
+    lane_state.index_away(lane_state.take(session->pid));
   }
-  mine.arm();
+  lane_state.arm();
 }
 
 // The session has ended. Without the lock as long as no session has ever moved.
@@ -445,24 +453,24 @@ void recovery::forget(const session_id& pid, const socket_id& id) {
 namespace {
 
 // The turns that a lane runs before it closes an old connection.
-constexpr int looks_max = 4;
+constexpr int turns_waited_max = 4;
 
 }  // namespace
 
-bool recovery::is_whole(lane_index here, const return_ticket& ticket) {
-  auto& mine = part(here);
-  auto* const session = mine.away.find(ticket.pid);
-  if (session == nullptr || session->until <= mine.now() || has_ended(*session)) return false;
+bool recovery::can_resume(lane_index current_lane, const return_ticket& ticket) {
+  auto& lane_state = part(current_lane);
+  auto* const session = lane_state.away.find(ticket.pid);
+  if (session == nullptr || session->until <= lane_state.now() || has_ended(*session)) return false;
   if (server_.nodes != nullptr && server_.nodes->may_miss_messages()) return false;
-  if (!mine.log().confirm(session->tail, ticket.offset)) return false;
+  if (!lane_state.log().confirm(session->tail, ticket.offset)) return false;
   if (!has_events_without_offsets) return true;
-  const stored_event* const doubtful = mine.events.first_sent_unconfirmed(session->tail);
+  const stored_event* const doubtful = lane_state.events.first_sent_unconfirmed(session->tail);
   return doubtful == nullptr || shows_offset(*doubtful);
 }
 
-bool recovery::finish_claim(lane_index here, const return_ticket& ticket) {
-  if (is_whole(here, ticket)) return true;
-  const auto lost = part(here).take(ticket.pid);
+bool recovery::finish_claim(lane_index current_lane, const return_ticket& ticket) {
+  if (can_resume(current_lane, ticket)) return true;
+  const auto lost = part(current_lane).take(ticket.pid);
   if (lost) forget(lost->pid, lost->id);
   auto& counter = lost ? counts_.gaps : counts_.unknown;
   counter.fetch_add(1, std::memory_order_relaxed);
@@ -470,13 +478,13 @@ bool recovery::finish_claim(lane_index here, const return_ticket& ticket) {
 }
 
 struct recovery::move {
-  move(lane_index from, lane_index to) : route(from, to) {}
+  move(lane_index source, lane_index target) : route(source, target) {}
   session_recovery::lane_move route;
   return_ticket ticket;
   nsp_core* nsp = nullptr;
   std::string nsp_name;
   std::uint64_t number = 0;  // of the arrival that waits for it
-  int looks = 0;
+  int turns_waited = 0;
   // These fields hold the session while it moves.
   std::vector<rooms::room_ptr> rooms;
   socket_id id;
@@ -486,92 +494,96 @@ struct recovery::move {
   std::optional<carried_tail> tail;  // empty if the session is gone or incomplete
   session_data data;
   claim_result result = claim_result::no;
-  [[nodiscard]] bool found() const { return result == claim_result::yes; }
+  [[nodiscard]] bool is_reserved() const { return result == claim_result::yes; }
 };
 
-lane_index recovery::place_of(const session_id& pid) const {
+lane_index recovery::lane_of(const session_id& pid) const {
   const std::shared_lock lock(mutex_);
   const auto found = moved_.find(pid);
   return found == moved_.end() ? pid.lane() : found->second;
 }
 
-bool recovery::is_outdated(const return_ticket& ticket, const recovery_session& of) {
-  return ticket.presented_at != time_point{} && ticket.presented_at + clock_error < of.connected_at;
+bool recovery::is_outdated(const return_ticket& ticket, const recovery_session& session) {
+  return ticket.presented_at != time_point{} &&
+         ticket.presented_at + clock_error < session.connected_at;
 }
 
-bool recovery::is_ending(lane_index here, const session_id& pid) const {
-  const auto found = part(here).connected.find(pid);
-  return found != part(here).connected.end() && found->second->ending != socket_ending::none;
+bool recovery::is_ending(lane_index current_lane, const session_id& pid) const {
+  const auto found = part(current_lane).connected.find(pid);
+  return found != part(current_lane).connected.end() &&
+         found->second->ending != socket_ending::none;
 }
 
 // Claims the session for one client. Counts a claim that fails for good.
-recovery::claim_result recovery::reserve(lane_index here, const nsp_core& nsp,
+recovery::claim_result recovery::reserve(lane_index current_lane, const nsp_core& nsp,
                                          const return_ticket& ticket) {
-  const auto* session = part(here).away.find(ticket.pid);
+  const auto* session = part(current_lane).away.find(ticket.pid);
   if (session == nullptr)
-    return is_ending(here, ticket.pid) ? claim_result::try_later : claim_result::elsewhere;
-  auto& held = away_state::of(*session);
-  if (held.delays(ticket)) return claim_result::try_later;
-  if (&held.nsp == &nsp && !is_outdated(ticket, *session) && !std::exchange(held.claimed, true)) {
-    held.claimed_at = ticket.presented_at;
+    return is_ending(current_lane, ticket.pid) ? claim_result::try_later : claim_result::elsewhere;
+  auto& state = away_state::of(*session);
+  if (state.delays(ticket)) return claim_result::try_later;
+  if (&state.nsp == &nsp && !is_outdated(ticket, *session) &&
+      !std::exchange(state.is_claimed, true)) {
+    state.claimed_at = ticket.presented_at;
     return claim_result::yes;
   }
   counts_.unknown.fetch_add(1, std::memory_order_relaxed);
   return claim_result::no;
 }
 
-void recovery::claim(nsp_core& nsp, lane_index here, const return_ticket& ticket,
+void recovery::claim(nsp_core& nsp, lane_index current_lane, const return_ticket& ticket,
                      std::function<bool()> is_waiting, std::function<void(bool)> done) {
   if (!node_sides_.empty()) {
-    return node_sides_[static_cast<std::size_t>(here)]->claim(nsp, ticket, std::move(is_waiting),
-                                                              std::move(done));
+    return node_sides_[static_cast<std::size_t>(current_lane)]->claim(
+        nsp, ticket, std::move(is_waiting), std::move(done));
   }
-  claim_on_lanes(nsp, here, ticket,
-                 [this, &nsp, here, ticket, is_waiting = std::move(is_waiting),
-                  done = std::move(done)](claim_result found) {
-                   lane_part& mine = part(here);
-                   if (found == claim_result::try_later &&
-                       mine.now() < ticket.presented_at + timeouts::fetch()) {
-                     const auto again = [=, this, &nsp](claim_result) {
-                       is_waiting() ? claim(nsp, here, ticket, is_waiting, done) : done(false);
-                     };
-                     auto pause =
-                         std::make_unique<arrival>(*this, here, ++mine.last_arrival, again);
-                     pause->at_timeout = found;
-                     mine.home().arm(*pause, 2 * session_recovery::session_handover::retry_pause);
-                     return (void)mine.arrivals.emplace(mine.last_arrival, std::move(pause));
-                   }
-                   if (found >= claim_result::elsewhere)
-                     counts_.unknown.fetch_add(1, std::memory_order_relaxed);
-                   done(found == claim_result::yes);
-                 });
+  claim_on_lanes(
+      nsp, current_lane, ticket,
+      [this, &nsp, current_lane, ticket, is_waiting = std::move(is_waiting),
+       done = std::move(done)](claim_result outcome) {
+        lane_part& lane_state = part(current_lane);
+        if (outcome == claim_result::try_later &&
+            lane_state.now() < ticket.presented_at + timeouts::fetch()) {
+          const auto retry = [=, this, &nsp](claim_result) {
+            is_waiting() ? claim(nsp, current_lane, ticket, is_waiting, done) : done(false);
+          };
+          auto pause =
+              std::make_unique<arrival>(*this, current_lane, ++lane_state.last_arrival, retry);
+          pause->at_timeout = outcome;
+          lane_state.home().arm(*pause, 2 * session_recovery::session_handover::retry_pause);
+          return (void)lane_state.arrivals.emplace(lane_state.last_arrival, std::move(pause));
+        }
+        if (outcome >= claim_result::elsewhere)
+          counts_.unknown.fetch_add(1, std::memory_order_relaxed);
+        done(outcome == claim_result::yes);
+      });
 }
 
-void recovery::claim_on_lanes(nsp_core& nsp, lane_index here, const return_ticket& ticket,
+void recovery::claim_on_lanes(nsp_core& nsp, lane_index current_lane, const return_ticket& ticket,
                               std::function<void(claim_result)> done) {
-  const auto where = place_of(ticket.pid);
-  auto& mine = part(here);
+  const auto session_lane = lane_of(ticket.pid);
+  auto& lane_state = part(current_lane);
   // The pid of another node may name no lane of this one.
-  const bool is_nowhere = static_cast<std::size_t>(where) >= parts_.size();
-  if (is_nowhere || (where == here && !mine.connected.contains(ticket.pid))) {
-    const auto found = reserve(here, nsp, ticket);
-    const bool has_gap = found == claim_result::yes && !finish_claim(here, ticket);
-    return done(has_gap ? claim_result::no : found);
+  const bool is_nowhere = static_cast<std::size_t>(session_lane) >= parts_.size();
+  if (is_nowhere || (session_lane == current_lane && !lane_state.connected.contains(ticket.pid))) {
+    const auto outcome = reserve(current_lane, nsp, ticket);
+    const bool has_gap = outcome == claim_result::yes && !finish_claim(current_lane, ticket);
+    return done(has_gap ? claim_result::no : outcome);
   }
-  auto moving = std::make_shared<move>(where, here);
+  auto moving = std::make_shared<move>(session_lane, current_lane);
   moving->ticket = ticket;
   moving->nsp = &nsp;
   moving->nsp_name = nsp.name();
-  moving->number = ++mine.last_arrival;
-  auto waiting = std::make_unique<arrival>(*this, here, moving->number, std::move(done));
-  server_.lanes().at(here).arm(*waiting, timeouts::lane_answer());
-  mine.arrivals.emplace(moving->number, std::move(waiting));
+  moving->number = ++lane_state.last_arrival;
+  auto waiting = std::make_unique<arrival>(*this, current_lane, moving->number, std::move(done));
+  server_.lanes().at(current_lane).arm(*waiting, timeouts::lane_answer());
+  lane_state.arrivals.emplace(moving->number, std::move(waiting));
   post_step(moving);
 }
 
-void recovery::answer(lane_index here, std::uint64_t number, claim_result found) {
-  const auto waiting = std::move(part(here).arrivals.extract(number).mapped());
-  waiting->done(found);
+void recovery::end_wait(lane_index current_lane, std::uint64_t number, claim_result outcome) {
+  const auto waiting = std::move(part(current_lane).arrivals.extract(number).mapped());
+  waiting->done(outcome);
 }
 
 void recovery::post_step(const std::shared_ptr<move>& moving) {
@@ -585,8 +597,8 @@ void recovery::post_step(const std::shared_ptr<move>& moving) {
 // Consecutive steps on one lane run in the same turn.
 void recovery::run_steps(const std::shared_ptr<move>& moving) {
   using step = session_recovery::lane_move::step;
-  const lane_index here = moving->route.next_lane();
-  while (moving->route.next_lane() == here) {
+  const lane_index current_lane = moving->route.next_lane();
+  while (moving->route.next_lane() == current_lane) {
     switch (moving->route.next()) {
       case step::look:
         if (!look(*moving)) return post_step(moving);
@@ -595,30 +607,31 @@ void recovery::run_steps(const std::shared_ptr<move>& moving) {
       case step::hand_over: hand_over(*moving); break;
       case step::complete: complete(*moving); break;
       case step::settle: return settle(*moving);
-      case step::stay: return give_up(here, moving->ticket.pid);
+      case step::stay: return give_up(current_lane, moving->ticket.pid);
     }
   }
   post_step(moving);
 }
 
-bool recovery::end_connection(lane_index here, std::string_view nsp, const return_ticket& ticket,
-                              int& looks) {
-  auto& mine = part(here);
-  const auto found = mine.connected.find(ticket.pid);
-  if (found == mine.connected.end() || found->second->nsp.name() != nsp) return true;
-  if (is_outdated(ticket, *mine.of(*found->second).session)) return true;
-  if (++looks <= looks_max) return false;
-  found->second->owner->replace();
+bool recovery::end_connection(lane_index current_lane, std::string_view nsp,
+                              const return_ticket& ticket, int& turns_waited) {
+  auto& lane_state = part(current_lane);
+  const auto connection = lane_state.connected.find(ticket.pid);
+  if (connection == lane_state.connected.end() || connection->second->nsp.name() != nsp)
+    return true;
+  if (is_outdated(ticket, *lane_state.slot_of(*connection->second).session)) return true;
+  if (++turns_waited <= turns_waited_max) return false;
+  connection->second->owner->replace();
   return true;
 }
 
 // Runs on: the lane that has the session, or had it.
 bool recovery::look(move& moving) {
-  if (!end_connection(moving.route.source(), moving.nsp_name, moving.ticket, moving.looks)) {
+  if (!end_connection(moving.route.source(), moving.nsp_name, moving.ticket, moving.turns_waited)) {
     return false;
   }
   moving.result = reserve(moving.route.source(), *moving.nsp, moving.ticket);
-  moving.route.looked(moving.found());
+  moving.route.looked(moving.is_reserved());
   if (moving.route.next() == session_recovery::lane_move::step::receive) {
     const auto* session = part(moving.route.source()).away.find(moving.ticket.pid);
     away_state::of(*session).is_offered = true;
@@ -643,27 +656,27 @@ void recovery::receive(move& moving) {
   session->cursors = std::move(moving.cursors);
   {
     const std::lock_guard lock(mutex_);
-    auto held = std::make_shared<away_state>(*moving.nsp, moving.route.target(), moving.id,
-                                             std::move(moving.rooms));
-    held->claimed = true;
-    held->claimed_at = moving.ticket.presented_at;
-    session->holds = std::move(held);
+    auto state = std::make_shared<away_state>(*moving.nsp, moving.route.target(), moving.id,
+                                              std::move(moving.rooms));
+    state->is_claimed = true;
+    state->claimed_at = moving.ticket.presented_at;
+    session->resources = std::move(state);
     moving.route.received(++stamp_);
     moved_[session->pid] = moved_[session->id] = moving.route.target();
     any_moved_.store(true, std::memory_order_relaxed);
   }
-  put(moving.route.target(), std::move(session));
+  put_away(moving.route.target(), std::move(session));
   evict_surplus(part(moving.route.target()), moving.ticket.pid);
 }
 
 // Runs on: the lane that the session leaves.
 void recovery::hand_over(move& moving) {
-  auto& mine = part(moving.route.source());
-  const auto session = mine.take(moving.ticket.pid);
+  auto& lane_state = part(moving.route.source());
+  const auto session = lane_state.take(moving.ticket.pid);
   if (session != nullptr && !has_ended(*session) &&
-      mine.log().confirm(session->tail, moving.ticket.offset)) {
-    moving.tail = mine.log().carry(session->tail, [&](const event_stamp& of) {
-      return moving.route.is_before_fence(of.number);
+      lane_state.log().confirm(session->tail, moving.ticket.offset)) {
+    moving.tail = lane_state.log().carry(session->tail, [&](const event_stamp& stamp) {
+      return moving.route.is_before_fence(stamp.number);
     });
     moving.data = std::move(away_state::of(*session).data);
   }
@@ -672,14 +685,14 @@ void recovery::hand_over(move& moving) {
 
 // Runs on: the lane to which the session goes.
 void recovery::complete(move& moving) {
-  auto& mine = part(moving.route.target());
-  if (auto* const session = mine.away.find(moving.ticket.pid)) {
+  auto& lane_state = part(moving.route.target());
+  if (auto* const session = lane_state.away.find(moving.ticket.pid)) {
     away_state::of(*session).data = std::move(moving.data);
-    const auto is_later = [&](const event_stamp& of) {
-      return !moving.route.is_before_fence(of.number);
+    const auto is_later = [&](const event_stamp& stamp) {
+      return !moving.route.is_before_fence(stamp.number);
     };
-    mine.log().prepend(session->tail, std::move(moving.tail), is_later, mine.now());
-    make_room(mine);
+    lane_state.log().prepend(session->tail, std::move(moving.tail), is_later, lane_state.now());
+    make_room(lane_state);
   }
   moving.route.completed();
 }
@@ -687,54 +700,57 @@ void recovery::complete(move& moving) {
 // Runs on: the client's lane. The session is there now, if there is one.
 void recovery::settle(const move& moving) {
   if (part(moving.route.target()).arrivals.contains(moving.number)) {
-    const bool has_gap = moving.found() && !finish_claim(moving.route.target(), moving.ticket);
-    answer(moving.route.target(), moving.number, has_gap ? claim_result::no : moving.result);
-  } else if (moving.found()) {
+    const bool has_gap =
+        moving.is_reserved() && !finish_claim(moving.route.target(), moving.ticket);
+    end_wait(moving.route.target(), moving.number, has_gap ? claim_result::no : moving.result);
+  } else if (moving.is_reserved()) {
     give_up(moving.route.target(), moving.ticket.pid);
   }
 }
 
-void recovery::give_up(lane_index here, const session_id& pid) {
-  const auto* session = part(here).away.find(pid);
+void recovery::give_up(lane_index current_lane, const session_id& pid) {
+  const auto* session = part(current_lane).away.find(pid);
   if (session == nullptr) return;
-  auto& held = away_state::of(*session);
-  held.claimed = held.is_offered = false;
+  auto& state = away_state::of(*session);
+  state.is_claimed = state.is_offered = false;
 }
 
 void recovery::prepare(socket_core& socket, const session_id& pid) {
   const auto* session = part(socket.home_lane).away.find(pid);
   if (session == nullptr) return;
-  const auto& held = away_state::of(*session);
+  const auto& state = away_state::of(*session);
   socket.id = session->id;
   socket.recovered = true;
   // The middleware that has named the user may not run again.
   if (is_user(session->tail.account)) socket.session->charge_to(session->tail.account);
-  part(socket.home_lane).of(socket).pid = pid;
-  if (held.data.untyped.empty() && held.data.typed.empty()) return;
-  socket.extra().data = held.data.untyped;
-  socket.extra().typed_data = held.data.typed;
+  part(socket.home_lane).slot_of(socket).pid = pid;
+  if (state.data.untyped.empty() && state.data.typed.empty()) return;
+  socket.extra().data = state.data.untyped;
+  socket.extra().typed_data = state.data.typed;
 }
 
-std::vector<rooms::room_ptr> recovery::rooms_of(lane_index here, const session_id& pid) const {
-  const auto* const session = part(here).away.find(pid);
+std::vector<rooms::room_ptr> recovery::rooms_of(lane_index current_lane,
+                                                const session_id& pid) const {
+  const auto* const session = part(current_lane).away.find(pid);
   return session == nullptr ? std::vector<rooms::room_ptr>() : away_state::of(*session).rooms;
 }
 
 std::optional<recovery::resumed_session> recovery::resume(socket_core& socket,
                                                           const return_ticket& ticket) {
   if (!finish_claim(socket.home_lane, ticket)) return std::nullopt;
-  auto& mine = part(socket.home_lane);
-  session_ptr session = mine.take(ticket.pid);
-  resumed_session back;
-  back.missed = mine.events.resume(session->tail);
-  back.rooms = away_state::of(*session).rooms;
-  back.holds = std::move(session->holds);
+  auto& lane_state = part(socket.home_lane);
+  session_ptr session = lane_state.take(ticket.pid);
+  resumed_session resumed;
+  resumed.missed = lane_state.events.resume(session->tail);
+  resumed.rooms = away_state::of(*session).rooms;
+  resumed.resources = std::move(session->resources);
   // However long this attempt has taken, one that clearly began later is not outdated by it.
-  session->connected_at = std::min<time_point>(mine.now(), ticket.presented_at + 2 * clock_error);
-  mine.of(socket) = {ticket.pid, std::move(session)};
-  mine.connected[ticket.pid] = &socket;
+  session->connected_at =
+      std::min<time_point>(lane_state.now(), ticket.presented_at + 2 * clock_error);
+  lane_state.slot_of(socket) = {ticket.pid, std::move(session)};
+  lane_state.connected[ticket.pid] = &socket;
   counts_.recovered.fetch_add(1, std::memory_order_relaxed);
-  return back;
+  return resumed;
 }
 
 }  // namespace gossamer::detail

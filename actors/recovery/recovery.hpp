@@ -113,10 +113,10 @@ class recovery {
   /// Notes the serial of another node's message. It takes `lock` unless an earlier call has. Keep
   /// that until the lanes have the message, so that this node's barriers know exactly what has come
   /// before them. Runs on: the service lane.
-  void hear(const node_id& origin, cluster::message& what, std::unique_lock<std::mutex>& lock);
+  void hear(const node_id& origin, cluster::message& message, std::unique_lock<std::mutex>& lock);
   /// Runs on: the service lane, with the lock of `hear`.
-  void receive(const node_id& origin, const cluster::barrier& what);
-  void receive(const node_id& origin, const cluster::cursor_answer& what);
+  void receive(const node_id& origin, const cluster::barrier& message);
+  void receive(const node_id& origin, const cluster::cursor_answer& message);
 
   // -- sending; events without ack that are not volatile ----------------------------------------
 
@@ -128,9 +128,9 @@ class recovery {
   }
   /// The lane that gets the events for a socket, whatever lane its handle names. Call within
   /// `stamped`.
-  [[nodiscard]] lane_index home_of(const socket_ref& who) const {
-    const auto found = moved_.find(who.id);
-    return found == moved_.end() ? who.home : found->second;
+  [[nodiscard]] lane_index home_of(const socket_ref& socket_handle) const {
+    const auto found = moved_.find(socket_handle.id);
+    return found == moved_.end() ? socket_handle.home : found->second;
   }
   /// True if the socket's session may be on another node. Call within `stamped`.
   [[nodiscard]] bool may_be_elsewhere(const socket_id& id) const { return offered_.contains(id); }
@@ -143,7 +143,7 @@ class recovery {
   class recorder {
    public:
     /// The arguments must outlive this.
-    recorder(recovery& owner, const nsp_core& nsp, lane_index here,
+    recorder(recovery& owner, const nsp_core& nsp, lane_index current_lane,
              const socketio::frame_set& frames, const event_stamp& stamp);
     recorder(const recorder&) = delete;
     recorder& operator=(const recorder&) = delete;
@@ -191,33 +191,34 @@ class recovery {
   void store_data(socket_core& socket, const session_id& pid);
 
   /// Ends a session that is away, even if it is claimed.
-  void discard(lane_index here, const session_id& pid);
+  void discard(lane_index current_lane, const session_id& pid);
   /// Ends all selected sessions that are away.
-  void discard(lane_index here, const selection_job& job);
+  void discard(lane_index current_lane, const selection_job& job);
 
   /// Puts the selected sessions that are away into these rooms. A session that lacks one ends
   /// instead if it is moving, or if the command `is_late`, because a later removal may concern it.
-  void join(lane_index here, const selection_job& job, std::span<const rooms::room_ptr> joined,
-            bool is_late);
+  void join(lane_index current_lane, const selection_job& job,
+            std::span<const rooms::room_ptr> joined, bool is_late);
 
   // -- coming back ------------------------------------------------------------------------------
 
-  /// Calls `done(true)` when the ticket's session is on lane `here` and complete. At most one
-  /// caller gets it, until `resume` or `give_up`. Calls `done` at once if the session is away on
-  /// that lane already, and `done(false)` when its time is over at the latest. The search in a
+  /// Calls `done(true)` when the ticket's session is on lane `current_lane` and complete. At most
+  /// one caller gets it, until `resume` or `give_up`. Calls `done` at once if the session is away
+  /// on that lane already, and `done(false)` when its time is over at the latest. The search in a
   /// cluster is repeated only while `is_waiting()`.
-  void claim(nsp_core& nsp, lane_index here, const return_ticket& ticket,
+  void claim(nsp_core& nsp, lane_index current_lane, const return_ticket& ticket,
              std::function<bool()> is_waiting, std::function<void(bool)> done);
   /// Ends a claim that was not used: another client may claim the session.
-  void give_up(lane_index here, const session_id& pid);
+  void give_up(lane_index current_lane, const session_id& pid);
   /// Gives the socket the session's id and data.
   void prepare(socket_core& socket, const session_id& pid);
   /// The rooms of a session that is away.
-  [[nodiscard]] std::vector<rooms::room_ptr> rooms_of(lane_index here, const session_id& pid) const;
+  [[nodiscard]] std::vector<rooms::room_ptr> rooms_of(lane_index current_lane,
+                                                      const session_id& pid) const;
   struct resumed_session {
     std::vector<event_ptr> missed;
     std::vector<rooms::room_ptr> rooms;
-    std::shared_ptr<void> holds;  // destroy when the rooms are joined
+    std::shared_ptr<void> resources;  // destroy when the rooms are joined
   };
   /// Completes a claim, and returns what the socket needs to continue the session. Empty if the
   /// session is gone or incomplete.
@@ -236,32 +237,33 @@ class recovery {
 
   [[nodiscard]] lane_part& part(lane_index lane) const;
   /// The session has its `until` and its `away_state`.
-  void put(lane_index here, session_ptr session);
+  void put_away(lane_index current_lane, session_ptr session);
   /// Ends the sessions that are away beyond the lane's share of `sessions_max`, but not `arriving`.
-  void evict_surplus(lane_part& here, const session_id& arriving = {});
+  void evict_surplus(lane_part& lane_state, const session_id& arriving = {});
   /// Gives a connected session the account of its connection.
   void update_account(const socket_core& socket);
-  void make_room(lane_part& here);
+  void make_room(lane_part& lane_state);
   /// True if a cursor of the session has shown a loss that ends it.
   [[nodiscard]] bool has_ended(const recovery_session& session) const;
-  void close_ended(lane_index here);
+  void close_ended(lane_index current_lane);
   void forget(const session_id& pid, const socket_id& id);
   /// True if the session's client has connected since it presented the ticket. It has given that
   /// attempt up, so the claim must neither close its connection nor end its session.
-  [[nodiscard]] static bool is_outdated(const return_ticket& ticket, const recovery_session& of);
+  [[nodiscard]] static bool is_outdated(const return_ticket& ticket,
+                                        const recovery_session& session);
   /// True if the session's socket has an `ending`, so that the session may soon be away.
-  [[nodiscard]] bool is_ending(lane_index here, const session_id& pid) const;
-  [[nodiscard]] lane_index place_of(const session_id& pid) const;
-  void claim_on_lanes(nsp_core& nsp, lane_index here, const return_ticket& ticket,
+  [[nodiscard]] bool is_ending(lane_index current_lane, const session_id& pid) const;
+  [[nodiscard]] lane_index lane_of(const session_id& pid) const;
+  void claim_on_lanes(nsp_core& nsp, lane_index current_lane, const return_ticket& ticket,
                       std::function<void(claim_result)> done);
-  [[nodiscard]] claim_result reserve(lane_index here, const nsp_core& nsp,
+  [[nodiscard]] claim_result reserve(lane_index current_lane, const nsp_core& nsp,
                                      const return_ticket& ticket);
   /// False if the lane must run another turn first.
-  [[nodiscard]] bool end_connection(lane_index here, std::string_view nsp,
-                                    const return_ticket& ticket, int& looks);
-  [[nodiscard]] bool is_whole(lane_index here, const return_ticket& ticket);
-  [[nodiscard]] bool finish_claim(lane_index here, const return_ticket& ticket);
-  void answer(lane_index here, std::uint64_t number, claim_result found);
+  [[nodiscard]] bool end_connection(lane_index current_lane, std::string_view nsp,
+                                    const return_ticket& ticket, int& turns_waited);
+  [[nodiscard]] bool can_resume(lane_index current_lane, const return_ticket& ticket);
+  [[nodiscard]] bool finish_claim(lane_index current_lane, const return_ticket& ticket);
+  void end_wait(lane_index current_lane, std::uint64_t number, claim_result outcome);
 
   // These functions execute the steps of runtime/recovery/lane_move.hpp.
   void post_step(const std::shared_ptr<move>& moving);

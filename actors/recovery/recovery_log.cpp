@@ -14,11 +14,11 @@ recovery_tail::recovery_tail(recovery_log& log, recovery_offset start)
 
 recovery_tail::~recovery_tail() {
   (void)log_.clear(*this);
-  auto& all = log_.tails_;
-  all[place_] = all.back();
-  all[place_]->place_ = place_;
-  all.pop_back();
-  log_.tails_left_ = std::min(log_.tails_left_, all.size());
+  auto& tails = log_.tails_;
+  tails[place_] = tails.back();
+  tails[place_]->place_ = place_;
+  tails.pop_back();
+  log_.tails_left_ = std::min(log_.tails_left_, tails.size());
 }
 
 // -- events ---------------------------------------------------------------------------------------
@@ -35,25 +35,25 @@ recovery_log::added_event recovery_log::add(event_ptr event, time_point now) {
     totals_.bytes += event->cost;
   }
   expire_at_ = std::min(expire_at_, now + limits_.age_max + milliseconds(1));
-  entry& made = entries_.emplace(end_, entry{std::move(event), now, 1}).first->second;
-  return {end_++, &made};
+  entry& added = entries_.emplace(end_, entry{std::move(event), now, 1}).first->second;
+  return {end_++, &added};
 }
 
 recovery_log::added_event recovery_log::import(const event_ptr& event, time_point now) {
-  const auto [known, is_new] = imported_.try_emplace(event->offset, end_);
-  entry& one = is_new ? *add(event, now).at : entries_.find(known->second)->second;
-  if (!is_new) ++one.users;
-  one.is_imported = true;
-  one.at = now;
-  return {known->second, &one};
+  const auto [position, is_new] = imported_.try_emplace(event->offset, end_);
+  entry& stored = is_new ? *add(event, now).log_entry : entries_.find(position->second)->second;
+  if (!is_new) ++stored.users;
+  stored.is_imported = true;
+  stored.added_at = now;
+  return {position->second, &stored};
 }
 
 bool recovery_log::release(std::uint64_t position) {
-  const auto found = entries_.find(position);
-  if (--found->second.users != 0) return false;
-  const event_ptr event = std::move(found->second.event);
-  if (found->second.is_imported) imported_.erase(event->offset);
-  entries_.erase(found);
+  const auto position_entry = entries_.find(position);
+  if (--position_entry->second.users != 0) return false;
+  const event_ptr event = std::move(position_entry->second.event);
+  if (position_entry->second.is_imported) imported_.erase(event->offset);
+  entries_.erase(position_entry);
   bytes_ -= event->cost;
   if (--event->positions_ != 0) return false;
   --totals_.events;
@@ -79,8 +79,8 @@ void recovery_log::record(recovery_tail& tail, const added_event& event) {
     last = {event.position & position_mask, 1};
   }
   ++tail.end_;
-  ++event.at->users;
-  tail.bytes_ += event.at->event->cost;
+  ++event.log_entry->users;
+  tail.bytes_ += event.log_entry->event->cost;
   if (tail.size() > limits_.tail_max) (void)drop_front(tail);
 }
 
@@ -115,17 +115,17 @@ std::size_t recovery_log::drop_front(recovery_tail& tail) {
 }
 
 std::size_t recovery_log::clear(recovery_tail& tail) {
-  std::size_t gone = 0;
-  while (tail.size() != 0) gone += pop(tail);
-  return gone;
+  std::size_t freed_count = 0;
+  while (tail.size() != 0) freed_count += pop(tail);
+  return freed_count;
 }
 
 template <class Visit>
 void recovery_log::each_newest_first(const recovery_tail& tail, Visit visit) const {
   auto next = tail.earlier_.size();
   for (auto run = tail.last_;; run = tail.earlier_[--next]) {
-    for (std::uint64_t left = run.count; left != 0; --left) {
-      if (!visit(entries_.find(run.first + left - 1)->second)) return;
+    for (std::uint64_t remaining = run.count; remaining != 0; --remaining) {
+      if (!visit(entries_.find(run.first + remaining - 1)->second)) return;
     }
     if (next == tail.first_run_) return;
   }
@@ -151,9 +151,9 @@ bool recovery_log::is_usable(recovery_tail& tail) {
 bool recovery_log::confirm(recovery_tail& tail, recovery_offset offset) {
   if (!is_usable(tail)) return false;
   std::uint64_t place = tail.end_;
-  each_newest_first(tail, [&](const entry& one) {
-    if (one.event->offset != offset) --place;
-    return one.event->offset != offset;
+  each_newest_first(tail, [&](const entry& stored) {
+    if (stored.event->offset != offset) --place;
+    return stored.event->offset != offset;
   });
   const bool is_base = offset == no_offset ? tail.is_from_start_ : offset == tail.base_;
   if (place == tail.begin_ && !is_base) return false;
@@ -176,8 +176,8 @@ const stored_event* recovery_log::first_sent_unconfirmed(const recovery_tail& ta
 std::vector<event_ptr> recovery_log::resume(recovery_tail& tail) const {
   std::vector<event_ptr> missed(tail.end_ - std::max(tail.begin_, tail.confirmed_));
   auto next = missed.rbegin();
-  each_newest_first(tail, [&](const entry& one) {
-    if (next != missed.rend()) *next++ = one.event;
+  each_newest_first(tail, [&](const entry& stored) {
+    if (next != missed.rend()) *next++ = stored.event;
     return next != missed.rend();
   });
   // A pong on the new connection does not answer a ping on the old one.
@@ -193,10 +193,10 @@ std::optional<carried_tail> recovery_log::carry(recovery_tail& tail, const event
   while (tail.begin_ < tail.confirmed_) (void)pop(tail);
   carried_tail carried{tail.base_, tail.is_from_start_};
   std::uint64_t place = tail.end_;
-  each_newest_first(tail, [&](const entry& one) {
+  each_newest_first(tail, [&](const entry& stored) {
     const bool is_unsent = --place >= tail.sent_;
-    if (!keep(one.event->stamp)) return true;
-    carried.events.push_back(one.event);
+    if (!keep(stored.event->stamp)) return true;
+    carried.events.push_back(stored.event);
     if (is_unsent) ++carried.unsent_count;
     return true;
   });
@@ -240,34 +240,35 @@ void recovery_log::begin_pass(std::size_t tail_bytes_max) {
 std::size_t recovery_log::share_of(const recovery_tail& tail) {
   constexpr std::size_t sample_max = 16;
   const std::size_t last_step = steps_ + sample_max;
-  double whole = 0;
-  double own = 0;
-  each_newest_first(tail, [&](const entry& one) {
-    whole += static_cast<double>(one.event->cost);
-    own += static_cast<double>(one.event->cost) / one.users;
+  double sampled_bytes = 0;
+  double own_bytes = 0;
+  each_newest_first(tail, [&](const entry& stored) {
+    sampled_bytes += static_cast<double>(stored.event->cost);
+    own_bytes += static_cast<double>(stored.event->cost) / stored.users;
     return ++steps_ < last_step;
   });
-  return static_cast<std::size_t>(static_cast<double>(tail.bytes_) * own / whole);
+  return static_cast<std::size_t>(static_cast<double>(tail.bytes_) * own_bytes / sampled_bytes);
 }
 
 void recovery_log::count_usage(const recovery_tail& tail) {
   if (!target_bytes_ || tail.size() == 0) return;
-  account_usage& used = usage_[tail.account];
-  used.largest_tail = std::max(used.largest_tail, tail.bytes_);
-  used.shares += share_of(tail);
+  account_usage& usage_entry = usage_[tail.account];
+  usage_entry.largest_tail = std::max(usage_entry.largest_tail, tail.bytes_);
+  usage_entry.shares += share_of(tail);
 }
 
 void recovery_log::end_pass(time_point now) {
   if (const auto usage = std::exchange(usage_, {}); target_bytes_ && !usage.empty()) {
-    std::size_t most = 0;
-    for (const auto& [account, used] : usage)
-      most = std::max({most, used.largest_tail, used.shares});
-    begin_pass(most / 8 * 7);
-    for (const auto& [account, used] : usage) {
-      if (used.shares <= std::max(used.largest_tail, tail_bytes_max_)) continue;
-      const double kept = static_cast<double>(tail_bytes_max_) / static_cast<double>(used.shares);
+    std::size_t largest_bytes = 0;
+    for (const auto& [account, usage_entry] : usage)
+      largest_bytes = std::max({largest_bytes, usage_entry.largest_tail, usage_entry.shares});
+    begin_pass(largest_bytes / 8 * 7);
+    for (const auto& [account, usage_entry] : usage) {
+      if (usage_entry.shares <= std::max(usage_entry.largest_tail, tail_bytes_max_)) continue;
+      const double kept_ratio =
+          static_cast<double>(tail_bytes_max_) / static_cast<double>(usage_entry.shares);
       lower_limits_[account] =
-          static_cast<std::size_t>(kept * static_cast<double>(used.largest_tail));
+          static_cast<std::size_t>(kept_ratio * static_cast<double>(usage_entry.largest_tail));
     }
     return;
   }
@@ -285,14 +286,14 @@ bool recovery_log::sweep_front(recovery_tail& tail, time_point now) {
   const bool is_unneeded = tail.begin_ < tail.confirmed_ ||
                            (tail.sent_ != recovery_tail::all_sent && tail.gaps_passed_ != gaps_);
   if ((target_bytes_ && is_unneeded) ||
-      entries_.find(front_of(tail).first)->second.at + limits_.age_max < now) {
+      entries_.find(front_of(tail).first)->second.added_at + limits_.age_max < now) {
     (void)drop_front(tail);
     return true;
   }
   if (!target_bytes_) return false;
   const auto lower = lower_limits_.find(tail.account);
   if (tail.bytes_ <= (lower == lower_limits_.end() ? tail_bytes_max_ : lower->second)) return false;
-  if (const std::size_t gone = drop_front(tail)) totals_.dropped += gone;
+  if (const std::size_t freed_count = drop_front(tail)) totals_.dropped += freed_count;
   return true;
 }
 

@@ -48,11 +48,11 @@ class stored_event {
   /// The bytes that an event takes besides its frames.
   static constexpr std::size_t overhead = 192;
 
-  stored_event(recovery_offset its_offset, const event_stamp& its_stamp,
-               socketio::frame_set its_frames)
-      : offset(its_offset),
-        stamp(its_stamp),
-        frames(std::move(its_frames)),
+  stored_event(recovery_offset event_offset, const event_stamp& sent_stamp,
+               socketio::frame_set event_frames)
+      : offset(event_offset),
+        stamp(sent_stamp),
+        frames(std::move(event_frames)),
         cost(frames.size_bytes() + overhead) {}
 
   const recovery_offset offset;
@@ -143,7 +143,7 @@ class recovery_log {
   /// An event that can be recorded until the next `add`.
   struct added_event {
     std::uint64_t position = 0;
-    entry* at = nullptr;
+    entry* log_entry = nullptr;
   };
   [[nodiscard]] recovery_offset next_offset();
   /// Call `finish` when all receivers are recorded.
@@ -198,7 +198,7 @@ class recovery_log {
   friend class recovery_tail;
   struct entry {
     event_ptr event;
-    time_point at;
+    time_point added_at;
     std::uint32_t users = 0;
     bool is_imported = false;
   };

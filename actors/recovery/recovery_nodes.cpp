@@ -36,34 +36,35 @@ void recovery::leave_cluster() {
   if (service_ != nullptr) service_->close();
 }
 
-void recovery::hear(const node_id& origin, cluster::message& what,
+void recovery::hear(const node_id& origin, cluster::message& message,
                     std::unique_lock<std::mutex>& lock) {
-  const std::uint64_t* const serial = serial_of(what);
+  const std::uint64_t* const serial = serial_of(message);
   if (service_ == nullptr || serial == nullptr) return;
   if (!lock) lock = std::unique_lock(service_->cursors_mutex);
-  const bool is_published = retention_of(what) == cluster::retention::held;
+  const bool is_published = retention_of(message) == cluster::retention::held;
   if (*serial != 0) {
     service_->cursors.hear(origin, *serial);
-    if (const auto* const which = removal_selection_of(what); which != nullptr && is_published)
-      service_->cursors.hear_removal(origin, *serial, *scoped_name_of(what), which->rooms);
+    if (const auto* const selection = removal_selection_of(message);
+        selection != nullptr && is_published)
+      service_->cursors.hear_removal(origin, *serial, *scoped_name_of(message), selection->rooms);
   } else if (is_published) {
     service_->cursors.hear_uncounted(origin);
     service_->settle_cursors(*this);
   }
 }
 
-void recovery::receive(const node_id& origin, const cluster::barrier& what) {
+void recovery::receive(const node_id& origin, const cluster::barrier& message) {
   if (node_sides_.empty()) return;
   const std::lock_guard lock(mutex_);
-  node_sides_[lane_in(what.number, node_sides_.size())]->post(
-      [origin, what, stamp = ++stamp_](session_handover& core, time_point now) {
-        core.barrier(origin, what.number, stamp, now, {{origin, what.serial}});
+  node_sides_[lane_in(message.number, node_sides_.size())]->post(
+      [origin, message, stamp = ++stamp_](session_handover& core, time_point now) {
+        core.barrier(origin, message.number, stamp, now, {{origin, message.serial}});
       });
 }
 
-void recovery::receive(const node_id& origin, const cluster::cursor_answer& what) {
+void recovery::receive(const node_id& origin, const cluster::cursor_answer& message) {
   if (service_ == nullptr) return;
-  service_->cursors.receive(origin, what);
+  service_->cursors.receive(origin, message);
   service_->settle_cursors(*this);
 }
 
@@ -116,18 +117,19 @@ void recovery::node_service::settle_cursors(recovery& owner) {
   }
 }
 
-void recovery::node_service::on_roster(const cluster::roster& now) {
+void recovery::node_service::on_roster(const cluster::roster& members) {
   const std::lock_guard lock(mutex_);
   if (owner_ == nullptr) return;
   {
     const std::lock_guard cursors_lock(cursors_mutex);
-    cursors.set_roster(now, owner_->server_.lanes().now());
+    cursors.set_roster(members, owner_->server_.lanes().now());
     settle_cursors(*owner_);
   }
-  auto origins = now;
-  if (const auto other = owner_->server_.nodes->other_origin()) {
-    const auto at = std::ranges::lower_bound(origins.peers, *other, {}, &cluster::roster::peer::id);
-    origins.peers.insert(at, {*other, cluster::service_state::absent});
+  auto origins = members;
+  if (const auto uncounted_origin = owner_->server_.nodes->other_origin()) {
+    const auto position =
+        std::ranges::lower_bound(origins.peers, *uncounted_origin, {}, &cluster::roster::peer::id);
+    origins.peers.insert(position, {*uncounted_origin, cluster::service_state::absent});
   }
   for (const auto& side : owner_->node_sides_) {
     side->post([&side = *side, origins](session_handover& core, time_point time) {
@@ -137,60 +139,61 @@ void recovery::node_service::on_roster(const cluster::roster& now) {
   }
 }
 
-void recovery::node_service::on_lost(const node_id& who) {
+void recovery::node_service::on_lost(const node_id& peer_id) {
   const std::lock_guard lock(mutex_);
   if (owner_ == nullptr) return;
   {
-    const std::scoped_lock both(cursors_mutex, sent_mutex);
-    sent.lost(who);
-    cursors.lost(who);
+    const std::scoped_lock tables_lock(cursors_mutex, sent_mutex);
+    sent.lost(peer_id);
+    cursors.lost(peer_id);
     settle_cursors(*owner_);
   }
   for (const auto& side : owner_->node_sides_) {
-    side->post([who](session_handover& core, time_point now) { core.lost(who, now); });
+    side->post([peer_id](session_handover& core, time_point now) { core.lost(peer_id, now); });
   }
 }
 
-void recovery::node_service::on_message(const node_id& from, bytes message) {
+void recovery::node_service::on_message(const node_id& sender, bytes message) {
   const std::lock_guard lock(mutex_);
   if (owner_ == nullptr) return;
   const auto& sides = owner_->node_sides_;
   if (const auto number = session_recovery::number_in(message.view())) {
     const std::size_t cost = delivery_cost + message.size();
     return sides[lane_in(*number, sides.size())]->post(
-        [from, message = std::move(message)](session_handover& core, time_point now) {
-          auto read = session_recovery::decode_session_message(message.view());
-          if (read) core.receive(from, std::move(*read), now);
+        [sender, message = std::move(message)](session_handover& core, time_point now) {
+          auto decoded = session_recovery::decode_session_message(message.view());
+          if (decoded) core.receive(sender, std::move(*decoded), now);
         },
         cost);
   }
-  auto read = session_recovery::decode_session_message(message.view());
+  auto decoded = session_recovery::decode_session_message(message.view());
   if (const auto* const ahead =
-          read ? std::get_if<session_recovery::session_events>(&*read) : nullptr) {
+          decoded ? std::get_if<session_recovery::session_events>(&*decoded) : nullptr) {
     const std::lock_guard received_lock(received_mutex);
     const time_point now = owner_->server_.lanes().now();
     for (const auto& event : ahead->events) (void)received.read(event, now);
     return sides.front()->post(
         [&side = *sides.front()](auto&, time_point time) { side.expire_received(time); });
   }
-  auto* const asked = read ? std::get_if<session_recovery::find_session>(&*read) : nullptr;
-  if (asked == nullptr) return;
-  for (time_point* const time : {&asked->sent_at, &asked->claim.presented_at}) {
-    *time = owner_->server_.services->to_local(from, *time);
+  auto* const search = decoded ? std::get_if<session_recovery::find_session>(&*decoded) : nullptr;
+  if (search == nullptr) return;
+  for (time_point* const time : {&search->sent_at, &search->claim.presented_at}) {
+    *time = owner_->server_.services->to_local(sender, *time);
   }
-  if (session_handover::is_stale(*asked, owner_->server_.lanes().now())) return;
-  const auto place = static_cast<std::size_t>(owner_->place_of(asked->claim.pid));
-  sides[place % sides.size()]->post_search(from, std::move(*asked));
+  if (session_handover::is_stale(*search, owner_->server_.lanes().now())) return;
+  const auto place = static_cast<std::size_t>(owner_->lane_of(search->claim.pid));
+  sides[place % sides.size()]->post_search(sender, std::move(*search));
 }
 
 // -- a lane ---------------------------------------------------------------------------------------
 
-recovery::node_side::node_side(recovery& owner, lane_index here, std::uint64_t first_number)
+recovery::node_side::node_side(recovery& owner, lane_index current_lane, std::uint64_t first_number)
     : owner_(owner),
-      part_(owner.part(here)),
-      home_(owner.server_.lanes().at(here)),
-      core_(*this, here, first_number >> (session_handover::lane_bits + 1)) {
-  if (const auto other = owner.server_.nodes->other_origin()) core_.require_barriers_of(*other);
+      part_(owner.part(current_lane)),
+      home_(owner.server_.lanes().at(current_lane)),
+      core_(*this, current_lane, first_number >> (session_handover::lane_bits + 1)) {
+  if (const auto uncounted_origin = owner.server_.nodes->other_origin())
+    core_.require_barriers_of(*uncounted_origin);
 }
 
 void recovery::node_side::expire_received(time_point now) {
@@ -198,20 +201,21 @@ void recovery::node_side::expire_received(time_point now) {
   expire_received_at_ = owner_.service_->received.expire(now);
 }
 
-void recovery::node_side::post_search(const node_id& from, session_recovery::find_session asked,
-                                      int looks) {
-  post([this, from, asked = std::move(asked), looks](session_handover& core,
-                                                     time_point now) mutable {
-    if (!owner_.end_connection(part_.index, asked.claim.nsp, ticket_in(asked.claim), looks)) {
-      return post_search(from, std::move(asked), looks);
+void recovery::node_side::post_search(const node_id& sender, session_recovery::find_session search,
+                                      int turns_waited) {
+  post([this, sender, search = std::move(search), turns_waited](session_handover& core,
+                                                                time_point now) mutable {
+    if (!owner_.end_connection(part_.index, search.claim.nsp, ticket_in(search.claim),
+                               turns_waited)) {
+      return post_search(sender, std::move(search), turns_waited);
     }
-    core.receive(from, std::move(asked), now);
+    core.receive(sender, std::move(search), now);
   });
 }
 
 void recovery::node_side::post_leave(std::function<void()> done) {
   post([this, done = std::move(done)](session_handover& core, time_point now) mutable {
-    when_left_ = std::move(done);
+    on_left_ = std::move(done);
     core.leave(now);
   });
 }
@@ -219,28 +223,28 @@ void recovery::node_side::post_leave(std::function<void()> done) {
 void recovery::node_side::clear() {
   cancel();
   clients_.clear();
-  when_left_ = nullptr;
+  on_left_ = nullptr;
 }
 
-void recovery::node_side::send(const node_id& to,
+void recovery::node_side::send(const node_id& target,
                                const session_recovery::session_message& message) {
-  owner_.server_.services->send(node_service::name, to, encode(message));
+  owner_.server_.services->send(node_service::name, target, encode(message));
 }
 
 void recovery::node_side::request_barrier(const node_id& origin,
-                                          const cluster::barrier_request& what) {
-  owner_.server_.nodes->send_to(origin, what);
+                                          const cluster::barrier_request& request) {
+  owner_.server_.nodes->send_to(origin, request);
 }
 
 // Earlier broadcasts of other threads may still be in the lane's queue, so the report follows them.
-void recovery::node_side::send_barrier(const node_id& to, const std::string& nsp,
-                                       std::uint64_t its_number, std::uint64_t own_number) {
+void recovery::node_side::send_barrier(const node_id& target, const std::string& nsp,
+                                       std::uint64_t peer_number, std::uint64_t own_number) {
   const std::lock_guard cursors_lock(owner_.service_->cursors_mutex);
   const std::lock_guard lock(owner_.mutex_);
-  owner_.server_.nodes->send_to(to, cluster::barrier{nsp, its_number});
+  owner_.server_.nodes->send_to(target, cluster::barrier{nsp, peer_number});
   post([self = self_, own_number, stamp = ++owner_.stamp_,
-        heard = owner_.service_->cursors.heard()](session_handover& core, time_point now) {
-    core.barrier(self, own_number, stamp, now, heard);
+        serials = owner_.service_->cursors.heard()](session_handover& core, time_point now) {
+    core.barrier(self, own_number, stamp, now, serials);
   });
 }
 
@@ -268,39 +272,40 @@ void recovery::node_side::try_claim(std::uint64_t number) {
                         });
 }
 
-void recovery::node_side::claimed_on_lanes(std::uint64_t number, claim_result found) {
+void recovery::node_side::claimed_on_lanes(std::uint64_t number, claim_result outcome) {
   waiting_client& client = clients_.at(number);
   client.is_on_lanes = false;
-  if (found == claim_result::try_later) return fetched(number, fetch_result::try_later);
-  if (found != claim_result::elsewhere) return end_claim(number, found == claim_result::yes);
+  if (outcome == claim_result::try_later) return fetched(number, fetch_result::try_later);
+  if (outcome != claim_result::elsewhere) return end_claim(number, outcome == claim_result::yes);
   const auto& [pid, offset, presented_at] = client.ticket;
   core_.fetch({client.nsp->name(), pid, offset, presented_at}, number, home_.now());
 }
 
-void recovery::node_side::end_claim(std::uint64_t number, bool yes) {
-  clients_.extract(number).mapped().done(yes);
+void recovery::node_side::end_claim(std::uint64_t number, bool is_claimed) {
+  clients_.extract(number).mapped().done(is_claimed);
 }
 
 bool recovery::node_side::is_awaited(const session_id& pid) const {
-  return std::ranges::any_of(clients_, [&](const auto& one) {
-    return one.second.ticket.pid == pid && one.second.is_waiting();
+  return std::ranges::any_of(clients_, [&](const auto& entry) {
+    return entry.second.ticket.pid == pid && entry.second.is_waiting();
   });
 }
 
 // The client's handlers run in `finish_turn`, when the core has returned.
-void recovery::node_side::fetched(std::uint64_t waiter, fetch_result how) {
+void recovery::node_side::fetched(std::uint64_t waiter, fetch_result outcome) {
   const auto client = clients_.find(waiter);
   if (client == clients_.end()) return;
-  if (how == fetch_result::unanswered && home_.now() < client->second.since + timeouts::search())
-    how = fetch_result::try_later;
-  if (how != fetch_result::try_later) return void(fetched_.emplace_back(waiter, how));
+  if (outcome == fetch_result::unanswered &&
+      home_.now() < client->second.since + timeouts::search())
+    outcome = fetch_result::try_later;
+  if (outcome != fetch_result::try_later) return void(fetched_.emplace_back(waiter, outcome));
   to_try_again_.push_back(waiter);
   try_again_at_ = std::min(try_again_at_, home_.now() + 2 * session_handover::retry_pause);
 }
 
 void recovery::node_side::finish_turn() {
-  for (const auto& [number, how] : std::exchange(fetched_, {})) {
-    if (how == fetch_result::arrived) {
+  for (const auto& [number, outcome] : std::exchange(fetched_, {})) {
+    if (outcome == fetch_result::arrived) {
       try_claim(number);
     } else if (clients_.contains(number)) {
       owner_.counts_.unknown.fetch_add(1, std::memory_order_relaxed);
@@ -312,8 +317,8 @@ void recovery::node_side::finish_turn() {
     owner_.service_->on_progress();
     home_.end_slice();
     post([](session_handover& core, time_point now) { core.tick(now); });
-  } else if (when_left_ && core_.has_left()) {
-    std::exchange(when_left_, nullptr)();
+  } else if (on_left_ && core_.has_left()) {
+    std::exchange(on_left_, nullptr)();
   }
   auto due = std::min({core_.wake(), try_again_at_, expire_received_at_});
   if (!clients_.empty()) due = std::min(due, clients_.begin()->second.since + timeouts::fetch());
@@ -352,17 +357,17 @@ constexpr std::size_t offered_max = 100'000;
 
 }  // namespace
 
-session_recovery::barrier_stamps recovery::node_side::as_in_log(
+session_recovery::barrier_stamps recovery::node_side::with_log_origins(
     session_recovery::barrier_stamps stamps) const {
-  if (auto own = stamps.extract(self_)) stamps[{}] = own.mapped();
+  if (auto own_stamp = stamps.extract(self_)) stamps[{}] = own_stamp.mapped();
   return stamps;
 }
 
 bool recovery::node_side::may_change_node(const recovery_session& session,
                                           const session_data& data) const {
-  const away_state& held = away_state::of(session);
+  const away_state& state = away_state::of(session);
   return !owner_.may_change_node ||
-         owner_.may_change_node(held.nsp, session.id, held.rooms, data.untyped);
+         owner_.may_change_node(state.nsp, session.id, state.rooms, data.untyped);
 }
 
 // A batch takes milliseconds, and the deliveries of many batches may be queued together.
@@ -373,28 +378,29 @@ void recovery::node_side::end_slice_after(const session_batch& batch) {
 // -- giving ---------------------------------------------------------------------------------------
 
 offered_session recovery::node_side::offer(recovery_session& session) {
-  auto& held = away_state::of(session);
-  held.claimed = held.is_moving = held.is_offered = true;
+  auto& state = away_state::of(session);
+  state.is_claimed = state.is_moving = state.is_offered = true;
   {
     // A cursor is closed and its gap reported under this lock. So the session takes along either
     // the cursor or the application's notice.
     const std::lock_guard lock(owner_.service_->cursors_mutex);
     if (!owner_.has_ended(session)) retire_closed(session.cursors);
-    held.awaits_notice = owner_.server_.has_untold_gaps && owner_.server_.has_untold_gaps();
+    state.awaits_notice = owner_.server_.has_untold_gaps && owner_.server_.has_untold_gaps();
   }
-  const auto left = std::chrono::ceil<milliseconds>(session.until - part_.now()).count();
-  offered_session made{session.pid,
-                       session.id,
-                       {},
-                       static_cast<std::uint32_t>(std::clamp<std::int64_t>(left, 0, UINT32_MAX))};
-  for (const auto& room : held.rooms) made.rooms.emplace_back(room->name());
-  return made;
+  const auto remaining_ms = std::chrono::ceil<milliseconds>(session.until - part_.now()).count();
+  offered_session offered{
+      session.pid,
+      session.id,
+      {},
+      static_cast<std::uint32_t>(std::clamp<std::int64_t>(remaining_ms, 0, UINT32_MAX))};
+  for (const auto& room : state.rooms) offered.rooms.emplace_back(room->name());
+  return offered;
 }
 
 void recovery::node_side::note_offered(const std::vector<offered_session>& sessions) {
   const std::lock_guard lock(owner_.mutex_);
-  for (const auto& one : sessions) {
-    if (owner_.offered_.insert(one.id).second) owner_.offered_order_.push_back(one.id);
+  for (const auto& offered : sessions) {
+    if (owner_.offered_.insert(offered.id).second) owner_.offered_order_.push_back(offered.id);
   }
   for (auto& order = owner_.offered_order_; order.size() > offered_max; order.pop_front()) {
     owner_.offered_.erase(order.front());
@@ -407,11 +413,11 @@ std::variant<offered_session, fetch_result> recovery::node_side::reserve(
   if (session == nullptr)
     return owner_.is_ending(part_.index, claim.pid) ? fetch_result::try_later
                                                     : fetch_result::absent;
-  const auto& held = away_state::of(*session);
+  const auto& state = away_state::of(*session);
   const return_ticket ticket = ticket_in(claim);
-  if (held.delays(ticket)) return fetch_result::try_later;
-  if (held.claimed || held.nsp.name() != claim.nsp || is_outdated(ticket, *session) ||
-      !can_move(held.data, home_.log())) {
+  if (state.delays(ticket)) return fetch_result::try_later;
+  if (state.is_claimed || state.nsp.name() != claim.nsp || is_outdated(ticket, *session) ||
+      !can_move(state.data, home_.log())) {
     return fetch_result::absent;
   }
   if (!owner_.finish_claim(part_.index, ticket)) return fetch_result::absent;
@@ -422,28 +428,28 @@ std::variant<offered_session, fetch_result> recovery::node_side::reserve(
 
 session_batch recovery::node_side::reserve_batch(std::size_t count) {
   session_batch batch;
-  std::vector<session_id> useless;
+  std::vector<session_id> unmovable;
   const void* nsp = nullptr;
-  std::size_t passed = 0;  // of other namespaces
-  std::size_t events = 0;
+  std::size_t skipped_count = 0;  // of other namespaces
+  std::size_t event_count = 0;
   const bool may_lack_events = owner_.server_.nodes->may_miss_messages();
   part_.away.each([&](recovery_session& session) {
     if (dropped_count_ >= dropped_per_turn_max) return false;
-    auto& held = away_state::of(session);
-    if (held.claimed) return true;
-    if (nsp != nullptr && &held.nsp != nsp) return ++passed < count;
+    auto& state = away_state::of(session);
+    if (state.is_claimed) return true;
+    if (nsp != nullptr && &state.nsp != nsp) return ++skipped_count < count;
     if (may_lack_events || owner_.has_ended(session) || !part_.log().is_usable(session.tail) ||
-        !can_move(held.data, home_.log())) {
-      useless.push_back(session.pid);
+        !can_move(state.data, home_.log())) {
+      unmovable.push_back(session.pid);
       ++dropped_count_;
       return true;
     }
-    if (std::exchange(nsp, &held.nsp) == nullptr) batch.nsp = held.nsp.name();
+    if (std::exchange(nsp, &state.nsp) == nullptr) batch.nsp = state.nsp.name();
     batch.sessions.push_back(offer(session));
-    events += session.tail.size();
-    return batch.sessions.size() < count && events < lane_part::steps_per_turn;
+    event_count += session.tail.size();
+    return batch.sessions.size() < count && event_count < lane_part::steps_per_turn;
   });
-  for (const auto& pid : useless) owner_.discard(part_.index, pid);
+  for (const auto& pid : unmovable) owner_.discard(part_.index, pid);
   if (!batch.sessions.empty()) note_offered(batch.sessions);
   end_slice_after(batch);
   return batch;
@@ -454,59 +460,59 @@ void recovery::node_side::release(const session_batch& batch, bool for_good) {
     dropped_count_ += batch.sessions.size();
     return discard(batch);
   }
-  for (const auto& one : batch.sessions) {
-    const auto* const session = part_.away.find(one.pid);
+  for (const auto& offered : batch.sessions) {
+    const auto* const session = part_.away.find(offered.pid);
     if (session == nullptr) continue;
-    auto& held = away_state::of(*session);
-    held.claimed = held.is_moving = held.is_offered = false;
+    auto& state = away_state::of(*session);
+    state.is_claimed = state.is_moving = state.is_offered = false;
   }
 }
 
 std::optional<session_recovery::session_states> recovery::node_side::take(
     const session_batch& batch, const session_recovery::barrier_stamps& stamps,
-    const node_id& target, bool knows_cursors) {
+    const node_id& target, bool target_supports_cursors) {
   owner_.service_->on_progress();
-  const auto awaits_notice = [this](const offered_session& one) {
-    const auto* const session = part_.away.find(one.pid);
+  const auto awaits_notice = [this](const offered_session& offered) {
+    const auto* const session = part_.away.find(offered.pid);
     return session != nullptr && away_state::of(*session).awaits_notice;
   };
   if (owner_.server_.nodes->may_miss_messages() ||
       std::ranges::any_of(batch.sessions, awaits_notice))
     return std::nullopt;
-  const recovery_log::event_filter is_earlier = [barriers =
-                                                     as_in_log(stamps)](const event_stamp& of) {
-    const auto barrier = barriers.find(of.origin);
-    return barrier == barriers.end() || of.number < barrier->second;
-  };
+  const recovery_log::event_filter is_earlier =
+      [barriers = with_log_origins(stamps)](const event_stamp& stamp) {
+        const auto barrier = barriers.find(stamp.origin);
+        return barrier == barriers.end() || stamp.number < barrier->second;
+      };
   session_recovery::session_states states;
   tail_writer writer;
-  for (const auto& one : batch.sessions) {
-    auto& state = states.sessions.emplace_back();
-    const auto session = part_.take(one.pid);
+  for (const auto& offered : batch.sessions) {
+    auto& carried = states.sessions.emplace_back();
+    const auto session = part_.take(offered.pid);
     if (session == nullptr) continue;
-    owner_.forget(one.pid, one.id);
+    owner_.forget(offered.pid, offered.id);
     const auto tail = part_.log().carry(session->tail, is_earlier);
     if (!tail || owner_.has_ended(*session)) continue;
     if (!may_change_node(*session, away_state::of(*session).data)) continue;
-    state.is_whole = true;
-    writer.write(*tail, state);
-    state.cursors = places_of(session->cursors);
-    state.data = write_data(away_state::of(*session).data);
-    write_account(session->tail.account, state.data);
+    carried.is_whole = true;
+    writer.write(*tail, carried);
+    carried.cursors = places_of(session->cursors);
+    carried.data = write_data(away_state::of(*session).data);
+    write_account(session->tail.account, carried.data);
     owner_.counts_.given.fetch_add(1, std::memory_order_relaxed);
   }
-  write_events(writer, states, target, knows_cursors);
+  write_events(writer, states, target, target_supports_cursors);
   end_slice_after(batch);
   return states;
 }
 
 void recovery::node_side::write_events(const tail_writer& writer,
-                                       session_recovery::session_states& to, const node_id& target,
-                                       bool sends_ahead) {
+                                       session_recovery::session_states& states,
+                                       const node_id& target, bool sends_ahead) {
   for (const event_ptr& event : writer.events()) {
-    to.events.push_back(sends_ahead
-                            ? session_recovery::session_states::event{event->offset, true, {}}
-                            : write_event(*event));
+    states.events.push_back(sends_ahead
+                                ? session_recovery::session_states::event{event->offset, true, {}}
+                                : write_event(*event));
   }
   if (!sends_ahead) return;
   // The lock keeps the commit of another lane from overtaking these events.
@@ -521,10 +527,10 @@ void recovery::node_side::write_events(const tail_writer& writer,
 // answer that it gives at once counts.
 nsp_core* recovery::node_side::enter_nsp(const std::string& name) {
   auto& server = owner_.server_;
-  if (auto* const known = server.enter(name)) return known;
+  if (auto* const existing = server.enter(name)) return existing;
   for (nsp_core* const parent : server.parents()) {
     const auto answer = std::make_shared<std::atomic<int>>(-1);
-    const auto reply = [answer](bool yes) { *answer = yes ? 1 : 0; };
+    const auto reply = [answer](bool is_match) { *answer = is_match ? 1 : 0; };
     (void)call_user(*parent, "of_matching", [&] { parent->matcher(name, handshake(), reply); });
     if (*answer == 0) continue;
     return *answer == 1 ? server.enter_child(*parent, name, [] {}).child : nullptr;
@@ -533,28 +539,28 @@ nsp_core* recovery::node_side::enter_nsp(const std::string& name) {
 }
 
 fetch_result recovery::node_side::prepare(const session_batch& batch, bool) {
-  const auto is_here = [this](const offered_session& one) {
+  const auto is_here = [this](const offered_session& offered) {
     const std::shared_lock lock(owner_.mutex_);
-    return owner_.moved_.contains(one.pid);
+    return owner_.moved_.contains(offered.pid);
   };
   if (std::ranges::any_of(batch.sessions, is_here)) return fetch_result::try_later;
   nsp_core* const nsp = enter_nsp(batch.nsp);
   if (nsp == nullptr) return fetch_result::absent;
-  for (const auto& one : batch.sessions) {
-    auto session = std::make_unique<recovery_session>(part_.log(), one.pid, one.id);
-    session->until = part_.now() + std::min<duration>(milliseconds(one.left_ms),
+  for (const auto& offered : batch.sessions) {
+    auto session = std::make_unique<recovery_session>(part_.log(), offered.pid, offered.id);
+    session->until = part_.now() + std::min<duration>(milliseconds(offered.left_ms),
                                                       owner_.options_.max_disconnection_duration);
     std::vector<rooms::room_ptr> rooms;
-    for (const auto& name : one.rooms) rooms.push_back(nsp->rooms().find_or_create(name));
-    auto held = std::make_shared<away_state>(*nsp, part_.index, one.id, std::move(rooms));
-    held->claimed = held->is_moving = true;
-    session->holds = std::move(held);
+    for (const auto& name : offered.rooms) rooms.push_back(nsp->rooms().find_or_create(name));
+    auto state = std::make_shared<away_state>(*nsp, part_.index, offered.id, std::move(rooms));
+    state->is_claimed = state->is_moving = true;
+    session->resources = std::move(state);
     {
       const std::lock_guard lock(owner_.mutex_);
-      owner_.moved_[one.pid] = owner_.moved_[one.id] = part_.index;
+      owner_.moved_[offered.pid] = owner_.moved_[offered.id] = part_.index;
       owner_.any_moved_.store(true, std::memory_order_relaxed);
     }
-    owner_.put(part_.index, std::move(session));
+    owner_.put_away(part_.index, std::move(session));
   }
   owner_.server_.leave(*nsp);
   end_slice_after(batch);
@@ -565,50 +571,51 @@ void recovery::node_side::install(const session_batch& batch,
                                   session_recovery::session_states states,
                                   const session_recovery::barrier_stamps& stamps,
                                   const session_recovery::transfer_cuts& cuts) {
-  node_service& shared = *owner_.service_;
+  node_service& service = *owner_.service_;
   std::vector<event_ptr> events;
   {
-    const std::lock_guard lock(shared.received_mutex);
-    for (const auto& one : states.events) events.push_back(shared.received.read(one, part_.now()));
+    const std::lock_guard lock(service.received_mutex);
+    for (const auto& event : states.events)
+      events.push_back(service.received.read(event, part_.now()));
   }
   expire_received(part_.now());
-  const auto barriers = as_in_log(stamps);
+  const auto barriers = with_log_origins(stamps);
   for (std::size_t i = 0; i < batch.sessions.size(); ++i) {
-    const auto& state = states.sessions[i];
+    const auto& carried = states.sessions[i];
     auto* const session = part_.away.find(batch.sessions[i].pid);
     if (session == nullptr) continue;
-    auto data = state.is_whole ? read_data(state.data, home_.log()) : std::nullopt;
+    auto data = carried.is_whole ? read_data(carried.data, home_.log()) : std::nullopt;
     if (!data || !may_change_node(*session, *data)) {
       owner_.discard(part_.index, session->pid);
       continue;
     }
     {
-      const std::lock_guard lock(shared.cursors_mutex);
-      session->cursors = shared.cursors.open(batch.nsp, batch.sessions[i], state.cursors, cuts);
+      const std::lock_guard lock(service.cursors_mutex);
+      session->cursors = service.cursors.open(batch.nsp, batch.sessions[i], carried.cursors, cuts);
     }
-    const auto is_later = [&](const event_stamp& of) {
-      const auto barrier = barriers.find(of.origin);
-      return (barrier == barriers.end() || of.number >= barrier->second) &&
-             !skips(session->cursors, of.origin, of.serial);
+    const auto is_later = [&](const event_stamp& stamp) {
+      const auto barrier = barriers.find(stamp.origin);
+      return (barrier == barriers.end() || stamp.number >= barrier->second) &&
+             !skips(session->cursors, stamp.origin, stamp.serial);
     };
-    part_.log().prepend(session->tail, read_tail(state, states, events), is_later, part_.now());
-    auto& held = away_state::of(*session);
-    held.claimed = held.is_moving = false;
-    held.data = std::move(*data);
+    part_.log().prepend(session->tail, read_tail(carried, states, events), is_later, part_.now());
+    auto& state = away_state::of(*session);
+    state.is_claimed = state.is_moving = false;
+    state.data = std::move(*data);
     session_ptr indexed = part_.take(session->pid);
-    indexed->tail.account = read_account(state.data).value_or(account_id());
+    indexed->tail.account = read_account(carried.data).value_or(account_id());
     part_.index_away(std::move(indexed));
     owner_.counts_.taken.fetch_add(1, std::memory_order_relaxed);
   }
   owner_.evict_surplus(part_);
   owner_.make_room(part_);
   end_slice_after(batch);
-  const std::lock_guard lock(shared.cursors_mutex);
-  shared.settle_cursors(owner_);
+  const std::lock_guard lock(service.cursors_mutex);
+  service.settle_cursors(owner_);
 }
 
 void recovery::node_side::discard(const session_batch& batch) {
-  for (const auto& one : batch.sessions) owner_.discard(part_.index, one.pid);
+  for (const auto& offered : batch.sessions) owner_.discard(part_.index, offered.pid);
 }
 
 }  // namespace gossamer::detail

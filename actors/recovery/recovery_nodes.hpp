@@ -21,7 +21,7 @@ namespace gossamer::detail {
 class recovery::node_side final : private session_recovery::session_handover::driver,
                                   private timer {
  public:
-  node_side(recovery& owner, lane_index here, std::uint64_t first_number);
+  node_side(recovery& owner, lane_index current_lane, std::uint64_t first_number);
   ~node_side() override = default;
 
   /// Calls `step(session_handover&, now)` on the lane. Any thread.
@@ -36,7 +36,8 @@ class recovery::node_side final : private session_recovery::session_handover::dr
         cost_bytes);
   }
   /// Another node asks for a session, whose old connection may still be open. Any thread.
-  void post_search(const node_id& from, session_recovery::find_session asked, int looks = 0);
+  void post_search(const node_id& sender, session_recovery::find_session search,
+                   int turns_waited = 0);
   /// Any thread.
   void post_leave(std::function<void()> done);
 
@@ -63,8 +64,8 @@ class recovery::node_side final : private session_recovery::session_handover::dr
     bool is_on_lanes = false;  // which have their own deadline
   };
   void try_claim(std::uint64_t number);
-  void claimed_on_lanes(std::uint64_t number, claim_result found);
-  void end_claim(std::uint64_t number, bool yes);
+  void claimed_on_lanes(std::uint64_t number, claim_result outcome);
+  void end_claim(std::uint64_t number, bool is_claimed);
   void finish_turn();
   void on_timer(time_point now) override;
 
@@ -75,7 +76,7 @@ class recovery::node_side final : private session_recovery::session_handover::dr
   void release(const session_recovery::session_batch& batch, bool for_good) override;
   [[nodiscard]] std::optional<session_recovery::session_states> take(
       const session_recovery::session_batch& batch, const session_recovery::barrier_stamps& stamps,
-      const node_id& target, bool knows_cursors) override;
+      const node_id& target, bool target_supports_cursors) override;
   [[nodiscard]] session_recovery::fetch_result prepare(const session_recovery::session_batch& batch,
                                                        bool is_asked_for) override;
   void install(const session_recovery::session_batch& batch,
@@ -88,17 +89,17 @@ class recovery::node_side final : private session_recovery::session_handover::dr
                                      const session_data& data) const;
   void end_slice_after(const session_recovery::session_batch& batch);
   void note_offered(const std::vector<session_recovery::offered_session>& sessions);
-  void write_events(const tail_writer& writer, session_recovery::session_states& to,
+  void write_events(const tail_writer& writer, session_recovery::session_states& states,
                     const node_id& target, bool sends_ahead);
   [[nodiscard]] nsp_core* enter_nsp(const std::string& name);
-  [[nodiscard]] session_recovery::barrier_stamps as_in_log(
+  [[nodiscard]] session_recovery::barrier_stamps with_log_origins(
       session_recovery::barrier_stamps stamps) const;
 
   [[nodiscard]] bool is_awaited(const session_id& pid) const override;
-  void fetched(std::uint64_t waiter, session_recovery::fetch_result how) override;
-  void send(const node_id& to, const session_recovery::session_message& message) override;
-  void request_barrier(const node_id& origin, const cluster::barrier_request& what) override;
-  void send_barrier(const node_id& to, const std::string& nsp, std::uint64_t its_number,
+  void fetched(std::uint64_t waiter, session_recovery::fetch_result outcome) override;
+  void send(const node_id& target, const session_recovery::session_message& message) override;
+  void request_barrier(const node_id& origin, const cluster::barrier_request& request) override;
+  void send_barrier(const node_id& target, const std::string& nsp, std::uint64_t peer_number,
                     std::uint64_t own_number) override;
 
   recovery& owner_;
@@ -112,7 +113,7 @@ class recovery::node_side final : private session_recovery::session_handover::dr
   std::vector<std::uint64_t> to_try_again_;
   time_point try_again_at_ = time_point::max();
   time_point expire_received_at_ = time_point::max();
-  std::function<void()> when_left_;
+  std::function<void()> on_left_;
   std::size_t dropped_count_ = 0;  // in this turn
 };
 
@@ -127,9 +128,9 @@ class recovery::node_service final : public node::service_driver {
   /// Detaches the service: no call reaches `recovery` after this has returned. Any thread.
   void close() override;
 
-  void on_roster(const cluster::roster& now) override;
-  void on_message(const node_id& from, bytes message) override;
-  void on_lost(const node_id& who) override;
+  void on_roster(const cluster::roster& members) override;
+  void on_message(const node_id& sender, bytes message) override;
+  void on_lost(const node_id& peer_id) override;
   [[nodiscard]] bool is_paced() const override { return true; }
   using service_driver::on_progress;
 

@@ -24,49 +24,49 @@ inline constexpr milliseconds clock_error{250};
 // What a lane holds for a session that is away.
 struct recovery::away_state {
   nsp_core& nsp;
-  const lane_index here;
+  const lane_index home;
   std::vector<rooms::room_ptr> rooms;
   session_data data;
-  bool claimed = false;        // a client is coming back to it, or it goes to another node
+  bool is_claimed = false;     // a client is coming back to it, or it goes to another node
   bool is_moving = false;      // It moves between two nodes, so other claims wait.
   bool is_offered = false;     // Another lane or node has a copy of its rooms.
   bool awaits_notice = false;  // It was offered before the application was told of a gap.
   time_point claimed_at{};     // when the attempt began that has claimed it
 
-  away_state(nsp_core& its_nsp, lane_index lane, const socket_id& its_id,
-             std::vector<rooms::room_ptr> its_rooms)
-      : nsp(its_nsp), here(lane), rooms(std::move(its_rooms)), id_(its_id) {
+  away_state(nsp_core& session_nsp, lane_index lane, const socket_id& id,
+             std::vector<rooms::room_ptr> session_rooms)
+      : nsp(session_nsp), home(lane), rooms(std::move(session_rooms)), id_(id) {
     nsp.server().hold(nsp);
-    nsp.shard(here).count.fetch_add(1, std::memory_order_release);
-    for (const auto& room : rooms) room->promise(here);
-    tell_nodes(true);
+    nsp.shard(home).count.fetch_add(1, std::memory_order_release);
+    for (const auto& room : rooms) room->promise(home);
+    announce_rooms(true);
   }
   void join(const rooms::room_ptr& room) {
     rooms.push_back(room);
-    room->promise(here);
+    room->promise(home);
     if (const auto& nodes = nsp.server().nodes)
       nodes->room_changed(nsp.name(), room->name(), directory::joiner::members, true);
   }
   /// A later attempt waits for the admission of an earlier one, whose connection may be dead, and
   /// then replaces it.
   [[nodiscard]] bool delays(const return_ticket& ticket) const {
-    return is_moving || (claimed && ticket.presented_at > claimed_at + clock_error);
+    return is_moving || (is_claimed && ticket.presented_at > claimed_at + clock_error);
   }
   [[nodiscard]] static away_state& of(const recovery_session& session) {
-    return *static_cast<away_state*>(session.holds.get());
+    return *static_cast<away_state*>(session.resources.get());
   }
   away_state(const away_state&) = delete;
   away_state& operator=(const away_state&) = delete;
   ~away_state() {
-    tell_nodes(false);
-    for (const auto& room : rooms) room->withdraw(here);
+    announce_rooms(false);
+    for (const auto& room : rooms) room->withdraw(home);
     rooms.clear();
-    nsp.shard(here).count.fetch_sub(1, std::memory_order_release);
+    nsp.shard(home).count.fetch_sub(1, std::memory_order_release);
     nsp.server().leave(nsp);
   }
 
  private:
-  void tell_nodes(bool joined) const {
+  void announce_rooms(bool joined) const {
     const auto& nodes = nsp.server().nodes;
     if (nodes == nullptr) return;
     using directory::joiner;
@@ -81,14 +81,14 @@ struct recovery::away_state {
 
 // A client that waits for the lane that has its session, or for its next try.
 struct recovery::arrival final : timer {
-  arrival(recovery& its_owner, lane_index here, std::uint64_t its_number,
-          std::function<void(claim_result)> answer)
-      : owner(its_owner), lane(here), number(its_number), done(std::move(answer)) {}
+  arrival(recovery& parent, lane_index current_lane, std::uint64_t wait_number,
+          std::function<void(claim_result)> on_done)
+      : owner(parent), lane(current_lane), number(wait_number), done(std::move(on_done)) {}
   void on_timer(time_point) override {
     const callback_scope scope(owner.server_.lanes().at(lane));
     if (at_timeout == claim_result::no)
       owner.counts_.unknown.fetch_add(1, std::memory_order_relaxed);
-    owner.answer(lane, number, at_timeout);  // destroys this
+    owner.end_wait(lane, number, at_timeout);  // destroys this
   }
   recovery& owner;
   const lane_index lane;
@@ -106,9 +106,9 @@ struct recovery::lane_part final : timer {
     session_ptr session;  // while it is connected
   };
 
-  lane_part(recovery& its_owner, const recovery_limits& limits, lane_index lane,
+  lane_part(recovery& parent, const recovery_limits& limits, lane_index lane,
             std::uint64_t first_offset)
-      : owner(its_owner), index(lane), events(limits, owner.stored_, lane, first_offset) {}
+      : owner(parent), index(lane), events(limits, owner.stored_, lane, first_offset) {}
   void on_timer(time_point now) override;
   /// Discards some of the sessions that are revoked or have expired.
   void discard_due();
@@ -117,10 +117,10 @@ struct recovery::lane_part final : timer {
   void arm();
   /// The events, with all gaps that other threads have reported.
   [[nodiscard]] recovery_log& log() {
-    events.set_gaps(missed.load(), owner.server_.gaps_end_sessions);
+    events.set_gaps(gap_count.load(), owner.server_.gaps_end_sessions);
     return events;
   }
-  [[nodiscard]] socket_slot& of(const socket_core& socket) {
+  [[nodiscard]] socket_slot& slot_of(const socket_core& socket) {
     if (socket.slot >= sockets.size()) sockets.resize(socket.slot + 1);
     return sockets[socket.slot];
   }
@@ -131,7 +131,7 @@ struct recovery::lane_part final : timer {
   /// Null if the session is not away on this lane.
   [[nodiscard]] session_ptr take(const session_id& pid) {
     auto session = away.take(pid);
-    shown_sessions.store(away.size(), std::memory_order_relaxed);
+    away_count.store(away.size(), std::memory_order_relaxed);
     return session;
   }
 
@@ -144,10 +144,10 @@ struct recovery::lane_part final : timer {
   boost::unordered_flat_map<session_id, socket_core*, short_id_hash> connected;
   std::unordered_map<std::uint64_t, std::unique_ptr<arrival>> arrivals;
   std::uint64_t last_arrival = 0;
-  std::atomic<std::uint64_t> missed{0};
-  std::atomic<std::size_t> shown_sessions{0};
+  std::atomic<std::uint64_t> gap_count{0};
+  std::atomic<std::size_t> away_count{0};
   std::atomic<bool> will_close_ended{false};
-  bool shrinks = false;  // It counts among the owner's `shrinking_lanes_`.
+  bool is_shrinking = false;  // It counts among the owner's `shrinking_lanes_`.
   time_point armed_for = time_point::max();
 };
 

@@ -8,41 +8,41 @@ using session_recovery::session_states;
 
 // -- the source -----------------------------------------------------------------------------------
 
-void tail_writer::write(const carried_tail& tail, session_states::session& to) {
-  to.has_base = tail.base.has_value();
-  to.base = tail.base.value_or(no_offset);
-  to.is_from_start = tail.is_from_start;
-  to.unsent_count = tail.unsent_count;
-  auto& runs = to.events;
+void tail_writer::write(const carried_tail& tail, session_states::session& output) {
+  output.has_base = tail.base.has_value();
+  output.base = tail.base.value_or(no_offset);
+  output.is_from_start = tail.is_from_start;
+  output.unsent_count = tail.unsent_count;
+  auto& runs = output.events;
   for (const event_ptr& event : tail.events) {
-    const auto [known, is_new] =
+    const auto [index_entry, is_new] =
         indexes_.try_emplace(event->offset, static_cast<std::uint32_t>(events_.size()));
     if (is_new) events_.push_back(event);
-    const std::uint32_t index = known->second;
+    const std::uint32_t index = index_entry->second;
     if (runs.empty() || runs.back().first + runs.back().count != index) runs.push_back({index, 0});
     ++runs.back().count;
   }
 }
 
 session_states::event write_event(const stored_event& event) {
-  session_states::event made;
-  made.offset = event.offset;
+  session_states::event encoded;
+  encoded.offset = event.offset;
   for (const auto& frame : event.frames.frames()) {
-    made.may_compress = made.may_compress && !frame.plain_only();
-    made.frames.push_back({frame.kind() == frame_kind::binary, bytes(frame.payload())});
+    encoded.may_compress = encoded.may_compress && !frame.plain_only();
+    encoded.frames.push_back({frame.kind() == frame_kind::binary, bytes(frame.payload())});
   }
-  return made;
+  return encoded;
 }
 
 std::vector<session_recovery::session_events> sent_events::send(const node_id& target,
                                                                 std::span<const event_ptr> events,
                                                                 time_point now) {
-  std::erase_if(targets_, [now](const auto& one) { return one.second.until <= now; });
-  auto& known = targets_.try_emplace(target, known_offsets{now + remember_for}).first->second;
+  std::erase_if(targets_, [now](const auto& entry) { return entry.second.until <= now; });
+  auto& sent = targets_.try_emplace(target, known_offsets{now + remember_for}).first->second;
   std::vector<session_recovery::session_events> messages;
   std::size_t last_bytes = message_bytes;
   for (const event_ptr& event : events) {
-    if (!known.offsets.insert(event->offset).second) continue;
+    if (!sent.offsets.insert(event->offset).second) continue;
     if (last_bytes >= message_bytes) {
       messages.emplace_back();
       last_bytes = 0;
@@ -59,9 +59,9 @@ namespace {
 
 event_ptr read_event(const session_states::event& event) {
   std::vector<shared_frame> frames;
-  for (const auto& one : event.frames) {
-    const auto kind = one.is_binary ? frame_kind::binary : frame_kind::text;
-    frames.push_back(shared_frame::make(kind, {one.payload.view()}));
+  for (const auto& frame : event.frames) {
+    const auto kind = frame.is_binary ? frame_kind::binary : frame_kind::text;
+    frames.push_back(shared_frame::make(kind, {frame.payload.view()}));
   }
   auto set = frames.size() == 1 ? socketio::frame_set(std::move(frames.front()))
                                 : socketio::frame_set(std::move(frames));
@@ -86,17 +86,17 @@ carried_tail read_tail(const session_states::session& session, const session_sta
 }
 
 event_ptr received_events::read(const session_states::event& event, time_point now) {
-  if (const auto known = by_offset_.find(event.offset); known != by_offset_.end()) {
-    by_use_.splice(by_use_.end(), by_use_, known->second);
-    known->second->until = now + keep_for();
-    return known->second->event;
+  if (const auto cached = by_offset_.find(event.offset); cached != by_offset_.end()) {
+    by_use_.splice(by_use_.end(), by_use_, cached->second);
+    cached->second->until = now + keep_for();
+    return cached->second->event;
   }
   if (event.frames.empty()) return nullptr;
-  event_ptr made = read_event(event);
-  by_offset_[event.offset] = by_use_.insert(by_use_.end(), {made, now + keep_for()});
-  bytes_ += made->cost;
+  event_ptr decoded = read_event(event);
+  by_offset_[event.offset] = by_use_.insert(by_use_.end(), {decoded, now + keep_for()});
+  bytes_ += decoded->cost;
   (void)expire(now);
-  return made;
+  return decoded;
 }
 
 time_point received_events::expire(time_point now) {

@@ -24,7 +24,7 @@ namespace gossamer::detail {
 /// Writes the tails of one transfer.
 class tail_writer {
  public:
-  void write(const carried_tail& tail, session_recovery::session_states::session& to);
+  void write(const carried_tail& tail, session_recovery::session_states::session& output);
   /// The events to which the runs of the written sessions refer.
   [[nodiscard]] const std::vector<event_ptr>& events() const { return events_; }
 

@@ -40,14 +40,14 @@ class actor_names {
   [[nodiscard]] bool remove(const std::string& name);
   /// The actor has ended. Returns the names that it had.
   [[nodiscard]] std::vector<std::string> remove_all(std::uint64_t actor);
-  [[nodiscard]] const std::map<std::string, std::uint64_t>& own() const { return own_; }
+  [[nodiscard]] const std::map<std::string, std::uint64_t>& own() const { return own_names_; }
 
   // -- of others ----------------------------------------------------------------------------------
 
   /// The node begins to tell all its names.
-  void begin(const node_id& node) { telling_[node].clear(); }
+  void begin(const node_id& node) { incomplete_[node].clear(); }
   /// The node tells a name, or a change.
-  void hear(const node_id& node, named_actor one);
+  void hear(const node_id& node, named_actor update);
   /// The node has told all. What it did not repeat is forgotten.
   void complete(const node_id& node);
   void forget(const node_id& node);
@@ -62,12 +62,12 @@ class actor_names {
 
  private:
   using names = std::map<std::string, std::uint64_t>;
-  static void change(names& all, named_actor one);
+  static void change(names& table, named_actor update);
 
-  names own_;
+  names own_names_;
   std::set<std::pair<std::uint64_t, std::string>> by_actor_;  // the same pairs
   std::map<node_id, names> others_;
-  std::map<node_id, names> telling_;  // not complete yet
+  std::map<node_id, names> incomplete_;  // not complete yet
 };
 
 }  // namespace gossamer::detail

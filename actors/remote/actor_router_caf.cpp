@@ -28,9 +28,9 @@ std::string frame_of(actor_frame kind, std::uint64_t number) {
   return frame;
 }
 
-void put_name(std::string& frame, const named_actor& one) {
-  wire::put_varint(frame, one.actor);
-  wire::put_text(frame, one.name);
+void put_name(std::string& frame, const named_actor& entry) {
+  wire::put_varint(frame, entry.actor);
+  wire::put_text(frame, entry.name);
 }
 
 }  // namespace
@@ -47,20 +47,20 @@ actor_router::actor_router(caf::actor_system& system, lane_group& lanes)
 
 // -- names ----------------------------------------------------------------------------------------
 
-void actor_router::add(const std::string& name, const caf::actor& who) {
-  const auto handle = caf::actor_cast<caf::strong_actor_ptr>(who);
-  const char* wrong = nullptr;
+void actor_router::add(const std::string& name, const caf::actor& actor) {
+  const auto handle = caf::actor_cast<caf::strong_actor_ptr>(actor);
+  const char* problem = nullptr;
   if (name.empty() || name.size() > actor_names::name_bytes_max) {
-    wrong = "an actor's name has 1 to 256 bytes";
+    problem = "an actor's name has 1 to 256 bytes";
   } else if (handle == nullptr) {
-    wrong = "the actor to be registered is an empty handle";
+    problem = "the actor to be registered is an empty handle";
   } else if (dynamic_cast<const remote_proxy*>(handle->get()) != nullptr) {
-    wrong = "only the actor's own node can register it";
+    problem = "only the actor's own node can register it";
   }
-  if (wrong != nullptr) throw std::invalid_argument(std::string("gossamer: ") + wrong);
-  const std::shared_lock open(gate_);
+  if (problem != nullptr) throw std::invalid_argument(std::string("gossamer: ") + problem);
+  const std::shared_lock gate_lock(gate_);
   if (ended_) return;
-  known_.add(handle);
+  known_actors_.add(handle);
   if (!names_.add(name, handle)) return;
   // CAF calls the function at once if the actor has ended already.
   handle->get()->attach_functor([weak = weak_from_this(), id = handle->id()] {
@@ -73,29 +73,29 @@ std::vector<caf::actor> actor_router::find_all(const std::string& name) {
 }
 
 caf::actor actor_router::find(const std::string& name) {
-  const auto found = find(name, 1);
-  return found.empty() ? caf::actor() : found.front();
+  const auto matches = find(name, 1);
+  return matches.empty() ? caf::actor() : matches.front();
 }
 
-std::vector<caf::actor> actor_router::find(const std::string& name, std::size_t at_most) {
-  std::vector<caf::actor> all;
-  const std::shared_lock open(gate_);
-  if (ended_) return all;
-  const auto take = [&](const caf::strong_actor_ptr& found) {
-    if (found != nullptr) all.push_back(caf::actor_cast<caf::actor>(found));
+std::vector<caf::actor> actor_router::find(const std::string& name, std::size_t count_max) {
+  std::vector<caf::actor> matches;
+  const std::shared_lock gate_lock(gate_);
+  if (ended_) return matches;
+  const auto take = [&](const caf::strong_actor_ptr& handle) {
+    if (handle != nullptr) matches.push_back(caf::actor_cast<caf::actor>(handle));
   };
   const auto holders = names_.find(name);
-  if (holders.here != 0) take(own_actor(holders.here));
+  if (holders.local_actor != 0) take(own_actor(holders.local_actor));
   for (const auto& [node, actor] : holders.elsewhere) {
-    if (all.size() >= at_most) break;
+    if (matches.size() >= count_max) break;
     take(proxies_.get_or_put(node, actor));
   }
-  return all;
+  return matches;
 }
 
-caf::strong_actor_ptr actor_router::own_actor(caf::actor_id who) {
-  if (auto known = known_.find(who)) return known;
-  return system_.registry().get(who);  // CAF notes those whose handles were in messages
+caf::strong_actor_ptr actor_router::own_actor(caf::actor_id actor) {
+  if (auto handle = known_actors_.find(actor)) return handle;
+  return system_.registry().get(actor);  // CAF notes those whose handles were in messages
 }
 
 caf::strong_actor_ptr actor_router::make_proxy(caf::node_id node, caf::actor_id actor) {
@@ -109,35 +109,35 @@ caf::strong_actor_ptr actor_router::make_proxy(caf::node_id node, caf::actor_id 
 
 // -- telling --------------------------------------------------------------------------------------
 
-void actor_router::announce(const named_actor& one) {
+void actor_router::announce(const named_actor& entry) {
   auto frame = frame_of(actor_frame::names);
-  put_name(frame, one);
+  put_name(frame, entry);
   push_to_all(frame);
 }
 
 /// Sends a frame that is not an envelope. After a gap both nodes tell each other everything again.
-void actor_router::tell(const node_id& to, const bytes& frame) {
-  if (peers_.contains(to)) (void)node_.send(to, frame, priority::control, false);
+void actor_router::send_control(const node_id& target, const bytes& frame) {
+  if (peers_.contains(target)) (void)node_.send(target, frame, priority::control, false);
 }
 
-void actor_router::tell_all(const node_id& to, bool asks) {
-  std::vector<char> frame{static_cast<char>(actor_frame::hello), static_cast<char>(asks)};
+void actor_router::send_hello(const node_id& target, bool wants_reply) {
+  std::vector<char> frame{static_cast<char>(actor_frame::hello), static_cast<char>(wants_reply)};
   caf::binary_serializer sink(&unit_, frame);
-  auto own = system_.node();
-  (void)sink(view_.now(), own);
-  tell(to, bytes(frame.data(), frame.size()));
+  auto system_id = system_.node();
+  (void)sink(view_.now(), system_id);
+  send_control(target, bytes(frame.data(), frame.size()));
   constexpr std::size_t frame_bytes = 32U << 10U;
   auto names = frame_of(actor_frame::names);
-  names_.each([&](const named_actor& one) {
-    put_name(names, one);
+  names_.each([&](const named_actor& entry) {
+    put_name(names, entry);
     if (names.size() < frame_bytes) return;
-    tell(to, bytes(std::exchange(names, frame_of(actor_frame::names))));
+    send_control(target, bytes(std::exchange(names, frame_of(actor_frame::names))));
   });
-  tell(to, bytes(names));
-  tell(to, bytes(frame_of(actor_frame::told)));
-  for (const auto& one : proxies_.get_all(names_.system_of(to))) {
+  send_control(target, bytes(names));
+  send_control(target, bytes(frame_of(actor_frame::told)));
+  for (const auto& proxy : proxies_.get_all(names_.system_of(target))) {
     // CAF also notes those that could not be made.
-    if (one != nullptr) tell(to, bytes(frame_of(actor_frame::watch, one->id())));
+    if (proxy != nullptr) send_control(target, bytes(frame_of(actor_frame::watch, proxy->id())));
   }
 }
 
@@ -147,15 +147,15 @@ void actor_router::open(const node_id& self, node_side node) {
   renewed(self);
   node_ = std::move(node);
   caf::binary_serializer sink(&unit_, own_node_);
-  auto own = system_.node();
-  (void)sink(own);
+  auto system_id = system_.node();
+  (void)sink(system_id);
   is_open_ = true;
 }
 
 /// With its new id this node is new to the others, so it tells them everything again.
 void actor_router::renewed(const node_id& self) {
   names_.renewed(self);
-  for (const auto& [who, about] : peers_) tell_all(who, true);
+  for (const auto& [member_id, peer_state] : peers_) send_hello(member_id, true);
 }
 
 void actor_router::changed() {
@@ -164,18 +164,18 @@ void actor_router::changed() {
   push_to_all(frame_of(actor_frame::new_view, view_.now()));
 }
 
-void actor_router::met(const node_id& who) {
+void actor_router::met(const node_id& member_id) {
   changed();
-  peers_[who] = {};
-  tell_all(who, true);  // what it has told before this moment was dropped
+  peers_[member_id] = {};
+  send_hello(member_id, true);  // what it has told before this moment was dropped
 }
 
-void actor_router::gone(const node_id& who) {
-  if (peers_.erase(who) == 0) return;
+void actor_router::gone(const node_id& member_id) {
+  if (peers_.erase(member_id) == 0) return;
   changed();
-  if (const auto its_system = names_.forget(who)) proxies_.erase(its_system);
-  for (const auto& open : known_.lose(who)) {
-    answer_with(caf::sec::request_receiver_down, open.requester, open.id);
+  if (const auto peer_system = names_.forget(member_id)) proxies_.erase(peer_system);
+  for (const auto& request : known_actors_.take_requests_to(member_id)) {
+    answer_with(caf::sec::request_receiver_down, request.requester, request.id);
   }
 }
 
@@ -183,7 +183,8 @@ void actor_router::close() {
   is_open_ = false;
   outbox_.close();
   for (int pass = 0; pass < 2; ++pass) {  // what it has taken, and what waits
-    for (const outgoing_frame& one : sending_) node_.pressure->withdraw(one.admitted_bytes);
+    for (const outgoing_frame& outgoing : sending_)
+      node_.pressure->withdraw(outgoing.admitted_bytes);
     outbox_.take(sending_);
   }
   next_ = 0;
@@ -191,28 +192,28 @@ void actor_router::close() {
   names_.forget_members();
   proxies_.clear();
   {
-    const std::unique_lock alone(gate_);
+    const std::unique_lock gate_lock(gate_);
     ended_ = true;
   }
-  known_.clear();
+  known_actors_.clear();
 }
 
 // -- receiving ------------------------------------------------------------------------------------
 
-void actor_router::receive(const node_id& from, std::string_view bytes_of_frame) {
-  if (!peers_.contains(from)) return;
+void actor_router::receive(const node_id& sender, std::string_view bytes_of_frame) {
+  if (!peers_.contains(sender)) return;
   wire::reader frame(bytes_of_frame);
   switch (static_cast<actor_frame>(frame.u8())) {
-    case actor_frame::envelope: return envelope_arrived(from, bytes_of_frame.substr(1));
-    case actor_frame::watch: return watch(from, frame.varint(any_number));
-    case actor_frame::hello: return hello(from, frame);
+    case actor_frame::envelope: return on_envelope(sender, bytes_of_frame.substr(1));
+    case actor_frame::watch: return on_watch(sender, frame.varint(any_number));
+    case actor_frame::hello: return on_hello(sender, frame);
     case actor_frame::new_view: return view_.heard(frame.varint(any_number));
     case actor_frame::ended: {
-      const auto who = frame.varint(any_number);
+      const auto ended_actor = frame.varint(any_number);
       const auto code = frame.u8();
       const auto category = static_cast<caf::atom_value>(frame.fixed(8));
       const bool has_reason = static_cast<std::uint64_t>(category) != 0;
-      return proxies_.erase(names_.system_of(from), who,
+      return proxies_.erase(names_.system_of(sender), ended_actor,
                             has_reason ? caf::error(code, category) : caf::error());
     }
     case actor_frame::names: {
@@ -222,40 +223,40 @@ void actor_router::receive(const node_id& from, std::string_view bytes_of_frame)
         std::string name(frame.text(actor_names::name_bytes_max));
         if (!frame.failed()) names.push_back({std::move(name), actor});
       }
-      return names_.hear(from, std::move(names));
+      return names_.hear(sender, std::move(names));
     }
-    case actor_frame::told: return names_.complete(from);
+    case actor_frame::told: return names_.complete(sender);
   }
 }
 
-void actor_router::hello(const node_id& from, wire::reader frame) {
-  const bool asks = frame.u8() != 0;
+void actor_router::on_hello(const node_id& sender, wire::reader frame) {
+  const bool wants_reply = frame.u8() != 0;
   const auto rest = frame.take(frame.left());
   std::uint64_t number = 0;
-  caf::node_id its_system;
+  caf::node_id peer_system;
   caf::binary_deserializer source(&unit_, rest.data(), rest.size());
-  if (source(number, its_system) || !its_system) return;
+  if (source(number, peer_system) || !peer_system) return;
   // The member takes this node for alive, so it has no owner that this one replaces unknowingly.
   view_.heard(number);
   changed();
-  const auto before = names_.begin(from, its_system);
-  if (before && before != its_system) proxies_.erase(before);
-  if (asks) tell_all(from, false);
+  const auto old_system = names_.begin(sender, peer_system);
+  if (old_system && old_system != peer_system) proxies_.erase(old_system);
+  if (wants_reply) send_hello(sender, false);
 }
 
-void actor_router::watch(const node_id& from, caf::actor_id who) {
-  const auto tell_end = [weak = weak_from_this(), from, who](const caf::error& why) {
+void actor_router::on_watch(const node_id& sender, caf::actor_id actor) {
+  const auto report_end = [weak = weak_from_this(), sender, actor](const caf::error& reason) {
     const auto self = weak.lock();
     if (self == nullptr) return;
-    auto frame = frame_of(actor_frame::ended, who);
+    auto frame = frame_of(actor_frame::ended, actor);
     // An actor that has done its work ends without a reason.
-    wire::put_u8(frame, why ? why.code() : 0);
-    wire::put_fixed(frame, why ? static_cast<std::uint64_t>(why.category()) : 0, 8);
-    (void)self->push({.to = from, .frame = bytes(frame), .ended = who});
+    wire::put_u8(frame, reason ? reason.code() : 0);
+    wire::put_fixed(frame, reason ? static_cast<std::uint64_t>(reason.category()) : 0, 8);
+    (void)self->push({.target = sender, .frame = bytes(frame), .ended_actor = actor});
   };
-  const auto found = own_actor(who);
-  if (found == nullptr) return tell_end(caf::exit_reason::unknown);
-  if (peers_[from].watched.insert(who).second) found->get()->attach_functor(tell_end);
+  const auto handle = own_actor(actor);
+  if (handle == nullptr) return report_end(caf::exit_reason::unknown);
+  if (peers_[sender].watched.insert(actor).second) handle->get()->attach_functor(report_end);
 }
 
 std::shared_ptr<remote_actors> make_remote_actors(caf::actor_system& system, lane_group& lanes) {
@@ -275,157 +276,166 @@ constexpr std::size_t urgent_bytes_max = 4096;
 
 // -- sending --------------------------------------------------------------------------------------
 
-void actor_router::send(const remote_proxy& to, caf::mailbox_element_ptr what) {
-  const auto id = what->mid;
-  outgoing_frame one{.to = to.home(), .id = id};
-  if (id.is_request()) one.requester = what->sender;
-  if (to.has_ended()) {
-    if (!id.is_response()) ++refused_;  // nobody misses a late answer
-    return answer_with(caf::sec::request_receiver_down, one.requester, id);
+void actor_router::send(const remote_proxy& target, caf::mailbox_element_ptr message) {
+  const auto id = message->mid;
+  outgoing_frame outgoing{.target = target.home(), .id = id};
+  if (id.is_request()) outgoing.requester = message->sender;
+  if (target.has_ended()) {
+    if (!id.is_response()) ++refused_count_;  // nobody misses a late answer
+    return answer_with(caf::sec::request_receiver_down, outgoing.requester, id);
   }
   std::vector<char> frame;
-  auto wrong = encode_envelope(system_, to, *what, frame);
-  if (!wrong && frame.size() > envelope_bytes_max) {
-    wrong = error_with(errc::message_too_large, std::to_string(frame.size()) + " bytes");
+  auto error = encode_envelope(system_, target, *message, frame);
+  if (!error && frame.size() > envelope_bytes_max) {
+    error = error_with(errc::message_too_large, std::to_string(frame.size()) + " bytes");
   }
-  const bool is_urgent = id.is_response() || what->is_high_priority();
-  if (wrong || !is_urgent || frame.size() > urgent_bytes_max) {
-    one.how = priority::data;
-    if (id.is_response()) one.requester = to.ctrl();  // a short error can take its place
+  const bool is_urgent = id.is_response() || message->is_high_priority();
+  if (error || !is_urgent || frame.size() > urgent_bytes_max) {
+    outgoing.urgency = priority::data;
+    if (id.is_response()) outgoing.requester = target.ctrl();  // a short error can take its place
   }
-  if (wrong) return refuse_to(one, wrong);
-  if (is_here(what->sender)) {
-    known_.add(what->sender);
-    if (id.is_request()) known_.asks({what->sender, id, to.home(), clock::now()});
+  if (error) return refuse_outgoing(outgoing, error);
+  if (is_local(message->sender)) {
+    known_actors_.add(message->sender);
+    if (id.is_request())
+      known_actors_.add_request({message->sender, id, target.home(), clock::now()});
   }
-  one.frame = bytes(frame.data(), frame.size());
+  outgoing.frame = bytes(frame.data(), frame.size());
   // An envelope that is refused is not moved.
   // NOLINTNEXTLINE(bugprone-use-after-move)
-  if (!push(std::move(one))) refuse_to(one, error_with(errc::link_full, "to another node"));
+  if (!push(std::move(outgoing)))
+    refuse_outgoing(outgoing, error_with(errc::link_full, "to another node"));
 }
 
-void actor_router::refuse_to(const outgoing_frame& one, const caf::error& why) {
-  refuse(why, one.requester, one.id);
-  if (one.requester != nullptr) return;
+void actor_router::refuse_outgoing(const outgoing_frame& outgoing, const caf::error& error) {
+  refuse(error, outgoing.requester, outgoing.id);
+  if (outgoing.requester != nullptr) return;
   std::unique_lock lock(gaps_mutex_);
-  if (!gaps_.insert(one.to).second) return;
+  if (!gaps_.insert(outgoing.target).second) return;
   lock.unlock();
-  (void)push({.to = one.to});
+  (void)push({.target = outgoing.target});
 }
 
-void actor_router::tell_unlinked() {
+void actor_router::warn_of_link() {
   if (!log_limiter_.allows("link", clock::now())) return;
   service_->log().warn("an actor of another node cannot be linked to: monitor it");
 }
 
 /// Nobody can answer a plain message, so it is only counted, and the log says why.
-void actor_router::refuse(const caf::error& why, const caf::strong_actor_ptr& requester,
+void actor_router::refuse(const caf::error& error, const caf::strong_actor_ptr& requester,
                           caf::message_id id) {
-  ++refused_;
-  const auto text = system_.render(why);
+  ++refused_count_;
+  const auto text = system_.render(error);
   if (log_limiter_.allows(text.substr(0, 64), clock::now())) {
     service_->log().warn("a message between actors of two nodes was refused: {}", text);
   }
-  answer_with(why, requester, id);
-  if (is_here(requester)) known_.answered(requester->id(), id);
+  answer_with(error, requester, id);
+  if (is_local(requester)) known_actors_.end_request(requester->id(), id);
 }
 
 // -- the outbox -----------------------------------------------------------------------------------
 
-bool actor_router::push(outgoing_frame&& one) {
+bool actor_router::push(outgoing_frame&& outgoing) {
   if (!is_open_) return true;  // there are no others
-  const std::size_t size = one.frame.size();
-  const bool is_envelope = one.is_envelope();
-  if (is_envelope && !node_.pressure->admit(size, one.how)) return false;
-  const std::size_t admitted = one.admitted_bytes = is_envelope ? size : 0;
+  const std::size_t size = outgoing.frame.size();
+  const bool is_envelope = outgoing.is_envelope();
+  if (is_envelope && !node_.pressure->admit(size, outgoing.urgency)) return false;
+  const std::size_t admitted = outgoing.admitted_bytes = is_envelope ? size : 0;
   const handoff pushed =
-      outbox_.push(std::move(one), size, is_envelope ? outbox_bytes_max : outbox_.unlimited);
-  if (pushed == handoff::first) (void)service_->post([self = shared_from_this()] { self->run(); });
+      outbox_.push(std::move(outgoing), size, is_envelope ? outbox_bytes_max : outbox_.unlimited);
+  if (pushed == handoff::first)
+    (void)service_->post([self = shared_from_this()] { self->drain_outbox(); });
   if (pushed == handoff::full || pushed == handoff::closed) node_.pressure->withdraw(admitted);
   return pushed != handoff::full;
 }
 
 /// A part of the outbox in each turn, because the lane has other work.
-void actor_router::run() {
+void actor_router::drain_outbox() {
   constexpr std::size_t frames_per_turn = 1000;
   if (next_ == sending_.size()) {
     outbox_.take(sending_);
     next_ = 0;
   }
   const std::size_t end = std::min(sending_.size(), next_ + frames_per_turn);
-  for (; next_ < end; ++next_) execute(std::exchange(sending_[next_], {}));
+  for (; next_ < end; ++next_) send_frame(std::exchange(sending_[next_], {}));
   if (!outbox_.runs_again(next_ < sending_.size())) return;
-  (void)service_->post([self = shared_from_this()] { self->run(); });
+  (void)service_->post([self = shared_from_this()] { self->drain_outbox(); });
 }
 
-void actor_router::execute(const outgoing_frame& one) {
-  node_.pressure->passed_on(one.admitted_bytes);
-  if (one.frame.empty()) {
+void actor_router::send_frame(const outgoing_frame& outgoing) {
+  node_.pressure->passed_on(outgoing.admitted_bytes);
+  if (outgoing.frame.empty()) {
     const std::lock_guard lock(gaps_mutex_);
-    gaps_.erase(one.to);
-    node_.dropped_for(one.to);
-  } else if (one.to == node_id{}) {
-    for (const auto& [who, about] : peers_) tell(who, one.frame);
-  } else if (one.ended != 0) {
-    const auto at = peers_.find(one.to);
-    if (at == peers_.end()) return;  // it has gone
-    at->second.watched.erase(one.ended);
-    tell(one.to, one.frame);
-  } else if (!one.is_envelope()) {
-    tell(one.to, one.frame);
-  } else if (!peers_.contains(one.to)) {
-    refuse(caf::exit_reason::remote_link_unreachable, one.requester, one.id);
-    node_.dropped_for(one.to);
-  } else if (const auto failed = node_.send(one.to, one.frame, one.how, true)) {
-    refuse(error_with(errc::link_full, failed.message()), one.requester, one.id);
+    gaps_.erase(outgoing.target);
+    node_.dropped_for(outgoing.target);
+  } else if (outgoing.target == node_id{}) {
+    for (const auto& [member_id, peer_state] : peers_) send_control(member_id, outgoing.frame);
+  } else if (outgoing.ended_actor != 0) {
+    const auto peer_entry = peers_.find(outgoing.target);
+    if (peer_entry == peers_.end()) return;  // it has gone
+    peer_entry->second.watched.erase(outgoing.ended_actor);
+    send_control(outgoing.target, outgoing.frame);
+  } else if (!outgoing.is_envelope()) {
+    send_control(outgoing.target, outgoing.frame);
+  } else if (!peers_.contains(outgoing.target)) {
+    refuse(caf::exit_reason::remote_link_unreachable, outgoing.requester, outgoing.id);
+    node_.dropped_for(outgoing.target);
+  } else if (const auto error =
+                 node_.send(outgoing.target, outgoing.frame, outgoing.urgency, true)) {
+    refuse(error_with(errc::link_full, error.message()), outgoing.requester, outgoing.id);
   } else {
-    ++sent_;
+    ++sent_count_;
   }
 }
 
 // -- receiving ------------------------------------------------------------------------------------
 
-arrived_envelope::counter actor_router::unread_of(caf::actor_id who) {
+arrived_envelope::counter actor_router::unread_of(caf::actor_id actor) {
   if (unread_.size() >= forget_unread_at_) {
-    std::erase_if(unread_, [](const auto& one) { return one.second->load() == 0; });
+    std::erase_if(unread_, [](const auto& entry) { return entry.second->load() == 0; });
     forget_unread_at_ = std::max<std::size_t>(1024, 2 * unread_.size());
   }
-  auto& found = unread_[who];
-  if (found == nullptr) found = std::make_shared<std::atomic<std::size_t>>(0);
-  return found;
+  auto& counter = unread_[actor];
+  if (counter == nullptr) counter = std::make_shared<std::atomic<std::size_t>>(0);
+  return counter;
 }
 
-void actor_router::envelope_arrived(const node_id& from, std::string_view frame) {
+void actor_router::on_envelope(const node_id& sender, std::string_view frame) {
   // CAF looks for the actors of this node only in its registry.
-  for (const auto who : handles_in(frame, {own_node_.data(), own_node_.size()})) {
-    if (const auto found = known_.find(who)) system_.registry().put(who, found);
+  for (const auto actor : handles_in(frame, {own_node_.data(), own_node_.size()})) {
+    if (const auto handle = known_actors_.find(actor)) system_.registry().put(actor, handle);
   }
-  envelope in;
-  const auto wrong = decode_envelope(unit_, names_.system_of(from), wire::reader(frame), in);
-  if (in.from_here != 0) {
-    in.from = own_actor(in.from_here);
-    if (in.id.is_request()) known_.answered(in.from_here, in.id);  // it is answered on this node
+  envelope incoming;
+  const auto error =
+      decode_envelope(unit_, names_.system_of(sender), wire::reader(frame), incoming);
+  if (incoming.local_sender != 0) {
+    incoming.sender = own_actor(incoming.local_sender);
+    if (incoming.id.is_request())
+      known_actors_.end_request(incoming.local_sender, incoming.id);  // it is answered on this node
   }
-  const auto to = own_actor(in.to);
-  if (wrong && in.id.is_async()) node_.dropped_from(from);
-  if (wrong) return refuse(wrong, in.id.is_response() ? to : in.from, in.id);
-  if (in.id.is_response()) known_.answered(in.to, in.id);
+  const auto receiver = own_actor(incoming.receiver);
+  if (error && incoming.id.is_async()) node_.dropped_from(sender);
+  if (error)
+    return refuse(error, incoming.id.is_response() ? receiver : incoming.sender, incoming.id);
+  if (incoming.id.is_response()) known_actors_.end_request(incoming.receiver, incoming.id);
   const std::size_t size = frame.size();
-  if (to == nullptr) {
+  if (receiver == nullptr) {
     // The actor's proxy will learn that the actor has ended. Nobody waits for a late answer.
-    if (!in.id.is_response()) refuse(caf::sec::request_receiver_down, in.from, in.id);
+    if (!incoming.id.is_response())
+      refuse(caf::sec::request_receiver_down, incoming.sender, incoming.id);
     return;
   }
-  const auto unread = unread_of(in.to);
-  if (*unread + size > unread_bytes_max && !in.id.is_response()) {
-    if (in.id.is_async()) node_.dropped_from(from);
-    return refuse(error_with(errc::link_full, "the actor does not read its messages"), in.from,
-                  in.id);
+  const auto unread = unread_of(incoming.receiver);
+  if (*unread + size > unread_bytes_max && !incoming.id.is_response()) {
+    if (incoming.id.is_async()) node_.dropped_from(sender);
+    return refuse(error_with(errc::link_full, "the actor does not read its messages"),
+                  incoming.sender, incoming.id);
   }
-  ++received_;
-  to->enqueue(caf::mailbox_element_ptr(new arrived_envelope(std::move(in.from), in.id,
-                                                            std::move(in.content), size, unread)),
-              nullptr);
+  ++received_count_;
+  receiver->enqueue(
+      caf::mailbox_element_ptr(new arrived_envelope(std::move(incoming.sender), incoming.id,
+                                                    std::move(incoming.content), size, unread)),
+      nullptr);
 }
 
 }  // namespace gossamer::detail

@@ -32,35 +32,37 @@ class actor_router final : public remote_actors,
  public:
   actor_router(caf::actor_system& system, lane_group& lanes);
 
-  void add(const std::string& name, const caf::actor& who) override;
+  void add(const std::string& name, const caf::actor& actor) override;
   void remove(const std::string& name) override { names_.remove(name); }
   [[nodiscard]] std::vector<caf::actor> find_all(const std::string& name) override;
   [[nodiscard]] caf::actor find(const std::string& name) override;
   [[nodiscard]] std::uint64_t view() const override { return view_now_; }
-  [[nodiscard]] counts counted() const override { return {sent_, received_, refused_}; }
+  [[nodiscard]] counts counted() const override {
+    return {sent_count_, received_count_, refused_count_};
+  }
 
   void open(const node_id& self, node_side node) override;
-  void met(const node_id& who) override;
-  void gone(const node_id& who) override;
-  void missed(const node_id& who) override { tell_all(who, true); }
+  void met(const node_id& member_id) override;
+  void gone(const node_id& member_id) override;
+  void missed(const node_id& member_id) override { send_hello(member_id, true); }
   void renewed(const node_id& self) override;
   void changed() override;
-  void receive(const node_id& from, std::string_view frame) override;
+  void receive(const node_id& sender, std::string_view frame) override;
   [[nodiscard]] bool is_idle() override { return outbox_.is_idle(); }
   void close() override;
   void release_named() override { names_.release_all(); }
 
-  void send(const remote_proxy& to, caf::mailbox_element_ptr what) override;
-  void tell_unlinked() override;
+  void send(const remote_proxy& target, caf::mailbox_element_ptr message) override;
+  void warn_of_link() override;
 
  private:
   struct outgoing_frame {
-    node_id to{};   // none: all members
-    bytes frame{};  // empty: a message for that node was dropped
-    cluster::priority how = cluster::priority::control;
+    node_id target{};  // none: all members
+    bytes frame{};     // empty: a message for that node was dropped
+    cluster::priority urgency = cluster::priority::control;
     caf::strong_actor_ptr requester{};  // who gets an error if it is refused
     caf::message_id id{};
-    caf::actor_id ended = 0;  // the actor whose end this tells
+    caf::actor_id ended_actor = 0;  // the actor whose end this tells
     std::size_t admitted_bytes = 0;
     [[nodiscard]] bool is_envelope() const {
       return !frame.empty() &&
@@ -76,43 +78,43 @@ class actor_router final : public remote_actors,
   void set_last_hop(caf::node_id*) override {}
 
   /// Those with the name, this node's first.
-  [[nodiscard]] std::vector<caf::actor> find(const std::string& name, std::size_t at_most);
-  void refuse(const caf::error& why, const caf::strong_actor_ptr& requester, caf::message_id id);
+  [[nodiscard]] std::vector<caf::actor> find(const std::string& name, std::size_t count_max);
+  void refuse(const caf::error& error, const caf::strong_actor_ptr& requester, caf::message_id id);
   /// The same, and the node `to` gets a gap if nobody else learns of it.
-  void refuse_to(const outgoing_frame& one, const caf::error& why);
+  void refuse_outgoing(const outgoing_frame& outgoing, const caf::error& error);
   /// False if too much waits.
-  bool push(outgoing_frame&& one);
-  void push(const node_id& to, const std::string& frame) { (void)push({to, bytes(frame)}); }
+  bool push(outgoing_frame&& outgoing);
+  void push(const node_id& target, const std::string& frame) { (void)push({target, bytes(frame)}); }
   void push_to_all(const std::string& frame) { push(node_id{}, frame); }
-  void announce(const named_actor& one);
+  void announce(const named_actor& entry);
 
-  void run();
-  void execute(const outgoing_frame& one);
-  void tell(const node_id& to, const bytes& frame);
-  /// All that the member must know. With `asks` it does the same.
-  void tell_all(const node_id& to, bool asks);
+  void drain_outbox();
+  void send_frame(const outgoing_frame& outgoing);
+  void send_control(const node_id& target, const bytes& frame);
+  /// All that the member must know. With `wants_reply` it does the same.
+  void send_hello(const node_id& target, bool wants_reply);
 
-  void hello(const node_id& from, wire::reader frame);
-  void watch(const node_id& from, caf::actor_id who);
-  void envelope_arrived(const node_id& from, std::string_view frame);
-  [[nodiscard]] arrived_envelope::counter unread_of(caf::actor_id who);
-  [[nodiscard]] bool is_here(const caf::strong_actor_ptr& who) const {
-    return who != nullptr && who->node() == system_.node();
+  void on_hello(const node_id& sender, wire::reader frame);
+  void on_watch(const node_id& sender, caf::actor_id actor);
+  void on_envelope(const node_id& sender, std::string_view frame);
+  [[nodiscard]] arrived_envelope::counter unread_of(caf::actor_id actor);
+  [[nodiscard]] bool is_local(const caf::strong_actor_ptr& actor) const {
+    return actor != nullptr && actor->node() == system_.node();
   }
   /// An actor of this node; null if it has gone.
-  [[nodiscard]] caf::strong_actor_ptr own_actor(caf::actor_id who);
+  [[nodiscard]] caf::strong_actor_ptr own_actor(caf::actor_id actor);
 
   caf::actor_system& system_;
   const std::shared_ptr<lane> service_;
   log_limiter log_limiter_;
-  std::atomic<std::uint64_t> sent_{0};
-  std::atomic<std::uint64_t> received_{0};
-  std::atomic<std::uint64_t> refused_{0};
+  std::atomic<std::uint64_t> sent_count_{0};
+  std::atomic<std::uint64_t> received_count_{0};
+  std::atomic<std::uint64_t> refused_count_{0};
 
   std::shared_mutex gate_;  // exclusive in `close`, shared while the system is used
   bool ended_ = false;
-  known_actors known_;
-  named_actors names_{[this](const named_actor& one) { announce(one); }};
+  known_actors known_actors_;
+  named_actors names_{[this](const named_actor& outgoing) { announce(outgoing); }};
 
   node_side node_;  // set before `is_open_`; only its `pressure` is for any thread
   std::atomic<bool> is_open_{false};

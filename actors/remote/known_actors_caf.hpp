@@ -35,71 +35,72 @@ class known_actors {
   struct request {
     caf::strong_actor_ptr requester;
     caf::message_id id;
-    node_id at;
+    node_id target;
     time_point since;
   };
 
-  void add(const caf::strong_actor_ptr& who) {
+  void add(const caf::strong_actor_ptr& actor) {
     const std::lock_guard lock(mutex_);
-    if (all_.contains(who->id())) return;
-    if (all_.size() >= sweep_at_) {
-      std::erase_if(all_, [](const auto& one) { return one.second->strong_refs == 0; });
-      sweep_at_ = std::max<std::size_t>(1024, 2 * all_.size());
+    if (actors_.contains(actor->id())) return;
+    if (actors_.size() >= sweep_at_) {
+      std::erase_if(actors_, [](const auto& entry) { return entry.second->strong_refs == 0; });
+      sweep_at_ = std::max<std::size_t>(1024, 2 * actors_.size());
     }
-    all_.emplace(who->id(), caf::actor_cast<caf::weak_actor_ptr>(who));
+    actors_.emplace(actor->id(), caf::actor_cast<caf::weak_actor_ptr>(actor));
   }
   /// Null if it has gone.
-  [[nodiscard]] caf::strong_actor_ptr find(caf::actor_id who) const {
+  [[nodiscard]] caf::strong_actor_ptr find(caf::actor_id actor) const {
     const std::lock_guard lock(mutex_);
-    const auto known = all_.find(who);
-    return known == all_.end() ? nullptr : known->second.lock();
+    const auto entry = actors_.find(actor);
+    return entry == actors_.end() ? nullptr : entry->second.lock();
   }
 
-  void asks(const request& what) {
+  void add_request(const request& added) {
     std::vector<request> released;
     const std::lock_guard lock(mutex_);
-    if (what.since >= expire_at_) {
-      released = take_if([&](const request& one) { return what.since - one.since > timeout; });
-      expire_at_ = what.since + timeout / 10;
+    if (added.since >= expire_at_) {
+      released =
+          take_if([&](const request& pending) { return added.since - pending.since > timeout; });
+      expire_at_ = added.since + timeout / 10;
     }
-    if (open_.size() < requests_max) open_.emplace(key_of(what.requester->id(), what.id), what);
+    if (open_.size() < requests_max) open_.emplace(key_of(added.requester->id(), added.id), added);
   }
   /// `id` is that of the request or of its answer.
-  void answered(caf::actor_id who, caf::message_id id) {
+  void end_request(caf::actor_id actor, caf::message_id id) {
     decltype(open_)::node_type released;
     const std::lock_guard lock(mutex_);
-    released = open_.extract(key_of(who, id));
+    released = open_.extract(key_of(actor, id));
   }
   /// The requests that this node will never answer.
-  [[nodiscard]] std::vector<request> lose(const node_id& who) {
+  [[nodiscard]] std::vector<request> take_requests_to(const node_id& member_id) {
     const std::lock_guard lock(mutex_);
-    return take_if([&](const request& one) { return one.at == who; });
+    return take_if([&](const request& pending) { return pending.target == member_id; });
   }
 
   void clear() {
     decltype(open_) released;
     const std::lock_guard lock(mutex_);
     released.swap(open_);
-    all_.clear();
+    actors_.clear();
   }
 
  private:
   using key = std::pair<caf::actor_id, std::uint64_t>;
-  static key key_of(caf::actor_id who, caf::message_id id) {
-    return {who, id.request_id().integer_value()};
+  static key key_of(caf::actor_id actor, caf::message_id id) {
+    return {actor, id.request_id().integer_value()};
   }
   template <class Test>
-  std::vector<request> take_if(Test test) {
-    std::vector<request> taken;
-    std::erase_if(open_, [&](const auto& one) {
-      if (test(one.second)) taken.push_back(one.second);
-      return test(one.second);
+  std::vector<request> take_if(Test matches) {
+    std::vector<request> removed;
+    std::erase_if(open_, [&](const auto& entry) {
+      if (matches(entry.second)) removed.push_back(entry.second);
+      return matches(entry.second);
     });
-    return taken;
+    return removed;
   }
 
   mutable std::mutex mutex_;
-  std::unordered_map<caf::actor_id, caf::weak_actor_ptr> all_;
+  std::unordered_map<caf::actor_id, caf::weak_actor_ptr> actors_;
   std::size_t sweep_at_ = 1024;
   std::map<key, request> open_;
   time_point expire_at_{};

@@ -12,76 +12,78 @@ namespace gossamer::detail {
 // An actor may end when its handle is released, and then it calls this object. So handles are
 // released after the lock.
 
-bool named_actors::add(const std::string& name, const caf::strong_actor_ptr& who) {
+bool named_actors::add(const std::string& name, const caf::strong_actor_ptr& actor) {
   caf::strong_actor_ptr released;
   const std::unique_lock lock(mutex_);
-  const auto before = names_.own().find(name);
-  const caf::actor_id replaced = before == names_.own().end() ? 0 : before->second;
-  if (!names_.put(name, who->id())) {
+  const auto old_entry = names_.own().find(name);
+  const caf::actor_id replaced = old_entry == names_.own().end() ? 0 : old_entry->second;
+  if (!names_.put(name, actor->id())) {
     throw std::invalid_argument("gossamer: this node has registered too many actors");
   }
-  const bool is_new = !own_.contains(who->id());
-  if (replaced != who->id()) {
-    auto& named = own_[who->id()];
-    named.handle = who;
-    ++named.names;
+  const bool is_new = !handles_.contains(actor->id());
+  if (replaced != actor->id()) {
+    auto& entry = handles_[actor->id()];
+    entry.handle = actor;
+    ++entry.name_count;
     released = take_name_from(replaced);
   }
-  tell_({name, who->id()});
+  announce_({name, actor->id()});
   return is_new;
 }
 
-caf::strong_actor_ptr named_actors::take_name_from(caf::actor_id who) {
-  const auto named = own_.find(who);
-  if (named == own_.end() || --named->second.names != 0) return nullptr;
-  return std::exchange(named->second.handle, nullptr);
+caf::strong_actor_ptr named_actors::take_name_from(caf::actor_id actor) {
+  const auto entry = handles_.find(actor);
+  if (entry == handles_.end() || --entry->second.name_count != 0) return nullptr;
+  return std::exchange(entry->second.handle, nullptr);
 }
 
 void named_actors::remove(const std::string& name) {
   caf::strong_actor_ptr released;
   const std::unique_lock lock(mutex_);
-  const auto at = names_.own().find(name);
-  if (at == names_.own().end()) return;
-  const caf::actor_id who = at->second;
+  const auto entry = names_.own().find(name);
+  if (entry == names_.own().end()) return;
+  const caf::actor_id actor = entry->second;
   (void)names_.remove(name);
-  released = take_name_from(who);
-  tell_({name, 0});
+  released = take_name_from(actor);
+  announce_({name, 0});
 }
 
-void named_actors::remove_all(caf::actor_id who) {
+void named_actors::remove_all(caf::actor_id actor) {
   caf::strong_actor_ptr released;
   const std::unique_lock lock(mutex_);
-  if (auto found = own_.extract(who)) released = std::move(found.mapped().handle);
-  for (std::string& name : names_.remove_all(who)) tell_({std::move(name), 0});
+  if (auto entry = handles_.extract(actor)) released = std::move(entry.mapped().handle);
+  for (std::string& name : names_.remove_all(actor)) announce_({std::move(name), 0});
 }
 
 void named_actors::release_all() {
   std::map<caf::actor_id, handle_and_names> released;
   const std::unique_lock lock(mutex_);
-  released.swap(own_);
+  released.swap(handles_);
 }
 
 void named_actors::each(const std::function<void(const named_actor&)>& visit) const {
   const std::shared_lock lock(mutex_);
-  for (const auto& [name, who] : names_.own()) visit({name, who});
+  for (const auto& [name, actor] : names_.own()) visit({name, actor});
 }
 
 named_actors::holders named_actors::find(const std::string& name) const {
-  holders found;
+  holders matches;
   const std::shared_lock lock(mutex_);
-  if (const auto own = names_.own().find(name); own != names_.own().end()) found.here = own->second;
-  auto all = names_.find(name);
-  directory::key_secret mine{};
-  std::memcpy(mine.data(), &self_, std::min(sizeof self_, mine.size()));
-  std::sort(all.begin(), all.end(), [&](const auto& a, const auto& b) {
-    return directory::siphash(mine, a.node.text()) < directory::siphash(mine, b.node.text());
+  if (const auto own_entry = names_.own().find(name); own_entry != names_.own().end())
+    matches.local_actor = own_entry->second;
+  auto remote_holders = names_.find(name);
+  directory::key_secret order_key{};
+  std::memcpy(order_key.data(), &self_, std::min(sizeof self_, order_key.size()));
+  std::sort(remote_holders.begin(), remote_holders.end(), [&](const auto& a, const auto& b) {
+    return directory::siphash(order_key, a.node.text()) <
+           directory::siphash(order_key, b.node.text());
   });
-  for (const auto& one : all) {
-    if (const auto at = systems_.find(one.node); at != systems_.end()) {
-      found.elsewhere.emplace_back(at->second, one.actor);
+  for (const auto& holder : remote_holders) {
+    if (const auto entry = systems_.find(holder.node); entry != systems_.end()) {
+      matches.elsewhere.emplace_back(entry->second, holder.actor);
     }
   }
-  return found;
+  return matches;
 }
 
 void named_actors::renewed(const node_id& self) {
@@ -89,15 +91,15 @@ void named_actors::renewed(const node_id& self) {
   self_ = self;
 }
 
-caf::node_id named_actors::begin(const node_id& member, const caf::node_id& its_system) {
+caf::node_id named_actors::begin(const node_id& member, const caf::node_id& system_id) {
   const std::unique_lock lock(mutex_);
   names_.begin(member);
-  return std::exchange(systems_[member], its_system);
+  return std::exchange(systems_[member], system_id);
 }
 
 void named_actors::hear(const node_id& member, std::vector<named_actor> names) {
   const std::unique_lock lock(mutex_);
-  for (named_actor& one : names) names_.hear(member, std::move(one));
+  for (named_actor& update : names) names_.hear(member, std::move(update));
 }
 
 void named_actors::complete(const node_id& member) {
@@ -108,8 +110,8 @@ void named_actors::complete(const node_id& member) {
 caf::node_id named_actors::forget(const node_id& member) {
   const std::unique_lock lock(mutex_);
   names_.forget(member);
-  const auto known = systems_.extract(member);
-  return known ? known.mapped() : caf::node_id();
+  const auto entry = systems_.extract(member);
+  return entry ? entry.mapped() : caf::node_id();
 }
 
 void named_actors::forget_members() {
@@ -119,16 +121,17 @@ void named_actors::forget_members() {
 
 caf::node_id named_actors::system_of(const node_id& member) const {
   const std::shared_lock lock(mutex_);
-  const auto at = systems_.find(member);
-  return at == systems_.end() ? caf::node_id() : at->second;
+  const auto entry = systems_.find(member);
+  return entry == systems_.end() ? caf::node_id() : entry->second;
 }
 
-std::optional<node_id> named_actors::member_with(const caf::node_id& its_system) const {
+std::optional<node_id> named_actors::member_with(const caf::node_id& system_id) const {
   const std::shared_lock lock(mutex_);
-  const auto at = std::find_if(systems_.begin(), systems_.end(),
-                               [&](const auto& one) { return one.second == its_system; });
-  if (at == systems_.end()) return std::nullopt;
-  return at->first;
+  const auto entry = std::find_if(systems_.begin(), systems_.end(), [&](const auto& candidate) {
+    return candidate.second == system_id;
+  });
+  if (entry == systems_.end()) return std::nullopt;
+  return entry->first;
 }
 
 }  // namespace gossamer::detail

@@ -27,16 +27,16 @@ class named_actors {
  public:
   /// Tells the members of a change here. The changes come in order. It must not call this object.
   using teller = std::function<void(const named_actor& changed)>;
-  explicit named_actors(teller tell) : tell_(std::move(tell)) {}
+  explicit named_actors(teller announce) : announce_(std::move(announce)) {}
 
   // -- of this node -------------------------------------------------------------------------------
 
   /// True if the actor had no name before.
   /// Errors: throws std::invalid_argument if there are too many names.
-  bool add(const std::string& name, const caf::strong_actor_ptr& who);
+  bool add(const std::string& name, const caf::strong_actor_ptr& actor);
   void remove(const std::string& name);
   /// The actor has ended.
-  void remove_all(caf::actor_id who);
+  void remove_all(caf::actor_id actor);
   /// All of them, without telling anybody.
   void release_all();
   void each(const std::function<void(const named_actor&)>& visit) const;
@@ -44,7 +44,7 @@ class named_actors {
   // -- of all nodes -------------------------------------------------------------------------------
 
   struct holders {
-    caf::actor_id here = 0;  // 0: none
+    caf::actor_id local_actor = 0;  // 0: none
     std::vector<std::pair<caf::node_id, caf::actor_id>> elsewhere;
   };
   /// Each node lists the others in an order of its own, so that they do not all ask the same one.
@@ -54,7 +54,7 @@ class named_actors {
   void renewed(const node_id& self);
   /// The member has this actor system, and begins to tell its names. Returns the system that it had
   /// before, if any.
-  caf::node_id begin(const node_id& member, const caf::node_id& its_system);
+  caf::node_id begin(const node_id& member, const caf::node_id& system_id);
   void hear(const node_id& member, std::vector<named_actor> names);
   /// The member has told all its names.
   void complete(const node_id& member);
@@ -63,21 +63,21 @@ class named_actors {
   void forget_members();
   /// Nothing if the member has not told it.
   [[nodiscard]] caf::node_id system_of(const node_id& member) const;
-  [[nodiscard]] std::optional<node_id> member_with(const caf::node_id& its_system) const;
+  [[nodiscard]] std::optional<node_id> member_with(const caf::node_id& system_id) const;
 
  private:
   /// It stays here, without a handle, while an actor that has lost its names is alive.
   struct handle_and_names {
     caf::strong_actor_ptr handle;
-    std::size_t names = 0;
+    std::size_t name_count = 0;
   };
-  [[nodiscard]] caf::strong_actor_ptr take_name_from(caf::actor_id who);
+  [[nodiscard]] caf::strong_actor_ptr take_name_from(caf::actor_id actor);
 
-  const teller tell_;
+  const teller announce_;
   mutable std::shared_mutex mutex_;
   node_id self_;
   actor_names names_;
-  std::map<caf::actor_id, handle_and_names> own_;
+  std::map<caf::actor_id, handle_and_names> handles_;
   std::map<node_id, caf::node_id> systems_;  // of the members that have told it
 };
 

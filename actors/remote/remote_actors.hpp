@@ -54,7 +54,7 @@ class remote_actors {
   /// Gives the name to an actor of this node, until that ends. The name keeps it alive.
   /// Errors: throws std::invalid_argument for an empty handle, an actor of another node, a name
   /// that is empty or too long, or one too many.
-  virtual void add(const std::string& name, const caf::actor& who) = 0;
+  virtual void add(const std::string& name, const caf::actor& actor) = 0;
   virtual void remove(const std::string& name) = 0;
   /// This node's actor first.
   [[nodiscard]] virtual std::vector<caf::actor> find_all(const std::string& name) = 0;
@@ -75,27 +75,27 @@ class remote_actors {
 
   struct node_side {
     /// Sends a frame to a node. Only the loss of an envelope is a gap.
-    std::function<error_code(const node_id& to, bytes frame, cluster::priority how,
+    std::function<error_code(const node_id& target, bytes frame, cluster::priority urgency,
                              bool is_envelope)>
         send;
     /// A message for an actor of that node, or from that node for an actor here, was dropped.
-    std::function<void(const node_id& to)> dropped_for = [](const node_id&) {};
-    std::function<void(const node_id& from)> dropped_from = [](const node_id&) {};
+    std::function<void(const node_id& target)> dropped_for = [](const node_id&) {};
+    std::function<void(const node_id& sender)> dropped_from = [](const node_id&) {};
     std::shared_ptr<node::backpressure> pressure =
         std::make_shared<node::backpressure>(cluster::link_settings{});
   };
   virtual void open(const node_id& self, node_side node) = 0;
   /// A member has come.
-  virtual void met(const node_id& who) = 0;
+  virtual void met(const node_id& member_id) = 0;
   /// It has gone, or is taken for dead.
-  virtual void gone(const node_id& who) = 0;
+  virtual void gone(const node_id& member_id) = 0;
   /// Frames of this member are missing.
-  virtual void missed(const node_id& who) = 0;
+  virtual void missed(const node_id& member_id) = 0;
   /// This node has another id now.
   virtual void renewed(const node_id& self) = 0;
   /// A member will leave soon, or has changed in another way.
   virtual void changed() = 0;
-  virtual void receive(const node_id& from, std::string_view frame) = 0;
+  virtual void receive(const node_id& sender, std::string_view frame) = 0;
   /// True if no envelope waits for the service lane.
   [[nodiscard]] virtual bool is_idle() = 0;
   /// All proxies end, and from now on no name is found. Runs on: the service lane, or any thread

@@ -24,10 +24,11 @@ enum class sender_kind : std::uint8_t {
 
 /// The name of a type that the program has not registered; empty if there is none. CAF would write
 /// it to stderr, for each message.
-std::string unknown_type_in(const caf::actor_system& system, const caf::type_erased_tuple& what) {
+std::string unknown_type_in(const caf::actor_system& system,
+                            const caf::type_erased_tuple& content) {
   const auto& types = system.types();
-  for (std::size_t i = 0; i < what.size(); ++i) {
-    const auto type = what.type(i);
+  for (std::size_t i = 0; i < content.size(); ++i) {
+    const auto type = content.type(i);
     if (types.portable_name(type) != types.default_type_name()) continue;
     return type.second == nullptr ? "?" : boost::core::demangle(type.second->name());
   }
@@ -38,16 +39,16 @@ template <class Call>
 caf::error guarded(Call call) {
   try {
     return call();
-  } catch (const std::exception& wrong) {  // of the program's own `inspect`, or no memory
-    return error_with(errc::bad_arguments, wrong.what());
+  } catch (const std::exception& error) {  // of the program's own `inspect`, or no memory
+    return error_with(errc::bad_arguments, error.what());
   }
 }
 
 }  // namespace
 
-arrived_envelope::arrived_envelope(caf::strong_actor_ptr from, caf::message_id id,
+arrived_envelope::arrived_envelope(caf::strong_actor_ptr origin, caf::message_id id,
                                    caf::message content, std::size_t size, counter unread)
-    : caf::mailbox_element(std::move(from), id, {}),
+    : caf::mailbox_element(std::move(origin), id, {}),
       content_(std::move(content)),
       size_(size),
       unread_(std::move(unread)) {
@@ -56,58 +57,58 @@ arrived_envelope::arrived_envelope(caf::strong_actor_ptr from, caf::message_id i
   if (content_.vals() == nullptr) content_ = caf::message_builder().to_message();
 }
 
-caf::error encode_envelope(caf::actor_system& system, const remote_proxy& to,
-                           const caf::mailbox_element& what, std::vector<char>& out) {
-  if (const auto type = unknown_type_in(system, what.content()); !type.empty()) {
+caf::error encode_envelope(caf::actor_system& system, const remote_proxy& target,
+                           const caf::mailbox_element& message, std::vector<char>& output) {
+  if (const auto type = unknown_type_in(system, message.content()); !type.empty()) {
     return error_with(errc::unknown_message_type, type);
   }
   std::string head;
   wire::put_u8(head, static_cast<std::uint8_t>(actor_frame::envelope));
-  wire::put_varint(head, to.id());
-  wire::put_varint(head, what.mid.integer_value());
-  const auto& from = what.sender;
+  wire::put_varint(head, target.id());
+  wire::put_varint(head, message.mid.integer_value());
+  const auto& origin = message.sender;
   auto kind = sender_kind::nobody;
-  if (from != nullptr) {
-    const bool is_here = from->node() == system.node();
-    kind = is_here ? sender_kind::actor_of_the_node : sender_kind::actor_of_another_node;
+  if (origin != nullptr) {
+    const bool is_local = origin->node() == system.node();
+    kind = is_local ? sender_kind::actor_of_the_node : sender_kind::actor_of_another_node;
     // Test servers on one actor system have the same CAF node id.
-    if (!is_here && from->node() == to.node()) kind = sender_kind::actor_of_the_receiver;
+    if (!is_local && origin->node() == target.node()) kind = sender_kind::actor_of_the_receiver;
   }
   wire::put_u8(head, static_cast<std::uint8_t>(kind));
-  if (from != nullptr && kind != sender_kind::actor_of_another_node)
-    wire::put_varint(head, from->id());
-  out.assign(head.begin(), head.end());
+  if (origin != nullptr && kind != sender_kind::actor_of_another_node)
+    wire::put_varint(head, origin->id());
+  output.assign(head.begin(), head.end());
   return guarded([&]() -> caf::error {
     caf::scoped_execution_unit unit(&system);
-    caf::binary_serializer sink(&unit, out);
+    caf::binary_serializer sink(&unit, output);
     if (kind == sender_kind::actor_of_another_node) {
-      auto handle = from;
-      if (auto wrong = sink(handle)) return wrong;
+      auto handle = origin;
+      if (auto error = sink(handle)) return error;
     }
-    return caf::message::save(sink, what.content());
+    return caf::message::save(sink, message.content());
   });
 }
 
-caf::error decode_envelope(caf::execution_unit& unit, const caf::node_id& from_node,
-                           wire::reader frame, envelope& into) {
-  constexpr auto any = ~std::uint64_t{0};
-  into.to = frame.varint(any);
-  into.id = caf::make_message_id(frame.varint(any));
+caf::error decode_envelope(caf::execution_unit& unit, const caf::node_id& peer_system,
+                           wire::reader frame, envelope& output) {
+  constexpr auto number_max = ~std::uint64_t{0};
+  output.receiver = frame.varint(number_max);
+  output.id = caf::make_message_id(frame.varint(number_max));
   const auto kind = static_cast<sender_kind>(frame.u8());
   if (kind == sender_kind::actor_of_the_node) {
-    into.from = unit.proxy_registry_ptr()->get_or_put(from_node, frame.varint(any));
+    output.sender = unit.proxy_registry_ptr()->get_or_put(peer_system, frame.varint(number_max));
   }
-  if (kind == sender_kind::actor_of_the_receiver) into.from_here = frame.varint(any);
+  if (kind == sender_kind::actor_of_the_receiver) output.local_sender = frame.varint(number_max);
   const std::string_view rest = frame.take(frame.left());
   if (frame.failed()) return error_with(errc::bad_arguments, "a message of another node");
   return guarded([&]() -> caf::error {
     caf::binary_deserializer source(&unit, rest.data(), rest.size());
     if (kind == sender_kind::actor_of_another_node) {
-      if (auto wrong = source(into.from)) return wrong;
+      if (auto error = source(output.sender)) return error;
     }
-    auto wrong = into.content.load(source);  // `source(...)` would lose its error
-    if (wrong != caf::sec::unknown_type) return wrong;
-    const auto& context = wrong.context();
+    auto error = output.content.load(source);  // `source(...)` would lose its error
+    if (error != caf::sec::unknown_type) return error;
+    const auto& context = error.context();
     return error_with(errc::unknown_message_type, context.match_elements<std::string>()
                                                       ? context.get_as<std::string>(0)
                                                       : std::string("?"));
@@ -117,24 +118,24 @@ caf::error decode_envelope(caf::execution_unit& unit, const caf::node_id& from_n
 // CAF writes a handle as the actor's number, with the highest byte first, and then its node.
 std::vector<caf::actor_id> handles_in(std::string_view envelope, std::string_view node) {
   constexpr std::size_t size = sizeof(caf::actor_id);
-  std::vector<caf::actor_id> found;
-  for (auto at = envelope.find(node, size); at != std::string_view::npos;
-       at = envelope.find(node, at + 1)) {
-    found.push_back(
-        boost::endian::load_big_u64(reinterpret_cast<const unsigned char*>(&envelope[at - size])));
+  std::vector<caf::actor_id> actors;
+  for (auto offset = envelope.find(node, size); offset != std::string_view::npos;
+       offset = envelope.find(node, offset + 1)) {
+    actors.push_back(boost::endian::load_big_u64(
+        reinterpret_cast<const unsigned char*>(&envelope[offset - size])));
   }
-  return found;
+  return actors;
 }
 
-caf::error error_with(errc code, const std::string& more) {
+caf::error error_with(errc code, const std::string& details) {
   return {static_cast<std::uint8_t>(code), caf::atom("gossamer"),
-          caf::make_message(make_error_code(code).message() + ": " + more)};
+          caf::make_message(make_error_code(code).message() + ": " + details)};
 }
 
-void answer_with(const caf::error& why, const caf::strong_actor_ptr& requester,
+void answer_with(const caf::error& error, const caf::strong_actor_ptr& requester,
                  caf::message_id id) {
   if (id.is_async() || requester == nullptr) return;
-  requester->enqueue(nullptr, id.is_response() ? id : id.response_id(), caf::make_message(why),
+  requester->enqueue(nullptr, id.is_response() ? id : id.response_id(), caf::make_message(error),
                      nullptr);
 }
 

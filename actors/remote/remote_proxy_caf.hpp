@@ -40,33 +40,33 @@ class remote_proxy final : public caf::actor_proxy {
   /// Where the envelopes go. It outlives the proxies.
   class envelope_sink {
    public:
-    virtual void send(const remote_proxy& to, caf::mailbox_element_ptr what) = 0;
-    virtual void tell_unlinked() = 0;
+    virtual void send(const remote_proxy& target, caf::mailbox_element_ptr message) = 0;
+    virtual void warn_of_link() = 0;
 
    protected:
     ~envelope_sink() = default;
   };
-  remote_proxy(caf::actor_config& config, std::shared_ptr<envelope_sink> post, const node_id& home)
-      : caf::actor_proxy(config), post_(std::move(post)), home_(home) {}
+  remote_proxy(caf::actor_config& config, std::shared_ptr<envelope_sink> sink, const node_id& home)
+      : caf::actor_proxy(config), sink_(std::move(sink)), home_(home) {}
 
   [[nodiscard]] const node_id& home() const { return home_; }
   [[nodiscard]] bool has_ended() const { return ended_; }
   [[nodiscard]] const char* name() const override { return "stand_in"; }
 
   using caf::actor_proxy::enqueue;
-  void enqueue(caf::mailbox_element_ptr what, caf::execution_unit*) override {
-    post_->send(*this, std::move(what));
+  void enqueue(caf::mailbox_element_ptr message, caf::execution_unit*) override {
+    sink_->send(*this, std::move(message));
   }
-  void kill_proxy(caf::execution_unit* unit, caf::error why) override {
+  void kill_proxy(caf::execution_unit* unit, caf::error reason) override {
     ended_ = true;
-    cleanup(std::move(why), unit);
+    cleanup(std::move(reason), unit);
   }
   /// CAF's actor links do not reach other nodes. The program is told to monitor instead.
-  void add_link(caf::abstract_actor*) override { post_->tell_unlinked(); }
-  bool add_backlink(caf::abstract_actor*) override { return post_->tell_unlinked(), false; }
+  void add_link(caf::abstract_actor*) override { sink_->warn_of_link(); }
+  bool add_backlink(caf::abstract_actor*) override { return sink_->warn_of_link(), false; }
 
  private:
-  const std::shared_ptr<envelope_sink> post_;
+  const std::shared_ptr<envelope_sink> sink_;
   const node_id home_;
   std::atomic<bool> ended_{false};
 };
@@ -76,7 +76,7 @@ class remote_proxy final : public caf::actor_proxy {
 class arrived_envelope final : public caf::mailbox_element {
  public:
   using counter = std::shared_ptr<std::atomic<std::size_t>>;
-  arrived_envelope(caf::strong_actor_ptr from, caf::message_id id, caf::message content,
+  arrived_envelope(caf::strong_actor_ptr origin, caf::message_id id, caf::message content,
                    std::size_t size, counter unread);
   ~arrived_envelope() override { *unread_ -= size_; }
 
@@ -94,29 +94,32 @@ class arrived_envelope final : public caf::mailbox_element {
 /// Encodes an envelope to that actor.
 /// Errors: as caf::error, `errc::unknown_message_type` with the type's name, or those of the
 /// message's own functions.
-[[nodiscard]] caf::error encode_envelope(caf::actor_system& system, const remote_proxy& to,
-                                         const caf::mailbox_element& what, std::vector<char>& out);
+[[nodiscard]] caf::error encode_envelope(caf::actor_system& system, const remote_proxy& target,
+                                         const caf::mailbox_element& message,
+                                         std::vector<char>& output);
 
 struct envelope {
-  std::uint64_t to = 0;
+  std::uint64_t receiver = 0;
   caf::message_id id;
-  caf::strong_actor_ptr from;
-  caf::actor_id from_here = 0;  // instead of `from`: an actor of this node, whose request came back
+  caf::strong_actor_ptr sender;
+  caf::actor_id local_sender =
+      0;  // instead of `from`: an actor of this node, whose request came back
   caf::message content;
 };
-/// `from_node` is CAF's id of the node that has sent it. If there is an error, the other fields may
-/// be set, so that the sender can be told.
-[[nodiscard]] caf::error decode_envelope(caf::execution_unit& unit, const caf::node_id& from_node,
-                                         wire::reader frame, envelope& into);
+/// `peer_system` is CAF's id of the node that has sent it. If there is an error, the other fields
+/// may be set, so that the sender can be told.
+[[nodiscard]] caf::error decode_envelope(caf::execution_unit& unit, const caf::node_id& peer_system,
+                                         wire::reader frame, envelope& output);
 
 /// The actors of one node whose handles may be in an envelope. `node` is its id as CAF writes it.
 [[nodiscard]] std::vector<caf::actor_id> handles_in(std::string_view envelope,
                                                     std::string_view node);
 
-/// CAF's error for a code of gossamer; `more` follows its text.
-[[nodiscard]] caf::error error_with(errc code, const std::string& more);
+/// CAF's error for a code of gossamer; `details` follows its text.
+[[nodiscard]] caf::error error_with(errc code, const std::string& details);
 
 /// Sends an error in place of the answer. `id` is that of the request or of its answer.
-void answer_with(const caf::error& why, const caf::strong_actor_ptr& requester, caf::message_id id);
+void answer_with(const caf::error& error, const caf::strong_actor_ptr& requester,
+                 caf::message_id id);
 
 }  // namespace gossamer::detail

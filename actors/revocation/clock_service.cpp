@@ -17,12 +17,12 @@ clock_service::clock_service(lane_group& lanes,
 // In a test with virtual time the samples are virtual, but tokens have real times.
 cluster::clock_reading clock_service::read() const {
   const std::lock_guard lock(mutex_);
-  const std::uint64_t own = service_lane().read_wall_clock();
-  auto found = clocks_.read(own, service_lane().read_clock());
-  const std::uint64_t to_real = wall_microseconds() - own;
-  found.slowest += to_real;
-  found.agreed += to_real;
-  return found;
+  const std::uint64_t own_clock = service_lane().read_wall_clock();
+  auto reading = clocks_.read(own_clock, service_lane().read_clock());
+  const std::uint64_t to_real = wall_microseconds() - own_clock;
+  reading.slowest += to_real;
+  reading.agreed += to_real;
+  return reading;
 }
 
 time_point clock_service::turn(time_point now) {
@@ -30,57 +30,58 @@ time_point clock_service::turn(time_point now) {
   if (roster_.peers.empty()) return time_point::max();
   // A delay between the two readings makes this clock seem slow, which moves no revocation.
   const std::uint64_t wall = service_lane().read_wall_clock();
-  const time_point at = service_lane().read_clock();
-  if (const auto base = cluster::wall_clocks::base_of(wall, at);
-      std::abs(base - told_base_) > step_microseconds) {
-    told_base_ = base;
-    told_.clear();
+  const time_point steady_time = service_lane().read_clock();
+  if (const auto base = cluster::wall_clocks::base_of(wall, steady_time);
+      std::abs(base - sent_base_) > step_microseconds) {
+    sent_base_ = base;
+    informed_peers_.clear();
   }
   if (now >= next_refresh_) {
     next_refresh_ = now + seconds(5);
-    told_.erase(roster_.peers[refresh_count_++ % roster_.peers.size()].id);
+    informed_peers_.erase(roster_.peers[refresh_count_++ % roster_.peers.size()].id);
   }
   const bytes message = wire::write_fields(
-      std::vector{wall, static_cast<std::uint64_t>(at.time_since_epoch().count())});
+      std::vector{wall, static_cast<std::uint64_t>(steady_time.time_since_epoch().count())});
   for (const auto& peer : roster_.peers) {
-    if (peer.serves() && told_.insert(peer.id).second) send(peer.id, message);
+    if (peer.serves() && informed_peers_.insert(peer.id).second) send(peer.id, message);
   }
   warn_of_skew(now);
   return now + seconds(1);
 }
 
 void clock_service::warn_of_skew(time_point now) {
-  const auto found = read();
-  if (now < next_warning_ || std::chrono::abs(found.skew) <= skew_max) return;
+  const auto reading = read();
+  if (now < next_warning_ || std::chrono::abs(reading.skew) <= skew_max) return;
   next_warning_ = now + std::chrono::minutes(10);
   const auto names = names_.lock();
   log_.warn("clocks differ: node {} is {} s {} this one; synchronise the hosts' clocks",
-            names == nullptr ? found.farthest.text() : names->name_of(found.farthest),
-            std::chrono::round<seconds>(std::chrono::abs(found.skew)).count(),
-            found.skew.count() > 0 ? "ahead of" : "behind");
+            names == nullptr ? reading.farthest.text() : names->name_of(reading.farthest),
+            std::chrono::round<seconds>(std::chrono::abs(reading.skew)).count(),
+            reading.skew.count() > 0 ? "ahead of" : "behind");
 }
 
-void clock_service::on_roster(const cluster::roster& now) {
-  roster_ = now;
-  std::erase_if(told_, [&now](const node_id& id) {
-    return now.find(id) == nullptr || !now.find(id)->serves();
+void clock_service::on_roster(const cluster::roster& members) {
+  roster_ = members;
+  std::erase_if(informed_peers_, [&members](const node_id& id) {
+    return members.find(id) == nullptr || !members.find(id)->serves();
   });
   const std::lock_guard lock(mutex_);
-  clocks_.keep(now);
+  clocks_.keep(members);
   request_turn();
 }
 
-void clock_service::on_message(const node_id& from, bytes message) {
+void clock_service::on_message(const node_id& sender, bytes message) {
   const auto times = wire::read_fields<std::vector<std::uint64_t>>(message.view());
   const auto channel = channel_.lock();
   if (!times || times->size() < 2 || times->at(1) >> 62U != 0 || channel == nullptr) return;
-  const time_point at = channel->to_local(from, time_point(duration(times->at(1))));
+  const time_point steady_time = channel->to_local(sender, time_point(duration(times->at(1))));
   const std::lock_guard lock(mutex_);
-  clocks_.sample(from, times->front(), at == time_point{} ? service_lane().read_clock() : at);
+  clocks_.sample(sender, times->front(),
+                 steady_time == time_point{} ? service_lane().read_clock() : steady_time);
 }
 
-void clock_service::on_lost(const node_id& who) {
-  told_.erase(who);
+void clock_service::on_lost(const node_id& peer_id) {
+  informed_peers_.erase(peer_id);
 }
 
 }  // namespace gossamer::detail

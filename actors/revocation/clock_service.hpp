@@ -30,17 +30,17 @@ class clock_service final : public node::service_driver {
  private:
   // Run on: the service lane.
   time_point turn(time_point now) override;
-  void on_roster(const cluster::roster& now) override;
-  void on_message(const node_id& from, bytes message) override;
-  void on_lost(const node_id& who) override;
+  void on_roster(const cluster::roster& members) override;
+  void on_message(const node_id& sender, bytes message) override;
+  void on_lost(const node_id& peer_id) override;
   void warn_of_skew(time_point now);
 
   const std::weak_ptr<cluster::service_channel> channel_;
   const std::weak_ptr<cluster::adapter> names_;
   const logger log_;
   cluster::roster roster_;
-  std::set<node_id> told_;
-  std::int64_t told_base_ = 0;
+  std::set<node_id> informed_peers_;
+  std::int64_t sent_base_ = 0;
   std::size_t refresh_count_ = 0;
   time_point next_refresh_{};
   time_point next_warning_{};

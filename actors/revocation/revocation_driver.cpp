@@ -15,14 +15,14 @@ failure stopping_node() {
 
 }  // namespace
 
-revocation_driver::revocation_driver(const revocation::list_kind& its_kind, std::size_t users_max,
+revocation_driver::revocation_driver(const revocation::list_kind& list_kind, std::size_t users_max,
                                      lane_group& lanes,
                                      std::shared_ptr<cluster::service_channel> nodes,
                                      member_source members,
                                      std::shared_ptr<const clock_service> clocks)
-    : service_driver(its_kind.name, lanes, std::move(nodes)),
-      kind(its_kind),
-      first_(lanes.at(std::size_t{0}).shared_from_this()),
+    : service_driver(list_kind.name, lanes, std::move(nodes)),
+      kind(list_kind),
+      first_lane_(lanes.at(std::size_t{0}).shared_from_this()),
       members_(std::move(members)),
       clocks_(std::move(clocks)),
       lanes_(lanes),
@@ -36,9 +36,9 @@ void revocation_driver::close() {
   const auto spread = std::exchange(spread_, {});
   const auto checks = std::exchange(checks_, {});
   lock.unlock();
-  for (const auto& one : spread) one.done(stopping_node());
+  for (const auto& call : spread) call.done(stopping_node());
   for (const auto& done : calls) done(stopping_node());
-  for (const auto& one : checks) one.done();
+  for (const auto& check : checks) check.done();
   end_turns();
 }
 
@@ -46,23 +46,23 @@ void revocation_driver::close() {
 void revocation_driver::revoke(std::vector<std::string> keys, revocation::wall_time until,
                                call_handler done) {
   std::unique_lock lock(mutex_);
-  std::optional<failure> why;
-  for (auto key = keys.begin(); key != keys.end() && !why; ++key) {
+  std::optional<failure> error;
+  for (auto key = keys.begin(); key != keys.end() && !error; ++key) {
     if (is_closed_) {
-      why = stopping_node();
+      error = stopping_node();
     } else if (!core_.takes_calls() || spread_.size() >= revocation::replica::calls_max) {
-      why = {"unavailable", "too many revocations wait for other nodes or the store"};
+      error = {"unavailable", "too many revocations wait for other nodes or the store"};
     } else if (!core_.revoke(std::move(*key), until, lanes_.now(), wall_microseconds(),
                              clocks_->read().agreed)) {
-      why = {"too_many_revocations", fmt::format("the list of {} is full", kind.content)};
+      error = {"too_many_revocations", fmt::format("the list of {} is full", kind.content)};
     } else {
       calls_.emplace_back([](const auto&) {});
       request_turn();
     }
   }
-  if (!why) return calls_.back().swap(done);
+  if (!error) return calls_.back().swap(done);
   lock.unlock();
-  done(*why);
+  done(*error);
 }
 
 std::optional<std::vector<std::string>> revocation_driver::covered(
@@ -73,16 +73,16 @@ std::optional<std::vector<std::string>> revocation_driver::covered(
   const auto clocks = clocks_->read();
   const std::lock_guard lock(mutex_);
   if (is_closed_ || !core_.is_current()) return std::nullopt;
-  std::vector<std::string> found;
+  std::vector<std::string> revoked_keys;
   for (const std::string& key : keys) {
-    if (core_.table().covers(key, iat, wall_microseconds())) found.push_back(key);
+    if (core_.table().covers(key, iat, wall_microseconds())) revoked_keys.push_back(key);
   }
   if (iat > static_cast<double>(clocks.slowest) / 1e6 && iat < iat_max &&
       user.size() <= revocation::user_bytes_max)
     core_.note_early_token(user, static_cast<revocation::wall_time>(std::ceil(*iat * 1e6)) + 1,
                            clocks.agreed);
-  if (is_cut_off && found.size() < keys.size()) return std::nullopt;
-  return found;
+  if (is_cut_off && revoked_keys.size() < keys.size()) return std::nullopt;
+  return revoked_keys;
 }
 
 bool revocation_driver::has(std::string_view key, std::optional<double> iat) const {
@@ -110,14 +110,14 @@ std::size_t revocation_driver::size() const {
   return core_.table().active_count();
 }
 
-bool revocation_driver::merge(const std::vector<revocation::entry>& all) {
-  for (const auto& one : all) {
+bool revocation_driver::merge(const std::vector<revocation::entry>& incoming) {
+  for (const auto& entry : incoming) {
     const std::lock_guard lock(mutex_);
-    core_.merge({one}, wall_microseconds());
+    core_.merge({entry}, wall_microseconds());
   }
-  return std::ranges::all_of(all, [this](const revocation::entry& one) {
+  return std::ranges::all_of(incoming, [this](const revocation::entry& entry) {
     const std::lock_guard lock(mutex_);
-    return one.until <= wall_microseconds() || core_.table().has(one.user);
+    return entry.until <= wall_microseconds() || core_.table().has(entry.user);
   });
 }
 
@@ -137,14 +137,14 @@ void revocation_driver::set_has_stored_list() {
 }
 
 std::vector<revocation::entry> revocation_driver::entries(
-    const revocation::entry_table::digest_list* known) const {
-  std::vector<revocation::entry> all;
+    const revocation::entry_table::digest_list* known_digests) const {
+  std::vector<revocation::entry> selected;
   for (std::size_t i = 0; i < revocation::entry_table::bucket_count; ++i) {
     const std::lock_guard lock(mutex_);
-    if (known == nullptr || known->at(i) != core_.table().digests().at(i))
-      core_.table().append_bucket(i, all);
+    if (known_digests == nullptr || known_digests->at(i) != core_.table().digests().at(i))
+      core_.table().append_bucket(i, selected);
   }
-  return all;
+  return selected;
 }
 
 revocation::entry_table::digest_list revocation_driver::digests() const {
@@ -167,24 +167,24 @@ bool revocation_driver::has_left() const {
   return core_.may_leave() && spread_.empty();
 }
 
-void revocation_driver::run_on_first_lane(callbacks all) {
-  if (all.empty()) return;
-  (void)first_->post([self = shared_from_this(), all = std::move(all)](lane& here) {
-    const callback_scope scope(here);
-    for (const auto& one : all) one();
+void revocation_driver::run_on_first_lane(callbacks due) {
+  if (due.empty()) return;
+  (void)first_lane_->post([self = shared_from_this(), due = std::move(due)](lane& current_lane) {
+    const callback_scope scope(current_lane);
+    for (const auto& callback : due) callback();
   });
 }
 
 // -- the service lane -----------------------------------------------------------------------------
 
-void revocation_driver::answer_spread(std::size_t count, std::optional<storage::fault> failed,
-                                      callbacks& into) {
+void revocation_driver::answer_spread(std::size_t count, std::optional<storage::fault> fault,
+                                      callbacks& due) {
   for (; count != 0; --count, spread_.pop_front()) {
-    into.emplace_back([this, one = std::move(spread_.front()), failed] {
-      if (!failed) return one.done(members_.missing_names(one.missing));
-      one.done(failure{"unavailable",
-                       fmt::format("{}; the revocation is applied, but may not survive a restart",
-                                   storage::text_of(*failed))});
+    due.emplace_back([this, call = std::move(spread_.front()), fault] {
+      if (!fault) return call.done(members_.missing_names(call.missing));
+      call.done(failure{"unavailable",
+                        fmt::format("{}; the revocation is applied, but may not survive a restart",
+                                    storage::text_of(*fault))});
     });
   }
 }
@@ -199,13 +199,13 @@ void revocation_driver::begin_sync() {
         sync_->run(session, store_->sessions.status().lost_sessions, answers_calls);
       },
       [this, self = shared_from_this(),
-       count = spread_.size()](std::optional<storage::fault> failed) {
+       count = spread_.size()](std::optional<storage::fault> fault) {
         const std::lock_guard lock(mutex_);
         if (is_closed_) return;
         callbacks due;
-        answer_spread(count, failed, due);
+        answer_spread(count, fault, due);
         run_on_first_lane(std::move(due));
-        sync_at_ = service_lane().now() + (failed ? retry_pause : interval);
+        sync_at_ = service_lane().now() + (fault ? retry_pause : interval);
         request_turn();
       });
 }
@@ -234,7 +234,7 @@ time_point revocation_driver::turn(time_point now) {
       checks_.empty() ? core_.wake() : std::min(core_.wake(), checks_.front().until);
   lock.unlock();
   run_on_first_lane(std::move(due));
-  for (const auto& [to, message] : orders.messages) send(to, encode(message));
+  for (const auto& [target, message] : orders.messages) send(target, encode(message));
   return std::min(wake, sync_at_);
 }
 
@@ -245,18 +245,18 @@ void revocation_driver::on_roster(const cluster::roster& members) {
   request_turn();
 }
 
-void revocation_driver::on_message(const node_id& from, bytes message) {
-  const auto read = revocation::decode(message.view());
+void revocation_driver::on_message(const node_id& sender, bytes message) {
+  const auto decoded = revocation::decode(message.view());
   const std::lock_guard lock(mutex_);
-  if (!read || is_closed_) return;
-  core_.receive(from, *read, service_lane().now(), wall_microseconds());
+  if (!decoded || is_closed_) return;
+  core_.receive(sender, *decoded, service_lane().now(), wall_microseconds());
   // One turn follows all messages that have come together, because it looks at each peer.
   request_turn();
 }
 
-void revocation_driver::on_lost(const node_id& who) {
+void revocation_driver::on_lost(const node_id& peer_id) {
   const std::lock_guard lock(mutex_);
-  core_.lost(who);
+  core_.lost(peer_id);
   request_turn();
 }
 

@@ -40,9 +40,9 @@ class revocation_driver final : public node::service_driver {
   };
 
   /// `nodes` may be null.
-  revocation_driver(const revocation::list_kind& its_kind, std::size_t users_max, lane_group& lanes,
-                    std::shared_ptr<cluster::service_channel> nodes, member_source members,
-                    std::shared_ptr<const clock_service> clocks);
+  revocation_driver(const revocation::list_kind& list_kind, std::size_t users_max,
+                    lane_group& lanes, std::shared_ptr<cluster::service_channel> nodes,
+                    member_source members, std::shared_ptr<const clock_service> clocks);
 
   const revocation::list_kind& kind;
   /// Ends all that waits. Call it while the lanes run.
@@ -69,11 +69,11 @@ class revocation_driver final : public node::service_driver {
 
   // These are for the file and the store, and never hold the mutex for long.
   /// False if the list has had to drop a revoked user at its bound.
-  [[nodiscard]] bool merge(const std::vector<revocation::entry>& all);
+  [[nodiscard]] bool merge(const std::vector<revocation::entry>& incoming);
   void set_has_stored_list();
-  /// With `known`, only those of the buckets whose digests differ from these.
+  /// With `known_digests`, only those of the buckets whose digests differ from these.
   [[nodiscard]] std::vector<revocation::entry> entries(
-      const revocation::entry_table::digest_list* known = nullptr) const;
+      const revocation::entry_table::digest_list* known_digests = nullptr) const;
   [[nodiscard]] revocation::entry_table::digest_list digests() const;
 
  private:
@@ -87,22 +87,22 @@ class revocation_driver final : public node::service_driver {
     std::function<void()> done;
   };
 
-  void run_on_first_lane(callbacks all);
+  void run_on_first_lane(callbacks due);
 
   // Run on: the service lane.
   time_point turn(time_point now) override;
   /// Call these two with the mutex.
   void begin_sync();
-  void answer_spread(std::size_t count, std::optional<storage::fault> failed, callbacks& into);
-  void on_roster(const cluster::roster& now) override;
-  void on_message(const node_id& from, bytes message) override;
-  void on_lost(const node_id& who) override;
+  void answer_spread(std::size_t count, std::optional<storage::fault> fault, callbacks& due);
+  void on_roster(const cluster::roster& members) override;
+  void on_message(const node_id& sender, bytes message) override;
+  void on_lost(const node_id& peer_id) override;
   /// That makes the peers pull once more.
   void on_begin_leave() override { set_leaving(); }
   [[nodiscard]] bool has_left() const override;
   [[nodiscard]] std::optional<node::leftover> left_over() const override;
 
-  const std::shared_ptr<lane> first_;
+  const std::shared_ptr<lane> first_lane_;
   const member_source members_;
   const std::shared_ptr<const clock_service> clocks_;
   lane_group& lanes_;  // only until `close`

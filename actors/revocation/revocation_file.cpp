@@ -67,10 +67,11 @@ void revocation_file::save() {
 void revocation_file::work(const std::stop_token& stop) {
   std::mutex mutex;
   std::unique_lock lock(mutex);
-  std::condition_variable_any never;
+  std::condition_variable_any never_notified;
   std::string last_failure;
   for (bool is_last = false; !is_last;) {
-    is_last = never.wait_for(lock, stop, seconds(1), [&stop] { return stop.stop_requested(); });
+    is_last =
+        never_notified.wait_for(lock, stop, seconds(1), [&stop] { return stop.stop_requested(); });
     try {
       save();
       last_failure.clear();

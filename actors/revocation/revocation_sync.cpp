@@ -4,31 +4,33 @@
 
 namespace gossamer::detail {
 
-void revocation_sync::run(storage::session& in, std::uint64_t lost_sessions, bool answers_calls) {
-  if (std::exchange(lost_sessions_, lost_sessions) != lost_sessions || !stored_ || !read(in)) {
+void revocation_sync::run(storage::session& database, std::uint64_t lost_sessions,
+                          bool answers_calls) {
+  if (std::exchange(lost_sessions_, lost_sessions) != lost_sessions || !stored_ ||
+      !read(database)) {
     stored_.emplace(active_max_, list_.kind.key_bytes_max);
     last_number_ = 0;
     last_key_.reset();
-    (void)read(in);
+    (void)read(database);
   }
-  const bool has_written = write(in);
-  if (has_written && !read(in)) stored_.reset();
-  if (!has_written && answers_calls) in.flush();
+  const bool has_written = write(database);
+  if (has_written && !read(database)) stored_.reset();
+  if (!has_written && answers_calls) database.flush();
   if (clock::now() < remove_at_) return;
   remove_at_ = clock::now() + std::chrono::hours(1);
-  in.remove_revocations(list_.kind.name, revocation::entry_table::ended_time_max);
+  database.remove_revocations(list_.kind.name, revocation::entry_table::ended_time_max);
 }
 
-bool revocation_sync::read(storage::session& in) {
+bool revocation_sync::read(storage::session& database) {
   auto awaited_key = last_key_;
   std::uint64_t after = last_number_ - (awaited_key ? 1 : 0);
   for (bool has_more = true; has_more; after = last_number_) {
-    const auto page = in.revocations(list_.kind.name, after);
+    const auto page = database.revocations(list_.kind.name, after);
     if (awaited_key &&
         std::ranges::count(page.entries, *awaited_key, &revocation::entry::user) != 0)
       awaited_key.reset();
     if (!page.entries.empty()) last_key_ = page.entries.back().user;
-    for (const auto& one : page.entries) stored_->merge(one, wall_microseconds());
+    for (const auto& entry : page.entries) stored_->merge(entry, wall_microseconds());
     (void)list_.merge(page.entries);
     last_number_ = page.last_number;
     has_more = page.has_more;
@@ -37,16 +39,16 @@ bool revocation_sync::read(storage::session& in) {
   return !awaited_key;
 }
 
-bool revocation_sync::write(storage::session& in) {
+bool revocation_sync::write(storage::session& database) {
   constexpr std::size_t commit_entries_max = 500;
   stored_->expire(wall_microseconds());
   auto missing = list_.entries(&stored_->digests());
-  std::erase_if(missing, [this](const auto& one) { return !stored_->lacks(one); });
+  std::erase_if(missing, [this](const auto& entry) { return !stored_->lacks(entry); });
   for (std::span rest(missing); !rest.empty();) {
-    const auto some = rest.first(std::min(rest.size(), commit_entries_max));
-    in.revoke(list_.kind.name, some);
-    for (const auto& one : some) stored_->merge(one, wall_microseconds());
-    rest = rest.subspan(some.size());
+    const auto batch = rest.first(std::min(rest.size(), commit_entries_max));
+    database.revoke(list_.kind.name, batch);
+    for (const auto& entry : batch) stored_->merge(entry, wall_microseconds());
+    rest = rest.subspan(batch.size());
   }
   return !missing.empty();
 }

@@ -22,13 +22,13 @@ class revocation_sync {
   /// It reads the whole list again if `lost_sessions` has changed, or a backup has been restored.
   /// With `answers_calls` it always commits, because the standby may lack what it has only read.
   /// Errors: throws `storage::error`.
-  void run(storage::session& in, std::uint64_t lost_sessions, bool answers_calls);
+  void run(storage::session& database, std::uint64_t lost_sessions, bool answers_calls);
 
  private:
   /// False if the store has lost the newest entry of the read before.
-  [[nodiscard]] bool read(storage::session& in);
+  [[nodiscard]] bool read(storage::session& database);
   /// False if nothing was missing.
-  [[nodiscard]] bool write(storage::session& in);
+  [[nodiscard]] bool write(storage::session& database);
 
   revocation_driver& list_;
   const std::size_t active_max_;

@@ -19,42 +19,43 @@ room_ptr::~room_ptr() {
   room_->table_.release_last(room_);
 }
 
-std::size_t member::find(const room& where) const {
+std::size_t member::find(const room& target) const {
   if (index_ != nullptr) {
-    const auto found = index_->find(&where);
+    const auto found = index_->find(&target);
     return found == index_->end() ? memberships_.size() : found->second;
   }
-  std::size_t at = 0;
-  while (at < memberships_.size() && memberships_[at].where.get() != &where) ++at;
-  return at;
+  std::size_t position = 0;
+  while (position < memberships_.size() && memberships_[position].joined_room.get() != &target)
+    ++position;
+  return position;
 }
 
-void member::index_add(const room& where, std::size_t at) {
+void member::index_add(const room& target, std::size_t position) {
   if (index_ == nullptr) {
     if (memberships_.size() <= linear_max) return;
     index_ = std::make_unique<place_index>();
     for (std::size_t i = 0; i < memberships_.size(); ++i) {
-      (*index_)[memberships_[i].where.get()] = i;
+      (*index_)[memberships_[i].joined_room.get()] = i;
     }
   }
-  (*index_)[&where] = at;
+  (*index_)[&target] = position;
 }
 
-void member::index_remove(const room& where) {
+void member::index_remove(const room& target) {
   if (index_ == nullptr) return;
-  index_->erase(&where);
+  index_->erase(&target);
   if (memberships_.size() <= linear_max / 2) index_.reset();
 }
 
-room::room(room_table& table, std::string name, std::size_t lanes)
+room::room(room_table& table, std::string name, std::size_t lane_count)
     : table_(table),
       name_(std::move(name)),
-      home_(lane_index(std::hash<std::string_view>()(name_) % lanes)),
-      shards_(std::make_unique<shard[]>(lanes)) {}
+      home_(lane_index(std::hash<std::string_view>()(name_) % lane_count)),
+      shards_(std::make_unique<shard[]>(lane_count)) {}
 
-bool room::has_subscriber(const void* who) const {
+bool room::has_subscriber(const void* actor) const {
   const std::lock_guard lock(table_.mutex_);
-  return subscribers_ != nullptr && subscribers_->has(who);
+  return subscribers_ != nullptr && subscribers_->has(actor);
 }
 
 void room::promise(lane_index lane) {
@@ -65,66 +66,69 @@ void room::withdraw(lane_index lane) {
   shard_of(lane).interest.fetch_sub(1, std::memory_order_acq_rel);
 }
 
-membership_change room::join(lane_index lane, member& who) {
-  if (who.in(*this)) return {};
-  auto& into = shard_of(lane);
+membership_change room::join(lane_index lane, member& participant) {
+  if (participant.in(*this)) return {};
+  auto& lane_shard = shard_of(lane);
   references_.fetch_add(1, std::memory_order_relaxed);
-  const auto at = static_cast<std::uint32_t>(who.memberships_.size());
-  who.memberships_.push_back({room_ptr(this), static_cast<std::uint32_t>(into.entries.size())});
-  who.index_add(*this, at);
-  into.entries.push_back({&who, at});
+  const auto position = static_cast<std::uint32_t>(participant.memberships_.size());
+  participant.memberships_.push_back(
+      {room_ptr(this), static_cast<std::uint32_t>(lane_shard.entries.size())});
+  participant.index_add(*this, position);
+  lane_shard.entries.push_back({&participant, position});
   promise(lane);
-  if (into.entries.size() == 1) table_.lane_changed(*this, true);
-  const bool first = members_.fetch_add(1, std::memory_order_relaxed) == 0;
-  if (first) table_.first_member();
-  return {true, first};
+  if (lane_shard.entries.size() == 1) table_.lane_changed(*this, true);
+  const bool is_first = members_.fetch_add(1, std::memory_order_relaxed) == 0;
+  if (is_first) table_.first_member();
+  return {true, is_first};
 }
 
-membership_change room::leave(lane_index lane, member& who) {
-  const auto at = who.find(*this);
-  if (at == who.memberships_.size()) return {};
-  return {true, remove_at(lane, who, at)};
+membership_change room::leave(lane_index lane, member& participant) {
+  const auto position = participant.find(*this);
+  if (position == participant.memberships_.size()) return {};
+  return {true, remove_at(lane, participant, position)};
 }
 
-void room::leave_all(lane_index lane, member& who) {
-  while (!who.memberships_.empty()) {
-    room& last = *who.memberships_.back().where;
-    last.remove_at(lane, who, who.memberships_.size() - 1);
+void room::leave_all(lane_index lane, member& participant) {
+  while (!participant.memberships_.empty()) {
+    room& last = *participant.memberships_.back().joined_room;
+    last.remove_at(lane, participant, participant.memberships_.size() - 1);
   }
 }
 
-bool room::remove_at(lane_index lane, member& who, std::size_t at) {
-  auto& from = shard_of(lane);
-  const auto place = who.memberships_[at].place;
-  GOSSAMER_CHECK(place < from.entries.size() && from.entries[place].who == &who);
+bool room::remove_at(lane_index lane, member& participant, std::size_t position) {
+  auto& lane_shard = shard_of(lane);
+  const auto place = participant.memberships_[position].place;
+  GOSSAMER_CHECK(place < lane_shard.entries.size() &&
+                 lane_shard.entries[place].participant == &participant);
 
   // The last entry of the shard moves into the gap.
-  from.entries[place] = from.entries.back();
-  from.entries.pop_back();
-  if (place < from.entries.size()) {
-    const auto& moved = from.entries[place];
-    moved.who->memberships_[moved.place].place = place;
+  lane_shard.entries[place] = lane_shard.entries.back();
+  lane_shard.entries.pop_back();
+  if (place < lane_shard.entries.size()) {
+    const auto& moved = lane_shard.entries[place];
+    moved.participant->memberships_[moved.place].place = place;
   }
-  if (from.entries.empty()) {
-    from.entries.shrink_to_fit();
+  if (lane_shard.entries.empty()) {
+    lane_shard.entries.shrink_to_fit();
     table_.lane_changed(*this, false);
   }
 
   // The last membership of the member moves into the gap.
-  const room_ptr keeps_alive = std::move(who.memberships_[at].where);
-  if (at + 1 != who.memberships_.size()) {
-    who.memberships_[at] = std::move(who.memberships_.back());
-    auto& moved = who.memberships_[at];
-    moved.where->shard_of(lane).entries[moved.place].place = static_cast<std::uint32_t>(at);
-    if (who.index_ != nullptr) (*who.index_)[moved.where.get()] = at;
+  const room_ptr keeps_alive = std::move(participant.memberships_[position].joined_room);
+  if (position + 1 != participant.memberships_.size()) {
+    participant.memberships_[position] = std::move(participant.memberships_.back());
+    auto& moved = participant.memberships_[position];
+    moved.joined_room->shard_of(lane).entries[moved.place].place =
+        static_cast<std::uint32_t>(position);
+    if (participant.index_ != nullptr) (*participant.index_)[moved.joined_room.get()] = position;
   }
-  who.memberships_.pop_back();
-  who.index_remove(*this);
+  participant.memberships_.pop_back();
+  participant.index_remove(*this);
 
-  from.interest.fetch_sub(1, std::memory_order_acq_rel);
-  const bool last = members_.fetch_sub(1, std::memory_order_relaxed) == 1;
-  if (last) table_.last_member();
-  return last;
+  lane_shard.interest.fetch_sub(1, std::memory_order_acq_rel);
+  const bool is_last = members_.fetch_sub(1, std::memory_order_relaxed) == 1;
+  if (is_last) table_.last_member();
+  return is_last;
 }
 
 void room_table::first_member() {
@@ -151,25 +155,25 @@ room_ptr room_table::find(std::string_view name) const {
 
 room_ptr room_table::find_or_create(std::string_view name) {
   const std::lock_guard lock(mutex_);
-  auto found = rooms_.find(name);
-  if (found == rooms_.end()) {
-    auto* made = new room(*this, std::string(name), lanes_);
-    found = rooms_.emplace(made->name(), made).first;
+  auto room_entry = rooms_.find(name);
+  if (room_entry == rooms_.end()) {
+    auto* created = new room(*this, std::string(name), lanes_);
+    room_entry = rooms_.emplace(created->name(), created).first;
     size_.fetch_add(1, std::memory_order_relaxed);
   }
-  found->second->references_.fetch_add(1, std::memory_order_relaxed);
-  return room_ptr(found->second);
+  room_entry->second->references_.fetch_add(1, std::memory_order_relaxed);
+  return room_ptr(room_entry->second);
 }
 
 std::vector<room_ptr> room_table::all() const {
   const std::lock_guard lock(mutex_);
-  std::vector<room_ptr> found;
-  found.reserve(rooms_.size());
+  std::vector<room_ptr> live_rooms;
+  live_rooms.reserve(rooms_.size());
   for (const auto& [name, room] : rooms_) {
     room->references_.fetch_add(1, std::memory_order_relaxed);
-    found.push_back(room_ptr(room));
+    live_rooms.push_back(room_ptr(room));
   }
-  return found;
+  return live_rooms;
 }
 
 std::vector<std::string> room_table::names() const {

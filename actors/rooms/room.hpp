@@ -44,7 +44,7 @@ class subscriber_list {
   subscriber_list(const subscriber_list&) = delete;
   subscriber_list& operator=(const subscriber_list&) = delete;
   virtual ~subscriber_list() = default;
-  [[nodiscard]] virtual bool has(const void* who) const = 0;
+  [[nodiscard]] virtual bool has(const void* actor) const = 0;
 };
 
 /// A counted pointer to a room. Any thread.
@@ -73,7 +73,7 @@ class room_ptr {
 
 /// A member's place in one room.
 struct membership {
-  room_ptr where;
+  room_ptr joined_room;
   std::uint32_t place = 0;  // index in the room's shard
 };
 
@@ -92,7 +92,7 @@ class member {
   [[nodiscard]] std::span<const membership> memberships() const {
     return {memberships_.data(), memberships_.size()};
   }
-  [[nodiscard]] bool in(const room& where) const { return find(where) != memberships_.size(); }
+  [[nodiscard]] bool in(const room& target) const { return find(target) != memberships_.size(); }
 
   /// Lets a fan-out visit each member only once; unique per lane and fan-out.
   std::uint64_t fan_out_mark = 0;
@@ -108,9 +108,9 @@ class member {
   using place_index = std::unordered_map<const room*, std::size_t>;
   static constexpr std::size_t linear_max = 32;  // more rooms than this are found by hash
 
-  [[nodiscard]] std::size_t find(const room& where) const;
-  void index_add(const room& where, std::size_t at);
-  void index_remove(const room& where);
+  [[nodiscard]] std::size_t find(const room& target) const;
+  void index_add(const room& target, std::size_t position);
+  void index_remove(const room& target);
 
   // Its sizes have 32 bits, which keeps a socket in a smaller size class of the allocator.
   using short_sizes =
@@ -156,29 +156,29 @@ class room {
   /// Runs on: the home lane.
   [[nodiscard]] const subscriber_list* subscribers() const { return subscribers_.get(); }
   /// Any thread.
-  [[nodiscard]] bool has_subscriber(const void* who) const;
+  [[nodiscard]] bool has_subscriber(const void* actor) const;
   /// Calls `edit(std::unique_ptr<subscriber_list>&)` under the table's lock. `edit` must not
   /// release a room or an actor. Runs on: the home lane.
   template <class Edit>
   void change_subscribers(Edit&& edit);
 
-  /// Makes `who` a member. False if it already is one.
+  /// Makes `participant` a member. False if it already is one.
   /// Runs on: the member's lane.
-  membership_change join(lane_index lane, member& who);
-  /// False if `who` is not a member.
+  membership_change join(lane_index lane, member& participant);
+  /// False if `participant` is not a member.
   /// Runs on: the member's lane.
-  membership_change leave(lane_index lane, member& who);
-  /// Ends all memberships of `who`.
+  membership_change leave(lane_index lane, member& participant);
+  /// Ends all memberships of `participant`.
   /// Runs on: its lane.
-  static void leave_all(lane_index lane, member& who);
+  static void leave_all(lane_index lane, member& participant);
 
   /// Calls `visit(member&)` for the members on this lane. `visit` must not join or leave.
   template <class Visit>
   void each(lane_index lane, Visit&& visit) const {
     const auto& entries = shard_of(lane).entries;
-    for (std::size_t i = 0, n = entries.size(); i < n; ++i) {
-      if (i + 8 < n) __builtin_prefetch(entries[i + 8].who);
-      visit(*entries[i].who);
+    for (std::size_t i = 0, count = entries.size(); i < count; ++i) {
+      if (i + 8 < count) __builtin_prefetch(entries[i + 8].participant);
+      visit(*entries[i].participant);
     }
   }
   [[nodiscard]] std::size_t member_count(lane_index lane) const {
@@ -189,7 +189,7 @@ class room {
   friend class room_ptr;
   friend class room_table;
   struct entry {
-    member* who = nullptr;
+    member* participant = nullptr;
     std::uint32_t place = 0;  // index in the member's memberships
   };
   struct alignas(64) shard {
@@ -197,11 +197,12 @@ class room {
     std::vector<entry> entries;
   };
 
-  room(room_table& table, std::string name, std::size_t lanes);
+  room(room_table& table, std::string name, std::size_t lane_count);
   [[nodiscard]] shard& shard_of(lane_index lane) const {
     return shards_[static_cast<std::size_t>(lane)];
   }
-  bool remove_at(lane_index lane, member& who, std::size_t at);  // true if that was the last member
+  bool remove_at(lane_index lane, member& participant,
+                 std::size_t position);  // true if that was the last member
 
   room_table& table_;
   const std::string name_;
@@ -231,8 +232,8 @@ class room_table {
   /// Also counts rooms with members in `sum`, which must outlive this. Call before the first room
   /// is made.
   void count_also_in(std::atomic<std::size_t>& sum) { sum_ = &sum; }
-  /// `who` must outlive this. Call before the first room is made.
-  void set_watcher(room_watcher& who) { watcher_ = &who; }
+  /// `watcher` must outlive this. Call before the first room is made.
+  void set_watcher(room_watcher& watcher) { watcher_ = &watcher; }
   /// Rooms alive. O(rooms).
   [[nodiscard]] std::vector<room_ptr> all() const;
   /// Rooms with at least one member. O(rooms).
@@ -245,8 +246,8 @@ class room_table {
   void release_last(room* leaving);
   void first_member();
   void last_member();
-  void lane_changed(const room& which, bool joined) {
-    if (watcher_ != nullptr) watcher_->room_changed(which.name(), joined);
+  void lane_changed(const room& changed, bool joined) {
+    if (watcher_ != nullptr) watcher_->room_changed(changed.name(), joined);
   }
 
   const std::size_t lanes_;

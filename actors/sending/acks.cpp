@@ -22,14 +22,14 @@ class ack_expiry final : public timer {
 void ack_expiry::on_timer(time_point now) {
   if (!has_listened(socket_.home(), *this)) return;  // an ack may have come in time and be unread
   auto& server = socket_.nsp.server();
-  const auto ref = socket_.ref();
+  const auto socket_handle = socket_.ref();
   const callback_scope scope(socket_.home());
-  auto late = socket_.extras->acks.expire(now);
-  counts_of(socket_).acks_expired.add(late.size());
-  for (auto& handler : late) {
-    call_user(ref, {}, "ack", [&] { handler(make_error_code(errc::ack_timeout)); });
+  auto expired = socket_.extras->acks.expire(now);
+  counts_of(socket_).acks_expired.add(expired.size());
+  for (auto& handler : expired) {
+    call_user(socket_handle, {}, "ack", [&] { handler(make_error_code(errc::ack_timeout)); });
   }
-  if (server.find(ref) == nullptr) return;  // a handler ended the socket
+  if (server.find(socket_handle) == nullptr) return;  // a handler ended the socket
   if (const auto due = socket_.extras->acks.next_deadline()) socket_.home().arm(*this, *due);
 }
 
@@ -60,11 +60,11 @@ error_code expect_ack(socket_core& socket, std::uint32_t id, std::optional<milli
 void fail_pending_acks(socket_core& socket) {
   if (socket.extras == nullptr) return;
   socket.extras->ack_timer.reset();
-  const auto ref = socket.ref();
-  auto left = socket.extras->acks.drain();
-  counts_of(socket).acks_abandoned.add(left.size());
-  for (auto& handler : left) {
-    call_user(ref, {}, "ack", [&] { handler(make_error_code(errc::disconnected)); });
+  const auto socket_handle = socket.ref();
+  auto abandoned = socket.extras->acks.drain();
+  counts_of(socket).acks_abandoned.add(abandoned.size());
+  for (auto& handler : abandoned) {
+    call_user(socket_handle, {}, "ack", [&] { handler(make_error_code(errc::disconnected)); });
   }
   if (socket.extras->requests != nullptr) socket.extras->requests->end_all();
 }
@@ -75,7 +75,7 @@ void dispatch_ack(socket_core& socket, const socketio::packet& packet) {
   if (!id) return;
   if (auto handler = socket.extras->acks.complete(*id)) {
     counts_of(socket).acks_answered.add();
-    const handler_scope named(socket.home(), "ack");
+    const handler_scope watchdog_label(socket.home(), "ack");
     call_user(socket.ref(), {}, "ack", [&] { (*handler)(packet.args.keep()); });
   }
 }

@@ -36,22 +36,22 @@ class collector {
   void finish(Change&& change) {
     {
       const std::lock_guard lock(mutex_);
-      change(all_);
+      change(total_);
       if (--waiting_ != 0) return;
     }
-    where_.run(
-        [done = std::move(done_), all = std::move(all_)]() mutable { done(std::move(all)); });
+    context_.run(
+        [done = std::move(done_), total = std::move(total_)]() mutable { done(std::move(total)); });
   }
   void part_refused() {
-    finish([](Result& all) { all.complete = false; });
+    finish([](Result& total) { total.complete = false; });
   }
 
  private:
   std::mutex mutex_;
   std::int64_t waiting_;
-  Result all_;
+  Result total_;
   std::function<void(Result)> done_;
-  resumption where_;
+  resumption context_;
 };
 
 // -- emits with acks ------------------------------------------------------------------------------
@@ -62,55 +62,55 @@ class answer_collector final : public ack_sink, public collector<broadcast_answe
 
   void expect(const socket_id&) override { expect_one(); }
   void settle(const socket_id&, const result<args>& answer) override {
-    finish([&](broadcast_answers& all) {
+    finish([&](broadcast_answers& answers) {
       if (answer) {
-        all.responses.push_back(*answer);
+        answers.responses.push_back(*answer);
       } else if (answer.error() == errc::ack_timeout) {  // a client that left is not waited for
-        all.complete = false;
+        answers.complete = false;
       }
     });
   }
   void lane_done() override {
     finish([](broadcast_answers&) {});
   }
-  void nodes_done(const cluster::ack_outcome& found) {
-    finish([&](broadcast_answers& all) {
-      for (const auto& one : found.answers) {
-        all.responses.push_back(socketio::args_in(one.json, one.attachments));
+  void nodes_done(const cluster::ack_outcome& outcome) {
+    finish([&](broadcast_answers& answers) {
+      for (const auto& answer : outcome.answers) {
+        answers.responses.push_back(socketio::args_in(answer.json, answer.attachments));
       }
-      all.complete = all.complete && found.complete;
-      for (const auto& one : found.missing) all.missing.push_back(one.node.name);
-      all.gone = names_of(found.gone);
+      answers.complete = answers.complete && outcome.complete;
+      for (const auto& absentee : outcome.missing) answers.missing.push_back(absentee.node.name);
+      answers.gone = names_of(outcome.gone);
     });
   }
 };
 
 }  // namespace
 
-void fan_out_with_ack(const selection_job& job, lane_index here, const ack_request& asked,
+void fan_out_with_ack(const selection_job& job, lane_index current_lane, const ack_request& request,
                       const std::shared_ptr<ack_sink>& sink) {
   // As in Node, an emit without a timeout does not wait.
   const auto limit = job.flags.timeout.value_or(milliseconds(1));
-  tell_actors(job, here, asked.frames);  // they do not answer
+  notify_actors(job, current_lane, request.frames);  // they do not answer
   std::size_t selected_count = 0;
   std::size_t sent_count = 0;
-  for (const auto& ref : refs_of(job, here)) {
-    auto* socket = job.nsp.server().find(ref);
+  for (const auto& socket_handle : refs_of(job, current_lane)) {
+    auto* socket = job.nsp.server().find(socket_handle);
     if (socket == nullptr || !socket->is_open()) continue;
-    sink->expect(ref.id);
+    sink->expect(socket_handle.id);
     ++selected_count;
-    const auto failed =
-        expect_ack(*socket, asked.id, limit,
-                   [sink, id = ref.id](const result<args>& answer) { sink->settle(id, answer); });
-    if (failed) {
-      sink->settle(ref.id, errc::ack_timeout);
+    const auto error = expect_ack(
+        *socket, request.id, limit,
+        [sink, id = socket_handle.id](const result<args>& answer) { sink->settle(id, answer); });
+    if (error) {
+      sink->settle(socket_handle.id, errc::ack_timeout);
       continue;
     }
-    lane_event event(nullptr, job.nsp, here, asked.frames, 0);
+    lane_event event(nullptr, job.nsp, current_lane, request.frames, 0);
     if (!send_now(*socket, event, job.flags.is_volatile)) ++sent_count;
   }
   if (job.trace != nullptr)
-    job.trace->on_lane(job, here, asked.frames, sent_count, selected_count - sent_count);
+    job.trace->on_lane(job, current_lane, request.frames, sent_count, selected_count - sent_count);
   sink->lane_done();
 }
 
@@ -121,7 +121,7 @@ namespace {
 /// The sockets and rooms that lanes and nodes have found.
 struct found_parts {
   bool complete = true;
-  std::vector<socket_snapshot> here;
+  std::vector<socket_snapshot> local_sockets;
   std::size_t count = 0;        // here, if they are only counted
   std::set<std::string> rooms;  // here
   cluster::request_outcome nodes;
@@ -130,75 +130,78 @@ using part_collector = std::shared_ptr<collector<found_parts>>;
 
 /// Visits the answers of other nodes that are messages of this kind.
 template <class Part, class Visit>
-void each_part(found_parts& of, const Visit& visit) {
-  for (auto& answer : of.nodes.answers) {
+void each_part(found_parts& parts, const Visit& visit) {
+  for (auto& answer : parts.nodes.answers) {
     for (auto& part : answer.parts) {
-      if (auto* const found = std::get_if<Part>(&part)) visit(*found);
+      if (auto* const message = std::get_if<Part>(&part)) visit(*message);
     }
   }
 }
 
 /// Says which nodes the result lacks.
 template <class Result>
-Result with_gaps(Result all, const found_parts& from) {
-  all.complete = from.complete && from.nodes.complete;
-  all.missing = names_of(from.nodes.missing);
-  all.gone = names_of(from.nodes.gone);
-  return all;
+Result with_missing_nodes(Result total, const found_parts& parts) {
+  total.complete = parts.complete && parts.nodes.complete;
+  total.missing = names_of(parts.nodes.missing);
+  total.gone = names_of(parts.nodes.gone);
+  return total;
 }
 
 /// Keeps the `limit` items with the lowest ids, and returns how many it has removed.
 template <class Item, class IdOf>
-std::size_t keep_lowest(std::vector<Item>& all, std::size_t limit, IdOf id_of_item) {
-  if (all.size() <= limit) return 0;
-  const std::size_t surplus = all.size() - limit;
-  const auto end = all.begin() + static_cast<std::ptrdiff_t>(limit);
-  std::ranges::nth_element(all, end, {}, id_of_item);
-  all.erase(end, all.end());
+std::size_t keep_lowest(std::vector<Item>& items, std::size_t limit, IdOf id_of_item) {
+  if (items.size() <= limit) return 0;
+  const std::size_t surplus = items.size() - limit;
+  const auto end = items.begin() + static_cast<std::ptrdiff_t>(limit);
+  std::ranges::nth_element(items, end, {}, id_of_item);
+  items.erase(end, items.end());
   return surplus;
 }
 
-fetched_sockets fetched(const nsp_ref& in, found_parts&& from, std::size_t limit) {
-  fetched_sockets all;
-  all.omitted = from.count;
-  all.sockets = std::move(from.here);
-  each_part<cluster::sockets_found>(from, [&](auto& found) {
-    for (auto& one : found.sockets) all.sockets.push_back(snapshot_of(in, std::move(one)));
-    all.omitted += found.omitted;
+fetched_sockets to_fetched_sockets(const nsp_ref& nsp, found_parts&& parts, std::size_t limit) {
+  fetched_sockets total;
+  total.omitted = parts.count;
+  total.sockets = std::move(parts.local_sockets);
+  each_part<cluster::sockets_found>(parts, [&](auto& message) {
+    for (auto& description : message.sockets)
+      total.sockets.push_back(snapshot_of(nsp, std::move(description)));
+    total.omitted += message.omitted;
   });
-  all.omitted += keep_lowest(all.sockets, limit, [](const socket_snapshot& one) {
-    return one.foreign_id ? std::string_view(*one.foreign_id) : one.ref.id.text();
+  total.omitted += keep_lowest(total.sockets, limit, [](const socket_snapshot& snapshot) {
+    return snapshot.foreign_id ? std::string_view(*snapshot.foreign_id) : snapshot.ref.id.text();
   });
-  return with_gaps(std::move(all), from);
+  return with_missing_nodes(std::move(total), parts);
 }
 
-counted_sockets counted(found_parts&& from) {
-  counted_sockets all;
-  all.sockets = from.count;
-  each_part<cluster::socket_count>(from, [&](auto& found) { all.sockets += found.count; });
-  return with_gaps(std::move(all), from);
+counted_sockets to_counted_sockets(found_parts&& parts) {
+  counted_sockets total;
+  total.sockets = parts.count;
+  each_part<cluster::socket_count>(parts, [&](auto& message) { total.sockets += message.count; });
+  return with_missing_nodes(std::move(total), parts);
 }
 
-found_rooms rooms_in(found_parts&& from) {
-  each_part<cluster::rooms_found>(from, [&](auto& found) {
-    for (auto& one : found.rooms) from.rooms.insert(std::move(one));
+found_rooms to_found_rooms(found_parts&& parts) {
+  each_part<cluster::rooms_found>(parts, [&](auto& message) {
+    for (auto& room : message.rooms) parts.rooms.insert(std::move(room));
   });
-  found_rooms all;
-  all.rooms.assign(from.rooms.begin(), from.rooms.end());
-  return with_gaps(std::move(all), from);
+  found_rooms total;
+  total.rooms.assign(parts.rooms.begin(), parts.rooms.end());
+  return with_missing_nodes(std::move(total), parts);
 }
 
-found_parts snapshots(const selection_job& job, lane_index here, std::size_t limit) {
+found_parts snapshots(const selection_job& job, lane_index current_lane, std::size_t limit) {
   std::vector<socket_core*> selected;
-  job.each(here, [&](socket_core& socket) { selected.push_back(&socket); });
-  found_parts found;
-  found.count = keep_lowest(selected, limit, [](const socket_core* one) { return one->id.text(); });
-  for (socket_core* const one : selected) {
-    found.here.push_back({one->ref(), rooms_of(one->ref()),
-                          one->extras == nullptr ? "{}" : boost::json::serialize(one->extras->data),
-                          handshake_of(one->ref())});
+  job.each(current_lane, [&](socket_core& socket) { selected.push_back(&socket); });
+  found_parts lane_parts;
+  lane_parts.count =
+      keep_lowest(selected, limit, [](const socket_core* socket) { return socket->id.text(); });
+  for (socket_core* const socket : selected) {
+    lane_parts.local_sockets.push_back(
+        {socket->ref(), rooms_of(socket->ref()),
+         socket->extras == nullptr ? "{}" : boost::json::serialize(socket->extras->data),
+         handshake_of(socket->ref())});
   }
-  return found;
+  return lane_parts;
 }
 
 // -- all requests --------------------------------------------------------------------------------
@@ -206,111 +209,119 @@ found_parts snapshots(const selection_job& job, lane_index here, std::size_t lim
 /// The lanes of this node that a request visits.
 enum class visited_lanes : std::uint8_t { none, with_receivers, with_connecting };
 
-std::uint64_t mask_of(const selection_job& job, visited_lanes which) {
-  if (which == visited_lanes::none) return 0;
-  return which == visited_lanes::with_receivers ? job.lanes() : job.lanes_with_connecting();
+std::uint64_t mask_of(const selection_job& job, visited_lanes visited) {
+  if (visited == visited_lanes::none) return 0;
+  return visited == visited_lanes::with_receivers ? job.lanes() : job.lanes_with_connecting();
 }
 
-/// Runs `act(job, here, collector)` on the visited lanes, and `ask_nodes(nsp, nodes, collector)` if
-/// there may be others. `make(parts)` makes the collector, unless there is nobody to ask: then
-/// `none()` is called. `event` is what the request sends to sockets, for a trace.
+/// Runs `action(job, here, collector)` on the visited lanes, and `ask_nodes(nsp, nodes, collector)`
+/// if there may be others. `make(parts)` makes the collector, unless there is nobody to ask: then
+/// `on_nobody()` is called. `event` is what the request sends to sockets, for a trace.
 template <class Make, class Act, class AskNodes, class None>
-void ask_all(const nsp_ref& nsp, const recipients& to, visited_lanes visited, std::size_t cost,
-             post_kind kind, const Make& make, const Act& act, const AskNodes& ask_nodes,
-             const None& none, const socketio::frame_set* event = nullptr) {
+void ask_all(const nsp_ref& nsp, const recipients& selection, visited_lanes visited,
+             std::size_t cost, post_kind kind, const Make& make, const Act& action,
+             const AskNodes& ask_nodes, const None& on_nobody,
+             const socketio::frame_set* event = nullptr) {
   std::invoke_result_t<const Make&, int> collector;
-  int refused = 0;
-  if (const nsp_use in(nsp); in) {
-    const auto job = std::make_shared<const selection_job>(*nsp.core, to);
+  int refused_count = 0;
+  if (const nsp_use pinned_nsp(nsp); pinned_nsp) {
+    const auto job = std::make_shared<const selection_job>(*nsp.core, selection);
     const auto mask = mask_of(*job, visited);
     if (event != nullptr && job->trace != nullptr) job->trace->on_source(*nsp.core, *event, {});
-    auto* const nodes = nodes_for(*nsp.core, to);
+    auto* const nodes = nodes_for(*nsp.core, selection);
     if (const int parts = std::popcount(mask) + (nodes == nullptr ? 0 : 1); parts != 0) {
       collector = make(parts);
-      if (nodes != nullptr && ask_nodes(*nsp.core, *nodes, collector)) ++refused;
+      if (nodes != nullptr && ask_nodes(*nsp.core, *nodes, collector)) ++refused_count;
       (void)on_lanes(
           job, mask, cost, kind,
-          [job, collector, act](lane_index here) { act(*job, here, collector); },
-          [&](lane_index) { ++refused; });
+          [job, collector, action](lane_index current_lane) {
+            action(*job, current_lane, collector);
+          },
+          [&](lane_index) { ++refused_count; });
     }
   }
   // These calls come after the nsp_use has ended, because both may call the application.
-  if (collector == nullptr) return none();
-  for (; refused != 0; --refused) collector->part_refused();
+  if (collector == nullptr) return on_nobody();
+  for (; refused_count != 0; --refused_count) collector->part_refused();
 }
 
-void send_ack_request(const nsp_ref& nsp, const recipients& to, ack_request&& asked,
+void send_ack_request(const nsp_ref& nsp, const recipients& selection, ack_request&& request,
                       broadcast_ack_handler done) {
-  if (!to.flags.compress) asked.frames.set_plain_only();
-  const auto cost = delivery_cost + asked.frames.size_bytes();
-  const auto ask_nodes = [&](const nsp_core& in, cluster::adapter& nodes,
+  if (!selection.flags.compress) request.frames.set_plain_only();
+  const auto cost = delivery_cost + request.frames.size_bytes();
+  const auto ask_nodes = [&](const nsp_core& core, cluster::adapter& nodes,
                              const std::shared_ptr<answer_collector>& collector) -> error_code {
-    auto image = image_for_nodes(in, to, asked.frames);
+    auto image = image_for_nodes(core, selection, request.frames);
     if (!image) return errc::bad_arguments;
     return nodes.ask(
         cluster::broadcast_ack{{},
-                               to.flags.timeout.value_or(milliseconds(1)),
+                               selection.flags.timeout.value_or(milliseconds(1)),
                                std::move(*image),
-                               by_names(to),
-                               to.sender ? id_of(*to.sender) : ""},
-        [collector](const cluster::ack_outcome& found) { collector->nodes_done(found); });
+                               by_names(selection),
+                               selection.sender ? id_of(*selection.sender) : ""},
+        [collector](const cluster::ack_outcome& outcome) { collector->nodes_done(outcome); });
   };
   ask_all(
-      nsp, to, visited_lanes::with_receivers, cost, post_kind::data,
+      nsp, selection, visited_lanes::with_receivers, cost, post_kind::data,
       [&](int parts) { return std::make_shared<answer_collector>(parts, std::move(done)); },
-      [asked](const selection_job& job, lane_index here,
-              const std::shared_ptr<answer_collector>& collector) {
-        fan_out_with_ack(job, here, asked, collector);
+      [request](const selection_job& job, lane_index current_lane,
+                const std::shared_ptr<answer_collector>& collector) {
+        fan_out_with_ack(job, current_lane, request, collector);
       },
-      ask_nodes, [&] { done({}); }, &asked.frames);
+      ask_nodes, [&] { done({}); }, &request.frames);
 }
 
-task<broadcast_answers> wait_for_answers(nsp_ref nsp, recipients to, result<ack_request> asked) {
-  if (!asked) co_return broadcast_answers{false, {}, {}, {}, {}};
+task<broadcast_answers> wait_for_answers(nsp_ref nsp, recipients selection,
+                                         result<ack_request> request) {
+  if (!request) co_return broadcast_answers{false, {}, {}, {}, {}};
   co_return co_await completion<broadcast_answers>(
-      [&](auto done) { send_ack_request(nsp, to, std::move(*asked), std::move(done)); });
+      [&](auto done) { send_ack_request(nsp, selection, std::move(*request), std::move(done)); });
 }
 
 }  // namespace
 
-error_code broadcast_with_ack(const nsp_ref& nsp, const recipients& to, std::string_view event,
-                              const args_view& items, broadcast_ack_handler done) {
-  auto asked = encode_ack_request(nsp, event, items);
-  if (!asked) return asked.error();
-  send_ack_request(nsp, to, std::move(*asked), std::move(done));
+error_code broadcast_with_ack(const nsp_ref& nsp, const recipients& selection,
+                              std::string_view event, const args_view& arguments,
+                              broadcast_ack_handler done) {
+  auto request = encode_ack_request(nsp, event, arguments);
+  if (!request) return request.error();
+  send_ack_request(nsp, selection, std::move(*request), std::move(done));
   return {};
 }
 
-task<broadcast_answers> broadcast_with_ack(const nsp_ref& nsp, const recipients& to,
-                                           std::string_view event, const args_view& items) {
-  return wait_for_answers(nsp, to, encode_ack_request(nsp, event, items));
+task<broadcast_answers> broadcast_with_ack(const nsp_ref& nsp, const recipients& selection,
+                                           std::string_view event, const args_view& arguments) {
+  return wait_for_answers(nsp, selection, encode_ack_request(nsp, event, arguments));
 }
 
 namespace {
 
-/// Sends `request` with this selection to all nodes, and on this one runs `act(job, here)` on the
-/// visited lanes.
+/// Sends `request` with this selection to all nodes, and on this one runs `action(job, here)` on
+/// the visited lanes.
 template <class Request, class Act>
-void find_all(const nsp_ref& nsp, const recipients& which, Request request, visited_lanes visited,
-              std::function<void(found_parts)> done, const Act& act) {
-  const auto ask_nodes = [&](const nsp_core& in, cluster::adapter& nodes,
-                             const part_collector& all) {
-    request.nsp = in.name();
-    if constexpr (requires { request.which; }) request.which = by_names(which);
-    return nodes.ask(std::move(request), node_answer_timeout,
-                     [all](cluster::request_outcome found) {
-                       all->finish([&](found_parts& into) { into.nodes = std::move(found); });
-                     });
+void find_all(const nsp_ref& nsp, const recipients& selection, Request request,
+              visited_lanes visited, std::function<void(found_parts)> done, const Act& action) {
+  const auto ask_nodes = [&](const nsp_core& core, cluster::adapter& nodes,
+                             const part_collector& shared_collector) {
+    request.nsp = core.name();
+    if constexpr (requires { request.which; }) request.which = by_names(selection);
+    return nodes.ask(
+        std::move(request), node_answer_timeout,
+        [shared_collector](cluster::request_outcome outcome) {
+          shared_collector->finish([&](found_parts& total) { total.nodes = std::move(outcome); });
+        });
   };
   ask_all(
-      nsp, which, visited, delivery_cost, post_kind::control,
+      nsp, selection, visited, delivery_cost, post_kind::control,
       [&](int parts) { return std::make_shared<collector<found_parts>>(parts, std::move(done)); },
-      [act](const selection_job& job, lane_index here, const part_collector& all) {
-        auto found = act(job, here);
-        all->finish([&](found_parts& into) {
-          into.count += found.count;
-          into.rooms.merge(found.rooms);
-          for (auto& one : found.here) into.here.push_back(std::move(one));
+      [action](const selection_job& job, lane_index current_lane,
+               const part_collector& shared_collector) {
+        auto lane_parts = action(job, current_lane);
+        shared_collector->finish([&](found_parts& total) {
+          total.count += lane_parts.count;
+          total.rooms.merge(lane_parts.rooms);
+          for (auto& snapshot : lane_parts.local_sockets)
+            total.local_sockets.push_back(std::move(snapshot));
         });
       },
       ask_nodes, [&] { done({}); });
@@ -320,90 +331,96 @@ found_parts find_nothing(const selection_job&, lane_index) {
   return {};
 }
 
-void add_missing(applied_commands& to, std::vector<std::string> names) {
+void add_missing(applied_commands& total, std::vector<std::string> names) {
   for (auto& name : names) {
-    to.complete = false;
-    if (std::ranges::count(to.missing, name) == 0) to.missing.push_back(std::move(name));
+    total.complete = false;
+    if (std::ranges::count(total.missing, name) == 0) total.missing.push_back(std::move(name));
   }
 }
 
-applied_commands applied(found_parts&& from) {
-  auto all = with_gaps(applied_commands(), from);
+applied_commands to_applied_commands(found_parts&& parts) {
+  auto total = with_missing_nodes(applied_commands(), parts);
   each_part<cluster::socket_count>(
-      from, [&](auto& found) { add_missing(all, std::move(found.unconfirmed)); });
-  return all;
+      parts, [&](auto& message) { add_missing(total, std::move(message.unconfirmed)); });
+  return total;
 }
 
 /// Null if there are no other nodes.
 std::shared_ptr<cluster::adapter> other_nodes_of(const nsp_ref& nsp) {
-  const nsp_use in(nsp);
-  return in && nodes_for(*nsp.core, {}) != nullptr ? nsp.core->server().nodes : nullptr;
+  const nsp_use pinned_nsp(nsp);
+  return pinned_nsp && nodes_for(*nsp.core, {}) != nullptr ? nsp.core->server().nodes : nullptr;
 }
 
 }  // namespace
 
-void confirm_commands(const nsp_ref& nsp, const recipients& which, bool until_published,
+void confirm_commands(const nsp_ref& nsp, const recipients& selection, bool until_published,
                       std::function<void(applied_commands)> done) {
   using purpose = cluster::count_purpose;
   const cluster::count_sockets request{
       {}, {}, {}, until_published ? purpose::published : purpose::applied};
-  auto publish = [nsp, until_published, done = std::move(done)](found_parts found) {
-    auto all = applied(std::move(found));
+  auto publish = [nsp, until_published, done = std::move(done)](found_parts parts) {
+    auto total = to_applied_commands(std::move(parts));
     const auto nodes = until_published ? other_nodes_of(nsp) : nullptr;
-    if (nodes == nullptr) return done(std::move(all));
-    nodes->when_published([all = std::move(all), done](std::vector<std::string> missing) mutable {
-      add_missing(all, std::move(missing));
-      done(std::move(all));
-    });
+    if (nodes == nullptr) return done(std::move(total));
+    nodes->when_published(
+        [total = std::move(total), done](std::vector<std::string> missing) mutable {
+          add_missing(total, std::move(missing));
+          done(std::move(total));
+        });
   };
-  find_all(nsp, which, request, visited_lanes::with_connecting, std::move(publish), find_nothing);
+  find_all(nsp, selection, request, visited_lanes::with_connecting, std::move(publish),
+           find_nothing);
 }
 
-void count_remote_sockets(const nsp_ref& nsp, const recipients& which, count_handler done) {
+void count_remote_sockets(const nsp_ref& nsp, const recipients& selection, count_handler done) {
   find_all(
-      nsp, which, cluster::count_sockets{{}, {}, {}, cluster::count_purpose::with_connecting},
+      nsp, selection, cluster::count_sockets{{}, {}, {}, cluster::count_purpose::with_connecting},
       visited_lanes::none,
-      [done = std::move(done)](found_parts all) { done(counted(std::move(all))); }, find_nothing);
+      [done = std::move(done)](found_parts parts) { done(to_counted_sockets(std::move(parts))); },
+      find_nothing);
 }
 
-void fetch_sockets(const nsp_ref& nsp, const recipients& which, fetch_handler done,
-                   const fetch_options& how) {
+void fetch_sockets(const nsp_ref& nsp, const recipients& selection, fetch_handler done,
+                   const fetch_options& options) {
   find_all(
-      nsp, which, cluster::fetch_sockets{{}, {}, {}, how.limit, how.with_handshakes},
+      nsp, selection, cluster::fetch_sockets{{}, {}, {}, options.limit, options.with_handshakes},
       visited_lanes::with_receivers,
-      [nsp, how, done = std::move(done)](found_parts all) {
-        done(fetched(nsp, std::move(all), how.limit));
+      [nsp, options, done = std::move(done)](found_parts parts) {
+        done(to_fetched_sockets(nsp, std::move(parts), options.limit));
       },
-      [how](const selection_job& job, lane_index here) { return snapshots(job, here, how.limit); });
-}
-
-void count_selected(const nsp_ref& nsp, const recipients& which, bool with_connecting,
-                    count_handler done) {
-  find_all(
-      nsp, which, cluster::count_sockets(), visited_lanes::with_receivers,
-      [done = std::move(done)](found_parts all) { done(counted(std::move(all))); },
-      [with_connecting](const selection_job& job, lane_index here) {
-        found_parts found;
-        const auto count = [&](const socket_core&) { ++found.count; };
-        with_connecting ? job.each<false, true>(here, count) : job.each(here, count);
-        return found;
+      [options](const selection_job& job, lane_index current_lane) {
+        return snapshots(job, current_lane, options.limit);
       });
 }
 
-void count_sockets(const nsp_ref& nsp, const recipients& which, count_handler done) {
-  count_selected(nsp, which, false, std::move(done));
+void count_selected(const nsp_ref& nsp, const recipients& selection, bool with_connecting,
+                    count_handler done) {
+  find_all(
+      nsp, selection, cluster::count_sockets(), visited_lanes::with_receivers,
+      [done = std::move(done)](found_parts parts) { done(to_counted_sockets(std::move(parts))); },
+      [with_connecting](const selection_job& job, lane_index current_lane) {
+        found_parts lane_parts;
+        const auto count = [&](const socket_core&) { ++lane_parts.count; };
+        with_connecting ? job.each<false, true>(current_lane, count)
+                        : job.each(current_lane, count);
+        return lane_parts;
+      });
 }
 
-void fetch_rooms(const nsp_ref& nsp, const recipients& which, rooms_handler done) {
+void count_sockets(const nsp_ref& nsp, const recipients& selection, count_handler done) {
+  count_selected(nsp, selection, false, std::move(done));
+}
+
+void fetch_rooms(const nsp_ref& nsp, const recipients& selection, rooms_handler done) {
   find_all(
-      nsp, which, cluster::fetch_rooms(), visited_lanes::with_receivers,
-      [done = std::move(done)](found_parts all) { done(rooms_in(std::move(all))); },
-      [](const selection_job& job, lane_index here) {
-        found_parts found;
-        job.each(here, [&](const socket_core& socket) {
-          for (auto& room : rooms_of(socket.ref())) found.rooms.insert(std::move(room));
+      nsp, selection, cluster::fetch_rooms(), visited_lanes::with_receivers,
+      [done = std::move(done)](found_parts parts) { done(to_found_rooms(std::move(parts))); },
+      [](const selection_job& job, lane_index current_lane) {
+        found_parts lane_parts;
+        job.each(current_lane, [&](const socket_core& socket) {
+          for (auto& room : rooms_of(socket.ref())) lane_parts.rooms.insert(std::move(room));
         });
-        return found;
+        return lane_parts;
       });
 }
 

@@ -14,19 +14,19 @@ class ack_sink {
  public:
   virtual ~ack_sink() = default;
   /// Reports that this socket was asked for an ack. It is called before the socket's `settle`.
-  virtual void expect(const socket_id& who) = 0;
+  virtual void expect(const socket_id& responder) = 0;
   /// Reports the socket's answer, or else errc::ack_timeout or errc::disconnected.
-  virtual void settle(const socket_id& who, const result<args>& answer) = 0;
+  virtual void settle(const socket_id& responder, const result<args>& answer) = 0;
   /// A lane has asked all its sockets.
   virtual void lane_done() = 0;
 };
 
-/// Asks the selected sockets of this lane. Runs on: `here`, in a callback scope.
-void fan_out_with_ack(const selection_job& job, lane_index here, const ack_request& asked,
+/// Asks the selected sockets of this lane. Runs on: `current_lane`, in a callback scope.
+void fan_out_with_ack(const selection_job& job, lane_index current_lane, const ack_request& request,
                       const std::shared_ptr<ack_sink>& sink);
 
 /// `count_sockets`, optionally with the sockets that middleware has put into the selected rooms.
-void count_selected(const nsp_ref& nsp, const recipients& which, bool with_connecting,
+void count_selected(const nsp_ref& nsp, const recipients& selection, bool with_connecting,
                     count_handler done);
 
 }  // namespace gossamer::detail

@@ -24,55 +24,57 @@ error_code drop_volatile(const socket_core& socket, const socketio::frame_set& f
 }
 
 /// Shows a trace why an event has not reached its socket, and returns that error.
-error_code unsent(const socket_ref& to, const socketio::frame_set& frames, error_code why) {
-  socket_tracer* const tracer = to.nsp->server().tracer;
-  if (!why || tracer == nullptr) return why;
-  if (const auto trace = tracer->begin_emit(*to.nsp, only(to, {})))
-    trace->on_source(*to.nsp, frames, why);
-  return why;
+error_code trace_unsent(const socket_ref& target, const socketio::frame_set& frames,
+                        error_code error) {
+  socket_tracer* const tracer = target.nsp->server().tracer;
+  if (!error || tracer == nullptr) return error;
+  if (const auto trace = tracer->begin_emit(*target.nsp, only(target, {})))
+    trace->on_source(*target.nsp, frames, error);
+  return error;
 }
 
 // One event for one socket, from the call to the lane.
 struct single_event {
   recovery* store;
-  socket_ref to;
+  socket_ref target;
   socketio::frame_set frames;
   bool is_volatile;
 
   // The session of `to` is on this lane, or nowhere: connected, by this handle or a later one, or
   // away.
-  [[nodiscard]] error_code send_on(lane_index here, std::uint64_t stamp) const {
-    auto* socket = to.home == here ? to.nsp->server().find(to) : nullptr;
-    if (socket == nullptr && store != nullptr) socket = to.nsp->find(here, to.id);
-    lane_event event(store, *to.nsp, here, frames, stamp);
+  [[nodiscard]] error_code send_on(lane_index current_lane, std::uint64_t stamp) const {
+    auto* socket = target.home == current_lane ? target.nsp->server().find(target) : nullptr;
+    if (socket == nullptr && store != nullptr) socket = target.nsp->find(current_lane, target.id);
+    lane_event event(store, *target.nsp, current_lane, frames, stamp);
     const bool is_here = socket != nullptr && (socket->state == socket_state::connected ||
                                                socket->state == socket_state::closing);
     if (is_here) return send_now(*socket, event, is_volatile);
-    return event.store_away(to.id) ? error_code() : unsent(to, frames, errc::disconnected);
+    return event.store_away(target.id) ? error_code()
+                                       : trace_unsent(target, frames, errc::disconnected);
   }
 };
 
 // A socket without its namespace is gone like any other.
-error_code as_gone(error_code why) {
-  return why == errc::server_stopped ? make_error_code(errc::disconnected) : why;
+error_code as_socket_error(error_code error) {
+  return error == errc::server_stopped ? make_error_code(errc::disconnected) : error;
 }
 
 }  // namespace
 
 result<socketio::frame_set> encode_event(const nsp_ref& nsp, std::optional<std::uint32_t> id,
-                                         std::string_view event, const args_view& items) {
-  const packet_origin from(nsp);
-  if (!from) return gone(nsp);
+                                         std::string_view event, const args_view& arguments) {
+  const packet_origin origin(nsp);
+  if (!origin) return gone_error(nsp);
   if (socketio::is_reserved_event(event)) return errc::reserved_event_name;
-  auto frames = socketio::encode_event(*from, id, event, items);
+  auto frames = socketio::encode_event(*origin, id, event, arguments);
   if (!frames) return errc::bad_arguments;
   return frames;
 }
 
 result<ack_request> encode_ack_request(const nsp_ref& nsp, std::string_view event,
-                                       const args_view& items) {
+                                       const args_view& arguments) {
   const auto id = next_ack_id(nsp);
-  auto frames = encode_event(nsp, id, event, items);
+  auto frames = encode_event(nsp, id, event, arguments);
   if (!frames) return frames.error();
   return ack_request{std::move(*frames), id};
 }
@@ -86,8 +88,8 @@ error_code send_now(socket_core& socket, lane_event& event, bool is_volatile) {
   }
   if (socket.watches_outgoing && is_open()) {
     dispatch_outgoing(socket, event.original());
-    const bool ended = event.is_stored() ? socket.state == socket_state::closed : !is_open();
-    if (ended) return errc::disconnected;  // by a handler
+    const bool has_ended = event.is_stored() ? socket.state == socket_state::closed : !is_open();
+    if (has_ended) return errc::disconnected;  // by a handler
   }
   if (!event.record(socket) || !is_open()) return {};  // A closing socket's session will be away.
   const auto frames = event.frames().frames();
@@ -100,130 +102,137 @@ error_code send_now(socket_core& socket, lane_event& event, bool is_volatile) {
 
 // With recovery the event takes the path of a broadcast; see recovery.hpp. No lock is needed if the
 // socket is at hand.
-error_code emit(const socket_ref& to, std::string_view event_name, const args_view& items,
+error_code emit(const socket_ref& target, std::string_view event_name, const args_view& arguments,
                 const emit_flags& flags) {
-  if (to.is_elsewhere()) return broadcast(to.in(), only(to, flags), event_name, items);
-  auto frames = encode_event(to.in(), std::nullopt, event_name, items);
-  if (!frames) return as_gone(frames.error());
-  const nsp_use in(to);
-  if (!in) return errc::disconnected;
+  if (target.is_elsewhere())
+    return broadcast(target.in(), only(target, flags), event_name, arguments);
+  auto frames = encode_event(target.in(), std::nullopt, event_name, arguments);
+  if (!frames) return as_socket_error(frames.error());
+  const nsp_use pinned_nsp(target);
+  if (!pinned_nsp) return errc::disconnected;
   if (!flags.compress) frames->set_plain_only();
-  auto& server = to.nsp->server();
-  auto* own = acting_lane();
-  const single_event event{flags.is_volatile ? nullptr : server.recovering, to, std::move(*frames),
-                           flags.is_volatile};
-  if (own == &server.lanes().at(to.home)) {
-    auto* socket = server.find(to);
+  auto& server = target.nsp->server();
+  auto* own_lane = acting_lane();
+  const single_event event{flags.is_volatile ? nullptr : server.recovering, target,
+                           std::move(*frames), flags.is_volatile};
+  if (own_lane == &server.lanes().at(target.home)) {
+    auto* socket = server.find(target);
     if (socket != nullptr && socket->state == socket_state::connected) {
-      lane_event now(event.store, socket->nsp, to.home, event.frames, 0);
-      return send_now(*socket, now, event.is_volatile);
+      lane_event outgoing(event.store, socket->nsp, target.home, event.frames, 0);
+      return send_now(*socket, outgoing, event.is_volatile);
     }
-    if (event.store == nullptr) return unsent(to, event.frames, errc::disconnected);
+    if (event.store == nullptr) return trace_unsent(target, event.frames, errc::disconnected);
   }
   std::optional<std::uint64_t> stamp_here;
-  error_code failed;
+  error_code error;
   bool is_elsewhere = false;
   stamped(event.store, [&](std::uint64_t stamp) {
-    is_elsewhere = event.store != nullptr && event.store->may_be_elsewhere(to.id);
+    is_elsewhere = event.store != nullptr && event.store->may_be_elsewhere(target.id);
     if (is_elsewhere) return;
-    auto& home = server.lanes().at(event.store == nullptr ? to.home : event.store->home_of(to));
-    if (own == &home) {
+    auto& home =
+        server.lanes().at(event.store == nullptr ? target.home : event.store->home_of(target));
+    if (own_lane == &home) {
       stamp_here = stamp;
       return;
     }
-    failed = server_core::to_error(home.post(
+    error = server_core::to_error(home.post(
         [event, &home, stamp] {
           const callback_scope scope(home);
           (void)event.send_on(home.index(), stamp);
         },
         delivery_cost + event.frames.size_bytes(), kind_of(flags.is_volatile)));
   });
-  if (is_elsewhere) return broadcast(to.in(), only(to, flags), event_name, items);
-  return stamp_here ? event.send_on(own->index(), *stamp_here) : unsent(to, event.frames, failed);
+  if (is_elsewhere) return broadcast(target.in(), only(target, flags), event_name, arguments);
+  return stamp_here ? event.send_on(own_lane->index(), *stamp_here)
+                    : trace_unsent(target, event.frames, error);
 }
 
 namespace {
 
 // Returns an error that is known at once. Otherwise `done` is called later.
-error_code ask(const socket_ref& to, std::uint32_t id, socketio::frame_set frames,
+error_code ask(const socket_ref& target, std::uint32_t id, socketio::frame_set frames,
                const emit_flags& flags, const std::shared_ptr<ack_handler>& done) {
-  const nsp_use in(to);
-  if (!in) return errc::disconnected;
-  auto& home = to.nsp->server().lanes().at(to.home);
+  const nsp_use pinned_nsp(target);
+  if (!pinned_nsp) return errc::disconnected;
+  auto& home = target.nsp->server().lanes().at(target.home);
   if (!flags.compress) frames.set_plain_only();
   const auto cost = delivery_cost + frames.size_bytes();
-  const auto act = [to, id, frames = std::move(frames), flags, done]() -> error_code {
-    auto* socket = to.nsp->server().find(to);
+  const auto action = [target, id, frames = std::move(frames), flags, done]() -> error_code {
+    auto* socket = target.nsp->server().find(target);
     if (socket == nullptr || socket->state != socket_state::connected) return errc::disconnected;
     if (flags.is_volatile && !socket->session->ready_for_volatile()) {
       return drop_volatile(*socket, frames);
     }
-    const auto waits = expect_ack(*socket, id, flags.timeout,
+    const auto error = expect_ack(*socket, id, flags.timeout,
                                   [done](result<args> answer) { (*done)(std::move(answer)); });
-    if (!waits) {
+    if (!error) {
       lane_event event(nullptr, socket->nsp, socket->home_lane, frames, 0);
       (void)send_now(*socket, event, false);
     }
-    return waits;
+    return error;
   };
-  if (acting_lane() == &home) return act();
+  if (acting_lane() == &home) return action();
   return server_core::to_error(home.post(
-      [&home, act, done] {
+      [&home, action, done] {
         const callback_scope scope(home);
-        if (const auto failed = act()) std::exchange(*done, nullptr)(failed);
+        if (const auto error = action()) std::exchange(*done, nullptr)(error);
       },
       cost, kind_of(flags.is_volatile)));
 }
 
-void send_ack_request(const socket_ref& to, ack_request&& asked, const emit_flags& flags,
+void send_ack_request(const socket_ref& target, ack_request&& request, const emit_flags& flags,
                       ack_handler done) {
   // `done` stays outside of the delivery, so that it can be called if the delivery is refused or
   // finds no socket.
-  const auto shared = std::make_shared<ack_handler>(std::move(done));
-  if (const auto failed = ask(to, asked.id, std::move(asked.frames), flags, shared)) {
-    std::exchange(*shared, nullptr)(failed);
+  const auto shared_done = std::make_shared<ack_handler>(std::move(done));
+  if (const auto error = ask(target, request.id, std::move(request.frames), flags, shared_done)) {
+    std::exchange(*shared_done, nullptr)(error);
   }
 }
 
 // The socket of another node, which is asked as the only member of its own room.
-error_code ask_elsewhere(const socket_ref& to, std::string_view event, const args_view& items,
-                         emit_flags flags, ack_handler done) {
-  constexpr milliseconds longest{60'000};  // if the application sets no limit
-  if (!flags.timeout) flags.timeout = longest;
-  return broadcast_with_ack(to.in(), only(to, flags), event, items,
-                            [done = std::move(done)](const broadcast_answers& all) {
-                              if (!all.responses.empty()) return done(all.responses.front());
-                              done(all.complete ? errc::disconnected : errc::ack_timeout);
+error_code ask_elsewhere(const socket_ref& target, std::string_view event,
+                         const args_view& arguments, emit_flags flags, ack_handler done) {
+  constexpr milliseconds default_timeout{60'000};  // if the application sets no limit
+  if (!flags.timeout) flags.timeout = default_timeout;
+  return broadcast_with_ack(target.in(), only(target, flags), event, arguments,
+                            [done = std::move(done)](const broadcast_answers& answers) {
+                              if (!answers.responses.empty())
+                                return done(answers.responses.front());
+                              done(answers.complete ? errc::disconnected : errc::ack_timeout);
                             });
 }
 
-task<result<args>> wait_elsewhere(socket_ref to, std::string event, args values, emit_flags flags) {
+task<result<args>> wait_elsewhere(socket_ref target, std::string event, args arguments,
+                                  emit_flags flags) {
   co_return co_await completion<result<args>>([&](auto done) {
-    if (const auto failed = ask_elsewhere(to, event, values, flags, done)) done(failed);
+    if (const auto error = ask_elsewhere(target, event, arguments, flags, done)) done(error);
   });
 }
 
-task<result<args>> wait_for_answer(socket_ref to, emit_flags flags, result<ack_request> asked) {
-  if (!asked) co_return as_gone(asked.error());
+task<result<args>> wait_for_answer(socket_ref target, emit_flags flags,
+                                   result<ack_request> request) {
+  if (!request) co_return as_socket_error(request.error());
   co_return co_await completion<result<args>>(
-      [&](auto done) { send_ack_request(to, std::move(*asked), flags, std::move(done)); });
+      [&](auto done) { send_ack_request(target, std::move(*request), flags, std::move(done)); });
 }
 
 }  // namespace
 
-error_code emit_with_ack(const socket_ref& to, std::string_view event, const args_view& items,
-                         const emit_flags& flags, ack_handler done) {
-  if (to.is_elsewhere()) return ask_elsewhere(to, event, items, flags, std::move(done));
-  auto asked = encode_ack_request(to.in(), event, items);
-  if (!asked) return as_gone(asked.error());
-  send_ack_request(to, std::move(*asked), flags, std::move(done));
+error_code emit_with_ack(const socket_ref& target, std::string_view event,
+                         const args_view& arguments, const emit_flags& flags, ack_handler done) {
+  if (target.is_elsewhere()) return ask_elsewhere(target, event, arguments, flags, std::move(done));
+  auto request = encode_ack_request(target.in(), event, arguments);
+  if (!request) return as_socket_error(request.error());
+  send_ack_request(target, std::move(*request), flags, std::move(done));
   return {};
 }
 
-task<result<args>> emit_with_ack(const socket_ref& to, std::string_view event,
-                                 const args_view& items, const emit_flags& flags) {
-  if (to.is_elsewhere()) return wait_elsewhere(to, std::string(event), items.keep(), flags);
-  return wait_for_answer(to, flags, encode_ack_request(to.in(), event, items));
+task<result<args>> emit_with_ack(const socket_ref& target, std::string_view event,
+                                 const args_view& arguments, const emit_flags& flags) {
+  if (target.is_elsewhere())
+    return wait_elsewhere(target, std::string(event), arguments.keep(), flags);
+  return wait_for_answer(target, flags, encode_ack_request(target.in(), event, arguments));
 }
 
 }  // namespace gossamer::detail

@@ -12,14 +12,14 @@ namespace gossamer::detail {
 [[nodiscard]] result<socketio::frame_set> encode_event(const nsp_ref& nsp,
                                                        std::optional<std::uint32_t> id,
                                                        std::string_view event,
-                                                       const args_view& items);
+                                                       const args_view& arguments);
 /// An event that asks for an answer.
 struct ack_request {
   socketio::frame_set frames;
   std::uint32_t id = 0;
 };
 [[nodiscard]] result<ack_request> encode_ack_request(const nsp_ref& nsp, std::string_view event,
-                                                     const args_view& items);
+                                                     const args_view& arguments);
 
 /// Sends the event to the socket now.
 /// Runs on: the socket's lane, in a callback scope.

@@ -18,14 +18,14 @@ namespace gossamer::detail {
 
 class lane_event {
  public:
-  /// Without `its_recovery` the event is not stored, and `stamp` means nothing. `frames` must
+  /// Without `store` the event is not stored, and `stamp` means nothing. `frames` must
   /// outlive this.
-  lane_event(recovery* its_recovery, const nsp_core& nsp, lane_index here,
+  lane_event(recovery* store, const nsp_core& nsp, lane_index current_lane,
              const socketio::frame_set& frames, std::uint64_t stamp, const node_id& origin = {},
              std::uint64_t serial = 0)
       : frames_(frames) {
-    if (its_recovery != nullptr)
-      recorder_.emplace(*its_recovery, nsp, here, frames, event_stamp{stamp, origin, serial});
+    if (store != nullptr)
+      recorder_.emplace(*store, nsp, current_lane, frames, event_stamp{stamp, origin, serial});
   }
   lane_event(const lane_event&) = delete;
   lane_event& operator=(const lane_event&) = delete;

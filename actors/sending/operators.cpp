@@ -7,38 +7,39 @@
 namespace gossamer {
 namespace {
 
-task<found_sockets> wait_for_sockets(detail::nsp_ref nsp, detail::recipients which,
-                                     fetch_options how) {
-  auto found = co_await completion<detail::fetched_sockets>(
-      [&](auto done) { detail::fetch_sockets(nsp, which, std::move(done), how); });
-  co_return found_sockets(std::move(found));
+task<found_sockets> wait_for_sockets(detail::nsp_ref nsp, detail::recipients selection,
+                                     fetch_options options) {
+  auto fetched = co_await completion<detail::fetched_sockets>(
+      [&](auto done) { detail::fetch_sockets(nsp, selection, std::move(done), options); });
+  co_return found_sockets(std::move(fetched));
 }
 
-task<counted_sockets> count_all(detail::nsp_ref nsp, detail::recipients which) {
+task<counted_sockets> count_all(detail::nsp_ref nsp, detail::recipients selection) {
   co_return co_await completion<counted_sockets>(
-      [&](auto done) { detail::count_sockets(nsp, which, std::move(done)); });
+      [&](auto done) { detail::count_sockets(nsp, selection, std::move(done)); });
 }
 
-task<counted_sockets> count_remote(detail::nsp_ref nsp, detail::recipients which) {
+task<counted_sockets> count_remote(detail::nsp_ref nsp, detail::recipients selection) {
   co_return co_await completion<counted_sockets>(
-      [&](auto done) { detail::count_remote_sockets(nsp, which, std::move(done)); });
+      [&](auto done) { detail::count_remote_sockets(nsp, selection, std::move(done)); });
 }
 
-task<applied_commands> confirm(detail::nsp_ref nsp, detail::recipients which,
+task<applied_commands> confirm(detail::nsp_ref nsp, detail::recipients selection,
                                bool until_published) {
-  co_return co_await completion<applied_commands>(
-      [&](auto done) { detail::confirm_commands(nsp, which, until_published, std::move(done)); });
+  co_return co_await completion<applied_commands>([&](auto done) {
+    detail::confirm_commands(nsp, selection, until_published, std::move(done));
+  });
 }
 
 }  // namespace
 
-found_sockets::found_sockets(detail::fetched_sockets all)
-    : complete(all.complete),
-      missing(std::move(all.missing)),
-      gone(std::move(all.gone)),
-      omitted(all.omitted) {
-  reserve(all.sockets.size());
-  for (auto& one : all.sockets) emplace_back(std::move(one));
+found_sockets::found_sockets(detail::fetched_sockets fetched)
+    : complete(fetched.complete),
+      missing(std::move(fetched.missing)),
+      gone(std::move(fetched.gone)),
+      omitted(fetched.omitted) {
+  reserve(fetched.sockets.size());
+  for (auto& snapshot : fetched.sockets) emplace_back(std::move(snapshot));
 }
 
 std::string remote_socket::id() const {
@@ -46,21 +47,21 @@ std::string remote_socket::id() const {
 }
 
 error_code remote_socket::join(room_names rooms) const {
-  const auto& who = snapshot_.ref;
-  if (!who.is_elsewhere()) return detail::join(who, std::move(rooms.names));
-  return detail::sockets_join(who.in(), detail::only(who, flags()), std::move(rooms.names));
+  const auto& target = snapshot_.ref;
+  if (!target.is_elsewhere()) return detail::join(target, std::move(rooms.names));
+  return detail::sockets_join(target.in(), detail::only(target, flags()), std::move(rooms.names));
 }
 
 error_code remote_socket::leave(room_names rooms) const {
-  const auto& who = snapshot_.ref;
-  if (!who.is_elsewhere()) return detail::leave(who, std::move(rooms.names));
-  return detail::sockets_leave(who.in(), detail::only(who, flags()), std::move(rooms.names));
+  const auto& target = snapshot_.ref;
+  if (!target.is_elsewhere()) return detail::leave(target, std::move(rooms.names));
+  return detail::sockets_leave(target.in(), detail::only(target, flags()), std::move(rooms.names));
 }
 
 error_code remote_socket::disconnect(bool close) const {
-  const auto& who = snapshot_.ref;
-  if (!who.is_elsewhere()) return detail::disconnect(who, close);
-  return detail::disconnect_sockets(who.in(), detail::only(who, flags()), close);
+  const auto& target = snapshot_.ref;
+  if (!target.is_elsewhere()) return detail::disconnect(target, close);
+  return detail::disconnect_sockets(target.in(), detail::only(target, flags()), close);
 }
 
 socket_operator socket_operator::volatile_() const {
@@ -69,9 +70,9 @@ socket_operator socket_operator::volatile_() const {
   return copy;
 }
 
-socket_operator socket_operator::compress(bool on) const {
+socket_operator socket_operator::compress(bool enabled) const {
   auto copy = *this;
-  copy.flags_.compress = on;
+  copy.flags_.compress = enabled;
   return copy;
 }
 
@@ -119,9 +120,9 @@ broadcast_operator broadcast_operator::local() const {
   return copy;
 }
 
-broadcast_operator broadcast_operator::compress(bool on) const {
+broadcast_operator broadcast_operator::compress(bool enabled) const {
   auto copy = *this;
-  copy.which_.flags.compress = on;
+  copy.which_.flags.compress = enabled;
   return copy;
 }
 
@@ -151,13 +152,13 @@ task<found_sockets> broadcast_operator::fetch_sockets() const {
   return wait_for_sockets(nsp_, which_, {});
 }
 
-task<found_sockets> broadcast_operator::fetch_sockets(fetch_options how) const {
-  return wait_for_sockets(nsp_, which_, how);
+task<found_sockets> broadcast_operator::fetch_sockets(fetch_options options) const {
+  return wait_for_sockets(nsp_, which_, options);
 }
 
 void broadcast_operator::fetch(std::function<void(found_sockets)> done) const {
-  detail::fetch_sockets(nsp_, which_, [done = std::move(done)](detail::fetched_sockets found) {
-    done(found_sockets(std::move(found)));
+  detail::fetch_sockets(nsp_, which_, [done = std::move(done)](detail::fetched_sockets fetched) {
+    done(found_sockets(std::move(fetched)));
   });
 }
 

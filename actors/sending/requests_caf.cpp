@@ -20,26 +20,26 @@ namespace gossamer {
 namespace detail {
 namespace {
 
-actor_answer failed(const error_code& code) {
+actor_answer failed_answer(const error_code& code) {
   return {{}, code, actor_request::error_of(code)};
 }
 
-actor_answer failed(caf::error why) {
+actor_answer failed_answer(caf::error error) {
   errc code = errc::request_failed;
-  if (why == caf::sec::request_timeout) code = errc::ack_timeout;
-  if (why.category() == caf::atom("gossamer")) code = static_cast<errc>(why.code());
-  return {{}, code, std::move(why)};
+  if (error == caf::sec::request_timeout) code = errc::ack_timeout;
+  if (error.category() == caf::atom("gossamer")) code = static_cast<errc>(error.code());
+  return {{}, code, std::move(error)};
 }
 
 actor_answer answer_in(caf::mailbox_element& message) {
   auto content = message.move_content_to_message();
   if (!content.match_elements<caf::error>()) return {std::move(content), {}, {}};
-  return failed(std::move(content.get_mutable_as<caf::error>(0)));
+  return failed_answer(std::move(content.get_mutable_as<caf::error>(0)));
 }
 
 }  // namespace
 
-error_code socket_requests::send(const caf::strong_actor_ptr& to, caf::message what,
+error_code socket_requests::send(const caf::strong_actor_ptr& target, caf::message message,
                                  milliseconds timeout, answer_handler done) {
   auto& self = dynamic_cast<lean_actor&>(socket_);
   auto& home = socket_.home();
@@ -48,26 +48,27 @@ error_code socket_requests::send(const caf::strong_actor_ptr& to, caf::message w
                                   deadline_after(home.now(), timeout));
   if (!added) return added.error();
   rearm();
-  to->enqueue(caf::strong_actor_ptr(self.ctrl()), id, std::move(what), &unit(home));
+  target->enqueue(caf::strong_actor_ptr(self.ctrl()), id, std::move(message), &unit(home));
   return {};
 }
 
-void socket_requests::take(caf::mailbox_element& answer) {
+void socket_requests::on_answer(caf::mailbox_element& answer) {
   auto done = waiting_.complete(answer.mid.integer_value());
   if (done) call(*done, answer_in(answer));
 }
 
 void socket_requests::end_all() {
   timer::cancel();
-  for (auto& done : waiting_.drain()) call(done, failed(make_error_code(errc::disconnected)));
+  for (auto& done : waiting_.drain())
+    call(done, failed_answer(make_error_code(errc::disconnected)));
 }
 
 void socket_requests::on_timer(time_point now) {
   auto& server = socket_.nsp.server();
-  const auto ref = socket_.ref();
+  const auto socket_handle = socket_.ref();
   const callback_scope scope(socket_.home());
-  for (auto& done : waiting_.expire(now)) call(done, failed(caf::sec::request_timeout));
-  if (server.find(ref) != nullptr) rearm();  // else one of them has ended the socket
+  for (auto& done : waiting_.expire(now)) call(done, failed_answer(caf::sec::request_timeout));
+  if (server.find(socket_handle) != nullptr) rearm();  // else one of them has ended the socket
 }
 
 void socket_requests::rearm() {
@@ -75,43 +76,44 @@ void socket_requests::rearm() {
 }
 
 // An exception of the handler is logged and goes no further.
-void socket_requests::call(answer_handler& done, actor_answer got) {
-  const auto ref = socket_.ref();
-  const handler_scope named(socket_.home(), "request");
-  call_user(ref, {}, "request", [&] { done(std::move(got)); });
+void socket_requests::call(answer_handler& done, actor_answer answer) {
+  const auto socket_handle = socket_.ref();
+  const handler_scope watchdog_label(socket_.home(), "request");
+  call_user(socket_handle, {}, "request", [&] { done(std::move(answer)); });
 }
 
-void take_answer(const socket_core& to, caf::mailbox_element& answer) {
-  if (to.extras == nullptr || to.extras->requests == nullptr) return;
-  static_cast<socket_requests&>(*to.extras->requests).take(answer);
+void take_answer(const socket_core& socket, caf::mailbox_element& answer) {
+  if (socket.extras == nullptr || socket.extras->requests == nullptr) return;
+  static_cast<socket_requests&>(*socket.extras->requests).on_answer(answer);
 }
 
 namespace {
 
 // Returns an error that is known at once. Otherwise `done` is called later.
-error_code try_ask(const socket_ref& who, caf::strong_actor_ptr to, caf::message what,
-                   milliseconds timeout, const std::shared_ptr<answer_handler>& done) {
-  const nsp_use in(who);
-  if (!in) return errc::disconnected;
-  auto& home = who.nsp->server().lanes().at(who.home);
-  const std::size_t cost = delivery_cost + text_bytes_of(what.content());
-  const auto act = [who, to = std::move(to), what = std::move(what), timeout,
-                    done]() -> error_code {
-    auto* socket = who.nsp->server().find(who);
-    const bool open = socket != nullptr && (socket->state == socket_state::connecting ||
-                                            socket->state == socket_state::connected);
-    if (!open) return errc::disconnected;
-    if (to == nullptr) return errc::request_failed;
+error_code try_ask(const socket_ref& socket_handle, caf::strong_actor_ptr target,
+                   caf::message message, milliseconds timeout,
+                   const std::shared_ptr<answer_handler>& done) {
+  const nsp_use pinned_nsp(socket_handle);
+  if (!pinned_nsp) return errc::disconnected;
+  auto& home = socket_handle.nsp->server().lanes().at(socket_handle.home);
+  const std::size_t cost = delivery_cost + text_bytes_of(message.content());
+  const auto action = [socket_handle, target = std::move(target), message = std::move(message),
+                       timeout, done]() -> error_code {
+    auto* socket = socket_handle.nsp->server().find(socket_handle);
+    const bool is_open = socket != nullptr && (socket->state == socket_state::connecting ||
+                                               socket->state == socket_state::connected);
+    if (!is_open) return errc::disconnected;
+    if (target == nullptr) return errc::request_failed;
     auto& requests = socket->extra().requests;
     if (requests == nullptr) requests = std::make_unique<socket_requests>(*socket);
     return static_cast<socket_requests&>(*requests).send(
-        to, what, timeout, [done](actor_answer got) { (*done)(std::move(got)); });
+        target, message, timeout, [done](actor_answer answer) { (*done)(std::move(answer)); });
   };
-  if (acting_lane() == &home) return act();
+  if (acting_lane() == &home) return action();
   return server_core::to_error(home.post(
-      [&home, act, done] {
+      [&home, action, done] {
         const callback_scope scope(home);
-        if (const auto why = act()) std::exchange(*done, nullptr)(failed(why));
+        if (const auto error = action()) std::exchange(*done, nullptr)(failed_answer(error));
       },
       cost, post_kind::data));
 }
@@ -119,20 +121,21 @@ error_code try_ask(const socket_ref& who, caf::strong_actor_ptr to, caf::message
 /// Asks once on behalf of a server, and then ends.
 class server_request final : public lean_actor, private timer {
  public:
-  server_request(caf::actor_config& config, const nsp_ref& in, std::shared_ptr<answer_handler> done)
-      : lean_actor(config), in_(in), done_(std::move(done)) {
-    ++open;
+  server_request(caf::actor_config& config, const nsp_ref& nsp,
+                 std::shared_ptr<answer_handler> done)
+      : lean_actor(config), nsp_(nsp), done_(std::move(done)) {
+    ++open_count;
   }
 
   static constexpr std::size_t open_max = 262'144;
-  static inline std::atomic<std::size_t> open{0};
+  static inline std::atomic<std::size_t> open_count{0};
 
   [[nodiscard]] const char* name() const override { return "request"; }
 
-  void ask(const caf::strong_actor_ptr& whom, caf::message what, milliseconds timeout) {
+  void ask(const caf::strong_actor_ptr& target, caf::message message, milliseconds timeout) {
     id_ = new_request_id(caf::message_priority::normal);
     home().arm(*this, deadline_after(home().now(), timeout));
-    whom->enqueue(caf::strong_actor_ptr(ctrl()), id_, std::move(what), &unit(home()));
+    target->enqueue(caf::strong_actor_ptr(ctrl()), id_, std::move(message), &unit(home()));
   }
 
  private:
@@ -140,74 +143,76 @@ class server_request final : public lean_actor, private timer {
     if (message.mid != id_.response_id()) return drop_unknown(message);
     finish(answer_in(message));
   }
-  void on_timer(time_point) override { finish(failed(caf::sec::request_timeout)); }
+  void on_timer(time_point) override { finish(failed_answer(caf::sec::request_timeout)); }
   // The server stops. Code of the program that ran now could ask again, and keep it from ending.
   void on_exit_message(caf::error) override {
     const auto dropped = std::exchange(*done_, nullptr);
     finish({});
   }
-  void on_exit() override { --open; }
-  void finish(actor_answer got) {
+  void on_exit() override { --open_count; }
+  void finish(actor_answer answer) {
     const caf::strong_actor_ptr keep(ctrl());
     timer::cancel();
     const callback_scope scope(home());
-    const handler_scope named(home(), "request");
+    const handler_scope watchdog_label(home(), "request");
     const auto done = std::exchange(*done_, nullptr);
     // The lanes of a program's own actor system outlive the server, and what its functions use.
-    const bool server_lives = static_cast<bool>(nsp_use(in_));
-    if (done && server_lives) done(std::move(got));
+    const bool server_lives = static_cast<bool>(nsp_use(nsp_));
+    if (done && server_lives) done(std::move(answer));
     if (!terminated()) terminate(caf::exit_reason::normal);
   }
 
-  const nsp_ref in_;
+  const nsp_ref nsp_;
   const std::shared_ptr<answer_handler> done_;
   caf::message_id id_;
 };
 
-error_code try_ask(const nsp_ref& in, caf::strong_actor_ptr to, caf::message what,
+error_code try_ask(const nsp_ref& nsp, caf::strong_actor_ptr target, caf::message message,
                    milliseconds timeout, const std::shared_ptr<answer_handler>& done) {
-  const nsp_use used(in);
-  if (!used) return errc::server_stopped;
-  if (to == nullptr) return errc::request_failed;
-  if (server_request::open >= server_request::open_max) return errc::lane_full;
+  const nsp_use pinned_nsp(nsp);
+  if (!pinned_nsp) return errc::server_stopped;
+  if (target == nullptr) return errc::request_failed;
+  if (server_request::open_count >= server_request::open_max) return errc::lane_full;
   lane* const acting = acting_lane();
-  lane& home = acting != nullptr ? *acting : in.core->server().lanes().at(lane_index{});
-  const std::size_t cost = delivery_cost + text_bytes_of(what.content());
-  const auto act = [&home, in, to = std::move(to), what = std::move(what), timeout, done] {
-    const auto asks = spawn_on<server_request>(home, in, done);
-    static_cast<server_request&>(*caf::actor_cast<caf::abstract_actor*>(asks))
-        .ask(to, what, timeout);
+  lane& home = acting != nullptr ? *acting : nsp.core->server().lanes().at(lane_index{});
+  const std::size_t cost = delivery_cost + text_bytes_of(message.content());
+  const auto action = [&home, nsp, target = std::move(target), message = std::move(message),
+                       timeout, done] {
+    const auto request_actor = spawn_on<server_request>(home, nsp, done);
+    static_cast<server_request&>(*caf::actor_cast<caf::abstract_actor*>(request_actor))
+        .ask(target, message, timeout);
   };
-  if (acting != nullptr) return act(), error_code();
-  return server_core::to_error(home.post(act, cost, post_kind::data));
+  if (acting != nullptr) return action(), error_code();
+  return server_core::to_error(home.post(action, cost, post_kind::data));
 }
 
 }  // namespace
 
-task<actor_answer> ask_actor(requester who, caf::strong_actor_ptr to, caf::message what,
+task<actor_answer> ask_actor(requester origin, caf::strong_actor_ptr target, caf::message message,
                              std::chrono::milliseconds timeout) {
-  co_return co_await completion<actor_answer>(
-      [&](auto done) { ask_actor(who, std::move(to), std::move(what), timeout, std::move(done)); });
+  co_return co_await completion<actor_answer>([&](auto done) {
+    ask_actor(origin, std::move(target), std::move(message), timeout, std::move(done));
+  });
 }
 
-void ask_actor(const requester& who, caf::strong_actor_ptr to, caf::message what,
+void ask_actor(const requester& origin, caf::strong_actor_ptr target, caf::message message,
                milliseconds timeout, answer_handler done) {
-  if (what.empty()) return done(failed(make_error_code(errc::bad_arguments)));
+  if (message.empty()) return done(failed_answer(make_error_code(errc::bad_arguments)));
   // Shared with the delivery: if that is refused or finds no socket, `done` still gets the error.
-  const auto shared = std::make_shared<answer_handler>(std::move(done));
-  const auto why = std::visit(
-      [&](const auto& asking) {
-        return try_ask(asking, std::move(to), std::move(what), timeout, shared);
+  const auto shared_done = std::make_shared<answer_handler>(std::move(done));
+  const auto error = std::visit(
+      [&](const auto& handle) {
+        return try_ask(handle, std::move(target), std::move(message), timeout, shared_done);
       },
-      who);
-  if (why) std::exchange(*shared, nullptr)(failed(why));
+      origin);
+  if (error) std::exchange(*shared_done, nullptr)(failed_answer(error));
 }
 
 }  // namespace detail
 
 caf::error actor_request::error_of(const error_code& code) {
-  const bool ours = code.category() == gossamer_category();
-  const auto number = ours ? code.value() : static_cast<int>(errc::request_failed);
+  const bool is_ours = code.category() == gossamer_category();
+  const auto number = is_ours ? code.value() : static_cast<int>(errc::request_failed);
   return {static_cast<std::uint8_t>(number), caf::atom("gossamer"),
           caf::make_message(code.message())};
 }

@@ -17,21 +17,21 @@ class socket_requests final : public pending_requests, private timer {
  public:
   explicit socket_requests(socket_core& socket) : socket_(socket) {}
 
-  [[nodiscard]] error_code send(const caf::strong_actor_ptr& to, caf::message what,
+  [[nodiscard]] error_code send(const caf::strong_actor_ptr& target, caf::message message,
                                 milliseconds timeout, answer_handler done);
-  void take(caf::mailbox_element& answer);
+  void on_answer(caf::mailbox_element& answer);
   void end_all() override;
 
  private:
   void on_timer(time_point now) override;
   void rearm();
-  void call(answer_handler& done, actor_answer got);
+  void call(answer_handler& done, actor_answer answer);
 
   socket_core& socket_;
   socketio::ack_table<answer_handler> waiting_;
 };
 
 /// Takes a response that has come to the socket's actor. Ignores late and unknown ones.
-void take_answer(const socket_core& to, caf::mailbox_element& answer);
+void take_answer(const socket_core& socket, caf::mailbox_element& answer);
 
 }  // namespace gossamer::detail

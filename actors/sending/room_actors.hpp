@@ -30,19 +30,19 @@ class room_actors;
 /// Lets no more actors join rooms. Groups that still have handles do nothing from now on.
 void close_room_actors(room_actors& side);
 /// Removes all actors from these rooms and tells them to exit. Lanes must run.
-void dismiss_actors(lane_group& lanes, std::vector<rooms::room_ptr> from);
+void dismiss_actors(lane_group& lanes, std::vector<rooms::room_ptr> all_rooms);
 
 /// An event as actors get it, without the room's name.
 struct room_notification {
   std::string nsp;
   std::string name;
   args arguments;
-  std::string from;  // id of the socket that emits, or empty
+  std::string sender_id;  // id of the socket that emits, or empty
 };
 
 /// Sends an event to a room's subscribers, except subscribers of the rooms in `except` and the
 /// actor `sender`. Runs no application code. Runs on: the room's home lane.
-void hand_to_actors(const rooms::room& to, const room_notification& notification,
+void hand_to_actors(const rooms::room& target, const room_notification& notification,
                     const std::vector<rooms::room_ptr>& except, const void* sender);
 
 /// A broadcast to one room by an actor, always through the lanes' queues. Defined in broadcast.cpp.

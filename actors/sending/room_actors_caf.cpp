@@ -20,8 +20,8 @@ constexpr std::size_t watch_type = 0x676f7373;  // not one of CAF's
 
 class actor_list final : public rooms::subscriber_list {
  public:
-  explicit actor_list(rooms::room_ptr in) : room(std::move(in)) {}
-  [[nodiscard]] bool has(const void* who) const override { return members.contains(who); }
+  explicit actor_list(rooms::room_ptr parent_room) : room(std::move(parent_room)) {}
+  [[nodiscard]] bool has(const void* actor) const override { return members.contains(actor); }
 
   const rooms::room_ptr room;  // lives while it has subscribers
   std::unordered_map<const void*, caf::strong_actor_ptr> members;
@@ -31,14 +31,14 @@ class actor_list final : public rooms::subscriber_list {
 class death_watch final : public caf::attachable {
  public:
   death_watch(std::weak_ptr<room_actors> side, const nsp_ref& nsp, const rooms::room& room,
-              const void* who)
-      : side_(std::move(side)), nsp_(nsp), name_(room.name()), key_(&room), who_(who) {}
+              const void* actor)
+      : side_(std::move(side)), nsp_(nsp), name_(room.name()), key_(&room), actor_(actor) {}
 
   void actor_exited(const caf::error&, caf::execution_unit*) override {
-    if (const auto side = side_.lock()) side->ended(nsp_, name_, who_);
+    if (const auto side = side_.lock()) side->ended(nsp_, name_, actor_);
   }
-  bool matches(const token& what) override {
-    return what.subtype == watch_type && what.ptr == key_;
+  bool matches(const token& candidate) override {
+    return candidate.subtype == watch_type && candidate.ptr == key_;
   }
 
  private:
@@ -46,11 +46,11 @@ class death_watch final : public caf::attachable {
   const nsp_ref nsp_;
   const std::string name_;
   const void* key_;
-  const void* who_;
+  const void* actor_;
 };
 
-void unwatch(const caf::strong_actor_ptr& who, const rooms::room& room) {
-  (void)who->get()->detach(caf::attachable::token(watch_type, &room));
+void unwatch(const caf::strong_actor_ptr& actor, const rooms::room& room) {
+  (void)actor->get()->detach(caf::attachable::token(watch_type, &room));
 }
 
 }  // namespace
@@ -59,11 +59,11 @@ void unwatch(const caf::strong_actor_ptr& who, const rooms::room& room) {
 struct room_actors::pending_join {
   nsp_core& nsp;
   rooms::room_ptr room;
-  caf::strong_actor_ptr who;
+  caf::strong_actor_ptr joiner;
   bool joined = false;
 
-  pending_join(nsp_core& in, rooms::room_ptr to, caf::strong_actor_ptr actor)
-      : nsp(in), room(std::move(to)), who(std::move(actor)) {
+  pending_join(nsp_core& room_nsp, rooms::room_ptr target, caf::strong_actor_ptr actor)
+      : nsp(room_nsp), room(std::move(target)), joiner(std::move(actor)) {
     room->promise(room->home());
   }
   pending_join(const pending_join&) = delete;
@@ -73,77 +73,79 @@ struct room_actors::pending_join {
   }
 };
 
-bool room_actors::join(const room_group& to, caf::strong_actor_ptr who) {
+bool room_actors::join(const room_group& group, caf::strong_actor_ptr actor) {
   const std::shared_lock lock(mutex_);
-  if (server_ == nullptr || who == nullptr) return false;
-  auto one = std::make_shared<pending_join>(*to.nsp_, to.room_, std::move(who));
-  auto& home = server_->lanes().at(to.room_->home());
-  return home.post([self = shared_from_this(), one = std::move(one)] { self->add(*one); },
-                   delivery_cost) == post_result::accepted;
+  if (server_ == nullptr || actor == nullptr) return false;
+  auto pending = std::make_shared<pending_join>(*group.nsp_, group.room_, std::move(actor));
+  auto& home = server_->lanes().at(group.room_->home());
+  return home.post(
+             [self = shared_from_this(), pending = std::move(pending)] { self->add(*pending); },
+             delivery_cost) == post_result::accepted;
 }
 
-bool room_actors::leave(const room_group& from, const void* who) {
+bool room_actors::leave(const room_group& group, const void* actor) {
   const std::shared_lock lock(mutex_);
   if (server_ == nullptr) return false;
-  auto& home = server_->lanes().at(from.room_->home());
-  return home.post([room = from.room_, who] { remove(*room, who); }, delivery_cost) ==
+  auto& home = server_->lanes().at(group.room_->home());
+  return home.post([room = group.room_, actor] { remove(*room, actor); }, delivery_cost) ==
          post_result::accepted;
 }
 
-void room_actors::ended(const nsp_ref& nsp, const std::string& room, const void* who) {
-  const nsp_use in(nsp);  // before the mutex, as everywhere
+void room_actors::ended(const nsp_ref& nsp, const std::string& room, const void* actor) {
+  const nsp_use pinned_nsp(nsp);  // before the mutex, as everywhere
   const std::shared_lock lock(mutex_);
-  if (!in || server_ == nullptr) return;
-  if (auto found = nsp.core->rooms().find(room)) {
-    auto& home = server_->lanes().at(found->home());
-    (void)home.post([found = std::move(found), who] { remove(*found, who); }, delivery_cost);
+  if (!pinned_nsp || server_ == nullptr) return;
+  if (auto target = nsp.core->rooms().find(room)) {
+    auto& home = server_->lanes().at(target->home());
+    (void)home.post([target = std::move(target), actor] { remove(*target, actor); }, delivery_cost);
   }
 }
 
-void room_actors::add(pending_join& one) {
+void room_actors::add(pending_join& pending) {
   {
     const std::shared_lock lock(mutex_);
     if (server_ == nullptr) return;
   }
-  const void* key = one.who.get();
-  if (one.room->subscribers() != nullptr && one.room->subscribers()->has(key)) return;
-  auto made = std::make_unique<actor_list>(one.room);
-  one.room->change_subscribers([&](std::unique_ptr<rooms::subscriber_list>& subscribers) {
-    if (subscribers == nullptr) subscribers = std::move(made);
-    static_cast<actor_list&>(*subscribers).members.emplace(key, one.who);
+  const void* key = pending.joiner.get();
+  if (pending.room->subscribers() != nullptr && pending.room->subscribers()->has(key)) return;
+  auto new_list = std::make_unique<actor_list>(pending.room);
+  pending.room->change_subscribers([&](std::unique_ptr<rooms::subscriber_list>& subscribers) {
+    if (subscribers == nullptr) subscribers = std::move(new_list);
+    static_cast<actor_list&>(*subscribers).members.emplace(key, pending.joiner);
   });
-  one.joined = true;
+  pending.joined = true;
   // If the actor has already ended, this calls `actor_exited` at once.
-  one.who->get()->attach(
-      std::make_unique<death_watch>(weak_from_this(), one.nsp.ref(), *one.room, key));
+  pending.joiner->get()->attach(
+      std::make_unique<death_watch>(weak_from_this(), pending.nsp.ref(), *pending.room, key));
 }
 
-void room_actors::remove(rooms::room& from, const void* who) {
-  caf::strong_actor_ptr left;  // released after the lock
+void room_actors::remove(rooms::room& room, const void* actor) {
+  caf::strong_actor_ptr removed;  // released after the lock
   std::unique_ptr<rooms::subscriber_list> emptied;
-  from.change_subscribers([&](std::unique_ptr<rooms::subscriber_list>& subscribers) {
+  room.change_subscribers([&](std::unique_ptr<rooms::subscriber_list>& subscribers) {
     if (subscribers == nullptr) return;
     auto& list = static_cast<actor_list&>(*subscribers);
-    const auto found = list.members.find(who);
+    const auto found = list.members.find(actor);
     if (found == list.members.end()) return;
-    left = std::move(found->second);
+    removed = std::move(found->second);
     list.members.erase(found);
     if (list.members.empty()) emptied = std::move(subscribers);
   });
-  if (left == nullptr) return;
-  from.withdraw(from.home());
-  unwatch(left, from);
+  if (removed == nullptr) return;
+  room.withdraw(room.home());
+  unwatch(removed, room);
 }
 
-void room_actors::remove_all(rooms::room& from) {
-  std::unique_ptr<rooms::subscriber_list> left;
-  from.change_subscribers(
-      [&](std::unique_ptr<rooms::subscriber_list>& subscribers) { left = std::move(subscribers); });
-  if (left == nullptr) return;
-  for (const auto& [key, who] : static_cast<actor_list&>(*left).members) {
-    from.withdraw(from.home());
-    unwatch(who, from);
-    caf::anon_send_exit(who, caf::exit_reason::user_shutdown);
+void room_actors::remove_all(rooms::room& room) {
+  std::unique_ptr<rooms::subscriber_list> removed;
+  room.change_subscribers([&](std::unique_ptr<rooms::subscriber_list>& subscribers) {
+    removed = std::move(subscribers);
+  });
+  if (removed == nullptr) return;
+  for (const auto& [key, actor] : static_cast<actor_list&>(*removed).members) {
+    room.withdraw(room.home());
+    unwatch(actor, room);
+    caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
   }
 }
 
@@ -159,24 +161,24 @@ void room_actors::close() {
   }
 }
 
-void dismiss_actors(lane_group& lanes, std::vector<rooms::room_ptr> from) {
-  for (auto& room : from) {
+void dismiss_actors(lane_group& lanes, std::vector<rooms::room_ptr> all_rooms) {
+  for (auto& room : all_rooms) {
     auto& home = lanes.at(room->home());
     (void)home.post([room = std::move(room)] { room_actors::remove_all(*room); });
   }
 }
 
-void hand_to_actors(const rooms::room& to, const room_notification& notification,
+void hand_to_actors(const rooms::room& target, const room_notification& notification,
                     const std::vector<rooms::room_ptr>& except, const void* sender) {
-  const auto& list = static_cast<const actor_list&>(*to.subscribers());
+  const auto& list = static_cast<const actor_list&>(*target.subscribers());
   const auto event =
-      caf::make_message(room_event{notification.nsp, std::string(to.name()), notification.name,
-                                   notification.arguments, notification.from});
-  for (const auto& [key, who] : list.members) {
+      caf::make_message(room_event{notification.nsp, std::string(target.name()), notification.name,
+                                   notification.arguments, notification.sender_id});
+  for (const auto& [key, actor] : list.members) {
     if (key == sender) continue;
-    bool left_out = false;
-    for (const auto& room : except) left_out = left_out || room->has_subscriber(key);
-    if (!left_out) who->get()->enqueue(nullptr, caf::make_message_id(), event, nullptr);
+    bool is_excluded = false;
+    for (const auto& room : except) is_excluded = is_excluded || room->has_subscriber(key);
+    if (!is_excluded) actor->get()->enqueue(nullptr, caf::make_message_id(), event, nullptr);
   }
 }
 

@@ -58,25 +58,25 @@ class room_actors : public std::enable_shared_from_this<room_actors> {
   [[nodiscard]] caf::group group_of(std::string_view nsp, std::string_view room);
   void close();
   /// Runs on: the room's home lane.
-  static void remove_all(rooms::room& from);
+  static void remove_all(rooms::room& room);
 
   // -- for groups; false if the server has stopped ----------------------------------------------
 
-  bool join(const room_group& to, caf::strong_actor_ptr who);
-  bool leave(const room_group& from, const void* who);
-  bool send(const room_group& to, const caf::message& what, const void* sender);
+  bool join(const room_group& group, caf::strong_actor_ptr actor);
+  bool leave(const room_group& group, const void* actor);
+  bool send(const room_group& group, const caf::message& message, const void* sender);
   /// Call when `group` has no references any more; see room_group.
   void forget(const room_group& group);
 
   // -- for dying actors -------------------------------------------------------------------------
 
-  void ended(const nsp_ref& nsp, const std::string& room, const void* who);
+  void ended(const nsp_ref& nsp, const std::string& room, const void* actor);
 
  private:
   friend class room_group;
   struct pending_join;
-  void add(pending_join& one);  // on the room's home lane
-  static void remove(rooms::room& from, const void* who);
+  void add(pending_join& pending);  // on the room's home lane
+  static void remove(rooms::room& room, const void* actor);
 
   caf::actor_system& system_;
   std::unique_ptr<room_module> own_module_;  // if the system has none
@@ -93,10 +93,10 @@ class room_group final : public caf::abstract_group {
              rooms::room_ptr room);
 
   caf::error save(caf::serializer&) const override;
-  bool subscribe(caf::strong_actor_ptr who) override;
-  void unsubscribe(const caf::actor_control_block* who) override;
-  void enqueue(caf::strong_actor_ptr sender, caf::message_id id, caf::message what,
-               caf::execution_unit* from) override;
+  bool subscribe(caf::strong_actor_ptr actor) override;
+  void unsubscribe(const caf::actor_control_block* actor) override;
+  void enqueue(caf::strong_actor_ptr sender, caf::message_id id, caf::message message,
+               caf::execution_unit* context) override;
   void stop() override {}
 
   /// Takes a reference to this group, unless the last one is already gone. This is how a plain

@@ -25,9 +25,9 @@ void add_error_texts(caf::actor_system_config& config) {
                               return std::string(text(static_cast<disconnect_reason>(code - 1)));
                             });
   config.add_error_category(caf::atom("gossamer"),
-                            [](std::uint8_t code, caf::atom_value, const caf::message& more) {
-                              if (more.match_elements<std::string>()) {
-                                return more.get_as<std::string>(0);
+                            [](std::uint8_t code, caf::atom_value, const caf::message& context) {
+                              if (context.match_elements<std::string>()) {
+                                return context.get_as<std::string>(0);
                               }
                               return make_error_code(static_cast<errc>(code)).message();
                             });
@@ -52,7 +52,7 @@ room_module* room_module::of(caf::actor_system& system) {
 
 void room_module::serve(const std::shared_ptr<room_actors>& side) {
   const std::lock_guard lock(mutex_);
-  std::erase_if(sides_, [](const auto& one) { return one.expired(); });
+  std::erase_if(sides_, [](const auto& weak_side) { return weak_side.expired(); });
   sides_.push_back(side);
 }
 
@@ -63,11 +63,12 @@ caf::expected<caf::group> room_module::get(const std::string& name) {
     sides = sides_;
   }
   const auto comma = name.find(',');
-  for (const auto& one : sides) {
-    const auto side = one.lock();
+  for (const auto& weak_side : sides) {
+    const auto side = weak_side.lock();
     if (side == nullptr || comma == std::string::npos) continue;
-    const std::string_view all(name);
-    if (auto found = side->group_of(all.substr(0, comma), all.substr(comma + 1))) return found;
+    const std::string_view full_name(name);
+    if (auto group = side->group_of(full_name.substr(0, comma), full_name.substr(comma + 1)))
+      return group;
   }
   return caf::make_error(caf::sec::runtime_error, "no such namespace: <namespace>,<room> expected");
 }
@@ -97,48 +98,48 @@ void close_room_actors(room_actors& side) {
 }
 
 caf::group room_actors::group_of(nsp_core& nsp, std::string_view room) {
-  auto found = rooms::room_ptr();
+  auto target = rooms::room_ptr();
   const std::unique_lock lock(mutex_);
   if (server_ == nullptr) return {};
-  found = nsp.rooms().find_or_create(room);
-  auto& known = groups_[found.get()];
-  if (known != nullptr && known->try_ref()) {
-    return caf::group(caf::abstract_group_ptr(known, false));
+  target = nsp.rooms().find_or_create(room);
+  auto& group_entry = groups_[target.get()];
+  if (group_entry != nullptr && group_entry->try_ref()) {
+    return caf::group(caf::abstract_group_ptr(group_entry, false));
   }
-  auto made = caf::make_counted<room_group>(*module_, shared_from_this(), nsp, found);
-  known = made.get();
-  return caf::group(caf::abstract_group_ptr(std::move(made)));
+  auto created = caf::make_counted<room_group>(*module_, shared_from_this(), nsp, target);
+  group_entry = created.get();
+  return caf::group(caf::abstract_group_ptr(std::move(created)));
 }
 
 caf::group room_actors::group_of(std::string_view nsp, std::string_view room) {
-  nsp_ref found;
+  nsp_ref nsp_handle;
   {
     const std::shared_lock lock(mutex_);
-    if (server_ != nullptr) found = server_->find_ref(nsp);
+    if (server_ != nullptr) nsp_handle = server_->find_ref(nsp);
   }
-  const nsp_use in(found);  // a child may have ended meanwhile
-  return in ? group_of(*found.core, room) : caf::group();
+  const nsp_use pinned_nsp(nsp_handle);  // a child may have ended meanwhile
+  return pinned_nsp ? group_of(*nsp_handle.core, room) : caf::group();
 }
 
-bool room_actors::send(const room_group& to, const caf::message& what, const void* sender) {
+bool room_actors::send(const room_group& group, const caf::message& message, const void* sender) {
   std::shared_lock lock(mutex_);
   if (server_ == nullptr) return false;
-  if (!what.match_elements<emit_event>()) {
+  if (!message.match_elements<emit_event>()) {
     lane_scheduler::of(system_)->census().unknown_messages.fetch_add(1, std::memory_order_relaxed);
     return true;
   }
-  const auto& event = what.get_as<emit_event>(0);
+  const auto& event = message.get_as<emit_event>(0);
   auto frames =
-      socketio::encode_event(to.nsp_->address(), std::nullopt, event.name, event.arguments);
+      socketio::encode_event(group.nsp_->address(), std::nullopt, event.name, event.arguments);
   if (!frames) {
     const auto log = server_->log();
-    const std::string nsp = to.nsp_->name();
+    const std::string nsp = group.nsp_->name();
     lock.unlock();  // the log is code of the application
-    log.error("event of an actor not sent nsp={} room={} event={} reason={}", nsp, to.room_->name(),
-              event.name, frames.error().message());
+    log.error("event of an actor not sent nsp={} room={} event={} reason={}", nsp,
+              group.room_->name(), event.name, frames.error().message());
     return true;
   }
-  (void)broadcast_by_actor(*to.nsp_, to.room_->name(), std::move(*frames), sender);
+  (void)broadcast_by_actor(*group.nsp_, group.room_->name(), std::move(*frames), sender);
   return true;
 }
 
@@ -162,17 +163,17 @@ caf::error room_group::save(caf::serializer&) const {
   return caf::make_error(caf::sec::runtime_error, "rooms are not sent as groups");
 }
 
-bool room_group::subscribe(caf::strong_actor_ptr who) {
-  return side_->join(*this, std::move(who));
+bool room_group::subscribe(caf::strong_actor_ptr actor) {
+  return side_->join(*this, std::move(actor));
 }
 
-void room_group::unsubscribe(const caf::actor_control_block* who) {
-  (void)side_->leave(*this, who);
+void room_group::unsubscribe(const caf::actor_control_block* actor) {
+  (void)side_->leave(*this, actor);
 }
 
-void room_group::enqueue(caf::strong_actor_ptr sender, caf::message_id, caf::message what,
+void room_group::enqueue(caf::strong_actor_ptr sender, caf::message_id, caf::message message,
                          caf::execution_unit*) {
-  (void)side_->send(*this, what, sender.get());
+  (void)side_->send(*this, message, sender.get());
 }
 
 bool room_group::try_ref() const noexcept {
@@ -200,31 +201,31 @@ void room_group::request_deletion(bool decremented) const noexcept {
 
 // -- the public face ------------------------------------------------------------------------------
 
-void configure(caf::actor_system_config& config, const system_options& how) {
+void configure(caf::actor_system_config& config, const system_options& settings) {
   lane_options options;
-  options.lanes = how.lanes;
-  if (how.polled) options.drive = lane_drive::polled;
-  options.pin_cpus = how.pin_cpus;
-  options.lane_inbox_bytes_max = how.lane_inbox_bytes_max;
-  options.slow_handler = how.slow_handler;
-  options.log = how.log;
+  options.lanes = settings.lanes;
+  if (settings.polled) options.drive = lane_drive::polled;
+  options.pin_cpus = settings.pin_cpus;
+  options.lane_inbox_bytes_max = settings.lane_inbox_bytes_max;
+  options.slow_handler = settings.slow_handler;
+  options.log = settings.log;
   configure(config, std::move(options));
   detail::add_room_groups(config);
   detail::add_error_texts(config);
-  if (how.cluster) links::configure(config);
+  if (settings.cluster) links::configure(config);
 }
 
 void configure(caf::actor_system_config& config, std::size_t lanes) {
-  system_options how;
-  how.lanes = lanes;
-  configure(config, how);
+  system_options settings;
+  settings.lanes = lanes;
+  configure(config, settings);
 }
 
-caf::group room_of(const nsp& in, std::string_view room) {
-  const detail::nsp_use used(in.ref());
-  if (!used) return {};
-  const auto& side = in.core().server().actors;
-  return side == nullptr ? caf::group() : side->group_of(in.core(), room);
+caf::group room_of(const nsp& space, std::string_view room) {
+  const detail::nsp_use pinned_nsp(space.ref());
+  if (!pinned_nsp) return {};
+  const auto& side = space.core().server().actors;
+  return side == nullptr ? caf::group() : side->group_of(space.core(), room);
 }
 
 room_handle::operator caf::group() const {

@@ -48,7 +48,7 @@ struct selection_job {
   std::optional<socket_ref> sender;
   const void* by_actor = nullptr;  // the actor that emits, or null
   emit_flags flags;
-  std::shared_ptr<const void> held;   // released when all lanes have done their part
+  std::shared_ptr<const void> guard;  // released when all lanes have done their part
   std::shared_ptr<emit_trace> trace;  // null unless an operator watches
   // The event as actors in the rooms get it.
   mutable once notification_once;
@@ -57,23 +57,24 @@ struct selection_job {
   mutable once stored_once;
   mutable std::shared_ptr<const stored_event> stored;
 
-  selection_job(nsp_core& in, const recipients& which, const void* actor = nullptr)
-      : nsp(in),
-        whole_nsp(which.sockets.rooms.empty()),
-        skips_sockets(which.skips_own_sockets),
-        sender(which.sender),
+  selection_job(nsp_core& target_nsp, const recipients& selection, const void* actor = nullptr)
+      : nsp(target_nsp),
+        whole_nsp(selection.sockets.rooms.empty()),
+        skips_sockets(selection.skips_own_sockets),
+        sender(selection.sender),
         by_actor(actor),
-        flags(which.flags),
-        held(which.held) {
-    resolve(which.sockets.rooms, rooms, ids);
-    resolve(which.sockets.except, except, except_ids);
-    if (socket_tracer* const tracer = in.server().tracer) trace = tracer->begin_emit(in, which);
+        flags(selection.flags),
+        guard(selection.held) {
+    resolve(selection.sockets.rooms, rooms, ids);
+    resolve(selection.sockets.except, except, except_ids);
+    if (socket_tracer* const tracer = target_nsp.server().tracer)
+      trace = tracer->begin_emit(target_nsp, selection);
   }
 
   /// A bit for each lane that may have selected sockets.
   [[nodiscard]] std::uint64_t lanes() const {
     std::uint64_t mask = 0;
-    for (std::size_t i = 0, n = nsp.server().lanes().size(); i < n; ++i) {
+    for (std::size_t i = 0, count = nsp.server().lanes().size(); i < count; ++i) {
       if (concerns(lane_index(i))) mask |= std::uint64_t{1} << i;
     }
     return mask;
@@ -86,11 +87,12 @@ struct selection_job {
   }
 
   /// False if no socket on this lane can be selected.
-  [[nodiscard]] bool has_sockets(lane_index here) const {
-    if (whole_nsp) return !nsp.shard(here).sockets.empty();
-    return !ids.empty() || std::any_of(rooms.begin(), rooms.end(), [here](const auto& room) {
-      return room->member_count(here) != 0;
-    });
+  [[nodiscard]] bool has_sockets(lane_index current_lane) const {
+    if (whole_nsp) return !nsp.shard(current_lane).sockets.empty();
+    return !ids.empty() ||
+           std::any_of(rooms.begin(), rooms.end(), [current_lane](const auto& room) {
+             return room->member_count(current_lane) != 0;
+           });
   }
 
   /// Calls `visit(socket_core&)` once for each selected socket on this lane. Sockets whose
@@ -98,49 +100,49 @@ struct selection_job {
   /// and so are those that middleware has put into a room, unless `connecting_too`. `visit` must
   /// not change rooms.
   template <bool closing_too = false, bool connecting_too = false, class Visit>
-  void each(lane_index here, Visit&& visit) const {
+  void each(lane_index current_lane, Visit&& visit) const {
     if (skips_sockets) return;
     const auto mark = next_mark();
-    const auto exclude = [mark](rooms::member& who) { who.fan_out_mark = mark; };
-    for (const auto& room : except) room->each(here, exclude);
+    const auto exclude = [mark](rooms::member& member) { member.fan_out_mark = mark; };
+    for (const auto& room : except) room->each(current_lane, exclude);
     for (const auto& id : except_ids) {
-      if (auto* socket = find(here, id)) exclude(*socket);
+      if (auto* socket = find(current_lane, id)) exclude(*socket);
     }
-    if (sender && sender->home == here) {
+    if (sender && sender->home == current_lane) {
       if (auto* socket = nsp.server().find(*sender)) exclude(*socket);
     }
-    const auto once = [mark, &visit](rooms::member& who) {
-      auto& socket = static_cast<socket_core&>(who);
-      if (who.fan_out_mark == mark) return;
+    const auto visit_once = [mark, &visit](rooms::member& member) {
+      auto& socket = static_cast<socket_core&>(member);
+      if (member.fan_out_mark == mark) return;
       if (!socket.is_open() &&
           !(closing_too &&
             (socket.state == socket_state::closing || socket.state == socket_state::connected)) &&
           !(connecting_too && socket.state == socket_state::connecting)) {
         return;
       }
-      who.fan_out_mark = mark;
+      member.fan_out_mark = mark;
       visit(socket);
     };
     if (whole_nsp) {
-      const auto& all = nsp.shard(here).sockets;
-      for (std::size_t i = 0, n = all.size(); i < n; ++i) {
-        if (i + 8 < n) __builtin_prefetch(all[i + 8]);
-        once(*all[i]);
+      const auto& sockets = nsp.shard(current_lane).sockets;
+      for (std::size_t i = 0, count = sockets.size(); i < count; ++i) {
+        if (i + 8 < count) __builtin_prefetch(sockets[i + 8]);
+        visit_once(*sockets[i]);
       }
       return;
     }
-    for (const auto& room : rooms) room->each(here, once);
+    for (const auto& room : rooms) room->each(current_lane, visit_once);
     for (const auto& id : ids) {
-      if (auto* socket = find(here, id)) once(*socket);
+      if (auto* socket = find(current_lane, id)) visit_once(*socket);
     }
   }
 
  private:
-  void resolve(const std::vector<std::string>& names, std::vector<rooms::room_ptr>& into,
-               std::vector<own_room>& into_ids) const {
+  void resolve(const std::vector<std::string>& names, std::vector<rooms::room_ptr>& found_rooms,
+               std::vector<own_room>& found_ids) const {
     for (const auto& name : names) {
-      if (auto room = nsp.rooms().find(name)) into.push_back(std::move(room));
-      if (const auto own = own_room_of(name)) into_ids.push_back(*own);
+      if (auto room = nsp.rooms().find(name)) found_rooms.push_back(std::move(room));
+      if (const auto id_room = own_room_of(name)) found_ids.push_back(*id_room);
     }
   }
   [[nodiscard]] std::optional<own_room> own_room_of(std::string_view name) const {
@@ -150,10 +152,10 @@ struct selection_job {
     const auto id = socket_id::parse(name.substr(prefix.size() + 1));
     return id ? std::optional(own_room{*id, true}) : std::nullopt;
   }
-  [[nodiscard]] socket_core* find(lane_index here, const own_room& named) const {
-    auto* socket = nsp.find(here, named.id);
+  [[nodiscard]] socket_core* find(lane_index current_lane, const own_room& id_room) const {
+    auto* socket = nsp.find(current_lane, id_room.id);
     if (socket == nullptr || socket->has_left_own_room) return nullptr;
-    return socket->has_old_name == named.old_name ? socket : nullptr;
+    return socket->has_old_name == id_room.old_name ? socket : nullptr;
   }
   [[nodiscard]] bool concerns(lane_index lane) const {
     if (whole_nsp) return nsp.shard(lane).count.load(std::memory_order_acquire) != 0;
@@ -161,53 +163,54 @@ struct selection_job {
       if (!room->idle_on(lane)) return true;
     }
     const bool any_lane = !nsp.server().options().ids_name_lanes;
-    return std::any_of(ids.begin(), ids.end(), [lane, any_lane](const own_room& one) {
-      return any_lane || one.id.lane() == lane;
+    return std::any_of(ids.begin(), ids.end(), [lane, any_lane](const own_room& id_room) {
+      return any_lane || id_room.id.lane() == lane;
     });
   }
 };
 
 using job_ptr = std::shared_ptr<const selection_job>;
 
-/// Calls `act(lane_index)` for each lane of `mask`: at once on the acting lane, through the queue
-/// on others. Calls `refused(lane_index)` for each lane that refuses the delivery.
+/// Calls `action(lane_index)` for each lane of `mask`: at once on the acting lane, through the
+/// queue on others. Calls `on_refused(lane_index)` for each lane that refuses the delivery.
 template <class Act, class Refused>
 error_code on_lanes(const job_ptr& job, std::uint64_t mask, std::size_t cost, post_kind kind,
-                    const Act& act, const Refused& refused) {
-  error_code worst;
+                    const Act& action, const Refused& on_refused) {
+  error_code error;
   auto& lanes = job->nsp.server().lanes();
   for (; mask != 0; mask &= mask - 1) {
     auto& home = lanes.at(static_cast<std::size_t>(std::countr_zero(mask)));
     if (acting_lane() == &home) {
-      act(home.index());
+      action(home.index());
       continue;
     }
     const auto posted = home.post(
-        [&home, act] {
+        [&home, action] {
           const callback_scope scope(home);
-          act(home.index());
+          action(home.index());
         },
         cost, kind);
     if (posted == post_result::accepted) continue;
-    refused(home.index());
-    worst = server_core::to_error(posted);
+    on_refused(home.index());
+    error = server_core::to_error(posted);
   }
-  return worst;
+  return error;
 }
 
 template <class Act>
-error_code on_lanes(const job_ptr& job, std::size_t cost, post_kind kind, const Act& act) {
-  return on_lanes(job, job->lanes(), cost, kind, act, [](lane_index) {});
+error_code on_lanes(const job_ptr& job, std::size_t cost, post_kind kind, const Act& action) {
+  return on_lanes(job, job->lanes(), cost, kind, action, [](lane_index) {});
 }
 
 /// The selected sockets on this lane, to be changed one by one: application code may run in
 /// between. Those with an `ending` are among them, because their sessions may recover.
-[[nodiscard]] inline std::vector<socket_ref> refs_of(const selection_job& job, lane_index here) {
-  std::vector<socket_ref> found;
-  job.each<true>(here, [&](socket_core& socket) {
-    if (socket.state == socket_state::connected) found.push_back(socket.ref());
+[[nodiscard]] inline std::vector<socket_ref> refs_of(const selection_job& job,
+                                                     lane_index current_lane) {
+  std::vector<socket_ref> handles;
+  job.each<true>(current_lane, [&](socket_core& socket) {
+    if (socket.state == socket_state::connected) handles.push_back(socket.ref());
   });
-  return found;
+  return handles;
 }
 
 }  // namespace gossamer::detail

@@ -14,30 +14,30 @@ bool is_reserved(std::string_view event) {
   return event == "connection" || event == "new_namespace" || socketio::is_reserved_event(event);
 }
 
-broadcast_answers answers_in(const cluster::request_outcome& found) {
-  broadcast_answers all;
-  all.complete = found.complete;
-  for (const auto& one : found.answers) {
-    for (const auto& part : one.parts) {
+broadcast_answers answers_in(const cluster::request_outcome& outcome) {
+  broadcast_answers answers;
+  answers.complete = outcome.complete;
+  for (const auto& node_answer : outcome.answers) {
+    for (const auto& part : node_answer.parts) {
       const auto* const answer = std::get_if<cluster::server_answer>(&part);
       if (answer == nullptr) continue;
-      all.responses.push_back(socketio::args_in(answer->json, answer->attachments));
-      all.from.push_back(one.from.name);
+      answers.responses.push_back(socketio::args_in(answer->json, answer->attachments));
+      answers.from.push_back(node_answer.from.name);
     }
   }
-  all.missing = names_of(found.missing);
-  all.gone = names_of(found.gone);
-  return all;
+  answers.missing = names_of(outcome.missing);
+  answers.gone = names_of(outcome.gone);
+  return answers;
 }
 
 }  // namespace
 
-error_code emit_to_servers(const nsp_ref& nsp, std::string_view event, const args_view& items,
+error_code emit_to_servers(const nsp_ref& nsp, std::string_view event, const args_view& arguments,
                            broadcast_ack_handler done) {
   if (is_reserved(event)) return errc::reserved_event_name;
   std::shared_ptr<cluster::adapter> nodes;
   std::string name;
-  if (const nsp_use in(nsp); in) {
+  if (const nsp_use pinned_nsp(nsp); pinned_nsp) {
     nodes = nsp.core->server().nodes;
     name = nsp.core->name();
   }
@@ -45,28 +45,28 @@ error_code emit_to_servers(const nsp_ref& nsp, std::string_view event, const arg
     if (done) done({});
     return {};
   }
-  auto image = socketio::image_of(name, event, items);
+  auto image = socketio::image_of(name, event, arguments);
   if (!done) {
     return as_lane_full(
         nodes->send(cluster::server_emit{std::move(image)}, cluster::priority::data));
   }
-  const auto answered = std::make_shared<const broadcast_ack_handler>(std::move(done));
-  const auto failed = nodes->ask(
+  const auto shared_done = std::make_shared<const broadcast_ack_handler>(std::move(done));
+  const auto error = nodes->ask(
       cluster::server_emit_ack{{}, node_answer_timeout, std::move(image)}, node_answer_timeout,
-      [answered, where = resumption()](const cluster::request_outcome& found) {
-        where.run([answered, all = answers_in(found)] { (*answered)(all); });
+      [shared_done, context = resumption()](const cluster::request_outcome& outcome) {
+        context.run([shared_done, answers = answers_in(outcome)] { (*shared_done)(answers); });
       });
-  if (failed) (*answered)({false, {}, {}, {}, {}});
+  if (error) (*shared_done)({false, {}, {}, {}, {}});
   return {};
 }
 
 task<broadcast_answers> emit_to_servers(const nsp_ref& nsp, std::string_view event,
-                                        const args_view& items) {
-  return [](nsp_ref in, std::string name, args values) -> task<broadcast_answers> {
+                                        const args_view& arguments) {
+  return [](nsp_ref nsp_handle, std::string name, args values) -> task<broadcast_answers> {
     co_return co_await completion<broadcast_answers>([&](auto done) {
-      if (emit_to_servers(in, name, values, done)) done({false, {}, {}, {}, {}});
+      if (emit_to_servers(nsp_handle, name, values, done)) done({false, {}, {}, {}, {}});
     });
-  }(nsp, std::string(event), items.keep());
+  }(nsp, std::string(event), arguments.keep());
 }
 
 }  // namespace gossamer::detail

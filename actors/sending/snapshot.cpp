@@ -20,40 +20,40 @@ namespace {
 constexpr std::string_view before_auth = R"({"auth":)";
 constexpr std::size_t json_depth_max = limits::json_depth_max + 1;  // what clients may send, in it
 
-void add_member(std::string& out, std::string_view name) {
-  if (out.back() != '{') out += ',';
-  append_json_string(out, name);
-  out += ':';
+void add_member(std::string& output, std::string_view name) {
+  if (output.back() != '{') output += ',';
+  append_json_string(output, name);
+  output += ':';
 }
 
-std::string json_of(const handshake& from) {
-  std::string out(before_auth);
-  const std::string_view auth = from.auth_args().items();
-  out += auth.empty() ? "{}" : auth;
-  const auto add_text = [&out](std::string_view name, std::string_view value) {
-    add_member(out, name);
-    append_json_string(out, value);
+std::string json_of(const handshake& source) {
+  std::string output(before_auth);
+  const std::string_view auth = source.auth_args().items();
+  output += auth.empty() ? "{}" : auth;
+  const auto add_text = [&output](std::string_view name, std::string_view value) {
+    add_member(output, name);
+    append_json_string(output, value);
   };
-  const auto add_pair = [](void* to, std::string_view name, std::string_view value) {
-    auto& text = *static_cast<std::string*>(to);
+  const auto add_pair = [](void* context, std::string_view name, std::string_view value) {
+    auto& text = *static_cast<std::string*>(context);
     add_member(text, name);
     append_json_string(text, value);
   };
-  add_text("url", from.url());
-  add_text("address", from.address());
-  add_member(out, "secure");
-  out += from.secure() ? "true" : "false";
-  add_member(out, "issued");
-  out += std::to_string(from.issued_ms());
-  add_member(out, "headers");
-  out += '{';
-  from.info().each_header(add_pair, &out);
-  out += '}';
-  add_member(out, "query");
-  out += '{';
-  from.info().each_query(add_pair, &out);
-  out += "}}";
-  return out;
+  add_text("url", source.url());
+  add_text("address", source.address());
+  add_member(output, "secure");
+  output += source.secure() ? "true" : "false";
+  add_member(output, "issued");
+  output += std::to_string(source.issued_ms());
+  add_member(output, "headers");
+  output += '{';
+  source.info().each_header(add_pair, &output);
+  output += '}';
+  add_member(output, "query");
+  output += '{';
+  source.info().each_query(add_pair, &output);
+  output += "}}";
+  return output;
 }
 
 // Most programs never read it, so it is parsed when somebody does.
@@ -64,8 +64,9 @@ class remote_handshake final : public handshake_info {
   [[nodiscard]] std::string_view url() const override { return text("url"); }
   [[nodiscard]] std::optional<std::string> header(std::string_view name) const override {
     std::string lower(name);
-    std::transform(lower.begin(), lower.end(), lower.begin(),
-                   [](char c) { return c >= 'A' && c <= 'Z' ? static_cast<char>(c + 32) : c; });
+    std::transform(lower.begin(), lower.end(), lower.begin(), [](char letter) {
+      return letter >= 'A' && letter <= 'Z' ? static_cast<char>(letter + 32) : letter;
+    });
     return member("headers", lower);
   }
   [[nodiscard]] std::optional<std::string> query(std::string_view name) const override {
@@ -75,47 +76,47 @@ class remote_handshake final : public handshake_info {
   void each_query(visitor visit, void* context) const override { each("query", visit, context); }
   [[nodiscard]] std::string_view address() const override { return text("address"); }
   [[nodiscard]] bool secure() const override {
-    const auto* found = all().if_contains("secure");
-    return found != nullptr && found->is_bool() && found->get_bool();
+    const auto* field = parsed_members().if_contains("secure");
+    return field != nullptr && field->is_bool() && field->get_bool();
   }
   [[nodiscard]] bool xdomain() const override { return header("origin").has_value(); }
   [[nodiscard]] std::int64_t issued_ms() const override {
-    const auto* found = all().if_contains("issued");
-    return found != nullptr && found->is_int64() ? found->get_int64() : 0;
+    const auto* field = parsed_members().if_contains("issued");
+    return field != nullptr && field->is_int64() ? field->get_int64() : 0;
   }
 
  private:
-  [[nodiscard]] const boost::json::object& all() const {
+  [[nodiscard]] const boost::json::object& parsed_members() const {
     parsed_([this] {
-      boost::json::parse_options how;
-      how.max_depth = json_depth_max;
-      boost::json::error_code failed;
-      auto value = boost::json::parse(json_.view(), failed, {}, how);
-      if (!failed && value.is_object()) members_ = std::move(value.get_object());
+      boost::json::parse_options options;
+      options.max_depth = json_depth_max;
+      boost::json::error_code error;
+      auto value = boost::json::parse(json_.view(), error, {}, options);
+      if (!error && value.is_object()) members_ = std::move(value.get_object());
     });
     return members_;
   }
-  [[nodiscard]] static std::string_view text_of(const boost::json::value* found) {
-    const auto* text = found == nullptr ? nullptr : found->if_string();
+  [[nodiscard]] static std::string_view text_of(const boost::json::value* field) {
+    const auto* text = field == nullptr ? nullptr : field->if_string();
     return text == nullptr ? std::string_view() : std::string_view(*text);
   }
   [[nodiscard]] std::string_view text(std::string_view name) const {
-    return text_of(all().if_contains(name));
+    return text_of(parsed_members().if_contains(name));
   }
   [[nodiscard]] const boost::json::object* group(std::string_view name) const {
-    const auto* found = all().if_contains(name);
-    return found == nullptr ? nullptr : found->if_object();
+    const auto* field = parsed_members().if_contains(name);
+    return field == nullptr ? nullptr : field->if_object();
   }
-  [[nodiscard]] std::optional<std::string> member(std::string_view of,
+  [[nodiscard]] std::optional<std::string> member(std::string_view group_name,
                                                   std::string_view name) const {
-    const auto* members = group(of);
-    const auto* found = members == nullptr ? nullptr : members->if_contains(name);
-    return found == nullptr ? std::nullopt : std::optional(std::string(text_of(found)));
+    const auto* members = group(group_name);
+    const auto* field = members == nullptr ? nullptr : members->if_contains(name);
+    return field == nullptr ? std::nullopt : std::optional(std::string(text_of(field)));
   }
-  void each(std::string_view of, visitor visit, void* context) const {
-    const auto* members = group(of);
+  void each(std::string_view group_name, visitor visit, void* context) const {
+    const auto* members = group(group_name);
     if (members == nullptr) return;
-    for (const auto& one : *members) visit(context, one.key(), text_of(&one.value()));
+    for (const auto& field : *members) visit(context, field.key(), text_of(&field.value()));
   }
 
   const bytes json_;
@@ -132,34 +133,36 @@ args auth_in(std::string_view json) {
 
 }  // namespace
 
-cluster::found_socket described(const socket_snapshot& one, bool with_handshake) {
-  auto rooms = one.rooms;
+cluster::found_socket described(const socket_snapshot& snapshot, bool with_handshake) {
+  auto rooms = snapshot.rooms;
   // Such a room has no members on other nodes.
   std::erase_if(rooms,
                 [](const auto& room) { return room.size() > cluster::bounds::room_bytes_max; });
-  return {one.ref.id, std::move(rooms), bytes(one.data_json),
-          with_handshake ? bytes(json_of(one.handshake)) : bytes()};
+  return {snapshot.ref.id, std::move(rooms), bytes(snapshot.data_json),
+          with_handshake ? bytes(json_of(snapshot.handshake)) : bytes()};
 }
 
-socket_snapshot snapshot_of(const nsp_ref& in, cluster::found_socket found) {
-  socket_snapshot made;
-  made.ref.nsp = in.core;
-  made.ref.serial = in.serial;
-  made.ref.id = found.id;
+socket_snapshot snapshot_of(const nsp_ref& nsp, cluster::found_socket description) {
+  socket_snapshot snapshot;
+  snapshot.ref.nsp = nsp.core;
+  snapshot.ref.serial = nsp.serial;
+  snapshot.ref.id = description.id;
   // The first room is the one named after the socket's id. For a client of revision 3 that name is
   // `<namespace>#<id>`.
-  made.ref.has_old_name = !found.rooms.empty() && found.rooms.front() != found.id.text();
-  if (!found.foreign_id.empty()) {
-    made.foreign_id = std::make_shared<const std::string>(std::move(found.foreign_id));
+  snapshot.ref.has_old_name =
+      !description.rooms.empty() && description.rooms.front() != description.id.text();
+  if (!description.foreign_id.empty()) {
+    snapshot.foreign_id = std::make_shared<const std::string>(std::move(description.foreign_id));
   }
-  made.rooms = std::move(found.rooms);
-  made.data_json = found.data_json.view();
+  snapshot.rooms = std::move(description.rooms);
+  snapshot.data_json = description.data_json.view();
   const bool is_json =
-      socketio::outline_json(found.handshake_json.view(), json_depth_max).kind == json_kind::object;
-  if (!is_json) return made;
-  made.handshake = handshake(std::make_shared<remote_handshake>(found.handshake_json),
-                             auth_in(found.handshake_json.view()));
-  return made;
+      socketio::outline_json(description.handshake_json.view(), json_depth_max).kind ==
+      json_kind::object;
+  if (!is_json) return snapshot;
+  snapshot.handshake = handshake(std::make_shared<remote_handshake>(description.handshake_json),
+                                 auth_in(description.handshake_json.view()));
+  return snapshot;
 }
 
 }  // namespace gossamer::detail

@@ -21,14 +21,14 @@ namespace gossamer::detail {
 /// Times of two nodes are not exact enough to order younger commands, so these apply as they come.
 inline constexpr milliseconds command_late_after{100};
 
-error_code sockets_join(const nsp_ref& nsp, const recipients& which, std::vector<std::string> names,
-                        const command_source& from);
-error_code sockets_leave(const nsp_ref& nsp, const recipients& which,
-                         std::vector<std::string> names, const command_source& from);
-error_code disconnect_sockets(const nsp_ref& nsp, const recipients& which, bool close,
-                              const command_source& from);
-error_code close_connections(const nsp_ref& nsp, const recipients& which,
-                             const command_source& from);
+error_code sockets_join(const nsp_ref& nsp, const recipients& selection,
+                        std::vector<std::string> names, const command_source& source);
+error_code sockets_leave(const nsp_ref& nsp, const recipients& selection,
+                         std::vector<std::string> names, const command_source& source);
+error_code disconnect_sockets(const nsp_ref& nsp, const recipients& selection, bool close,
+                              const command_source& source);
+error_code close_connections(const nsp_ref& nsp, const recipients& selection,
+                             const command_source& source);
 
 /// Takes the socket out of the rooms, without a note in `socket_core::left`.
 /// Runs on: its lane.

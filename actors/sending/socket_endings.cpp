@@ -9,30 +9,31 @@ namespace gossamer::detail {
 
 namespace {
 
-void end_from(lane& home, socket_endings all, std::size_t first) {
-  const std::size_t end = std::min(all.size(), first + endings_per_turn);
-  for (const auto& [who, how] : std::span(all).subspan(first, end - first)) {
-    (void)(how == socket_ending::close_connection
-               ? close_connection(who)
-               : disconnect(who, how == socket_ending::disconnect_and_close));
+void end_from(lane& home, socket_endings endings, std::size_t first) {
+  const std::size_t end = std::min(endings.size(), first + endings_per_turn);
+  for (const auto& [socket_handle, ending] : std::span(endings).subspan(first, end - first)) {
+    (void)(ending == socket_ending::close_connection
+               ? close_connection(socket_handle)
+               : disconnect(socket_handle, ending == socket_ending::disconnect_and_close));
   }
-  if (end == all.size()) return;
-  (void)home.post([all = std::move(all), end](lane& here) mutable {
-    const callback_scope scope(here);
-    end_from(here, std::move(all), end);
+  if (end == endings.size()) return;
+  (void)home.post([endings = std::move(endings), end](lane& current_lane) mutable {
+    const callback_scope scope(current_lane);
+    end_from(current_lane, std::move(endings), end);
   });
 }
 
 }  // namespace
 
-void end_sockets(server_core& server, socket_endings all) {
-  if (all.empty()) return;
-  for (const auto& [who, how] : std::span(all).subspan(std::min(all.size(), endings_per_turn))) {
-    socket_core* const socket = server.find(who);
-    if (socket != nullptr && socket->ending < how) socket->ending = how;
+void end_sockets(server_core& server, socket_endings endings) {
+  if (endings.empty()) return;
+  for (const auto& [socket_handle, ending] :
+       std::span(endings).subspan(std::min(endings.size(), endings_per_turn))) {
+    socket_core* const socket = server.find(socket_handle);
+    if (socket != nullptr && socket->ending < ending) socket->ending = ending;
   }
-  lane& home = server.lanes().at(all.front().first.home);
-  end_from(home, std::move(all), 0);
+  lane& home = server.lanes().at(endings.front().first.home);
+  end_from(home, std::move(endings), 0);
 }
 
 }  // namespace gossamer::detail

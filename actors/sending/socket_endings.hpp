@@ -18,6 +18,6 @@ inline constexpr std::size_t endings_per_turn = 256;
 
 using socket_endings = std::vector<std::pair<socket_ref, socket_ending>>;
 
-void end_sockets(server_core& server, socket_endings all);
+void end_sockets(server_core& server, socket_endings endings);
 
 }  // namespace gossamer::detail

@@ -10,12 +10,13 @@ namespace {
 
 std::size_t cost_of(const std::vector<std::string>& names) {
   std::size_t sum = delivery_cost;
-  for (const auto& each : names) sum += sizeof(std::string) + each.size();
+  for (const auto& name : names) sum += sizeof(std::string) + name.size();
   return sum;
 }
 
-bool names_own_room(const socket_ref& who, std::string_view room) {
-  return who.has_old_name ? room == id_of(who) : room == who.id.text();
+bool names_own_room(const socket_ref& socket_handle, std::string_view room) {
+  return socket_handle.has_old_name ? room == id_of(socket_handle)
+                                    : room == socket_handle.id.text();
 }
 
 void set_in_own_room(socket_core& socket, bool is_member) {
@@ -28,15 +29,15 @@ void set_in_own_room(socket_core& socket, bool is_member) {
 
 // By value like `leave`, which moves the names into its delivery.
 // NOLINTNEXTLINE(performance-unnecessary-value-param)
-error_code join(const socket_ref& who, std::vector<std::string> names) {
-  const nsp_use in(who);
-  if (!in) return errc::disconnected;
+error_code join(const socket_ref& socket_handle, std::vector<std::string> names) {
+  const nsp_use pinned_nsp(socket_handle);
+  if (!pinned_nsp) return errc::disconnected;
   // Announces the member now, so that the sender's next emit to these rooms follows to the lane.
   std::vector<rooms::room_ptr> promised;
   for (const auto& name : names) {
-    if (names_own_room(who, name)) continue;
-    promised.push_back(who.nsp->rooms().find_or_create(name));
-    promised.back()->promise(who.home);
+    if (names_own_room(socket_handle, name)) continue;
+    promised.push_back(socket_handle.nsp->rooms().find_or_create(name));
+    promised.back()->promise(socket_handle.home);
   }
   const bool joins_own_room = promised.size() < names.size();
   // Withdraws the promises when the delivery has run or was refused.
@@ -51,9 +52,9 @@ error_code join(const socket_ref& who, std::vector<std::string> names) {
       for (const auto& room : rooms) room->withdraw(home);
     }
   };
-  auto keeper = std::make_shared<promise_keeper>(std::move(promised), who.home);
-  return who.nsp->server().on_socket(
-      who, cost_of(names), post_kind::control,
+  auto keeper = std::make_shared<promise_keeper>(std::move(promised), socket_handle.home);
+  return socket_handle.nsp->server().on_socket(
+      socket_handle, cost_of(names), post_kind::control,
       [keeper = std::move(keeper), joins_own_room](socket_core& socket) -> error_code {
         // Also while `connecting`, because middleware may put a socket into rooms, and while
         // `closing`, because the socket may come back to its rooms.
@@ -73,11 +74,11 @@ error_code join(const socket_ref& who, std::vector<std::string> names) {
 namespace {
 
 /// Asks for the confirmation after everything that the caller has done to the socket.
-void when_published(const socket_ref& who, cluster::adapter::published_handler done) {
-  if (const nsp_use in(who); in) {
-    auto& server = who.nsp->server();
+void when_published(const socket_ref& socket_handle, cluster::adapter::published_handler done) {
+  if (const nsp_use pinned_nsp(socket_handle); pinned_nsp) {
+    auto& server = socket_handle.nsp->server();
     const auto nodes = server.nodes;
-    auto& home = server.lanes().at(who.home);
+    auto& home = server.lanes().at(socket_handle.home);
     if (nodes != nullptr && !nodes->is_alone()) {
       if (acting_lane() == &home) return nodes->when_published(std::move(done));
       const auto posted = home.post([nodes, done] { nodes->when_published(done); });
@@ -87,16 +88,17 @@ void when_published(const socket_ref& who, cluster::adapter::published_handler d
   done({});
 }
 
-task<std::vector<std::string>> wait_until_published(socket_ref who) {
+task<std::vector<std::string>> wait_until_published(socket_ref socket_handle) {
   co_return co_await completion<std::vector<std::string>>(
-      [&](auto done) { when_published(who, std::move(done)); });
+      [&](auto done) { when_published(socket_handle, std::move(done)); });
 }
 
 }  // namespace
 
-task<std::vector<std::string>> join_synced(const socket_ref& who, std::vector<std::string> names) {
-  (void)join(who, std::move(names));
-  return wait_until_published(who);
+task<std::vector<std::string>> join_synced(const socket_ref& socket_handle,
+                                           std::vector<std::string> names) {
+  (void)join(socket_handle, std::move(names));
+  return wait_until_published(socket_handle);
 }
 
 error_code remove_from_rooms(socket_core& socket, const std::vector<std::string>& names) {
@@ -113,12 +115,12 @@ error_code remove_from_rooms(socket_core& socket, const std::vector<std::string>
   return {};
 }
 
-error_code leave(const socket_ref& who, std::vector<std::string> names) {
-  const nsp_use in(who);
-  if (!in) return errc::disconnected;
+error_code leave(const socket_ref& socket_handle, std::vector<std::string> names) {
+  const nsp_use pinned_nsp(socket_handle);
+  if (!pinned_nsp) return errc::disconnected;
   const auto cost = cost_of(names);
-  return who.nsp->server().on_socket(
-      who, cost, post_kind::control, [names = std::move(names)](socket_core& socket) {
+  return socket_handle.nsp->server().on_socket(
+      socket_handle, cost, post_kind::control, [names = std::move(names)](socket_core& socket) {
         if (socket.nsp.server().removals() != nullptr && !names.empty()) {
           if (socket.left == nullptr) socket.left = std::make_unique<left_rooms>();
           for (const auto& name : names) socket.left->add(name, socket.home().now());
@@ -127,35 +129,35 @@ error_code leave(const socket_ref& who, std::vector<std::string> names) {
       });
 }
 
-error_code disconnect(const socket_ref& who, bool close) {
-  const nsp_use in(who);
-  if (!in) return errc::disconnected;
-  return who.nsp->server().on_socket(who, delivery_cost, post_kind::control,
-                                     [close](socket_core& socket) -> error_code {
-                                       if (socket.state != socket_state::connected)
-                                         return errc::disconnected;
-                                       socket.owner->disconnect(socket, close);
-                                       return {};
-                                     });
+error_code disconnect(const socket_ref& socket_handle, bool close) {
+  const nsp_use pinned_nsp(socket_handle);
+  if (!pinned_nsp) return errc::disconnected;
+  return socket_handle.nsp->server().on_socket(socket_handle, delivery_cost, post_kind::control,
+                                               [close](socket_core& socket) -> error_code {
+                                                 if (socket.state != socket_state::connected)
+                                                   return errc::disconnected;
+                                                 socket.owner->disconnect(socket, close);
+                                                 return {};
+                                               });
 }
 
-error_code close_connection(const socket_ref& who) {
-  const nsp_use in(who);
-  if (!in) return errc::disconnected;
-  return who.nsp->server().on_socket(who, delivery_cost, post_kind::control,
-                                     [](socket_core& socket) -> error_code {
-                                       if (socket.session == nullptr) return errc::disconnected;
-                                       socket.session->close(disconnect_reason::forced_close);
-                                       return {};
-                                     });
+error_code close_connection(const socket_ref& socket_handle) {
+  const nsp_use pinned_nsp(socket_handle);
+  if (!pinned_nsp) return errc::disconnected;
+  return socket_handle.nsp->server().on_socket(
+      socket_handle, delivery_cost, post_kind::control, [](socket_core& socket) -> error_code {
+        if (socket.session == nullptr) return errc::disconnected;
+        socket.session->close(disconnect_reason::forced_close);
+        return {};
+      });
 }
 
-std::optional<bool> is_visiting(const socket_ref& who) {
-  const nsp_use in(who);
-  if (!in || who.is_elsewhere()) return false;
-  auto& server = who.nsp->server();
-  if (acting_lane() != &server.lanes().at(who.home)) return std::nullopt;
-  const auto* socket = server.find(who);
+std::optional<bool> is_visiting(const socket_ref& socket_handle) {
+  const nsp_use pinned_nsp(socket_handle);
+  if (!pinned_nsp || socket_handle.is_elsewhere()) return false;
+  auto& server = socket_handle.nsp->server();
+  if (acting_lane() != &server.lanes().at(socket_handle.home)) return std::nullopt;
+  const auto* socket = server.find(socket_handle);
   if (socket == nullptr) return false;
   auto* const turns = socket->nsp.turns();
   if (turns != nullptr && turn_scope::current() != turns) return std::nullopt;
@@ -164,58 +166,59 @@ std::optional<bool> is_visiting(const socket_ref& who) {
 
 namespace {
 
-error_code visit_by(post_kind kind, const socket_ref& who, std::function<void(bool)> what) {
-  auto& server = who.nsp->server();
-  lane& home = server.lanes().at(who.home);
+error_code visit_by(post_kind kind, const socket_ref& socket_handle,
+                    std::function<void(bool)> action) {
+  auto& server = socket_handle.nsp->server();
+  lane& home = server.lanes().at(socket_handle.home);
   return server_core::to_error(home.post(
-      [who, &server, &home, what = std::move(what)] {
+      [socket_handle, &server, &home, action = std::move(action)] {
         const callback_scope scope(home);
-        const auto* socket = server.find(who);
+        const auto* socket = server.find(socket_handle);
         const turn_scope turn(socket == nullptr ? nullptr : socket->nsp.turns());
-        what(socket != nullptr);
+        action(socket != nullptr);
       },
       delivery_cost, kind));
 }
 
 }  // namespace
 
-void visit(const socket_ref& who, std::function<void(bool)> what) {
-  const nsp_use in(who);
-  if (!in) return what(false);
-  (void)visit_by(post_kind::control, who, std::move(what));
+void visit(const socket_ref& socket_handle, std::function<void(bool)> action) {
+  const nsp_use pinned_nsp(socket_handle);
+  if (!pinned_nsp) return action(false);
+  (void)visit_by(post_kind::control, socket_handle, std::move(action));
 }
 
 // A lane never waits here for its turn: the caller may hold a lock that a handler wants too.
-error_code post(const socket_ref& who, std::function<void()> what) {
-  if (const auto is_there = is_visiting(who)) {
+error_code post(const socket_ref& socket_handle, std::function<void()> action) {
+  if (const auto is_there = is_visiting(socket_handle)) {
     if (!*is_there) return errc::disconnected;
-    what();
+    action();
     return {};
   }
-  const nsp_use in(who);
-  if (!in) return errc::disconnected;
-  return visit_by(post_kind::data, who, [what = std::move(what)](bool is_there) {
-    if (is_there) what();
+  const nsp_use pinned_nsp(socket_handle);
+  if (!pinned_nsp) return errc::disconnected;
+  return visit_by(post_kind::data, socket_handle, [action = std::move(action)](bool is_there) {
+    if (is_there) action();
   });
 }
 
-error_code nsp_post(const nsp_ref& nsp, std::function<void()> what) {
-  const nsp_use in(nsp);
-  if (!in) return gone(nsp);
-  auto* const acting = in.holds_gate() ? nullptr : acting_lane();
+error_code nsp_post(const nsp_ref& nsp, std::function<void()> action) {
+  const nsp_use pinned_nsp(nsp);
+  if (!pinned_nsp) return gone_error(nsp);
+  auto* const acting = pinned_nsp.holds_gate() ? nullptr : acting_lane();
   auto* const turns = nsp.core->turns();
   if (acting != nullptr && (turns == nullptr || turn_scope::current() == turns)) {
-    what();
+    action();
     return {};
   }
   lane& home = acting != nullptr ? *acting : nsp.core->server().lanes().at(std::size_t{0});
   return server_core::to_error(home.post(
-      [&home, nsp, what = std::move(what)] {
+      [&home, nsp, action = std::move(action)] {
         const callback_scope scope(home);
-        const nsp_use still(nsp);
-        if (!still) return;
+        const nsp_use pinned_again(nsp);
+        if (!pinned_again) return;
         const turn_scope turn(nsp.core->turns());
-        what();
+        action();
       },
       delivery_cost, post_kind::data));
 }

@@ -18,29 +18,30 @@ lane* acting_lane() noexcept {
   return acting;
 }
 
-callback_scope::callback_scope(lane& here) noexcept : before_(std::exchange(acting, &here)) {}
+callback_scope::callback_scope(lane& current_lane) noexcept
+    : previous_(std::exchange(acting, &current_lane)) {}
 
 callback_scope::~callback_scope() {
-  acting = before_;
+  acting = previous_;
 }
 
-foreign_scope::foreign_scope() noexcept : before_(std::exchange(acting, nullptr)) {}
+foreign_scope::foreign_scope() noexcept : previous_(std::exchange(acting, nullptr)) {}
 
 foreign_scope::~foreign_scope() {
-  acting = before_;
+  acting = previous_;
 }
 
 turn_scope::turn_scope(turn_taking* turns)
-    : taken_(turns == current_turn ? nullptr : turns), before_(current_turn) {
-  if (taken_ == nullptr) return;
-  taken_->mutex_.lock();
-  current_turn = taken_;
+    : locked_(turns == current_turn ? nullptr : turns), previous_(current_turn) {
+  if (locked_ == nullptr) return;
+  locked_->mutex_.lock();
+  current_turn = locked_;
 }
 
 turn_scope::~turn_scope() {
-  if (taken_ == nullptr) return;
-  current_turn = before_;
-  taken_->mutex_.unlock();
+  if (locked_ == nullptr) return;
+  current_turn = previous_;
+  locked_->mutex_.unlock();
 }
 
 turn_taking* turn_scope::current() noexcept {

@@ -21,13 +21,13 @@ namespace detail {
 /// Runs on: `here`.
 class callback_scope {
  public:
-  explicit callback_scope(lane& here) noexcept;
+  explicit callback_scope(lane& current_lane) noexcept;
   callback_scope(const callback_scope&) = delete;
   callback_scope& operator=(const callback_scope&) = delete;
   ~callback_scope();
 
  private:
-  lane* before_;
+  lane* previous_;
 };
 
 /// Makes calls on this thread count as made outside of callbacks, for the lifetime of this object.
@@ -39,7 +39,7 @@ class foreign_scope {
   ~foreign_scope();
 
  private:
-  lane* before_;
+  lane* previous_;
 };
 
 /// Keeps handlers of single_lane namespaces from running on other lanes of this group, for the
@@ -56,8 +56,8 @@ class turn_scope {
   [[nodiscard]] static turn_taking* current() noexcept;
 
  private:
-  turn_taking* taken_;
-  turn_taking* before_;
+  turn_taking* locked_;
+  turn_taking* previous_;
 };
 
 }  // namespace detail

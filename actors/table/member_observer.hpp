@@ -25,7 +25,7 @@ class member_observer {
   /// Recovery keeps what the observer adds to the socket's data here.
   virtual void on_closed(socket_core& socket) = 0;
   /// A session that is away has been put into a room.
-  virtual void on_joined_away(typed_data& of_session, std::string_view room) = 0;
+  virtual void on_joined_away(typed_data& session_data, std::string_view room) = 0;
 
  protected:
   ~member_observer() = default;

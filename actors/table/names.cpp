@@ -5,16 +5,16 @@
 
 namespace gossamer::detail {
 
-std::string id_of(const socket_ref& who) {
-  if (!who.has_old_name) return who.id.string();
-  const nsp_use in(who);
-  if (!in) return who.id.string();
-  return who.nsp->name() + "#" + who.id.string();
+std::string id_of(const socket_ref& socket_handle) {
+  if (!socket_handle.has_old_name) return socket_handle.id.string();
+  const nsp_use pinned_nsp(socket_handle);
+  if (!pinned_nsp) return socket_handle.id.string();
+  return socket_handle.nsp->name() + "#" + socket_handle.id.string();
 }
 
 std::string name_of(const nsp_ref& nsp) {
-  const auto known = identity_of(nsp);
-  return known == nullptr ? std::string() : known->name;
+  const auto identity = identity_of(nsp);
+  return identity == nullptr ? std::string() : identity->name;
 }
 nsp_ref ref_of(const nsp_core& nsp) {
   return nsp.ref();
@@ -29,32 +29,32 @@ packet_origin::packet_origin(const nsp_ref& nsp) {
 }
 
 void nsp_single_lane(const nsp_ref& nsp) {
-  const nsp_use in(nsp);
-  if (in) nsp.core->take_turns();
+  const nsp_use pinned_nsp(nsp);
+  if (pinned_nsp) nsp.core->take_turns();
 }
 
 std::size_t socket_count(const nsp_ref& nsp) {
-  const nsp_use in(nsp);
-  return in ? nsp.core->socket_count() : 0;
+  const nsp_use pinned_nsp(nsp);
+  return pinned_nsp ? nsp.core->socket_count() : 0;
 }
 std::size_t cluster_socket_count(const nsp_ref& nsp) {
-  const nsp_use in(nsp);
-  return in ? nsp.core->cluster_socket_count() : 0;
+  const nsp_use pinned_nsp(nsp);
+  return pinned_nsp ? nsp.core->cluster_socket_count() : 0;
 }
 std::size_t room_count(const nsp_ref& nsp) {
-  const nsp_use in(nsp);
-  return in ? nsp.core->rooms().populated() + nsp.core->socket_count() : 0;
+  const nsp_use pinned_nsp(nsp);
+  return pinned_nsp ? nsp.core->rooms().populated() + nsp.core->socket_count() : 0;
 }
 std::size_t room_size(const nsp_ref& nsp, std::string_view room) {
-  const nsp_use in(nsp);
-  if (!in) return 0;
+  const nsp_use pinned_nsp(nsp);
+  if (!pinned_nsp) return 0;
   const auto found = nsp.core->rooms().find(room);
   return found ? found->member_count() : 0;
 }
 
 result<remote_count> watch_room(const nsp_ref& nsp, std::string_view room) {
-  const nsp_use in(nsp);
-  if (!in) return errc::server_stopped;
+  const nsp_use pinned_nsp(nsp);
+  if (!pinned_nsp) return errc::server_stopped;
   const auto& nodes = nsp.core->server().nodes;
   if (nodes == nullptr) return remote_count();
   auto count = nodes->watch(nsp.core->name(), room);

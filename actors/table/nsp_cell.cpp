@@ -32,13 +32,13 @@ struct cell {
 struct cell_pool {
   std::mutex mutex;
   std::vector<cell*> free;
-  std::vector<std::unique_ptr<cell>> all;
+  std::vector<std::unique_ptr<cell>> owned;
 };
 
 // Never destroyed: threads may outlive `main`.
 cell_pool& pool() {
-  static auto& made = *new cell_pool;
-  return made;
+  static auto& instance = *new cell_pool;
+  return instance;
 }
 
 // Prefers writers, so that threads that emit all the time cannot delay the end of a server. Such a
@@ -50,12 +50,12 @@ cell& take_cell() {
   auto& cells = pool();
   const std::lock_guard lock(cells.mutex);
   if (cells.free.empty()) {
-    cells.all.push_back(std::make_unique<cell>());
-    cells.free.push_back(cells.all.back().get());
+    cells.owned.push_back(std::make_unique<cell>());
+    cells.free.push_back(cells.owned.back().get());
   }
-  auto& taken = *cells.free.back();
+  auto& free_cell = *cells.free.back();
   cells.free.pop_back();
-  return taken;
+  return free_cell;
 }
 
 void give_back(cell& emptied) {
@@ -69,26 +69,26 @@ void give_back(cell& emptied) {
 
 nsp_ptr make_nsp(server_core& server, std::string name, const lane_group& lanes,
                  std::size_t lane_count) {
-  auto& into = take_cell();
-  into.lanes.store(&lanes, std::memory_order_relaxed);
-  into.last_ack.store(0, std::memory_order_relaxed);
-  const auto serial = into.serial.load(std::memory_order_relaxed);
+  auto& nsp_cell = take_cell();
+  nsp_cell.lanes.store(&lanes, std::memory_order_relaxed);
+  nsp_cell.last_ack.store(0, std::memory_order_relaxed);
+  const auto serial = nsp_cell.serial.load(std::memory_order_relaxed);
   auto identity = std::make_shared<const nsp_identity>(nsp_identity{name, server.options().parser});
   {
-    const std::lock_guard lock(into.mutex);
-    into.identity = std::move(identity);
+    const std::lock_guard lock(nsp_cell.mutex);
+    nsp_cell.identity = std::move(identity);
   }
-  return nsp_ptr(new (into.storage) nsp_core(server, std::move(name), lane_count, serial));
+  return nsp_ptr(new (nsp_cell.storage) nsp_core(server, std::move(name), lane_count, serial));
 }
 
 void retire(const nsp_core& nsp) noexcept {
   auto expected = nsp.ref().serial;
   const auto next = static_cast<std::uint16_t>(expected + 1);
-  auto& its_cell = cell::of(&nsp);
-  if (!its_cell.serial.compare_exchange_strong(expected, next, std::memory_order_acq_rel)) return;
-  std::shared_ptr<const nsp_identity> last;  // a parser may end with it, outside of the mutex
-  const std::lock_guard lock(its_cell.mutex);
-  last = std::move(its_cell.identity);
+  auto& nsp_cell = cell::of(&nsp);
+  if (!nsp_cell.serial.compare_exchange_strong(expected, next, std::memory_order_acq_rel)) return;
+  std::shared_ptr<const nsp_identity> identity;  // a parser may end with it, outside of the mutex
+  const std::lock_guard lock(nsp_cell.mutex);
+  identity = std::move(nsp_cell.identity);
 }
 
 void await_outsiders() noexcept {
@@ -119,18 +119,18 @@ void nsp_end::operator()(nsp_core* nsp) const noexcept {
 
 std::shared_ptr<const nsp_identity> identity_of(const nsp_ref& nsp) {
   if (nsp.core == nullptr) return nullptr;
-  auto& its_cell = cell::of(nsp.core);
-  const std::lock_guard lock(its_cell.mutex);
-  return its_cell.serial.load(std::memory_order_acquire) == nsp.serial ? its_cell.identity
+  auto& nsp_cell = cell::of(nsp.core);
+  const std::lock_guard lock(nsp_cell.mutex);
+  return nsp_cell.serial.load(std::memory_order_acquire) == nsp.serial ? nsp_cell.identity
                                                                        : nullptr;
 }
 
 bool is_on_lane_of(const nsp_ref& nsp) noexcept {
   const void* own_lanes = lane::current_group();
   if (nsp.core == nullptr || own_lanes == nullptr) return false;
-  const auto& its_cell = cell::of(nsp.core);
-  return its_cell.serial.load(std::memory_order_acquire) == nsp.serial &&
-         its_cell.lanes.load(std::memory_order_relaxed) == own_lanes;
+  const auto& nsp_cell = cell::of(nsp.core);
+  return nsp_cell.serial.load(std::memory_order_acquire) == nsp.serial &&
+         nsp_cell.lanes.load(std::memory_order_relaxed) == own_lanes;
 }
 
 // Counted in the cell, so that callers need no nsp_use.
@@ -141,19 +141,19 @@ std::uint32_t next_ack_id(const nsp_ref& nsp) {
 
 // -- being in a namespace -------------------------------------------------------------------------
 
-nsp_use::nsp_use(const nsp_ref& which) noexcept {
-  if (which.core == nullptr) return;
-  if (is_on_lane_of(which)) {
+nsp_use::nsp_use(const nsp_ref& nsp) noexcept {
+  if (nsp.core == nullptr) return;
+  if (is_on_lane_of(nsp)) {
     open_ = true;
     return;
   }
-  const auto& its_cell = cell::of(which.core);
-  if (its_cell.serial.load(std::memory_order_acquire) != which.serial) return;
+  const auto& nsp_cell = cell::of(nsp.core);
+  if (nsp_cell.serial.load(std::memory_order_acquire) != nsp.serial) return;
   if (gate_depth == 0) pthread_rwlock_rdlock(&gate);
   ++gate_depth;
   holds_gate_ = true;
   // The namespace may have ended while this thread waited for the gate.
-  open_ = its_cell.serial.load(std::memory_order_acquire) == which.serial;
+  open_ = nsp_cell.serial.load(std::memory_order_acquire) == nsp.serial;
 }
 
 void nsp_use::leave_gate() noexcept {

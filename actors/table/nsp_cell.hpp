@@ -39,8 +39,8 @@ class server_core;
 /// Other threads hold a lock for reading, which delays the end of namespaces. Guards may nest.
 class nsp_use {
  public:
-  explicit nsp_use(const nsp_ref& which) noexcept;
-  explicit nsp_use(const socket_ref& which) noexcept : nsp_use(which.in()) {}
+  explicit nsp_use(const nsp_ref& nsp) noexcept;
+  explicit nsp_use(const socket_ref& socket_handle) noexcept : nsp_use(socket_handle.in()) {}
   nsp_use(const nsp_use&) = delete;
   nsp_use& operator=(const nsp_use&) = delete;
   ~nsp_use() {
@@ -58,7 +58,7 @@ class nsp_use {
   bool holds_gate_ = false;
 };
 /// What an operation returns if nsp_use is not open.
-[[nodiscard]] inline error_code gone(const nsp_ref& nsp) {
+[[nodiscard]] inline error_code gone_error(const nsp_ref& nsp) {
   return nsp.core == nullptr ? errc::disconnected : errc::server_stopped;
 }
 

@@ -42,7 +42,7 @@ using text_map = std::unordered_map<std::string, T, text_hash, std::equal_to<>>;
 /// The handlers of a namespace. Immutable once published.
 struct nsp_handlers {
   text_map<std::vector<event_handler>> events;
-  std::vector<event_handler> any;
+  std::vector<event_handler> any_incoming;
   std::vector<admission_handler> middleware;
   std::vector<connection_handler> connection;
   std::vector<disconnect_handler> disconnecting;
@@ -85,7 +85,7 @@ using nsp_matcher =
 class nsp_core final : private rooms::room_watcher {
  public:
   /// Use make_nsp to make a namespace.
-  nsp_core(server_core& server, std::string name, std::size_t lanes, std::uint16_t serial);
+  nsp_core(server_core& server, std::string name, std::size_t lane_count, std::uint16_t serial);
   nsp_core(const nsp_core&) = delete;
   nsp_core& operator=(const nsp_core&) = delete;
 
@@ -116,7 +116,7 @@ class nsp_core final : private rooms::room_watcher {
   [[nodiscard]] std::shared_ptr<const nsp_handlers> handlers() const;
   /// Takes over a parent's handlers and adds to its counts. Call before any other thread knows this
   /// namespace.
-  void adopt(nsp_core& its_parent);
+  void adopt(nsp_core& parent_nsp);
   /// The sockets and rooms of all children of a parent.
   [[nodiscard]] std::size_t sockets_below() const {
     return sockets_below_.load(std::memory_order_relaxed);
@@ -152,18 +152,18 @@ class nsp_core final : private rooms::room_watcher {
   std::size_t place_in_parent = 0;
   /// A new child is closed to sockets until the handlers for new namespaces have returned.
   bool is_new = false;
-  std::vector<std::function<void()>> when_entered;  // joins that wait for that
+  std::vector<std::function<void()>> waiting_joins;  // joins that wait for that
 
  private:
   void room_changed(std::string_view room, bool joined) override;
-  void tell_nodes(const socket_core& socket, bool joined) const;
+  void announce_socket(const socket_core& socket, bool joined) const;
 
   server_core& server_;
   const std::string name_;
   const std::uint16_t serial_;
   std::atomic<turn_taking*> turns_{nullptr};
   rooms::room_table rooms_;
-  const std::size_t lanes_;
+  const std::size_t lane_count_;
   const std::unique_ptr<nsp_shard[]> shards_;
   std::atomic<std::size_t> socket_count_{0};
   cluster::adapter::count sockets_elsewhere_;

@@ -17,30 +17,31 @@ std::size_t selection_key(std::string_view nsp, std::optional<std::string_view> 
 std::size_t logged_bytes(const std::vector<std::string>& names) {
   constexpr std::size_t overhead_bytes = 112;  // of a list, and of a name with its index entry
   std::size_t sum = overhead_bytes;
-  for (const auto& one : names) sum += overhead_bytes + one.size();
+  for (const auto& name : names) sum += overhead_bytes + name.size();
   return sum;
 }
 
 }  // namespace
 
-void removal_log::add(std::string_view nsp, std::shared_ptr<const socket_removal> what,
-                      const command_source& from) {
-  entry made{std::move(what), from, {}};
-  const socket_removal& command = *made.what;
-  if (command.to.empty()) made.keys.push_back(selection_key(nsp, std::nullopt));
-  for (const auto& room : command.to) made.keys.push_back(selection_key(nsp, room));
-  made.size_bytes = logged_bytes(command.to) + logged_bytes(command.except) +
-                    (command.rooms ? logged_bytes(*command.rooms) : 0);
+void removal_log::add(std::string_view nsp, std::shared_ptr<const socket_removal> removal,
+                      const command_source& source) {
+  entry added{std::move(removal), source, {}};
+  const socket_removal& command = *added.removal;
+  if (command.to.empty()) added.keys.push_back(selection_key(nsp, std::nullopt));
+  for (const auto& room : command.to) added.keys.push_back(selection_key(nsp, room));
+  added.size_bytes = logged_bytes(command.to) + logged_bytes(command.except) +
+                     (command.rooms ? logged_bytes(*command.rooms) : 0);
   const std::lock_guard lock(mutex_);
-  for (const auto key : made.keys)
-    index_.emplace(key, from.issued_at, forgotten_count_ + entries_.size());
-  bytes_ += made.size_bytes;
-  entries_.push_back(std::move(made));
+  for (const auto key : added.keys)
+    index_.emplace(key, source.issued_at, forgotten_count_ + entries_.size());
+  bytes_ += added.size_bytes;
+  entries_.push_back(std::move(added));
   for (; !entries_.empty(); entries_.pop_front(), ++forgotten_count_) {
     const entry& oldest = entries_.front();
-    if (bytes_ <= bytes_max && oldest.from.issued_at + age_max > from.issued_at) break;
-    for (const auto key : oldest.keys) index_.erase({key, oldest.from.issued_at, forgotten_count_});
-    forgotten_until_ = std::max(forgotten_until_, oldest.from.issued_at);
+    if (bytes_ <= bytes_max && oldest.source.issued_at + age_max > source.issued_at) break;
+    for (const auto key : oldest.keys)
+      index_.erase({key, oldest.source.issued_at, forgotten_count_});
+    forgotten_until_ = std::max(forgotten_until_, oldest.source.issued_at);
     bytes_ -= oldest.size_bytes;
   }
 }
@@ -56,12 +57,13 @@ std::optional<std::vector<std::string>> removal_log::remaining(
   const std::lock_guard lock(mutex_);
   if (forgotten_until_ >= join.issued_at) return std::nullopt;
   for (const auto key : keys) {
-    auto at = index_.lower_bound({key, join.issued_at, 0});
-    for (; at != index_.end() && std::get<0>(*at) == key; ++at) {
-      const entry& later = entries_[std::get<2>(*at) - forgotten_count_];
-      if (later.from.node == join.node || std::ranges::any_of(later.what->except, is_in)) continue;
-      if (!later.what->rooms) return std::nullopt;
-      for (const auto& room : *later.what->rooms) std::erase(joined, room);
+    auto position = index_.lower_bound({key, join.issued_at, 0});
+    for (; position != index_.end() && std::get<0>(*position) == key; ++position) {
+      const entry& later = entries_[std::get<2>(*position) - forgotten_count_];
+      if (later.source.node == join.node || std::ranges::any_of(later.removal->except, is_in))
+        continue;
+      if (!later.removal->rooms) return std::nullopt;
+      for (const auto& room : *later.removal->rooms) std::erase(joined, room);
     }
   }
   return joined;
@@ -69,7 +71,7 @@ std::optional<std::vector<std::string>> removal_log::remaining(
 
 void left_rooms::add(std::string_view room, time_point now) {
   const std::size_t key = std::hash<std::string_view>()(room);
-  std::erase_if(left_, [key](const auto& one) { return one.first == key; });
+  std::erase_if(left_, [key](const auto& departure) { return departure.first == key; });
   if (left_.size() == rooms_max) {
     forgotten_until_ = left_.front().second;
     left_.erase(left_.begin());
@@ -82,8 +84,9 @@ std::optional<std::vector<std::string>> left_rooms::remaining(
   if (forgotten_until_ >= since) return std::nullopt;
   std::erase_if(joined, [&](std::string_view room) {
     const std::size_t key = std::hash<std::string_view>()(room);
-    return std::ranges::any_of(
-        left_, [&](const auto& one) { return one.first == key && one.second >= since; });
+    return std::ranges::any_of(left_, [&](const auto& departure) {
+      return departure.first == key && departure.second >= since;
+    });
   });
   return joined;
 }

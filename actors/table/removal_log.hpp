@@ -39,8 +39,8 @@ class removal_log {
   static constexpr std::size_t bytes_max = std::size_t{8} << 20U;
   static constexpr duration age_max = std::chrono::minutes(10);
 
-  void add(std::string_view nsp, std::shared_ptr<const socket_removal> what,
-           const command_source& from);
+  void add(std::string_view nsp, std::shared_ptr<const socket_removal> removal,
+           const command_source& source);
   /// The rooms of `joined` that a socket in the rooms `present` would still have, had the join come
   /// on time. No value if the socket would have been disconnected, or if a forgotten command may
   /// matter. Commands of the join's own node do not count, because they arrive in order.
@@ -50,8 +50,8 @@ class removal_log {
 
  private:
   struct entry {
-    std::shared_ptr<const socket_removal> what;
-    command_source from;
+    std::shared_ptr<const socket_removal> removal;
+    command_source source;
     std::vector<std::size_t> keys;  // in `index_`
     std::size_t size_bytes = 0;
   };

@@ -14,9 +14,9 @@ std::string with_slash(std::string_view name) {
 }
 
 // With recovery, a socket that comes back keeps its id, even on another lane.
-socketio_options settled(socketio_options given) {
-  if (given.connection_state_recovery) given.ids_name_lanes = false;
-  return given;
+socketio_options with_implied_options(socketio_options options) {
+  if (options.connection_state_recovery) options.ids_name_lanes = false;
+  return options;
 }
 
 }  // namespace
@@ -24,7 +24,7 @@ socketio_options settled(socketio_options given) {
 server_core::server_core(lane_group& lanes, socketio_options options, logger log)
     : lanes_(lanes),
       lane_count_(lanes.size()),
-      options_(settled(std::move(options))),
+      options_(with_implied_options(std::move(options))),
       log_(std::move(log)),
       slots_(std::make_unique<lane_slots[]>(lanes.size())),
       counts_(std::make_unique<lane_counts[]>(lanes.size())) {}
@@ -42,21 +42,21 @@ nsp_ref server_core::ref_of(std::string_view name) {
 }
 
 server_core::nsp_and_ref server_core::find_or_make(std::string_view name) {
-  auto full = with_slash(name);
-  nsp_core* made = nullptr;
-  nsp_and_ref found{};
+  auto full_name = with_slash(name);
+  nsp_core* created = nullptr;
+  nsp_and_ref outcome{};
   {
     const std::lock_guard lock(mutex_);
-    auto& known = namespaces_[full];
-    if (known == nullptr) {
-      known = make(std::move(full));
-      made = known.get();
-      lasting_.push_back(made);
+    auto& nsp_entry = namespaces_[full_name];
+    if (nsp_entry == nullptr) {
+      nsp_entry = make(std::move(full_name));
+      created = nsp_entry.get();
+      lasting_.push_back(created);
     }
-    found = {known.get(), known->ref()};
+    outcome = {nsp_entry.get(), nsp_entry->ref()};
   }
-  announce(made);
-  return found;
+  announce(created);
+  return outcome;
 }
 
 nsp_core& server_core::of(nsp_matcher matcher) {
@@ -68,9 +68,9 @@ nsp_core& server_core::of(nsp_matcher matcher) {
 }
 
 nsp_ptr server_core::make(std::string name) {
-  auto made = make_nsp(*this, std::move(name), lanes_, lane_count_);
-  if (closed_) retire(*made);
-  return made;
+  auto created = make_nsp(*this, std::move(name), lanes_, lane_count_);
+  if (closed_) retire(*created);
+  return created;
 }
 
 void server_core::on_new_namespace(nsp_handler handler) {
@@ -78,14 +78,14 @@ void server_core::on_new_namespace(nsp_handler handler) {
   new_namespace_.push_back(std::make_shared<const nsp_handler>(std::move(handler)));
 }
 
-void server_core::announce(nsp_core* made) {
-  if (made == nullptr) return;
+void server_core::announce(nsp_core* created) {
+  if (created == nullptr) return;
   std::vector<std::shared_ptr<const nsp_handler>> handlers;
   {
     const std::lock_guard lock(mutex_);
     handlers = new_namespace_;
   }
-  for (const auto& handler : handlers) (*handler)(*made);
+  for (const auto& handler : handlers) (*handler)(*created);
 }
 
 nsp_core* server_core::find(std::string_view name) const {
@@ -102,9 +102,9 @@ nsp_ref server_core::find_ref(std::string_view name) const {
 
 std::vector<nsp_core*> server_core::parents() const {
   const std::lock_guard lock(mutex_);
-  std::vector<nsp_core*> all;
-  for (const auto& one : parents_) all.push_back(one.get());
-  return all;
+  std::vector<nsp_core*> listed;
+  for (const auto& nsp : parents_) listed.push_back(nsp.get());
+  return listed;
 }
 
 std::vector<nsp_core*> server_core::children(const nsp_core& parent) const {
@@ -114,26 +114,26 @@ std::vector<nsp_core*> server_core::children(const nsp_core& parent) const {
 
 std::vector<nsp_core*> server_core::namespaces() const {
   const std::lock_guard lock(mutex_);
-  std::vector<nsp_core*> all;
-  for (const auto& [name, one] : namespaces_) all.push_back(one.get());
-  return all;
+  std::vector<nsp_core*> listed;
+  for (const auto& [name, nsp] : namespaces_) listed.push_back(nsp.get());
+  return listed;
 }
 
 std::vector<nsp_counts> server_core::count_namespaces(std::size_t names_max,
                                                       nsp_counts& others) const {
-  std::vector<nsp_counts> all;
+  std::vector<nsp_counts> totals;
   const std::lock_guard lock(mutex_);
-  for (const auto* one : lasting_) {
-    const auto sockets = one->socket_count() + one->sockets_below();
-    const auto rooms = one->rooms().populated() + one->rooms_below();
-    if (all.size() < names_max) {
-      all.push_back({one->name(), sockets, rooms});
+  for (const auto* nsp : lasting_) {
+    const auto sockets = nsp->socket_count() + nsp->sockets_below();
+    const auto rooms = nsp->rooms().populated() + nsp->rooms_below();
+    if (totals.size() < names_max) {
+      totals.push_back({nsp->name(), sockets, rooms});
     } else {
       others.sockets += sockets;
       others.rooms += rooms;
     }
   }
-  return all;
+  return totals;
 }
 
 std::size_t server_core::child_count() const {
@@ -147,27 +147,27 @@ void server_core::started() {
 
 void server_core::each_namespace(const std::function<void(const nsp_core&)>& visit) const {
   const std::lock_guard lock(mutex_);
-  for (const auto& [name, one] : namespaces_) visit(*one);
+  for (const auto& [name, nsp] : namespaces_) visit(*nsp);
 }
 
 std::vector<rooms::room_ptr> server_core::rooms() const {
-  std::vector<rooms::room_ptr> all;
-  const auto add = [&all](const nsp_ptr& one) {
-    for (auto& room : one->rooms().all()) all.push_back(std::move(room));
+  std::vector<rooms::room_ptr> all_rooms;
+  const auto add = [&all_rooms](const nsp_ptr& nsp) {
+    for (auto& room : nsp->rooms().all()) all_rooms.push_back(std::move(room));
   };
   const std::lock_guard lock(mutex_);
-  for (const auto& [name, one] : namespaces_) add(one);
+  for (const auto& [name, nsp] : namespaces_) add(nsp);
   std::for_each(parents_.begin(), parents_.end(), add);
   std::for_each(ending_.begin(), ending_.end(), add);
-  return all;
+  return all_rooms;
 }
 
 void server_core::retire_all() {
   {
     const std::lock_guard lock(mutex_);
     if (std::exchange(closed_, true)) return;
-    for (const auto& [name, one] : namespaces_) retire(*one);
-    for (const auto& one : parents_) retire(*one);
+    for (const auto& [name, nsp] : namespaces_) retire(*nsp);
+    for (const auto& nsp : parents_) retire(*nsp);
   }
   await_outsiders();
 }
@@ -204,30 +204,30 @@ nsp_core* server_core::enter(std::string_view name) {
 }
 
 server_core::entered_child server_core::enter_child(nsp_core& parent, std::string_view name,
-                                                    std::function<void()> again) {
+                                                    std::function<void()> retry) {
   nsp_core* entered = nullptr;
   {
     const std::lock_guard lock(mutex_);
-    const auto found = namespaces_.find(name);
-    if (found != namespaces_.end() && found->second->is_new) {
-      found->second->when_entered.push_back(std::move(again));
+    const auto nsp_entry = namespaces_.find(name);
+    if (nsp_entry != namespaces_.end() && nsp_entry->second->is_new) {
+      nsp_entry->second->waiting_joins.push_back(std::move(retry));
       return {nullptr, true};
     }
-    if (found != namespaces_.end()) {
-      ++found->second->users;
-      return {found->second.get()};
+    if (nsp_entry != namespaces_.end()) {
+      ++nsp_entry->second->users;
+      return {nsp_entry->second.get()};
     }
     if (child_count_ >= options_.child_namespaces_max) end_unused();
     if (child_count_ >= options_.child_namespaces_max) return {};
-    auto made = make(std::string(name));
-    made->users = 1;
-    made->is_new = true;
-    made->adopt(parent);
-    made->place_in_parent = parent.children.size();
-    parent.children.push_back(made.get());
+    auto created = make(std::string(name));
+    created->users = 1;
+    created->is_new = true;
+    created->adopt(parent);
+    created->place_in_parent = parent.children.size();
+    parent.children.push_back(created.get());
     ++child_count_;
-    entered = made.get();
-    namespaces_.emplace(std::string(name), std::move(made));
+    entered = created.get();
+    namespaces_.emplace(std::string(name), std::move(created));
   }
   announced_here = entered;
   announce(entered);
@@ -236,7 +236,7 @@ server_core::entered_child server_core::enter_child(nsp_core& parent, std::strin
   {
     const std::lock_guard lock(mutex_);
     entered->is_new = false;
-    waiting.swap(entered->when_entered);
+    waiting.swap(entered->waiting_joins);
   }
   for (const auto& join : waiting) join();
   return {entered};
@@ -261,13 +261,13 @@ bool server_core::is_unused(const nsp_core& child) const {
 
 void server_core::end_unused() {
   const auto now = lane::current()->now();
-  if (now - swept_ < seconds(1)) return;
-  swept_ = now;
+  if (now - swept_at_ < seconds(1)) return;
+  swept_at_ = now;
   std::vector<nsp_core*> unused;
-  for (const auto& [name, one] : namespaces_) {
-    if (one->parent != nullptr && is_unused(*one)) unused.push_back(one.get());
+  for (const auto& [name, nsp] : namespaces_) {
+    if (nsp->parent != nullptr && is_unused(*nsp)) unused.push_back(nsp.get());
   }
-  for (auto* one : unused) take_out(*one);
+  for (auto* nsp : unused) take_out(*nsp);
 }
 
 void server_core::take_out(nsp_core& child) {
@@ -289,7 +289,7 @@ struct server_core::grace {
   std::atomic<std::size_t> lanes_left{0};
   int rounds_left = 2;
 
-  grace(server_core& its_server, nsp_core& taken_out) : server(its_server), ending(taken_out) {}
+  grace(server_core& owner, nsp_core& taken_out) : server(owner), ending(taken_out) {}
 
   static void begin(const std::shared_ptr<grace>& self) {
     (void)self->server.lanes_.service().post([self] {
@@ -321,7 +321,7 @@ void server_core::destroy(nsp_core& ended) {
   const std::lock_guard lock(mutex_);
   if (!ended.rooms().all().empty()) return;  // a handle to a room is left; ends with the server
   const auto found = std::find_if(ending_.begin(), ending_.end(),
-                                  [&](const nsp_ptr& one) { return one.get() == &ended; });
+                                  [&](const nsp_ptr& nsp) { return nsp.get() == &ended; });
   last = std::move(*found);
   *found = std::move(ending_.back());
   ending_.pop_back();
@@ -331,16 +331,16 @@ void server_core::destroy(nsp_core& ended) {
 
 void server_core::enlist(socket_core& socket) {
   auto& home = socket.session->home();
-  auto& here = slots_[static_cast<std::size_t>(home.index())];
-  if (here.free.empty()) {
-    here.free.push_back(static_cast<std::uint32_t>(here.slots.size()));
-    here.slots.emplace_back();
+  auto& table = slots_[static_cast<std::size_t>(home.index())];
+  if (table.free.empty()) {
+    table.free.push_back(static_cast<std::uint32_t>(table.slots.size()));
+    table.slots.emplace_back();
   }
-  socket.slot = here.free.back();
-  here.free.pop_back();
-  auto& taken = here.slots[socket.slot];
-  taken.socket = &socket;
-  socket.generation = taken.generation;
+  socket.slot = table.free.back();
+  table.free.pop_back();
+  auto& socket_slot = table.slots[socket.slot];
+  socket_slot.socket = &socket;
+  socket.generation = socket_slot.generation;
   // Clients of revision 3 know only the id of their session.
   if (socket.session->revision() == 3) {
     socket.id = *socket_id::parse(socket.session->id().text());
@@ -351,19 +351,19 @@ void server_core::enlist(socket_core& socket) {
 }
 
 void server_core::delist(socket_core& socket) {
-  auto& here = slots_[static_cast<std::size_t>(socket.home().index())];
-  auto& taken = here.slots[socket.slot];
-  GOSSAMER_CHECK(taken.socket == &socket);
-  taken.socket = nullptr;
-  ++taken.generation;
-  here.free.push_back(socket.slot);
+  auto& table = slots_[static_cast<std::size_t>(socket.home().index())];
+  auto& socket_slot = table.slots[socket.slot];
+  GOSSAMER_CHECK(socket_slot.socket == &socket);
+  socket_slot.socket = nullptr;
+  ++socket_slot.generation;
+  table.free.push_back(socket.slot);
 }
 
-socket_core* server_core::find(const socket_ref& ref) const {
-  const auto& here = slots_[static_cast<std::size_t>(ref.home)];
-  if (ref.slot >= here.slots.size()) return nullptr;
-  const auto& taken = here.slots[ref.slot];
-  return taken.generation == ref.generation ? taken.socket : nullptr;
+socket_core* server_core::find(const socket_ref& socket_handle) const {
+  const auto& table = slots_[static_cast<std::size_t>(socket_handle.home)];
+  if (socket_handle.slot >= table.slots.size()) return nullptr;
+  const auto& socket_slot = table.slots[socket_handle.slot];
+  return socket_slot.generation == socket_handle.generation ? socket_slot.socket : nullptr;
 }
 
 error_code server_core::to_error(post_result posted) {
@@ -376,11 +376,11 @@ error_code server_core::to_error(post_result posted) {
 }
 
 // The application made the mistake, so the message is about its call.
-socket_core* on_lane(const socket_ref& who) {
-  const nsp_use in(who);
-  if (!in) return nullptr;
-  auto& server = who.nsp->server();
-  if (server.lanes().at(who.home).is_current()) return server.find(who);
+socket_core* on_lane(const socket_ref& socket_handle) {
+  const nsp_use pinned_nsp(socket_handle);
+  if (!pinned_nsp) return nullptr;
+  auto& server = socket_handle.nsp->server();
+  if (server.lanes().at(socket_handle.home).is_current()) return server.find(socket_handle);
   std::fputs(
       "gossamer: rooms, data, handshake, on or another method of a socket that only its lane may "
       "call was called on another thread. Call it in a handler of that socket, or go there by "

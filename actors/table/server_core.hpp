@@ -86,11 +86,11 @@ class server_core {
   };
   /// The child of this name, for a socket that is about to join; made with the handlers of `parent`
   /// if there is none. Nobody enters a child before the handlers for new namespaces have returned,
-  /// because they may add middleware. If the result `is_late`, `again` is called once they have
+  /// because they may add middleware. If the result `is_late`, `retry` is called once they have
   /// returned, on any thread.
   /// Runs on: a lane.
   [[nodiscard]] entered_child enter_child(nsp_core& parent, std::string_view name,
-                                          std::function<void()> again);
+                                          std::function<void()> retry);
   /// Adds a user to a namespace that already has some: it does not end before `leave`.
   void hold(nsp_core& nsp);
   /// Ends one `enter`, `enter_child` or `hold`; the namespace may then end.
@@ -124,22 +124,23 @@ class server_core {
   void delist(socket_core& socket);
   /// The socket that the handle refers to, or null if the socket is gone.
   /// Runs on: its lane.
-  [[nodiscard]] socket_core* find(const socket_ref& ref) const;
+  [[nodiscard]] socket_core* find(const socket_ref& socket_handle) const;
 
-  /// Calls `act(socket_core&)` on the socket's lane: at once in a callback of that lane, otherwise
-  /// through its queue.
-  /// Errors: disconnected (if that is known at once), lane_full, server_stopped.
+  /// Calls `action(socket_core&)` on the socket's lane: at once in a callback of that lane,
+  /// otherwise through its queue. Errors: disconnected (if that is known at once), lane_full,
+  /// server_stopped.
   template <class Act>
-  error_code on_socket(const socket_ref& ref, std::size_t cost_bytes, post_kind kind, Act act) {
-    lane& home = lanes_.at(ref.home);
+  error_code on_socket(const socket_ref& socket_handle, std::size_t cost_bytes, post_kind kind,
+                       Act action) {
+    lane& home = lanes_.at(socket_handle.home);
     if (acting_lane() == &home) {
-      auto* socket = find(ref);
-      return socket == nullptr ? make_error_code(errc::disconnected) : act(*socket);
+      auto* socket = find(socket_handle);
+      return socket == nullptr ? make_error_code(errc::disconnected) : action(*socket);
     }
     return to_error(home.post(
-        [this, ref, act = std::move(act), &home]() mutable {
+        [this, socket_handle, action = std::move(action), &home]() mutable {
           const callback_scope scope(home);
-          if (auto* socket = find(ref)) (void)act(*socket);
+          if (auto* socket = find(socket_handle)) (void)action(*socket);
         },
         cost_bytes, kind));
   }
@@ -225,7 +226,7 @@ class server_core {
     nsp_ref ref;
   };
   [[nodiscard]] nsp_and_ref find_or_make(std::string_view name);
-  void announce(nsp_core* made);
+  void announce(nsp_core* created);
   /// Removes the child from all look-ups and ends it later. Call under the mutex.
   void take_out(nsp_core& child);
   [[nodiscard]] bool is_unused(const nsp_core& child) const;
@@ -248,7 +249,7 @@ class server_core {
   std::vector<nsp_core*> lasting_;  // all except children, oldest first
   std::vector<nsp_ptr> ending_;     // taken out; lanes may still be in them
   std::size_t child_count_ = 0;
-  time_point swept_;  // when unused children were last ended to make room
+  time_point swept_at_;  // when unused children were last ended to make room
   bool closed_ = false;
   std::vector<std::shared_ptr<const nsp_handler>> new_namespace_;
   std::atomic<bool> running_{false};
@@ -261,12 +262,12 @@ class server_core {
 }
 
 /// See `socket_tracer::on_step`.
-inline void trace_step(const socket_core& socket, socket_step what, std::string_view text = {}) {
-  if (socket_tracer* const tracer = socket.nsp.server().tracer) tracer->on_step(socket, what, text);
+inline void trace_step(const socket_core& socket, socket_step step, std::string_view text = {}) {
+  if (socket_tracer* const tracer = socket.nsp.server().tracer) tracer->on_step(socket, step, text);
 }
 
 /// The socket that a *lane* function is called for; null if it is gone. Aborts if the caller is not
 /// on its lane.
-[[nodiscard]] socket_core* on_lane(const socket_ref& who);
+[[nodiscard]] socket_core* on_lane(const socket_ref& socket_handle);
 
 }  // namespace gossamer::detail

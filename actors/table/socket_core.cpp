@@ -4,13 +4,14 @@
 
 namespace gossamer::detail {
 
-socket_core::socket_core(nsp_core& its_nsp, socket_owner& its_owner, engine_session& its_session)
-    : nsp(its_nsp),
-      owner(&its_owner),
-      session(&its_session),
-      home_lane(its_session.home().index()),
-      nsp_serial(its_nsp.ref().serial),
-      created_at(its_session.home().now()) {}
+socket_core::socket_core(nsp_core& socket_nsp, socket_owner& owning_client,
+                         engine_session& client_session)
+    : nsp(socket_nsp),
+      owner(&owning_client),
+      session(&client_session),
+      home_lane(client_session.home().index()),
+      nsp_serial(socket_nsp.ref().serial),
+      created_at(client_session.home().now()) {}
 
 lane& socket_core::home() const {
   return nsp.server().lanes().at(home_lane);
@@ -20,9 +21,9 @@ send_status socket_core::send(std::span<const shared_frame> frames) {
   if (ending != socket_ending::none) return send_status::closed;
   const auto status = session->send(frames);
   if (status != send_status::over_limit) return status;
-  (void)home().post([who = ref(), &here = home()] {
-    const callback_scope scope(here);
-    const auto* socket = who.nsp->server().find(who);
+  (void)home().post([socket_handle = ref(), &current_lane = home()] {
+    const callback_scope scope(current_lane);
+    const auto* socket = socket_handle.nsp->server().find(socket_handle);
     if (socket != nullptr && socket->session != nullptr) socket->session->check_budget();
   });
   return status;
@@ -30,8 +31,9 @@ send_status socket_core::send(std::span<const shared_frame> frames) {
 
 rooms::membership_change socket_core::enter_room(rooms::room& room) {
   const auto change = room.join(home_lane, *this);
-  constexpr std::size_t few = 16;
-  const bool may_count = memberships().size() > few || room.size_bytes() > free_room_bytes / few;
+  constexpr std::size_t few_rooms = 16;
+  const bool may_count =
+      memberships().size() > few_rooms || room.size_bytes() > free_room_bytes / few_rooms;
   if (change && may_count && session != nullptr)
     session->note_buffered(room.size_bytes() / room.member_count());
   return change;
@@ -43,14 +45,14 @@ socket_extras& socket_core::extra() {
 }
 
 void socket_core::release_later(disconnect_reason reason) {
-  const auto end = [this, reason, &from = nsp, &here = home()] {
+  const auto end = [this, reason, &socket_nsp = nsp, &current_lane = home()] {
     {
-      const callback_scope scope(here);
-      const turn_scope turn(from.turns());
+      const callback_scope scope(current_lane);
+      const turn_scope turn(socket_nsp.turns());
       extras.reset();  // destroys what the application has attached
     }
     release(reason);  // may destroy this
-    from.server().leave(from);
+    socket_nsp.server().leave(socket_nsp);
   };
   // If the lane has stopped, nothing runs there any more: the socket can end here.
   if (home().post(end) != post_result::accepted) end();

@@ -108,7 +108,7 @@ struct socket_extras {
     std::shared_ptr<const Handler> call;
   };
   std::vector<own_handler> handlers;
-  std::vector<catch_all<event_handler>> any;
+  std::vector<catch_all<event_handler>> any_incoming;
   std::vector<catch_all<outgoing_handler>> any_outgoing;
   std::uint32_t last_handler_id = 0;
   std::vector<std::shared_ptr<const packet_handler>> middleware;
@@ -132,7 +132,7 @@ class socket_core : public rooms::member {
   /// What the rooms of a connection may take before its account is charged.
   static constexpr std::size_t free_room_bytes = 16U << 10U;
 
-  socket_core(nsp_core& its_nsp, socket_owner& its_owner, engine_session& its_session);
+  socket_core(nsp_core& socket_nsp, socket_owner& owning_client, engine_session& client_session);
   socket_core(const socket_core&) = delete;
   socket_core& operator=(const socket_core&) = delete;
   virtual ~socket_core() = default;

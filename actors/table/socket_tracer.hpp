@@ -23,11 +23,12 @@ class emit_trace {
  public:
   virtual ~emit_trace() = default;
   /// This node is the source of the broadcast.
-  virtual void on_source(const nsp_core& in, const socketio::frame_set& event,
-                         error_code failed) = 0;
-  /// Runs on: `here`.
-  virtual void on_lane(const selection_job& job, lane_index here, const socketio::frame_set& event,
-                       std::size_t sent_count, std::size_t dropped_count) = 0;
+  virtual void on_source(const nsp_core& nsp, const socketio::frame_set& event,
+                         error_code error) = 0;
+  /// Runs on: `current_lane`.
+  virtual void on_lane(const selection_job& job, lane_index current_lane,
+                       const socketio::frame_set& event, std::size_t sent_count,
+                       std::size_t dropped_count) = 0;
 };
 
 enum class socket_step : std::uint8_t { connect, refusal, user, join, leave };
@@ -50,13 +51,13 @@ class socket_tracer : public event_tracer {
   virtual void on_dropped(const socket_core& socket, const socketio::frame_set& event,
                           std::string_view reason) = 0;
   /// `text` is the room, or the reason of a refusal.
-  virtual void on_step(const socket_core& socket, socket_step what, std::string_view text) = 0;
+  virtual void on_step(const socket_core& socket, socket_step step, std::string_view text) = 0;
   /// An entry of the room's history goes to so many readers of a lane.
-  virtual void on_entry(const nsp_core& in, const std::string& room,
+  virtual void on_entry(const nsp_core& nsp, const std::string& room,
                         const socketio::frame_set& event, std::size_t reader_count) = 0;
   /// The result may be null. Any thread.
-  [[nodiscard]] virtual std::shared_ptr<emit_trace> begin_emit(const nsp_core& in,
-                                                               const recipients& to) = 0;
+  [[nodiscard]] virtual std::shared_ptr<emit_trace> begin_emit(const nsp_core& nsp,
+                                                               const recipients& selection) = 0;
 
  protected:
   ~socket_tracer() = default;

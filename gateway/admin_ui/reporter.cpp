@@ -42,7 +42,7 @@ listed_socket listing_of(const detail::socket_core& socket, const redaction& rul
   std::size_t rooms_bytes = 0;
   for (const auto& one : socket.memberships()) {
     if (made.rooms.size() == reporter::rooms_max || rooms_bytes > reporter::socket_bytes_max) break;
-    const std::string_view room = one.where->name();
+    const std::string_view room = one.joined_room->name();
     rooms_bytes += std::min(room.size(), name_bytes_max);
     if (room.size() <= name_bytes_max && room != made.id) made.rooms.emplace_back(room);
   }

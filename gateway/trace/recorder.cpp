@@ -20,7 +20,7 @@ std::string_view user_in_data(const socket_core& socket) {
 
 bool is_in_room(const socket_core& socket, const std::string& room) {
   return !room.empty() && std::ranges::any_of(socket.memberships(), [&room](const auto& one) {
-    return one.where->name() == room;
+    return one.joined_room->name() == room;
   });
 }
 
@@ -52,7 +52,7 @@ void add_delivery(watch& to, const socket_core& socket, const socketio::frame_se
 
 trace_note connection_note(const watch& of, const socket_core& socket, const char* kind) {
   trace_note note = of.note_about(socket, kind);
-  for (const auto& one : socket.memberships()) note.rooms.emplace_back(one.where->name());
+  for (const auto& one : socket.memberships()) note.rooms.emplace_back(one.joined_room->name());
   note.details["address"] = socket.session->handshake()->address();
   note.details["transport"] =
       socket.session->transport() == transport_kind::polling ? "polling" : "websocket";

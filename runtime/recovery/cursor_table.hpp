@@ -53,8 +53,8 @@ void retire_closed(cursor_list& cursors);
 
 /// How the events of a transfer are divided, as the target knows it.
 struct transfer_cuts {
-  std::vector<origin_cut> of_source;  // `has_barrier` is true only if both nodes have it
-  origin_serials heard;               // when the target began to record
+  std::vector<origin_cut> source_cuts;  // `has_barrier` is true only if both nodes have it
+  origin_serials target_serials;        // when the target began to record
 };
 
 class cursor_table {
@@ -76,12 +76,12 @@ class cursor_table {
                     const std::vector<std::string>& rooms);
   /// A broadcast or removal of release 0.3 has arrived. No cursor can place it.
   void hear_uncounted(const node_id& origin);
-  [[nodiscard]] const origin_serials& heard() const { return heard_; }
+  [[nodiscard]] const origin_serials& heard() const { return last_serials_; }
 
-  void set_roster(const cluster::roster& now, time_point time);
+  void set_roster(const cluster::roster& members, time_point now);
   /// Messages to or from this node are lost.
-  void lost(const node_id& who);
-  void receive(const node_id& from, const cluster::cursor_answer& answer);
+  void lost(const node_id& peer_id);
+  void receive(const node_id& sender, const cluster::cursor_answer& answer);
 
   /// The cursors of a session that arrives, and had the open cursors `carried` on its old node.
   [[nodiscard]] cursor_list open(const std::string& nsp, const offered_session& session,
@@ -110,7 +110,7 @@ class cursor_table {
 
   [[nodiscard]] std::shared_ptr<shared_cursor> cursor_at(const std::string& nsp,
                                                          const cursor_place& place);
-  void close(shared_cursor& cursor, cursor_state how);
+  void close(shared_cursor& cursor, cursor_state state);
   /// Gives each open cursor of this origin the state `state_of(place)`, which may be `open`.
   template <class StateOf>
   void review(const node_id& origin, StateOf state_of);
@@ -119,7 +119,7 @@ class cursor_table {
   void origin_ended(const node_id& origin);
 
   cluster::roster roster_;
-  origin_serials heard_;
+  origin_serials last_serials_;
   std::map<node_id, cluster::removal_index> removals_;
   std::map<node_id, time_point> gone_since_;
   std::map<node_id, open_cursors> open_;

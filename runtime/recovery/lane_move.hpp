@@ -55,8 +55,8 @@ class lane_move {
   void completed() { advance(step::complete, step::settle); }
 
  private:
-  void advance(step done, step following) {
-    GOSSAMER_CHECK(next_ == done);
+  void advance(step finished, step following) {
+    GOSSAMER_CHECK(next_ == finished);
     next_ = following;
   }
 

@@ -9,126 +9,128 @@ namespace {
 bool has_later_fields(const wire::field_writer&, bool are_set) {
   return are_set;
 }
-bool has_later_fields(const wire::field_reader& in, bool) {
-  return !in.is_at_end();
+bool has_later_fields(const wire::field_reader& reader, bool) {
+  return !reader.is_at_end();
 }
 
 /// A time travels as microseconds of its clock.
-void time_field(wire::field_writer& out, time_point at) {
-  const auto count = std::chrono::floor<std::chrono::microseconds>(at.time_since_epoch()).count();
-  out(static_cast<std::uint64_t>(count));
+void time_field(wire::field_writer& writer, time_point time) {
+  const auto count = std::chrono::floor<std::chrono::microseconds>(time.time_since_epoch()).count();
+  writer(static_cast<std::uint64_t>(count));
 }
-void time_field(wire::field_reader& in, time_point& at) {
+void time_field(wire::field_reader& reader, time_point& time) {
   // A clock's offset can still be added to a time up to this one, which is 142 years.
   constexpr std::uint64_t count_max = std::uint64_t{1} << 52U;
   std::uint64_t count = 0;
-  in(count);
-  at = time_point(std::chrono::microseconds(count > count_max ? 0 : count));
+  reader(count);
+  time = time_point(std::chrono::microseconds(count > count_max ? 0 : count));
 }
 
 }  // namespace
 
 template <class Io>
-void fields(Io& io, cursor_place& m) {
-  io(m.origin, m.after, m.through, m.had_later);
+void fields(Io& io, cursor_place& place) {
+  io(place.origin, place.after, place.through, place.had_later);
 }
 
 template <class Io>
-void fields(Io& io, origin_cut& m) {
-  io(m.origin, m.serial, m.has_barrier);
+void fields(Io& io, origin_cut& cut) {
+  io(cut.origin, cut.serial, cut.has_barrier);
 }
 
 template <class Io>
-void fields(Io& io, session_claim& m) {
-  io(m.nsp, m.pid, m.offset);
+void fields(Io& io, session_claim& claim) {
+  io(claim.nsp, claim.pid, claim.offset);
 }
 
 template <class Io>
-void fields(Io& io, offered_session& m) {
-  io(m.pid, m.id, m.rooms, m.left_ms);
+void fields(Io& io, offered_session& session) {
+  io(session.pid, session.id, session.rooms, session.left_ms);
 }
 
 template <class Io>
-void fields(Io& io, session_batch& m) {
-  io(m.nsp, m.sessions);
+void fields(Io& io, session_batch& batch) {
+  io(batch.nsp, batch.sessions);
 }
 
 template <class Io>
-void fields(Io& io, session_states::frame& m) {
-  io(m.is_binary, m.payload);
+void fields(Io& io, session_states::frame& frame) {
+  io(frame.is_binary, frame.payload);
 }
 
 template <class Io>
-void fields(Io& io, session_states::event& m) {
-  io(m.offset, m.may_compress, m.frames);
+void fields(Io& io, session_states::event& event) {
+  io(event.offset, event.may_compress, event.frames);
 }
 
 template <class Io>
-void fields(Io& io, session_states::run& m) {
-  io(m.first, m.count);
+void fields(Io& io, session_states::run& run) {
+  io(run.first, run.count);
 }
 
 template <class Io>
-void fields(Io& io, session_states::value& m) {
-  io(m.type, m.json, m.attachments);
+void fields(Io& io, session_states::value& value) {
+  io(value.type, value.json, value.attachments);
 }
 
 template <class Io>
-void fields(Io& io, session_states::session& m) {
-  io(m.is_whole, m.has_base, m.base, m.events, m.data);
+void fields(Io& io, session_states::session& session) {
+  io(session.is_whole, session.has_base, session.base, session.events, session.data);
 }
 
 template <class Io>
-void fields(Io& io, find_session& m) {
-  io(m.target_number, m.claim);
-  const bool is_dated = m.sent_at != time_point{} || m.claim.presented_at != time_point{};
+void fields(Io& io, find_session& message) {
+  io(message.target_number, message.claim);
+  const bool is_dated =
+      message.sent_at != time_point{} || message.claim.presented_at != time_point{};
   if (!has_later_fields(io, is_dated)) return;
-  time_field(io, m.claim.presented_at);
-  time_field(io, m.sent_at);
+  time_field(io, message.claim.presented_at);
+  time_field(io, message.sent_at);
 }
 
 template <class Io>
-void fields(Io& io, no_session& m) {
-  io(m.number, m.try_later);
+void fields(Io& io, no_session& message) {
+  io(message.number, message.try_later);
 }
 
 template <class Io>
-void fields(Io& io, session_offer& m) {
-  io(m.number, m.source_number, m.is_asked_for, m.batch);
+void fields(Io& io, session_offer& message) {
+  io(message.number, message.source_number, message.is_asked_for, message.batch);
 }
 
 template <class Io>
-void fields(Io& io, offer_accepted& m) {
-  io(m.number, m.target_number, m.origins);
-  if (has_later_fields(io, m.knows_cursors)) io(m.knows_cursors);
+void fields(Io& io, offer_accepted& message) {
+  io(message.number, message.target_number, message.origins);
+  if (has_later_fields(io, message.knows_cursors)) io(message.knows_cursors);
 }
 
 template <class Io>
-void fields(Io& io, transfer_cancelled& m) {
-  io(m.number, m.try_later);
+void fields(Io& io, transfer_cancelled& message) {
+  io(message.number, message.try_later);
 }
 
 template <class Io>
-void fields(Io& io, transfer_committed& m) {
-  io(m.number, m.states.events, m.states.sessions);
-  if (!has_later_fields(io, m.cuts.has_value())) return;
-  io(m.cuts ? *m.cuts : m.cuts.emplace());
-  for (auto& one : m.states.sessions) io(one.is_from_start, one.unsent_count, one.cursors);
+void fields(Io& io, transfer_committed& message) {
+  io(message.number, message.states.events, message.states.sessions);
+  if (!has_later_fields(io, message.cuts.has_value())) return;
+  io(message.cuts ? *message.cuts : message.cuts.emplace());
+  for (auto& session : message.states.sessions)
+    io(session.is_from_start, session.unsent_count, session.cursors);
 }
 
 template <class Io>
-void fields(Io& io, session_events& m) {
-  io(m.events);
+void fields(Io& io, session_events& message) {
+  io(message.events);
 }
 
 template <class Io>
-void fields(Io& io, transfer_done& m) {
-  io(m.number);
+void fields(Io& io, transfer_done& message) {
+  io(message.number);
 }
 
 template <class Io>
-void fields(Io& io, barriers_seen& m) {
-  io(m.number, m.origins);
+void fields(Io& io, barriers_seen& message) {
+  io(message.number, message.origins);
 }
 
 bytes encode(const session_message& message) {

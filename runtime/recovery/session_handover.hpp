@@ -63,8 +63,8 @@ class session_handover {
 
   /// True for a search that a fault has delayed until its sender has long given up. Drop it, or it
   /// would move a session that nobody waits for. Its times must be of this node's clock.
-  [[nodiscard]] static bool is_stale(const find_session& m, time_point now) {
-    return m.sent_at != time_point{} && now - m.sent_at > 2 * timeouts::node_answer();
+  [[nodiscard]] static bool is_stale(const find_session& message, time_point now) {
+    return message.sent_at != time_point{} && now - message.sent_at > 2 * timeouts::node_answer();
   }
 
   /// Provides the lane's sessions, and sends messages to other nodes.
@@ -80,11 +80,11 @@ class session_handover {
     /// Ends the reservation. With `for_good` no node takes the sessions, and they end.
     virtual void release(const session_batch& batch, bool for_good) = 0;
     /// Removes the sessions, and returns them without the events after the barriers. Empty, and
-    /// removes nothing, if they cannot move yet. `knows_cursors` is that of the `target`.
+    /// removes nothing, if they cannot move yet. `target_supports_cursors` is that of the `target`.
     [[nodiscard]] virtual std::optional<session_states> take(const session_batch& batch,
                                                              const barrier_stamps& stamps,
                                                              const node_id& target,
-                                                             bool knows_cursors) = 0;
+                                                             bool target_supports_cursors) = 0;
 
     /// Begins to record events for the sessions, and tells the other nodes their rooms. Returns
     /// `arrived` on success.
@@ -97,14 +97,15 @@ class session_handover {
     /// True if a client of this lane still waits for the session, even between two fetches.
     [[nodiscard]] virtual bool is_awaited(const session_id& pid) const = 0;
     /// Reports the result of one `fetch`.
-    virtual void fetched(std::uint64_t waiter, fetch_result how) = 0;
+    virtual void fetched(std::uint64_t waiter, fetch_result outcome) = 0;
 
-    virtual void send(const node_id& to, const session_message& message) = 0;
-    virtual void request_barrier(const node_id& origin, const cluster::barrier_request& what) = 0;
-    /// Sends a barrier with `its_number` among this node's own broadcasts. Reports the barrier with
-    /// `own_number` when the lane has recorded all events before it.
-    virtual void send_barrier(const node_id& to, const std::string& nsp, std::uint64_t its_number,
-                              std::uint64_t own_number) = 0;
+    virtual void send(const node_id& target, const session_message& message) = 0;
+    virtual void request_barrier(const node_id& origin,
+                                 const cluster::barrier_request& request) = 0;
+    /// Sends a barrier with `peer_number` among this node's own broadcasts. Reports the barrier
+    /// with `own_number` when the lane has recorded all events before it.
+    virtual void send_barrier(const node_id& target, const std::string& nsp,
+                              std::uint64_t peer_number, std::uint64_t own_number) = 0;
 
    protected:
     ~driver() = default;
@@ -114,28 +115,28 @@ class session_handover {
   session_handover(driver& owner, lane_index lane, std::uint64_t first_number);
 
   /// The peers are all origins of broadcasts, whether they have the service or not.
-  void set_roster(const cluster::roster& now, time_point time);
+  void set_roster(const cluster::roster& members, time_point now);
   /// This origin gives its events no serials, so each transfer needs its barrier.
-  void require_barriers_of(const node_id& origin) { uncounted_ = origin; }
-  void lost(const node_id& who, time_point now);
-  void receive(const node_id& from, session_message message, time_point now);
+  void require_barriers_of(const node_id& origin) { uncounted_origin_ = origin; }
+  void lost(const node_id& peer_id, time_point now);
+  void receive(const node_id& sender, session_message message, time_point now);
   /// Reports that the lane has recorded all events that `origin` sent before its barrier. Their
-  /// stamps are below `stamp`. `heard` has the origin's serial at that point; for this node's own
+  /// stamps are below `stamp`. `serials` has the origin's serial at that point; for this node's own
   /// barrier, those of all origins.
   void barrier(const node_id& origin, std::uint64_t number, std::uint64_t stamp, time_point now,
-               const origin_serials& heard = {});
+               const origin_serials& serials = {});
 
   /// Looks for the session on the other nodes. The result goes to `driver::fetched` with `waiter`,
   /// perhaps at once.
   void fetch(const session_claim& claim, std::uint64_t waiter, time_point now);
   /// Takes no sessions of leaving nodes any more.
-  void stop_taking() { takes_ = false; }
+  void stop_taking() { takes_sessions_ = false; }
   /// Gives all sessions to nodes that stay, until `has_left`.
   void leave(time_point now);
   /// True when no session is left that another node would take.
   [[nodiscard]] bool has_left() const { return is_leaving_ && is_exhausted_ && is_idle(); }
   [[nodiscard]] bool is_idle() const {
-    return fetches_.empty() && given_.empty() && taken_.empty();
+    return fetches_.empty() && outgoing_.empty() && incoming_.empty();
   }
 
   void tick(time_point now);
@@ -159,51 +160,51 @@ class session_handover {
     session_batch batch;
     time_point until;
     bool is_asked_for = false;
-    std::optional<std::uint64_t> its_number{};
+    std::optional<std::uint64_t> peer_number{};
     std::vector<node_id> origins{};  // empty until the target has named them
     barrier_stamps stamps{};
     bool is_committed = false;
     std::uint64_t waiter = 0;  // of the target, if it has asked
     session_states states{};   // of the target, once committed
-    origin_serials heard{};
-    bool knows_cursors = false;      // the peer
-    std::vector<origin_cut> cuts{};  // of the target, once committed
+    origin_serials serials{};
+    bool peer_supports_cursors = false;  // the peer
+    std::vector<origin_cut> cuts{};      // of the target, once committed
     time_point accepted_at{};
     time_point probe_at = time_point::max();
   };
   using transfers = std::map<std::uint64_t, transfer>;
 
-  void on(const node_id& from, const find_session& m, time_point now);
-  void on(const node_id& from, const no_session& m, time_point now);
-  void on(const node_id& from, session_offer& m, time_point now);
-  void on(const node_id& from, offer_accepted& m, time_point now);
-  void on(const node_id& from, const transfer_cancelled& m, time_point now);
-  void on(const node_id& from, transfer_committed& m, time_point now);
-  void on(const node_id& from, const transfer_done& m, time_point now);
-  void on(const node_id& from, const barriers_seen& m, time_point now);
+  void on(const node_id& sender, const find_session& message, time_point now);
+  void on(const node_id& sender, const no_session& message, time_point now);
+  void on(const node_id& sender, session_offer& message, time_point now);
+  void on(const node_id& sender, offer_accepted& message, time_point now);
+  void on(const node_id& sender, const transfer_cancelled& message, time_point now);
+  void on(const node_id& sender, transfer_committed& message, time_point now);
+  void on(const node_id& sender, const transfer_done& message, time_point now);
+  void on(const node_id& sender, const barriers_seen& message, time_point now);
   void on(const node_id&, const session_events&, time_point) {}  // The driver takes these.
 
   [[nodiscard]] std::uint64_t next_number();
   [[nodiscard]] std::vector<node_id> origins() const;
-  [[nodiscard]] static transfers::iterator find(transfers& in, std::uint64_t number,
+  [[nodiscard]] static transfers::iterator find(transfers& table, std::uint64_t number,
                                                 const node_id& peer);
-  /// Asks the nodes that are not among `open.unanswered`.
-  void ask_others(std::uint64_t number, pending_fetch& open, time_point now);
-  void end_fetch(std::uint64_t number, fetch_result how);
-  void offer(const node_id& to, std::uint64_t number, bool is_asked_for, session_batch batch,
+  /// Asks the nodes that are not among `search.unanswered`.
+  void ask_others(std::uint64_t number, pending_fetch& search, time_point now);
+  void end_fetch(std::uint64_t number, fetch_result outcome);
+  void offer(const node_id& target, std::uint64_t number, bool is_asked_for, session_batch batch,
              time_point now);
-  void accept(std::uint64_t number, transfer taken);
+  void accept(std::uint64_t number, transfer incoming);
   /// Makes `wake` no later than `due`, and returns `due`.
   time_point wake_by(time_point due);
-  [[nodiscard]] bool needs_barrier(const transfer& one, const node_id& origin) const;
-  [[nodiscard]] bool awaits_barriers(const transfer& one, time_point now);
-  [[nodiscard]] bool may_begin(const transfer& one, time_point now);
+  [[nodiscard]] bool needs_barrier(const transfer& handover, const node_id& origin) const;
+  [[nodiscard]] bool awaits_barriers(const transfer& handover, time_point now);
+  [[nodiscard]] bool may_begin(const transfer& handover, time_point now);
   void probe_origins(time_point now);
-  [[nodiscard]] std::vector<origin_cut> cut_at_source(transfer& one);
-  void commit_if_ready(transfers::iterator given, time_point now);
-  void install_if_ready(transfers::iterator taken, time_point now);
-  void cancel_given(transfers::iterator given, time_point now);
-  void cancel_taken(transfers::iterator taken);
+  [[nodiscard]] std::vector<origin_cut> cut_at_source(transfer& handover);
+  void commit_if_ready(transfers::iterator outgoing, time_point now);
+  void install_if_ready(transfers::iterator incoming, time_point now);
+  void cancel_outgoing(transfers::iterator outgoing, time_point now);
+  void cancel_incoming(transfers::iterator incoming);
   [[nodiscard]] bool may_give_more() const;
   void give_more(time_point now);
   [[nodiscard]] std::optional<node_id> next_target(const std::string& nsp);
@@ -214,16 +215,16 @@ class session_handover {
   cluster::roster roster_;
   std::map<std::uint64_t, pending_fetch> fetches_;
   std::uint64_t repeat_below_ = 0;  // fetches that were open when an offer came too late
-  transfers given_;
-  transfers taken_;
-  std::optional<node_id> uncounted_;
+  transfers outgoing_;
+  transfers incoming_;
+  std::optional<node_id> uncounted_origin_;
   std::set<node_id> silent_;  // peers that have let a timeout pass, until they are heard
   std::map<node_id, time_point> alive_at_;
   // By target: since when its origins have differed from this node's.
   std::map<node_id, time_point> differs_since_;
   time_point due_ = time_point::max();
 
-  bool takes_ = true;
+  bool takes_sessions_ = true;
   bool is_leaving_ = false;
   bool is_exhausted_ = false;
   std::optional<time_point> give_at_;  // after a failure

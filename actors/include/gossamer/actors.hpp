@@ -99,17 +99,17 @@ struct system_options {
 /// Makes an actor system with this configuration run on lanes and know rooms as groups:
 /// `system.groups().get("room", "/desk,lobby")` is a room of the oldest server with that namespace.
 /// Call it once, before you construct the system.
-void configure(caf::actor_system_config& config, const system_options& how);
+void configure(caf::actor_system_config& config, const system_options& settings);
 /// With this number of lanes. 0: one for each core.
 void configure(caf::actor_system_config& config, std::size_t lanes = 0);
 
 /// A room as a group. The room lives as long as a handle to the group. Empty if the server has
 /// stopped. A parent namespace has no rooms of its own: actors join those of its children. Any
 /// thread.
-[[nodiscard]] caf::group room_of(const nsp& in, std::string_view room);
+[[nodiscard]] caf::group room_of(const nsp& space, std::string_view room);
 
 /// The actor of a socket; empty if the socket is gone. *Lane*.
-[[nodiscard]] caf::actor actor_of(const socket& who);
+[[nodiscard]] caf::actor actor_of(const socket& target);
 
 class entity;
 /// The actor of an entity, in its handler. It can be monitored, and ends when the entity stops or
@@ -149,10 +149,10 @@ using answer_handler = std::function<void(actor_answer)>;
 using requester = std::variant<socket_ref, nsp_ref>;
 /// `done` is called once: on the socket's lane, on that of the calling handler, or on the first one
 /// if the caller is no handler. At once if nothing can be asked.
-void ask_actor(const requester& who, caf::strong_actor_ptr to, caf::message what,
+void ask_actor(const requester& origin, caf::strong_actor_ptr target, caf::message message,
                std::chrono::milliseconds timeout, answer_handler done);
-[[nodiscard]] task<actor_answer> ask_actor(requester who, caf::strong_actor_ptr to,
-                                           caf::message what, std::chrono::milliseconds timeout);
+[[nodiscard]] task<actor_answer> ask_actor(requester origin, caf::strong_actor_ptr target,
+                                           caf::message message, std::chrono::milliseconds timeout);
 [[nodiscard]] inline nsp_ref nsp_of_requester(const requester& who) {
   const auto* const socket = std::get_if<socket_ref>(&who);
   return socket == nullptr ? std::get<nsp_ref>(who) : socket->in();

@@ -38,7 +38,7 @@ enum class errc {
 /// True for the `errc::lane_full` of a broadcast that some lanes or nodes have accepted: to send it
 /// again would give their clients the event twice. After any other `lane_full`, nobody got it.
 /// Both compare equal to `errc::lane_full`. Pass the error that `emit` returned, or a copy of it.
-[[nodiscard]] bool was_partly_sent(const error_code& failed) noexcept;
+[[nodiscard]] bool was_partly_sent(const error_code& error) noexcept;
 
 namespace detail {
 /// The `errc::lane_full` for which `was_partly_sent` is true.
@@ -56,7 +56,7 @@ struct failure {
   failure(std::string its_code, std::string its_message)
       : code(std::move(its_code)), message(std::move(its_message)) {}
   /// The code is the name of an errc, and `<category>:<value>` for other errors.
-  explicit failure(const error_code& why);
+  explicit failure(const error_code& error);
   friend bool operator==(const failure&, const failure&) = default;
 };
 
@@ -66,7 +66,7 @@ template <class T>
 using outcome = boost::system::result<T, failure>;
 
 /// `outcome<T>::value()` throws this way if there is no value.
-[[noreturn]] void throw_exception_from_error(const failure& why,
+[[noreturn]] void throw_exception_from_error(const failure& error,
                                              const boost::source_location& where);
 
 }  // namespace gossamer

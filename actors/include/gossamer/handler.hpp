@@ -70,7 +70,7 @@ class parameter_source {
     return value;
   }
   /// False after a problem, also an earlier one.
-  bool read(void* out, const socketio::value_reader& type);
+  bool read(void* output, const socketio::value_reader& type);
 
   const invocation& call_;
   std::size_t at_ = 0;

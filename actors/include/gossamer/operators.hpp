@@ -186,7 +186,7 @@ class socket_operator : public detail::broadcaster<socket_operator> {
   /// The event may be dropped if the client is busy: bytes of an earlier turn of the lane are
   /// unsent, or no poll is waiting.
   [[nodiscard]] socket_operator volatile_() const;
-  [[nodiscard]] socket_operator compress(bool on) const;
+  [[nodiscard]] socket_operator compress(bool enabled) const;
   /// An ack that does not arrive in this time ends with `errc::ack_timeout`.
   [[nodiscard]] socket_operator timeout(std::chrono::milliseconds limit) const;
 
@@ -321,7 +321,7 @@ class remote_socket : public detail::emitter<remote_socket> {
 /// The sockets that `fetch_sockets` has found, on all nodes of the cluster.
 class found_sockets : public std::vector<remote_socket> {
  public:
-  explicit found_sockets(detail::fetched_sockets all);
+  explicit found_sockets(detail::fetched_sockets fetched);
 
   /// False if sockets of some nodes may be missing here.
   bool complete = true;
@@ -347,7 +347,7 @@ class broadcast_operator {
   [[nodiscard]] broadcast_operator volatile_() const;
   /// Only sockets of this node.
   [[nodiscard]] broadcast_operator local() const;
-  [[nodiscard]] broadcast_operator compress(bool on) const;
+  [[nodiscard]] broadcast_operator compress(bool enabled) const;
   /// How long an emit with acks waits.
   [[nodiscard]] broadcast_operator timeout(std::chrono::milliseconds limit) const;
 
@@ -420,7 +420,7 @@ class broadcast_operator {
   [[nodiscard]] task<counted_sockets> count_remote_sockets() const;
   /// A snapshot of these sockets.
   [[nodiscard]] task<found_sockets> fetch_sockets() const;
-  [[nodiscard]] task<found_sockets> fetch_sockets(fetch_options how) const;
+  [[nodiscard]] task<found_sockets> fetch_sockets(fetch_options options) const;
   /// Calls `done(found_sockets)` with it, on the caller's lane.
   template <class Done>
   void fetch_sockets(Done done) const {

@@ -37,7 +37,7 @@ void room_reports::send_all() {
     const std::string own_room = detail::id_of(socket->ref());
     if (!socket->has_left_own_room) list.rooms.push_back(own_room);
     for (const auto& membership : socket->memberships())
-      list.rooms.push_back(membership.where->name());
+      list.rooms.push_back(membership.joined_room->name());
     link_.send(std::move(list));
   }
 }

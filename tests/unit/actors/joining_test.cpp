@@ -10,7 +10,7 @@ TEST(Joining, AsksEachMiddlewareThenAdmits) {
   join_procedure join(true, 0, false);
   for (std::size_t i = 0; i < 3; ++i) {
     ASSERT_EQ(join.next(), join_step::ask_middleware);
-    ASSERT_EQ(join.at(), i);
+    ASSERT_EQ(join.index(), i);
     join.middleware_said(true);
   }
   join.no_more_middleware();
@@ -35,13 +35,13 @@ TEST(Joining, AsksParentsInTurnUntilOneAcceptsTheName) {
   ASSERT_EQ(join.next(), join_step::ask_parent);
   join.parent_said(false);
   ASSERT_EQ(join.next(), join_step::ask_parent);
-  EXPECT_EQ(join.at(), 1U);
+  EXPECT_EQ(join.index(), 1U);
   join.parent_said(true);
   ASSERT_EQ(join.next(), join_step::make_child);
-  EXPECT_EQ(join.at(), 1U) << "the parent that accepted the name";
+  EXPECT_EQ(join.index(), 1U) << "the parent that accepted the name";
   join.child_made(true);
   EXPECT_EQ(join.next(), join_step::ask_middleware);
-  EXPECT_EQ(join.at(), 0U);
+  EXPECT_EQ(join.index(), 0U);
 }
 
 TEST(Joining, IsRefusedIfNoParentAcceptsTheName) {

@@ -281,7 +281,7 @@ TEST_F(SessionHandover, OpensNoCursorForAnOriginWithoutSerials) {
 
   core.receive(there, transfer_committed{number, *states, cuts}, t0);
 
-  EXPECT_EQ(installed.of_source, (std::vector<origin_cut>{{there, 4, true}}));
+  EXPECT_EQ(installed.source_cuts, (std::vector<origin_cut>{{there, 4, true}}));
 }
 
 TEST_F(SessionHandover, WaitsLongerForAnOriginThatTheTargetHears) {
@@ -306,8 +306,8 @@ TEST_F(SessionHandover, InstallsWithACursorIfOnlyTheSourceHasABarrier) {
 
   core.tick(t0 + timeouts::node_answer());
 
-  EXPECT_EQ(installed.of_source, (std::vector<origin_cut>{{third, 9, false}}));
-  EXPECT_EQ(installed.heard.at(third), 7U);
+  EXPECT_EQ(installed.source_cuts, (std::vector<origin_cut>{{third, 9, false}}));
+  EXPECT_EQ(installed.target_serials.at(third), 7U);
 }
 
 TEST_F(SessionHandover, KeepsASessionWhileEventsMayBeMissing) {

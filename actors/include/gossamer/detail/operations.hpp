@@ -196,42 +196,45 @@ void nsp_single_lane(const nsp_ref& nsp);
 // -- table: sockets -------------------------------------------------------------------------------
 
 /// The id as the application and the client know it.
-[[nodiscard]] std::string id_of(const socket_ref& who);
-[[nodiscard]] bool connected(const socket_ref& who);                                         // lane
-[[nodiscard]] std::vector<std::string> rooms_of(const socket_ref& who);                      // lane
-[[nodiscard]] handshake handshake_of(const socket_ref& who);                                 // lane
-[[nodiscard]] boost::json::object& data_of(const socket_ref& who);                           // lane
-[[nodiscard]] std::shared_ptr<void> typed_data_of(const socket_ref& who, const void* type);  // lane
+[[nodiscard]] std::string id_of(const socket_ref& socket_handle);
+[[nodiscard]] bool connected(const socket_ref& socket_handle);                     // lane
+[[nodiscard]] std::vector<std::string> rooms_of(const socket_ref& socket_handle);  // lane
+[[nodiscard]] handshake handshake_of(const socket_ref& socket_handle);             // lane
+[[nodiscard]] boost::json::object& data_of(const socket_ref& socket_handle);       // lane
+[[nodiscard]] std::shared_ptr<void> typed_data_of(const socket_ref& socket_handle,
+                                                  const void* type);  // lane
 /// False if the socket is gone.
-bool set_typed_data(const socket_ref& who, std::shared_ptr<void> data, const void* type);  // lane
-[[nodiscard]] transport_kind transport_of(const socket_ref& who);                          // lane
-[[nodiscard]] bool recovered(const socket_ref& who);                                       // lane
-[[nodiscard]] int revision_of(const socket_ref& who);                                      // lane
-void charge_to(const socket_ref& who, std::string_view user);                              // lane
-[[nodiscard]] std::uint64_t connection_key(const socket_ref& who);                         // lane
-[[nodiscard]] std::stop_token stop_token_of(const socket_ref& who);                        // lane
+bool set_typed_data(const socket_ref& socket_handle, std::shared_ptr<void> data,
+                    const void* type);                                         // lane
+[[nodiscard]] transport_kind transport_of(const socket_ref& socket_handle);    // lane
+[[nodiscard]] bool recovered(const socket_ref& socket_handle);                 // lane
+[[nodiscard]] int revision_of(const socket_ref& socket_handle);                // lane
+void charge_to(const socket_ref& socket_handle, std::string_view user);        // lane
+[[nodiscard]] std::uint64_t connection_key(const socket_ref& socket_handle);   // lane
+[[nodiscard]] std::stop_token stop_token_of(const socket_ref& socket_handle);  // lane
 
 // -- handlers of a socket; lane -------------------------------------------------------------------
 
 /// Where a catch-all handler is inserted.
 enum class position : std::uint8_t { first, last };
-handler_id on(const socket_ref& who, std::string event, event_handler handler, bool once);
-void off(const socket_ref& who, std::string_view event);
-bool off(const socket_ref& who, handler_id which);
-[[nodiscard]] std::size_t listeners(const socket_ref& who, std::string_view event);
-handler_id on_any(const socket_ref& who, event_handler handler, position where);
-void off_any(const socket_ref& who);
-[[nodiscard]] std::size_t listeners_any(const socket_ref& who);
-handler_id on_any_outgoing(const socket_ref& who, outgoing_handler handler, position where);
-void off_any_outgoing(const socket_ref& who);
+handler_id on(const socket_ref& socket_handle, std::string event, event_handler handler, bool once);
+void off(const socket_ref& socket_handle, std::string_view event);
+bool off(const socket_ref& socket_handle, handler_id id);
+[[nodiscard]] std::size_t listeners(const socket_ref& socket_handle, std::string_view event);
+handler_id on_any(const socket_ref& socket_handle, event_handler handler, position placement);
+void off_any(const socket_ref& socket_handle);
+[[nodiscard]] std::size_t listeners_any(const socket_ref& socket_handle);
+handler_id on_any_outgoing(const socket_ref& socket_handle, outgoing_handler handler,
+                           position placement);
+void off_any_outgoing(const socket_ref& socket_handle);
 [[nodiscard]] std::size_t listeners_any_outgoing(const socket_ref&);
-/// Runs `what` for this event after the socket's earlier ones have called `done`.
+/// Runs `runner` for this event after the socket's earlier ones have called `done`.
 void run_in_order(const invocation& call,
-                  std::function<void(const invocation&, std::function<void()> done)> what);
-void on_disconnecting(const socket_ref& who, disconnect_handler handler);
-void on_disconnect(const socket_ref& who, disconnect_handler handler);
-void use(const socket_ref& who, packet_handler handler);
-void on_error(const socket_ref& who, error_handler handler);
+                  std::function<void(const invocation&, std::function<void()> done)> runner);
+void on_disconnecting(const socket_ref& socket_handle, disconnect_handler handler);
+void on_disconnect(const socket_ref& socket_handle, disconnect_handler handler);
+void use(const socket_ref& socket_handle, packet_handler handler);
+void on_error(const socket_ref& socket_handle, error_handler handler);
 
 // -- handlers of a namespace ----------------------------------------------------------------------
 
@@ -241,87 +244,89 @@ void nsp_on_any(const nsp_ref& nsp, event_handler handler);
 void nsp_on_connection(const nsp_ref& nsp, connection_handler handler);
 void nsp_on_disconnecting(const nsp_ref& nsp, disconnect_handler handler);
 void nsp_on_disconnect(const nsp_ref& nsp, disconnect_handler handler);
-void nsp_on_room(const nsp_ref& nsp, room_change what, room_handler handler);
+void nsp_on_room(const nsp_ref& nsp, room_change kind, room_handler handler);
 void nsp_on_removal(const nsp_ref& nsp, removal_handler handler);
 void nsp_on_server_event(const nsp_ref& nsp, std::string event, server_event_handler handler);
 void nsp_use_middleware(const nsp_ref& nsp, admission_handler handler);
 void nsp_map_errors(const nsp_ref& nsp, error_mapper mapper);
-/// Calls `what` as a handler of the namespace: at once in a callback, or on the first lane.
-error_code nsp_post(const nsp_ref& nsp, std::function<void()> what);
+/// Calls `action` as a handler of the namespace: at once in a callback, or on the first lane.
+error_code nsp_post(const nsp_ref& nsp, std::function<void()> action);
 
 // -- handlers: their answers and failures ---------------------------------------------------------
 
 /// Answers a client's event.
-error_code answer(const socket_ref& to, socketio::ack_id id, const args_view& items);
+error_code answer(const socket_ref& target, socketio::ack_id id, const args_view& arguments);
 /// Logs the failure, and answers with what the namespace's error mapper makes of it. Must not be
 /// called while a namespace is locked (see nsp_use): mapper and log are the application's.
-void answer_failure(const socket_ref& to, std::optional<socketio::ack_id> id,
-                    std::string_view event, const failure& why) noexcept;
+void answer_failure(const socket_ref& target, std::optional<socketio::ack_id> id,
+                    std::string_view event, const failure& error) noexcept;
 /// The same for a handler that threw.
-void answer_exception(const socket_ref& to, std::optional<socketio::ack_id> id,
-                      std::string_view event, const std::exception_ptr& thrown) noexcept;
+void answer_exception(const socket_ref& target, std::optional<socketio::ack_id> id,
+                      std::string_view event, const std::exception_ptr& exception) noexcept;
 /// Logs what a function of the application threw that has no client to answer. As answer_failure.
-void report_exception(const nsp_ref& in, std::string_view where,
-                      const std::exception_ptr& thrown) noexcept;
+void report_exception(const nsp_ref& nsp, std::string_view handler_name,
+                      const std::exception_ptr& exception) noexcept;
 
 // -- sending to one socket ------------------------------------------------------------------------
 
-error_code emit(const socket_ref& to, std::string_view event, const args_view& items,
+error_code emit(const socket_ref& target, std::string_view event, const args_view& arguments,
                 const emit_flags& flags);
 /// If nothing is sent because of the event itself, returns the error. Otherwise calls `done` once,
 /// on the socket's lane, or at once if the socket is gone.
-error_code emit_with_ack(const socket_ref& to, std::string_view event, const args_view& items,
-                         const emit_flags& flags, ack_handler done);
-[[nodiscard]] task<result<args>> emit_with_ack(const socket_ref& to, std::string_view event,
-                                               const args_view& items, const emit_flags& flags);
-error_code join(const socket_ref& who, std::vector<std::string> rooms);
+error_code emit_with_ack(const socket_ref& target, std::string_view event,
+                         const args_view& arguments, const emit_flags& flags, ack_handler done);
+[[nodiscard]] task<result<args>> emit_with_ack(const socket_ref& target, std::string_view event,
+                                               const args_view& arguments, const emit_flags& flags);
+error_code join(const socket_ref& socket_handle, std::vector<std::string> rooms);
 /// As `join`, and then waits until the other nodes know of it. Returns those that do not.
-[[nodiscard]] task<std::vector<std::string>> join_synced(const socket_ref& who,
+[[nodiscard]] task<std::vector<std::string>> join_synced(const socket_ref& socket_handle,
                                                          std::vector<std::string> rooms);
-error_code leave(const socket_ref& who, std::vector<std::string> rooms);
-error_code disconnect(const socket_ref& who, bool close);
-error_code close_connection(const socket_ref& who);
+error_code leave(const socket_ref& socket_handle, std::vector<std::string> rooms);
+error_code disconnect(const socket_ref& socket_handle, bool close);
+error_code close_connection(const socket_ref& socket_handle);
 /// True in a callback that may call what is marked *lane*, false if the socket is gone, nothing if
 /// `visit` would lead there.
-[[nodiscard]] std::optional<bool> is_visiting(const socket_ref& who);
-/// Calls `what(is_there)` as a handler of the socket, later on its lane. `what` is destroyed
+[[nodiscard]] std::optional<bool> is_visiting(const socket_ref& socket_handle);
+/// Calls `action(is_there)` as a handler of the socket, later on its lane. `action` is destroyed
 /// without a call if the lane has ended.
-void visit(const socket_ref& who, std::function<void(bool is_there)> what);
-/// Calls `what` on the socket's lane, if the socket is still there. Errors: as `emit`.
-error_code post(const socket_ref& who, std::function<void()> what);
+void visit(const socket_ref& socket_handle, std::function<void(bool is_there)> action);
+/// Calls `action` on the socket's lane, if the socket is still there. Errors: as `emit`.
+error_code post(const socket_ref& socket_handle, std::function<void()> action);
 
 // -- sending to many sockets ----------------------------------------------------------------------
 
-error_code broadcast(const nsp_ref& nsp, const recipients& to, std::string_view event,
-                     const args_view& items);
+error_code broadcast(const nsp_ref& nsp, const recipients& selection, std::string_view event,
+                     const args_view& arguments);
 /// As emit_with_ack. `done` is called on the caller's lane, or on some lane if the caller is on
 /// none.
-error_code broadcast_with_ack(const nsp_ref& nsp, const recipients& to, std::string_view event,
-                              const args_view& items, broadcast_ack_handler done);
-[[nodiscard]] task<broadcast_answers> broadcast_with_ack(const nsp_ref& nsp, const recipients& to,
+error_code broadcast_with_ack(const nsp_ref& nsp, const recipients& selection,
+                              std::string_view event, const args_view& arguments,
+                              broadcast_ack_handler done);
+[[nodiscard]] task<broadcast_answers> broadcast_with_ack(const nsp_ref& nsp,
+                                                         const recipients& selection,
                                                          std::string_view event,
-                                                         const args_view& items);
+                                                         const args_view& arguments);
 /// To the other servers of a cluster. `done` may be empty.
-error_code emit_to_servers(const nsp_ref& nsp, std::string_view event, const args_view& items,
+error_code emit_to_servers(const nsp_ref& nsp, std::string_view event, const args_view& arguments,
                            broadcast_ack_handler done);
 [[nodiscard]] task<broadcast_answers> emit_to_servers(const nsp_ref& nsp, std::string_view event,
-                                                      const args_view& items);
+                                                      const args_view& arguments);
 /// Selects one socket by its id, on any server.
-[[nodiscard]] recipients only(const socket_ref& who, const emit_flags& flags = {});
-error_code sockets_join(const nsp_ref& nsp, const recipients& which,
+[[nodiscard]] recipients only(const socket_ref& socket_handle, const emit_flags& flags = {});
+error_code sockets_join(const nsp_ref& nsp, const recipients& selection,
                         std::vector<std::string> rooms);
-error_code sockets_leave(const nsp_ref& nsp, const recipients& which,
+error_code sockets_leave(const nsp_ref& nsp, const recipients& selection,
                          std::vector<std::string> rooms);
-error_code disconnect_sockets(const nsp_ref& nsp, const recipients& which, bool close);
-error_code close_connections(const nsp_ref& nsp, const recipients& which);
-void fetch_sockets(const nsp_ref& nsp, const recipients& which, fetch_handler done,
-                   const fetch_options& how = {});
-void count_sockets(const nsp_ref& nsp, const recipients& which, count_handler done);
-void count_remote_sockets(const nsp_ref& nsp, const recipients& which, count_handler done);
+error_code disconnect_sockets(const nsp_ref& nsp, const recipients& selection, bool close);
+error_code close_connections(const nsp_ref& nsp, const recipients& selection);
+void fetch_sockets(const nsp_ref& nsp, const recipients& selection, fetch_handler done,
+                   const fetch_options& options = {});
+void count_sockets(const nsp_ref& nsp, const recipients& selection, count_handler done);
+void count_remote_sockets(const nsp_ref& nsp, const recipients& selection, count_handler done);
 /// With `until_published`, it also waits until all nodes know the rooms of those that it has asked.
-void confirm_commands(const nsp_ref& nsp, const recipients& which, bool until_published,
+void confirm_commands(const nsp_ref& nsp, const recipients& selection, bool until_published,
                       std::function<void(applied_commands)> done);
-void fetch_rooms(const nsp_ref& nsp, const recipients& which, rooms_handler done);
+void fetch_rooms(const nsp_ref& nsp, const recipients& selection, rooms_handler done);
 [[nodiscard]] task<found_rooms> fetch_rooms(nsp_ref nsp);
 
 // -- functions of the application -----------------------------------------------------------------
