@@ -104,7 +104,7 @@ void drop_waiting_events(socket_core& socket) {
 
 bool parameter_source::read(void* output, const socketio::value_reader& type) {
   if (problem_) return false;
-  auto problem = call_.arguments.read(at_++, output, type);
+  auto problem = call_.arguments.read(index_++, output, type);
   if (!problem) return true;
   problem_ = failure{"bad_arguments", std::move(*problem).under(call_.event).message()};
   return false;

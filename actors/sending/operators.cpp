@@ -83,14 +83,14 @@ socket_operator socket_operator::timeout(std::chrono::milliseconds limit) const 
 }
 
 broadcast_operator socket_operator::broadcast() const {
-  return broadcast_operator(to_, flags_);
+  return broadcast_operator(target_, flags_);
 }
 
 broadcast_operator::broadcast_operator(const detail::socket_ref& sender,
                                        const detail::emit_flags& flags)
     : nsp_(sender.in()) {
-  which_.sender = sender;
-  which_.flags = flags;
+  receivers_.sender = sender;
+  receivers_.flags = flags;
 }
 
 broadcast_operator broadcast_operator::to(room_names rooms) const& {
@@ -98,68 +98,69 @@ broadcast_operator broadcast_operator::to(room_names rooms) const& {
 }
 
 broadcast_operator broadcast_operator::to(room_names rooms) && {
-  for (auto& name : rooms.names) which_.sockets.rooms.push_back(std::move(name));
+  for (auto& name : rooms.names) receivers_.sockets.rooms.push_back(std::move(name));
   return std::move(*this);
 }
 
 broadcast_operator broadcast_operator::except(room_names rooms) const {
   auto copy = *this;
-  for (auto& name : rooms.names) copy.which_.sockets.except.push_back(std::move(name));
+  for (auto& name : rooms.names) copy.receivers_.sockets.except.push_back(std::move(name));
   return copy;
 }
 
 broadcast_operator broadcast_operator::volatile_() const {
   auto copy = *this;
-  copy.which_.flags.is_volatile = true;
+  copy.receivers_.flags.is_volatile = true;
   return copy;
 }
 
 broadcast_operator broadcast_operator::local() const {
   auto copy = *this;
-  copy.which_.local = true;
+  copy.receivers_.local = true;
   return copy;
 }
 
 broadcast_operator broadcast_operator::compress(bool enabled) const {
   auto copy = *this;
-  copy.which_.flags.compress = enabled;
+  copy.receivers_.flags.compress = enabled;
   return copy;
 }
 
 broadcast_operator broadcast_operator::timeout(std::chrono::milliseconds limit) const {
   auto copy = *this;
-  copy.which_.flags.timeout = limit;
+  copy.receivers_.flags.timeout = limit;
   return copy;
 }
 
 task<counted_sockets> broadcast_operator::count_sockets() const {
-  return count_all(nsp_, which_);
+  return count_all(nsp_, receivers_);
 }
 
 task<counted_sockets> broadcast_operator::count_remote_sockets() const {
-  return count_remote(nsp_, which_);
+  return count_remote(nsp_, receivers_);
 }
 
 task<applied_commands> broadcast_operator::when_applied() const {
-  return confirm(nsp_, which_, false);
+  return confirm(nsp_, receivers_, false);
 }
 
 task<applied_commands> broadcast_operator::when_published() const {
-  return confirm(nsp_, which_, true);
+  return confirm(nsp_, receivers_, true);
 }
 
 task<found_sockets> broadcast_operator::fetch_sockets() const {
-  return wait_for_sockets(nsp_, which_, {});
+  return wait_for_sockets(nsp_, receivers_, {});
 }
 
 task<found_sockets> broadcast_operator::fetch_sockets(fetch_options options) const {
-  return wait_for_sockets(nsp_, which_, options);
+  return wait_for_sockets(nsp_, receivers_, options);
 }
 
 void broadcast_operator::fetch(std::function<void(found_sockets)> done) const {
-  detail::fetch_sockets(nsp_, which_, [done = std::move(done)](detail::fetched_sockets fetched) {
-    done(found_sockets(std::move(fetched)));
-  });
+  detail::fetch_sockets(nsp_, receivers_,
+                        [done = std::move(done)](detail::fetched_sockets fetched) {
+                          done(found_sockets(std::move(fetched)));
+                        });
 }
 
 }  // namespace gossamer

@@ -28,11 +28,11 @@ class ack_table {
  public:
   /// Waits for the ack `id`, for ever if there is no deadline.
   result<void> add(std::uint64_t id, Handler handler, std::optional<time_point> deadline = {},
-                   std::size_t max = limits::acks_per_socket_max) {
-    if (size() >= max) return make_error_code(errc::too_many_acks);
+                   std::size_t count_max = limits::acks_per_socket_max) {
+    if (size() >= count_max) return make_error_code(errc::too_many_acks);
     if (state_ == nullptr) state_ = std::make_unique<state>();
-    const auto [at, added] = state_->waiting.try_emplace(id, std::move(handler), deadline);
-    if (!added) return make_error_code(errc::ack_id_in_use);
+    const auto [position, is_new] = state_->waiting.try_emplace(id, std::move(handler), deadline);
+    if (!is_new) return make_error_code(errc::ack_id_in_use);
     if (deadline) state_->deadlines.emplace(*deadline, id);
     return {};
   }
@@ -40,11 +40,11 @@ class ack_table {
   /// Removes the handler of `id` and returns it; empty for an unknown or repeated ack.
   [[nodiscard]] std::optional<Handler> complete(std::uint64_t id) {
     if (state_ == nullptr) return {};
-    const auto at = state_->waiting.find(id);
-    if (at == state_->waiting.end()) return {};
-    std::optional<Handler> handler(std::move(at->second.handler));
-    if (at->second.deadline) state_->deadlines.erase({*at->second.deadline, id});
-    state_->waiting.erase(at);
+    const auto position = state_->waiting.find(id);
+    if (position == state_->waiting.end()) return {};
+    std::optional<Handler> handler(std::move(position->second.handler));
+    if (position->second.deadline) state_->deadlines.erase({*position->second.deadline, id});
+    state_->waiting.erase(position);
     free_if_empty();
     return handler;
   }
@@ -64,9 +64,9 @@ class ack_table {
   [[nodiscard]] std::vector<Handler> drain() {
     std::vector<Handler> rest;
     if (state_ == nullptr) return rest;
-    const auto old = std::move(state_);
-    rest.reserve(old->waiting.size());
-    for (auto& [id, entry] : old->waiting) rest.push_back(std::move(entry.handler));
+    const auto old_state = std::move(state_);
+    rest.reserve(old_state->waiting.size());
+    for (auto& [id, entry] : old_state->waiting) rest.push_back(std::move(entry.handler));
     return rest;
   }
 
@@ -79,8 +79,8 @@ class ack_table {
 
  private:
   struct entry {
-    entry(Handler given, std::optional<time_point> until)
-        : handler(std::move(given)), deadline(until) {}
+    entry(Handler on_answer, std::optional<time_point> until)
+        : handler(std::move(on_answer)), deadline(until) {}
     Handler handler;
     std::optional<time_point> deadline;
   };

@@ -13,10 +13,10 @@ namespace socketio {
 
 args_block* args_block::make(std::string_view text, std::size_t attachment_count) {
   const std::size_t size = sizeof(args_block) + attachment_count * sizeof(bytes) + text.size();
-  auto* made = new (::operator new(size)) args_block(text.size(), attachment_count);
-  std::uninitialized_value_construct_n(reinterpret_cast<bytes*>(made + 1), attachment_count);
-  if (!text.empty()) std::memcpy(const_cast<char*>(made->text_begin()), text.data(), text.size());
-  return made;
+  auto* block = new (::operator new(size)) args_block(text.size(), attachment_count);
+  std::uninitialized_value_construct_n(reinterpret_cast<bytes*>(block + 1), attachment_count);
+  if (!text.empty()) std::memcpy(const_cast<char*>(block->text_begin()), text.data(), text.size());
+  return block;
 }
 
 void retain(const args_block* block) noexcept {
@@ -37,30 +37,30 @@ namespace {
 
 // Where the item `index` begins; `index` is at most the number of items.
 std::size_t begin_of(std::string_view items, std::size_t index) {
-  const char* at = items.data();
-  const char* end = at + items.size();
+  const char* cursor = items.data();
+  const char* end = cursor + items.size();
   for (; index > 0; --index) {
-    at = socketio::skip_space(socketio::skip_value(at, end), end);
-    if (at != end && *at == ',') ++at;
-    at = socketio::skip_space(at, end);
+    cursor = socketio::skip_space(socketio::skip_value(cursor, end), end);
+    if (cursor != end && *cursor == ',') ++cursor;
+    cursor = socketio::skip_space(cursor, end);
   }
-  return static_cast<std::size_t>(at - items.data());
+  return static_cast<std::size_t>(cursor - items.data());
 }
 
 }  // namespace
 
 std::string_view args_view::raw(std::size_t index) const {
   if (index >= count_) return {};
-  const char* at = items_.data() + begin_of(items_, index);
-  return take_item(at);
+  const char* cursor = items_.data() + begin_of(items_, index);
+  return take_item(cursor);
 }
 
-std::string_view args_view::take_item(const char*& at) const {
+std::string_view args_view::take_item(const char*& cursor) const {
   const char* end = items_.data() + items_.size();
-  const char* begin = socketio::skip_space(at, end);
+  const char* begin = socketio::skip_space(cursor, end);
   const char* after = socketio::skip_value(begin, end);
-  at = socketio::skip_space(after, end);
-  if (at != end) ++at;  // the comma
+  cursor = socketio::skip_space(after, end);
+  if (cursor != end) ++cursor;  // the comma
   return {begin, static_cast<std::size_t>(after - begin)};
 }
 

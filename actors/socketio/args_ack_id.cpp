@@ -23,18 +23,18 @@ std::optional<std::uint64_t> ack_id::exact() const {
   return static_cast<std::uint64_t>(value_);
 }
 
-void ack_id::append_to(std::string& out) const {
-  const auto small = exact();
-  if (!small) return append_js_number(out, value_);
+void ack_id::append_to(std::string& output) const {
+  const auto integer = exact();
+  if (!integer) return append_js_number(output, value_);
   std::array<char, 24> buffer{};
-  const auto made = std::to_chars(buffer.data(), buffer.data() + buffer.size(), *small);
-  out.append(buffer.data(), made.ptr);
+  const auto conversion = std::to_chars(buffer.data(), buffer.data() + buffer.size(), *integer);
+  output.append(buffer.data(), conversion.ptr);
 }
 
 std::string ack_id::text() const {
-  std::string out;
-  append_to(out);
-  return out;
+  std::string output;
+  append_to(output);
+  return output;
 }
 
 }  // namespace gossamer::socketio

@@ -12,35 +12,35 @@ namespace {
 
 using parameters = std::vector<std::pair<std::string, std::string>>;
 
-void set(parameters& all, std::string_view part) {
+void set_parameter(parameters& pairs, std::string_view part) {
   const std::size_t equals = std::min(part.find('='), part.size());
   std::string name = form_decoded(part.substr(0, equals));
   std::string value = form_decoded(part.substr(std::min(equals + 1, part.size())));
-  const auto same = [&name](const auto& one) { return one.first == name; };
-  const auto found = std::find_if(all.begin(), all.end(), same);
-  if (found != all.end()) {
-    found->second = std::move(value);
+  const auto has_name = [&name](const auto& pair) { return pair.first == name; };
+  const auto entry = std::find_if(pairs.begin(), pairs.end(), has_name);
+  if (entry != pairs.end()) {
+    entry->second = std::move(value);
   } else {
-    all.emplace_back(std::move(name), std::move(value));
+    pairs.emplace_back(std::move(name), std::move(value));
   }
 }
 
 parameters parameters_of(std::string_view query) {
-  parameters all;
-  while (!query.empty() && all.size() < connect_parameters_max) {
+  parameters pairs;
+  while (!query.empty() && pairs.size() < connect_parameters_max) {
     const std::string_view part = query.substr(0, query.find('&'));
     query.remove_prefix(std::min(part.size() + 1, query.size()));
-    if (!part.empty()) set(all, part);
+    if (!part.empty()) set_parameter(pairs, part);
   }
-  return all;
+  return pairs;
 }
 
 }  // namespace
 
 std::string_view take_query(std::string_view& nsp) {
-  const std::string_view whole = nsp.substr(0, nsp.find('#'));
-  nsp = whole.substr(0, whole.find('?'));
-  return nsp.size() == whole.size() ? std::string_view() : whole.substr(nsp.size() + 1);
+  const std::string_view url = nsp.substr(0, nsp.find('#'));
+  nsp = url.substr(0, url.find('?'));
+  return nsp.size() == url.size() ? std::string_view() : url.substr(nsp.size() + 1);
 }
 
 std::string query_as_json(std::string_view query) {

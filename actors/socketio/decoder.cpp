@@ -21,53 +21,56 @@ std::size_t digit_count(std::string_view text) {
 }
 
 std::string_view take(std::string_view& text, std::size_t size) {
-  const auto taken = text.substr(0, size);
-  text.remove_prefix(taken.size());
-  return taken;
+  const auto head = text.substr(0, size);
+  text.remove_prefix(head.size());
+  return head;
 }
 
 // Takes the number of attachments, such as `3-`, off the start of `rest`.
-result<std::size_t> take_attachment_count(std::string_view& rest, std::size_t max) {
+result<std::size_t> take_attachment_count(std::string_view& rest, std::size_t count_max) {
   const std::string_view digits = take(rest, digit_count(rest));
   if (digits.empty() || !rest.starts_with('-')) return errc::illegal_attachments;
   rest.remove_prefix(1);
   const double count = parse_json_number(digits);
   if (count == 0) return errc::illegal_attachments;
-  if (count > static_cast<double>(max)) return errc::too_many_attachments;
+  if (count > static_cast<double>(count_max)) return errc::too_many_attachments;
   return static_cast<std::size_t>(count);
 }
 
-error_code take_namespace(std::string_view& rest, std::size_t size_max, packet& p) {
+error_code take_namespace(std::string_view& rest, std::size_t size_max, packet& decoded) {
   if (!rest.starts_with('/')) return {};
   const std::size_t comma = rest.find(',');
-  p.nsp = take(rest, comma);
+  decoded.nsp = take(rest, comma);
   if (comma != std::string_view::npos) rest.remove_prefix(1);
-  if (p.nsp.size() > size_max) return errc::namespace_too_long;
+  if (decoded.nsp.size() > size_max) return errc::namespace_too_long;
   return {};
 }
 
-error_code set_event(const json_outline& found, std::span<const bytes> attachments, packet& p) {
-  if (found.kind != json_kind::array || found.item_count == 0) return errc::invalid_payload;
-  const char first = found.first.front();
+error_code set_event(const json_outline& outline, std::span<const bytes> attachments,
+                     packet& decoded) {
+  if (outline.kind != json_kind::array || outline.item_count == 0) return errc::invalid_payload;
+  const char first = outline.first.front();
   if (first != '"' && first != '-' && !is_digit(first)) return errc::invalid_payload;
-  p.args = args_view(found.rest, found.item_count - 1, attachments, p.storage.get());
-  return set_event_name(found.first, p);
+  decoded.args =
+      args_view(outline.rest, outline.item_count - 1, attachments, decoded.storage.get());
+  return set_event_name(outline.first, decoded);
 }
 
-error_code set_payload(packet& p, std::span<const bytes> attachments, std::size_t depth_max) {
-  const json_outline found = outline_json(p.payload, depth_max);
-  switch (p.type) {
+error_code set_payload(packet& decoded, std::span<const bytes> attachments, std::size_t depth_max) {
+  const json_outline outline = outline_json(decoded.payload, depth_max);
+  switch (decoded.type) {
     case packet_type::connect:
-      if (found.kind == json_kind::object) return {};
+      if (outline.kind == json_kind::object) return {};
       break;
     case packet_type::disconnect: break;
-    case packet_type::event: return set_event(found, attachments, p);
+    case packet_type::event: return set_event(outline, attachments, decoded);
     case packet_type::ack:
-      if (found.kind != json_kind::array) break;
-      p.args = args_view(found.items, found.item_count, attachments, p.storage.get());
+      if (outline.kind != json_kind::array) break;
+      decoded.args =
+          args_view(outline.items, outline.item_count, attachments, decoded.storage.get());
       return {};
     case packet_type::connect_error:
-      if (found.kind == json_kind::object || found.kind == json_kind::string) return {};
+      if (outline.kind == json_kind::object || outline.kind == json_kind::string) return {};
       break;
   }
   return errc::invalid_payload;
@@ -75,25 +78,26 @@ error_code set_payload(packet& p, std::span<const bytes> attachments, std::size_
 
 // Decodes what follows the type and the number of attachments.
 error_code decode_body(std::string_view rest, std::span<const bytes> attachments,
-                       const decoder_options& options, packet& p) {
-  if (const auto wrong = take_namespace(rest, options.namespace_bytes_max, p)) return wrong;
+                       const decoder_options& options, packet& decoded) {
+  if (const auto error = take_namespace(rest, options.namespace_bytes_max, decoded)) return error;
   if (const std::size_t digits = digit_count(rest); digits != 0) {
-    p.id = ack_id::parse(take(rest, digits));
+    decoded.id = ack_id::parse(take(rest, digits));
   }
-  p.payload = rest;
+  decoded.payload = rest;
   // Someone who types packets by hand may send white space or a line end after `40`.
-  const bool blank = rest.find_first_not_of(" \t\r\n") == std::string_view::npos;
-  if (blank && p.type == packet_type::connect) p.payload = rest = {};
+  const bool is_blank = rest.find_first_not_of(" \t\r\n") == std::string_view::npos;
+  if (is_blank && decoded.type == packet_type::connect) decoded.payload = rest = {};
   if (rest.empty()) return {};
-  return set_payload(p, attachments, options.json_depth_max);
+  return set_payload(decoded, attachments, options.json_depth_max);
 }
 
 // The same on a copy in `block`, which the packet takes over. The client's tabs become spaces.
-error_code decode_copy(args_block* block, const decoder_options& options, packet& p) {
-  p.storage = args_block_ptr(block);
-  if (const auto wrong = decode_body(block->text(), block->attachments(), options, p)) return wrong;
+error_code decode_copy(args_block* block, const decoder_options& options, packet& decoded) {
+  decoded.storage = args_block_ptr(block);
+  if (const auto error = decode_body(block->text(), block->attachments(), options, decoded))
+    return error;
   // The payload is a part of the block, which is not shared yet.
-  marks::clear({const_cast<char*>(p.payload.data()), p.payload.size()});
+  marks::clear({const_cast<char*>(decoded.payload.data()), decoded.payload.size()});
   return {};
 }
 
@@ -104,8 +108,8 @@ error_code decode_copy(args_block* block, const decoder_options& options, packet
 struct decoder::assembly {
   socketio::packet packet;
   std::span<bytes> attachments;
-  std::size_t received = 0;
-  std::size_t held = 0;
+  std::size_t received_count = 0;
+  std::size_t held_bytes = 0;
 };
 
 decoder::decoder() = default;
@@ -114,7 +118,7 @@ decoder& decoder::operator=(decoder&&) noexcept = default;
 decoder::~decoder() = default;
 
 std::size_t decoder::held_bytes() const {
-  return assembly_ == nullptr ? 0 : assembly_->held;
+  return assembly_ == nullptr ? 0 : assembly_->held_bytes;
 }
 
 result<std::optional<packet>> decoder::on_text(std::string_view message,
@@ -125,36 +129,36 @@ result<std::optional<packet>> decoder::on_text(std::string_view message,
   }
   if (message.empty() || message[0] < '0' || message[0] > '6') return errc::unknown_packet_type;
   std::string_view rest = message.substr(1);
-  std::optional<packet> made(std::in_place);
+  std::optional<packet> decoded(std::in_place);
   const int type = message[0] - '0';
   if (type <= 4) {
-    made->type = static_cast<packet_type>(type);
-    const auto wrong = rest.find('\t') == std::string_view::npos
-                           ? decode_body(rest, {}, options, *made)
-                           : decode_copy(args_block::make(rest, 0), options, *made);
-    if (wrong) return wrong;
-    return made;
+    decoded->type = static_cast<packet_type>(type);
+    const auto error = rest.find('\t') == std::string_view::npos
+                           ? decode_body(rest, {}, options, *decoded)
+                           : decode_copy(args_block::make(rest, 0), options, *decoded);
+    if (error) return error;
+    return decoded;
   }
-  made->type = type == 5 ? packet_type::event : packet_type::ack;
+  decoded->type = type == 5 ? packet_type::event : packet_type::ack;
   const auto count = take_attachment_count(rest, options.attachments_max);
   if (!count) return count.error();
   auto* block = args_block::make(rest, *count);
   const std::span<bytes> attachments = block->attachments();
-  if (const auto wrong = decode_copy(block, options, *made)) return wrong;
-  if (!placeholders_in_range(made->payload, *count)) return errc::illegal_attachments;
+  if (const auto error = decode_copy(block, options, *decoded)) return error;
+  if (!placeholders_in_range(decoded->payload, *count)) return errc::illegal_attachments;
   assembly_ =
-      std::make_unique<assembly>(assembly{std::move(*made), attachments, 0, message.size()});
+      std::make_unique<assembly>(assembly{std::move(*decoded), attachments, 0, message.size()});
   return std::optional<packet>();
 }
 
 result<std::optional<packet>> decoder::on_binary(bytes message) {
   if (assembly_ == nullptr) return errc::binary_without_header;
-  assembly_->held += message.size();
-  assembly_->attachments[assembly_->received++] = std::move(message);
-  if (assembly_->received < assembly_->attachments.size()) return std::optional<packet>();
-  std::optional<packet> made(std::move(assembly_->packet));
+  assembly_->held_bytes += message.size();
+  assembly_->attachments[assembly_->received_count++] = std::move(message);
+  if (assembly_->received_count < assembly_->attachments.size()) return std::optional<packet>();
+  std::optional<packet> decoded(std::move(assembly_->packet));
   assembly_.reset();
-  return made;
+  return decoded;
 }
 
 }  // namespace gossamer::socketio

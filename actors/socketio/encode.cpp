@@ -18,8 +18,9 @@ struct prefix {
          std::size_t attachment_count)
       : nsp(name == "/" ? std::string_view() : name) {
     head += '4';
-    const int plain = static_cast<int>(type);
-    head += static_cast<char>('0' + plain + (attachment_count == 0 ? 0 : 3));  // 2 to 5, 3 to 6
+    const int type_number = static_cast<int>(type);
+    head +=
+        static_cast<char>('0' + type_number + (attachment_count == 0 ? 0 : 3));  // 2 to 5, 3 to 6
     if (attachment_count != 0) head += std::to_string(attachment_count) + "-";
     if (id) id->append_to(number);
   }
@@ -41,60 +42,61 @@ frame_set with_attachments(shared_frame text, std::span<const bytes> attachments
   return frame_set(std::move(frames));
 }
 
-frame_set encode_by(const parser& other, const outgoing_packet& packet) {
-  message_list out;
+frame_set encode_by(const parser& custom_parser, const outgoing_packet& packet) {
+  message_list messages;
   try {
-    other.encode(packet, out);
+    custom_parser.encode(packet, messages);
   } catch (...) {
     return {};
   }
-  auto frames = out.take();
+  auto frames = messages.take();
   return frames.size() == 1 ? frame_set(std::move(frames.front())) : frame_set(std::move(frames));
 }
 
-// The payload of an event or an ack in one piece. Placeholders get new numbers, because `items` may
-// be a slice.
-frame_set encode_array(packet_type type, const packet_address& to, std::optional<ack_id> id,
-                       std::optional<std::string_view> name, const args_view& items) {
+// The payload of an event or an ack in one piece. Placeholders get new numbers, because `arguments`
+// may be a slice.
+frame_set encode_array(packet_type type, const packet_address& address, std::optional<ack_id> id,
+                       std::optional<std::string_view> name, const args_view& arguments) {
   scratch_text text;
   std::vector<bytes> attachments;
-  json_writer out(*text, attachments);
-  out.begin_array();
-  if (name) out.string(*name);
-  out.splice(items);
-  out.end_array();
-  if (to.parser == nullptr && !fits_default_parser(*text, attachments.size())) return {};
-  return encode_packet(type, to, id, *text, attachments);
+  json_writer writer(*text, attachments);
+  writer.begin_array();
+  if (name) writer.string(*name);
+  writer.splice(arguments);
+  writer.end_array();
+  if (address.parser == nullptr && !fits_default_parser(*text, attachments.size())) return {};
+  return encode_packet(type, address, id, *text, attachments);
 }
 
 }  // namespace
 
-frame_set encode_packet(packet_type type, const packet_address& to, std::optional<ack_id> id,
+frame_set encode_packet(packet_type type, const packet_address& address, std::optional<ack_id> id,
                         std::string_view json, std::span<const bytes> attachments) {
-  if (to.parser != nullptr) return encode_by(*to.parser, {type, to.nsp, id, json, attachments});
-  const prefix before(type, to.nsp, id, attachments.size());
+  if (address.parser != nullptr)
+    return encode_by(*address.parser, {type, address.nsp, id, json, attachments});
+  const prefix header(type, address.nsp, id, attachments.size());
   return with_attachments(
       shared_frame::make(frame_kind::text,
-                         {before.head, before.nsp, before.comma(), before.number, json}),
+                         {header.head, header.nsp, header.comma(), header.number, json}),
       attachments);
 }
 
-frame_set encode_connect(const packet_address& to, std::string_view sid,
+frame_set encode_connect(const packet_address& address, std::string_view sid,
                          std::optional<std::string_view> pid) {
   std::string json = "{\"sid\":";
   append_json_string(json, sid);
   if (pid) {
     json += ",\"pid\":";
     append_json_string(json, *pid);
-  } else if (to.parser != nullptr) {  // what Node hands to its parser
+  } else if (address.parser != nullptr) {  // what Node hands to its parser
     json += ",\"pid\":";
     json += marks::undefined;
   }
   json += '}';
-  return encode_packet(packet_type::connect, to, {}, json);
+  return encode_packet(packet_type::connect, address, {}, json);
 }
 
-frame_set encode_connect_error(const packet_address& to, std::string_view message,
+frame_set encode_connect_error(const packet_address& address, std::string_view message,
                                std::string_view data_json) {
   std::string json = "{\"message\":";
   append_json_string(json, message);
@@ -103,35 +105,36 @@ frame_set encode_connect_error(const packet_address& to, std::string_view messag
     json += data_json;
   }
   json += '}';
-  return encode_packet(packet_type::connect_error, to, {}, json);
+  return encode_packet(packet_type::connect_error, address, {}, json);
 }
 
 // `41/nsp,`: without payload the comma stays, as Node writes it.
-frame_set encode_disconnect(const packet_address& to) {
-  return encode_packet(packet_type::disconnect, to, {}, {});
+frame_set encode_disconnect(const packet_address& address) {
+  return encode_packet(packet_type::disconnect, address, {}, {});
 }
 
-result<frame_set> encode_event(const packet_address& to, std::optional<ack_id> id,
-                               std::string_view name, const args_view& items) {
+result<frame_set> encode_event(const packet_address& address, std::optional<ack_id> id,
+                               std::string_view name, const args_view& arguments) {
   if (is_reserved_event(name)) return errc::reserved_event_name;
-  if (to.parser != nullptr || !items.attachments().empty() || !is_plain_json(name)) {
-    auto made = encode_array(packet_type::event, to, id, name, items);
-    if (to.parser == nullptr && made.frames().empty()) return errc::illegal_attachments;
-    return made;
+  if (address.parser != nullptr || !arguments.attachments().empty() || !is_plain_json(name)) {
+    auto frames = encode_array(packet_type::event, address, id, name, arguments);
+    if (address.parser == nullptr && frames.frames().empty()) return errc::illegal_attachments;
+    return frames;
   }
-  const prefix before(packet_type::event, to.nsp, id, 0);
+  const prefix header(packet_type::event, address.nsp, id, 0);
   return frame_set(shared_frame::make(
-      frame_kind::text, {before.head, before.nsp, before.comma(), before.number, "[\"", name,
-                         items.empty() ? "\"" : "\",", items.items(), "]"}));
+      frame_kind::text, {header.head, header.nsp, header.comma(), header.number, "[\"", name,
+                         arguments.empty() ? "\"" : "\",", arguments.items(), "]"}));
 }
 
-frame_set encode_ack(const packet_address& to, ack_id id, const args_view& items) {
-  if (to.parser != nullptr || !items.attachments().empty()) {
-    return encode_array(packet_type::ack, to, id, {}, items);
+frame_set encode_ack(const packet_address& address, ack_id id, const args_view& arguments) {
+  if (address.parser != nullptr || !arguments.attachments().empty()) {
+    return encode_array(packet_type::ack, address, id, {}, arguments);
   }
-  const prefix before(packet_type::ack, to.nsp, id, 0);
-  return frame_set(shared_frame::make(frame_kind::text, {before.head, before.nsp, before.comma(),
-                                                         before.number, "[", items.items(), "]"}));
+  const prefix header(packet_type::ack, address.nsp, id, 0);
+  return frame_set(shared_frame::make(
+      frame_kind::text,
+      {header.head, header.nsp, header.comma(), header.number, "[", arguments.items(), "]"}));
 }
 
 }  // namespace gossamer::socketio

@@ -11,9 +11,9 @@ namespace gossamer::socketio {
 namespace {
 
 /// `451-/nsp,12["a",...]`: everything from the bracket on.
-std::string_view payload_of(std::string_view message, std::size_t attachments,
+std::string_view payload_of(std::string_view message, std::size_t attachment_count,
                             std::string_view nsp) {
-  if (attachments != 0) message.remove_prefix(message.find('-') + 1);
+  if (attachment_count != 0) message.remove_prefix(message.find('-') + 1);
   // A namespace may have a bracket in its name.
   if (nsp != "/") message.remove_prefix(message.find(nsp) + nsp.size());
   return message.substr(message.find('['));
@@ -21,19 +21,20 @@ std::string_view payload_of(std::string_view message, std::size_t attachments,
 
 }  // namespace
 
-std::optional<cluster::event_image> image_of(const frame_set& frames, const packet_address& from) {
+std::optional<cluster::event_image> image_of(const frame_set& frames,
+                                             const packet_address& address) {
   const auto list = frames.frames();
   if (list.empty()) return {};
   cluster::event_image image;
-  image.nsp = from.nsp;
-  if (from.parser == nullptr) {
-    image.json = bytes(payload_of(list.front().payload(), list.size() - 1, from.nsp));
+  image.nsp = address.nsp;
+  if (address.parser == nullptr) {
+    image.json = bytes(payload_of(list.front().payload(), list.size() - 1, address.nsp));
     for (const auto& attachment : list.subspan(1)) {
       image.attachments.emplace_back(attachment.payload());
     }
     return image;
   }
-  const auto event = read_back(frames, from.parser);
+  const auto event = read_back(frames, address.parser);
   if (!event) return {};
   image.json = bytes(event->payload);
   const auto attachments = event->args.attachments();
@@ -42,30 +43,30 @@ std::optional<cluster::event_image> image_of(const frame_set& frames, const pack
 }
 
 cluster::event_image image_of(std::string_view nsp, std::string_view event,
-                              const args_view& items) {
+                              const args_view& arguments) {
   cluster::event_image image;
   image.nsp = nsp;
   scratch_text text;
-  json_writer out(*text, image.attachments);
-  out.begin_array();
-  out.string(event);
-  out.splice(items);
-  out.end_array();
+  json_writer writer(*text, image.attachments);
+  writer.begin_array();
+  writer.string(event);
+  writer.splice(arguments);
+  writer.end_array();
   image.json = bytes(*text);
   return image;
 }
 
 result<packet> event_in(const cluster::event_image& image) {
-  auto found = checked(
+  auto decoded = checked(
       {packet_type::event, image.nsp, {}, std::string(image.json.view()), image.attachments});
-  if (found && !found->has_name) return errc::invalid_payload;
-  return found;
+  if (decoded && !decoded->has_name) return errc::invalid_payload;
+  return decoded;
 }
 
 args args_in(const bytes& json, const std::vector<bytes>& attachments) {
-  const auto found =
+  const auto decoded =
       checked({packet_type::ack, "/", ack_id(0), std::string(json.view()), attachments});
-  return found ? found->args.keep() : args();
+  return decoded ? decoded->args.keep() : args();
 }
 
 }  // namespace gossamer::socketio

@@ -13,13 +13,13 @@
 
 namespace gossamer::socketio {
 
-/// Cuts an event out of its frames, which `from` has encoded, perhaps with an ack id. Empty if the
-/// parser does not understand its own messages.
+/// Cuts an event out of its frames, which `address` has encoded, perhaps with an ack id. Empty if
+/// the parser does not understand its own messages.
 [[nodiscard]] std::optional<cluster::event_image> image_of(const frame_set& frames,
-                                                           const packet_address& from);
+                                                           const packet_address& address);
 /// An event that is not for clients.
 [[nodiscard]] cluster::event_image image_of(std::string_view nsp, std::string_view event,
-                                            const args_view& items);
+                                            const args_view& arguments);
 /// The event in an image of another node. The packet owns its text.
 /// Errors: those of `checked`; errc::invalid_payload if it has no name.
 [[nodiscard]] result<packet> event_in(const cluster::event_image& image);

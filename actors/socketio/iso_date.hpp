@@ -17,7 +17,7 @@ inline constexpr std::int64_t date_ms_max = 8'640'000'000'000'000;
   return ms >= -date_ms_max && ms <= date_ms_max;
 }
 /// Appends the date that is `ms` after 1970; nothing beyond the limits.
-void append_iso_date(std::string& out, std::int64_t ms);
+void append_iso_date(std::string& output, std::int64_t ms);
 /// Milliseconds after 1970, if `text` is what append_iso_date writes.
 [[nodiscard]] std::optional<std::int64_t> parse_iso_date(std::string_view text);
 

@@ -17,25 +17,27 @@ namespace {
 
 // Plain digits give the exact value; `1e3` and `3.0` go through a double.
 template <class T>
-bool parse_integer(std::string_view raw, T& out, double below) {
+bool parse_integer(std::string_view raw, T& output, double upper_bound) {
   const char* end = raw.data() + raw.size();
-  const auto read = std::from_chars(raw.data(), end, out);
-  if (read.ec == std::errc() && read.ptr == end) return true;
+  const auto conversion = std::from_chars(raw.data(), end, output);
+  if (conversion.ec == std::errc() && conversion.ptr == end) return true;
   const double value = parse_json_number(raw);
   const double lowest = static_cast<double>(std::numeric_limits<T>::min());
-  if (!(value >= lowest && value < below)) return false;
-  out = static_cast<T>(value);
+  if (!(value >= lowest && value < upper_bound)) return false;
+  output = static_cast<T>(value);
   return true;
 }
 
 }  // namespace
 
-bool whole_number(double given, std::int64_t& out) {
-  constexpr double below = 9223372036854775808.0;  // 2^63
-  const double whole = std::round(given);
-  const double rounding = 1e-6 + 4 * std::numeric_limits<double>::epsilon() * std::abs(given);
-  if (!(std::abs(whole - given) <= rounding && whole >= -below && whole < below)) return false;
-  out = static_cast<std::int64_t>(whole);
+bool whole_number(double number, std::int64_t& output) {
+  constexpr double upper_bound = 9223372036854775808.0;  // 2^63
+  const double rounded = std::round(number);
+  const double tolerance = 1e-6 + 4 * std::numeric_limits<double>::epsilon() * std::abs(number);
+  if (!(std::abs(rounded - number) <= tolerance && rounded >= -upper_bound &&
+        rounded < upper_bound))
+    return false;
+  output = static_cast<std::int64_t>(rounded);
   return true;
 }
 
@@ -45,104 +47,105 @@ bool is_integral(std::string_view raw) {
   return std::isfinite(value) && std::trunc(value) == value;
 }
 
-bool parse_signed(std::string_view raw, std::int64_t& out) {
-  return parse_integer(raw, out, 9223372036854775808.0);
+bool parse_signed(std::string_view raw, std::int64_t& output) {
+  return parse_integer(raw, output, 9223372036854775808.0);
 }
 
-bool parse_unsigned(std::string_view raw, std::uint64_t& out) {
-  return parse_integer(raw, out, 18446744073709551616.0);
+bool parse_unsigned(std::string_view raw, std::uint64_t& output) {
+  return parse_integer(raw, output, 18446744073709551616.0);
 }
 
-bool missing(json_reader& in, std::string_view what) {
-  return in.fail("expected " + std::string(what) + ", got nothing");
+bool missing(json_reader& reader, std::string_view expected_type) {
+  return reader.fail("expected " + std::string(expected_type) + ", got nothing");
 }
 
-bool read_members(json_reader& in, std::span<const described_member<value_reader>> members,
+bool read_members(json_reader& reader, std::span<const described_member<value_reader>> members,
                   void* const* places) {
-  std::bitset<64> seen;
-  std::vector<bool> seen_more(members.size() > seen.size() ? members.size() : 0);
+  std::bitset<64> present;
+  std::vector<bool> present_overflow(members.size() > present.size() ? members.size() : 0);
   const auto read_member = [&](std::string_view key) {
-    const auto found = std::find_if(members.begin(), members.end(),
-                                    [key](const auto& each) { return key == each.name; });
-    if (found == members.end()) {
-      in.take();
+    const auto field = std::find_if(members.begin(), members.end(),
+                                    [key](const auto& candidate) { return key == candidate.name; });
+    if (field == members.end()) {
+      reader.take();
       return true;
     }
-    const auto index = static_cast<std::size_t>(found - members.begin());
-    if (index < seen.size()) {
-      seen.set(index);
+    const auto index = static_cast<std::size_t>(field - members.begin());
+    if (index < present.size()) {
+      present.set(index);
     } else {
-      seen_more[index] = true;
+      present_overflow[index] = true;
     }
-    return found->type->read(in, places[index]);
+    return field->type->read(reader, places[index]);
   };
-  if (!in.each_member(read_member)) return false;
+  if (!reader.each_member(read_member)) return false;
   for (std::size_t i = 0; i < members.size(); ++i) {
-    const bool is_there = i < seen.size() ? seen.test(i) : seen_more[i];
-    if (is_there || members[i].type->may_be_missing) continue;
-    missing(in, members[i].type->expects());
-    return in.inside_member(members[i].name);
+    const bool is_present = i < present.size() ? present.test(i) : present_overflow[i];
+    if (is_present || members[i].type->may_be_missing) continue;
+    missing(reader, members[i].type->expects());
+    return reader.inside_member(members[i].name);
   }
   return true;
 }
 
-void write_members(json_writer& out, std::span<const described_member<value_writer>> members,
+void write_members(json_writer& writer, std::span<const described_member<value_writer>> members,
                    const void* const* places) {
-  out.begin_object();
+  writer.begin_object();
   for (std::size_t i = 0; i < members.size(); ++i) {
     const value_writer& type = *members[i].type;
     if (type.has_value != nullptr && !type.has_value(places[i])) continue;
-    out.key(members[i].name);
-    type.write(out, places[i]);
+    writer.key(members[i].name);
+    type.write(writer, places[i]);
   }
-  out.end_object();
+  writer.end_object();
 }
 
 }  // namespace socketio
 
-std::optional<conversion_error> args_view::read(std::size_t index, void* out,
+std::optional<conversion_error> args_view::read(std::size_t index, void* output,
                                                 const socketio::value_reader& type) const {
-  json_reader in(raw(index), attachments_);
+  json_reader reader(raw(index), attachments_);
   const bool may_read = index < count_ || type.may_be_missing;
-  if (may_read ? type.read(in, out) : socketio::missing(in, type.expects())) return std::nullopt;
-  in.inside_item(index);
-  return in.take_error();
+  if (may_read ? type.read(reader, output) : socketio::missing(reader, type.expects()))
+    return std::nullopt;
+  reader.inside_item(index);
+  return reader.take_error();
 }
 
-bool json_codec<boost::json::object>::read(json_reader& in, boost::json::object& out) {
-  if (in.next() != json_kind::object) return in.expected("object");
-  boost::json::value whole;
-  if (!in.json(whole)) return false;
-  out = std::move(whole.as_object());
+bool json_codec<boost::json::object>::read(json_reader& reader, boost::json::object& output) {
+  if (reader.next() != json_kind::object) return reader.expected("object");
+  boost::json::value tree;
+  if (!reader.json(tree)) return false;
+  output = std::move(tree.as_object());
   return true;
 }
 
-bool json_codec<boost::json::array>::read(json_reader& in, boost::json::array& out) {
-  if (in.next() != json_kind::array) return in.expected("array");
-  boost::json::value whole;
-  if (!in.json(whole)) return false;
-  out = std::move(whole.as_array());
+bool json_codec<boost::json::array>::read(json_reader& reader, boost::json::array& output) {
+  if (reader.next() != json_kind::array) return reader.expected("array");
+  boost::json::value tree;
+  if (!reader.json(tree)) return false;
+  output = std::move(tree.as_array());
   return true;
 }
 
-bool json_codec<args>::read(json_reader& in, args& out) {
-  if (in.next() != json_kind::array) return in.expected("array");
-  const auto outline = socketio::outline_json(in.take(), socketio::json_depth_ceiling);
+bool json_codec<args>::read(json_reader& reader, args& output) {
+  if (reader.next() != json_kind::array) return reader.expected("array");
+  const auto outline = socketio::outline_json(reader.take(), socketio::json_depth_ceiling);
   std::string_view items = outline.items;
   std::string cleared;
-  if (in.is_foreign()) {
+  if (reader.is_foreign()) {
     cleared = items;
     socketio::marks::clear(cleared);
     items = cleared;
   }
-  out = args(items, outline.item_count, in.attachments());
+  output = args(items, outline.item_count, reader.attachments());
   return true;
 }
 
-bool json_codec<std::nullptr_t>::read(json_reader& in, std::nullptr_t& out) {
-  if (in.next() != json_kind::null) return in.expected("null");
-  in.take();
-  out = nullptr;
+bool json_codec<std::nullptr_t>::read(json_reader& reader, std::nullptr_t& output) {
+  if (reader.next() != json_kind::null) return reader.expected("null");
+  reader.take();
+  output = nullptr;
   return true;
 }
 

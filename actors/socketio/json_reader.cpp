@@ -49,83 +49,83 @@ bool is_json(std::string_view text) {
 }
 
 json_kind json_reader::next() {
-  at_ = socketio::skip_space(at_, end_);
-  if (at_ != end_ && *at_ == ',') at_ = socketio::skip_space(at_ + 1, end_);
-  return socketio::kind_at(at_, end_);
+  cursor_ = socketio::skip_space(cursor_, end_);
+  if (cursor_ != end_ && *cursor_ == ',') cursor_ = socketio::skip_space(cursor_ + 1, end_);
+  return socketio::kind_at(cursor_, end_);
 }
 
 std::string_view json_reader::take() {
   next();
-  const char* begin = at_;
-  at_ = socketio::skip_value(at_, end_);
-  return {begin, static_cast<std::size_t>(at_ - begin)};
+  const char* begin = cursor_;
+  cursor_ = socketio::skip_value(cursor_, end_);
+  return {begin, static_cast<std::size_t>(cursor_ - begin)};
 }
 
-bool json_reader::boolean(bool& out) {
+bool json_reader::boolean(bool& output) {
   if (next() != json_kind::boolean) return expected("boolean");
-  out = take() == "true";
+  output = take() == "true";
   return true;
 }
 
-bool json_reader::number(std::string_view& raw, std::string_view what) {
-  if (next() != json_kind::number) return expected(what);
+bool json_reader::number(std::string_view& raw, std::string_view expected_type) {
+  if (next() != json_kind::number) return expected(expected_type);
   raw = take();
   return true;
 }
 
-bool json_reader::non_finite(double& out) {
+bool json_reader::non_finite(double& output) {
   if (next() == json_kind::number || !socketio::lossless_scope::is_active()) return false;
-  const mark before = position();
+  const mark start = position();
   const std::string_view raw = take();
   constexpr double infinity = std::numeric_limits<double>::infinity();
   if (raw == socketio::nan_text || raw == "null") {
-    out = std::numeric_limits<double>::quiet_NaN();
+    output = std::numeric_limits<double>::quiet_NaN();
   } else if (raw == socketio::infinity_text || raw == socketio::minus_infinity_text) {
-    out = raw == socketio::infinity_text ? infinity : -infinity;
+    output = raw == socketio::infinity_text ? infinity : -infinity;
   } else {
-    at_ = before;
+    cursor_ = start;
   }
-  return at_ != before;
+  return cursor_ != start;
 }
 
-bool json_reader::number(double& out) {
-  if (non_finite(out)) return true;
+bool json_reader::number(double& output) {
+  if (non_finite(output)) return true;
   std::string_view raw;
   if (!number(raw)) return false;
-  out = socketio::parse_json_number(raw);
+  output = socketio::parse_json_number(raw);
   return true;
 }
 
-bool json_reader::string(std::string& out, std::string_view what) {
-  if (next() != json_kind::string) return expected(what);
-  out.clear();
-  socketio::append_decoded(out, socketio::unquoted(take()));
+bool json_reader::string(std::string& output, std::string_view expected_type) {
+  if (next() != json_kind::string) return expected(expected_type);
+  output.clear();
+  socketio::append_decoded(output, socketio::unquoted(take()));
   return true;
 }
 
-bool json_reader::binary(bytes& out) {
+bool json_reader::binary(bytes& output) {
   if (next() != json_kind::object) return expected("binary");
-  const mark before = position();
+  const mark start = position();
   const std::string_view raw = take();
-  const auto found = socketio::find_placeholders(raw);
-  if (found.size() != 1 || found[0].begin != 0 || !found[0].num ||
-      *found[0].num >= attachments_.size()) {
-    at_ = before;
+  const auto placeholders = socketio::find_placeholders(raw);
+  if (placeholders.size() != 1 || placeholders[0].begin != 0 || !placeholders[0].num ||
+      *placeholders[0].num >= attachments_.size()) {
+    cursor_ = start;
     return expected("binary");
   }
-  out = attachments_[*found[0].num];
+  output = attachments_[*placeholders[0].num];
   return true;
 }
 
-bool json_reader::json(boost::json::value& out) {
+bool json_reader::json(boost::json::value& output) {
   if (next() == json_kind::none) return expected("value");
-  out = to_json_value(take());
+  output = to_json_value(take());
   return true;
 }
 
-bool json_reader::expected(std::string_view what) {
+bool json_reader::expected(std::string_view expected_type) {
   std::string problem = "expected ";
-  problem += what;
+  problem += expected_type;
   problem += ", got ";
   problem += name_of(next());
   return fail(std::move(problem));
@@ -136,8 +136,8 @@ bool json_reader::fail(std::string problem) {
   return false;
 }
 
-bool json_reader::fail(conversion_error earlier) {
-  error_ = std::move(earlier);
+bool json_reader::fail(conversion_error error) {
+  error_ = std::move(error);
   return false;
 }
 
@@ -148,20 +148,20 @@ bool json_reader::inside_item(std::size_t index) {
 
 // Member names may come from a client, so errors repeat only short printable ones.
 bool json_reader::inside_member(std::string_view name) {
-  const bool fit = name.size() <= path_name_bytes_max && is_plain_json(name);
-  error_.path.insert(0, fit ? "." + std::string(name) : ".?");
+  const bool is_printable = name.size() <= path_name_bytes_max && is_plain_json(name);
+  error_.path.insert(0, is_printable ? "." + std::string(name) : ".?");
   return false;
 }
 
 bool json_reader::open(char bracket) {
-  if (at_ == end_ || *at_ != bracket) return false;
-  ++at_;
+  if (cursor_ == end_ || *cursor_ != bracket) return false;
+  ++cursor_;
   return true;
 }
 
 bool json_reader::more(char closing) {
   if (next() == json_kind::none) {
-    if (at_ != end_ && *at_ == closing) ++at_;
+    if (cursor_ != end_ && *cursor_ == closing) ++cursor_;
     return false;
   }
   return true;
@@ -169,8 +169,8 @@ bool json_reader::more(char closing) {
 
 bool json_reader::take_key(std::string& key) {
   if (!string(key, "name")) return false;
-  at_ = socketio::skip_space(at_, end_);
-  if (at_ != end_ && *at_ == ':') ++at_;
+  cursor_ = socketio::skip_space(cursor_, end_);
+  if (cursor_ != end_ && *cursor_ == ':') ++cursor_;
   return true;
 }
 

@@ -11,8 +11,9 @@
 namespace gossamer::socketio {
 namespace {
 
-bool is_hex(char c) {
-  return is_digit(c) || (c >= 'a' && c <= 'f') || (c >= 'A' && c <= 'F');
+bool is_hex(char character) {
+  return is_digit(character) || (character >= 'a' && character <= 'f') ||
+         (character >= 'A' && character <= 'F');
 }
 
 // One bit for each open container: 1 for an object, 0 for an array.
@@ -23,11 +24,11 @@ class nesting {
   [[nodiscard]] bool in_object() const {
     return ((words_[(depth_ - 1) / 64] >> ((depth_ - 1) % 64)) & 1U) != 0;
   }
-  bool push(bool object) {
+  bool push(bool is_object) {
     if (depth_ == max_) return false;
     auto& word = words_[depth_ / 64];
     const std::uint64_t bit = std::uint64_t{1} << (depth_ % 64);
-    word = object ? word | bit : word & ~bit;
+    word = is_object ? word | bit : word & ~bit;
     ++depth_;
     return true;
   }
@@ -42,33 +43,35 @@ class nesting {
 class checker {
  public:
   checker(std::string_view text, std::size_t depth_max)
-      : at_(text.data()), end_(text.data() + text.size()), open_(depth_max) {}
+      : cursor_(text.data()), end_(text.data() + text.size()), open_(depth_max) {}
   json_outline run();
-  [[nodiscard]] const char* position() const { return at_; }
+  [[nodiscard]] const char* position() const { return cursor_; }
 
  private:
   enum class open_result : std::uint8_t { refused, empty, entered };
   bool value();
-  open_result open(bool object);
+  open_result open(bool is_object);
   bool key();
-  bool after_value(bool& done);
+  bool after_value(bool& is_done);
   bool scalar();
   bool string();
   bool escape();
   bool number();
   bool digits();
   bool word(std::string_view expected);
-  void space() { at_ = skip_space(at_, end_); }
-  [[nodiscard]] bool next_is(char c) const { return at_ != end_ && *at_ == c; }
-  bool take(char c) {
-    if (!next_is(c)) return false;
-    ++at_;
+  void space() { cursor_ = skip_space(cursor_, end_); }
+  [[nodiscard]] bool next_is(char character) const {
+    return cursor_ != end_ && *cursor_ == character;
+  }
+  bool take(char character) {
+    if (!next_is(character)) return false;
+    ++cursor_;
     return true;
   }
   void item_begins();
   void item_ends();
 
-  const char* at_;
+  const char* cursor_;
   const char* end_;
   nesting open_;
   std::size_t item_count_ = 0;
@@ -81,26 +84,26 @@ class checker {
 
 void checker::item_begins() {
   ++item_count_;
-  if (item_count_ == 1) first_begin_ = at_;
-  if (item_count_ == 2) second_begin_ = at_;
+  if (item_count_ == 1) first_begin_ = cursor_;
+  if (item_count_ == 2) second_begin_ = cursor_;
 }
 
 void checker::item_ends() {
-  last_end_ = at_;
-  if (item_count_ == 1) first_end_ = at_;
+  last_end_ = cursor_;
+  if (item_count_ == 1) first_end_ = cursor_;
 }
 
 bool checker::word(std::string_view expected) {
-  if (static_cast<std::size_t>(end_ - at_) < expected.size()) return false;
-  if (std::memcmp(at_, expected.data(), expected.size()) != 0) return false;
-  at_ += expected.size();
+  if (static_cast<std::size_t>(end_ - cursor_) < expected.size()) return false;
+  if (std::memcmp(cursor_, expected.data(), expected.size()) != 0) return false;
+  cursor_ += expected.size();
   return true;
 }
 
 bool checker::digits() {
-  const char* begin = at_;
-  while (at_ != end_ && is_digit(*at_)) ++at_;
-  return at_ != begin;
+  const char* begin = cursor_;
+  while (cursor_ != end_ && is_digit(*cursor_)) ++cursor_;
+  return cursor_ != begin;
 }
 
 bool checker::number() {
@@ -108,7 +111,7 @@ bool checker::number() {
   if (!take('0') && !digits()) return false;
   if (take('.') && !digits()) return false;
   if (next_is('e') || next_is('E')) {
-    ++at_;
+    ++cursor_;
     if (!take('+')) take('-');
     return digits();
   }
@@ -116,26 +119,26 @@ bool checker::number() {
 }
 
 bool checker::escape() {
-  if (at_ == end_) return false;
-  const char c = *at_++;
-  if (c != 'u') return c != '\0' && std::strchr("\"\\/bfnrt", c) != nullptr;
-  if (end_ - at_ < 4 || !std::all_of(at_, at_ + 4, is_hex)) return false;
-  at_ += 4;
+  if (cursor_ == end_) return false;
+  const char character = *cursor_++;
+  if (character != 'u') return character != '\0' && std::strchr("\"\\/bfnrt", character) != nullptr;
+  if (end_ - cursor_ < 4 || !std::all_of(cursor_, cursor_ + 4, is_hex)) return false;
+  cursor_ += 4;
   return true;
 }
 
 bool checker::string() {
   if (!take('"')) return false;
   for (;;) {
-    at_ = find_json_special(at_, end_);
+    cursor_ = find_json_special(cursor_, end_);
     if (take('"')) return true;
     if (!take('\\') || !escape()) return false;
   }
 }
 
 bool checker::scalar() {
-  if (at_ == end_) return false;
-  switch (*at_) {
+  if (cursor_ == end_) return false;
+  switch (*cursor_) {
     case '"': return string();
     case 't': return word("true");
     case 'f': return word("false");
@@ -152,73 +155,73 @@ bool checker::key() {
 }
 
 // Opens a container and goes to its first value, or past an empty container.
-checker::open_result checker::open(bool object) {
-  ++at_;
-  if (!open_.push(object)) return open_result::refused;
+checker::open_result checker::open(bool is_object) {
+  ++cursor_;
+  if (!open_.push(is_object)) return open_result::refused;
   space();
-  if (take(object ? '}' : ']')) {
+  if (take(is_object ? '}' : ']')) {
     open_.pop();
     return open_result::empty;
   }
-  return !object || key() ? open_result::entered : open_result::refused;
+  return !is_object || key() ? open_result::entered : open_result::refused;
 }
 
 // Checks one value with everything inside it.
 bool checker::value() {
-  for (bool done = false; !done;) {
+  for (bool is_done = false; !is_done;) {
     space();
-    if (at_ == end_) return false;
-    const bool object = *at_ == '{';
-    const bool array = *at_ == '[';
-    if (open_.depth() == 0) top_is_array_ = array;
+    if (cursor_ == end_) return false;
+    const bool is_object = *cursor_ == '{';
+    const bool is_array = *cursor_ == '[';
+    if (open_.depth() == 0) top_is_array_ = is_array;
     if (open_.depth() == 1 && top_is_array_) item_begins();
-    if (object || array) {
-      const open_result found = open(object);
-      if (found == open_result::refused) return false;
-      if (found == open_result::entered) continue;
+    if (is_object || is_array) {
+      const open_result outcome = open(is_object);
+      if (outcome == open_result::refused) return false;
+      if (outcome == open_result::entered) continue;
     } else if (!scalar()) {
       return false;
     }
-    if (!after_value(done)) return false;
+    if (!after_value(is_done)) return false;
   }
   return true;
 }
 
-// Closes what ends here and goes to the next value; `done` after the outermost one.
-bool checker::after_value(bool& done) {
+// Closes what ends here and goes to the next value; `is_done` after the outermost one.
+bool checker::after_value(bool& is_done) {
   for (;;) {
     if (open_.depth() == 0) {
-      done = true;
+      is_done = true;
       return true;
     }
     if (open_.depth() == 1 && top_is_array_) item_ends();
     space();
-    const bool object = open_.in_object();
-    if (take(',')) return !object || key();
-    if (!take(object ? '}' : ']')) return false;
+    const bool is_object = open_.in_object();
+    if (take(',')) return !is_object || key();
+    if (!take(is_object ? '}' : ']')) return false;
     open_.pop();
   }
 }
 
 json_outline checker::run() {
-  json_outline found;
+  json_outline outline;
   space();
-  const json_kind kind = kind_at(at_, end_);
-  if (kind == json_kind::none || !value()) return found;
+  const json_kind kind = kind_at(cursor_, end_);
+  if (kind == json_kind::none || !value()) return outline;
   space();
-  if (at_ != end_) return found;
-  found.kind = kind;
-  if (kind != json_kind::array || item_count_ == 0) return found;
+  if (cursor_ != end_) return outline;
+  outline.kind = kind;
+  if (kind != json_kind::array || item_count_ == 0) return outline;
   const auto between = [](const char* from, const char* to) {
     return std::string_view(from, static_cast<std::size_t>(to - from));
   };
-  found.item_count = item_count_;
-  found.first = between(first_begin_, first_end_);
+  outline.item_count = item_count_;
+  outline.first = between(first_begin_, first_end_);
   // Tabs after the last item may mark it (json_marks.hpp), so they belong to it.
   while (*last_end_ == '\t') ++last_end_;
-  found.items = between(first_begin_, last_end_);
-  if (second_begin_ != nullptr) found.rest = between(second_begin_, last_end_);
-  return found;
+  outline.items = between(first_begin_, last_end_);
+  if (second_begin_ != nullptr) outline.rest = between(second_begin_, last_end_);
+  return outline;
 }
 
 }  // namespace
@@ -233,60 +236,62 @@ std::size_t json_fault_offset(std::string_view text) {
   return static_cast<std::size_t>(scan.position() - text.data());
 }
 
-json_kind kind_at(const char* at, const char* end) {
-  if (at == end) return json_kind::none;
-  switch (*at) {
+json_kind kind_at(const char* cursor, const char* end) {
+  if (cursor == end) return json_kind::none;
+  switch (*cursor) {
     case '{': return json_kind::object;
     case '[': return json_kind::array;
     case '"': return json_kind::string;
     case 't':
     case 'f': return json_kind::boolean;
     case 'n': return json_kind::null;
-    default: return *at == '-' || is_digit(*at) ? json_kind::number : json_kind::none;
+    default: return *cursor == '-' || is_digit(*cursor) ? json_kind::number : json_kind::none;
   }
 }
 
-const char* skip_space(const char* at, const char* end) {
-  while (at != end && (*at == ' ' || *at == '\n' || *at == '\t' || *at == '\r')) ++at;
-  return at;
+const char* skip_space(const char* cursor, const char* end) {
+  while (cursor != end && (*cursor == ' ' || *cursor == '\n' || *cursor == '\t' || *cursor == '\r'))
+    ++cursor;
+  return cursor;
 }
 
-const char* skip_string(const char* at, const char* end) {
-  if (at != end) ++at;
-  while (at != end) {
-    at = find_json_special(at, end);
-    if (at == end) break;
-    if (*at == '"') return at + 1;
-    at += *at == '\\' && end - at > 1 ? 2 : 1;
+const char* skip_string(const char* cursor, const char* end) {
+  if (cursor != end) ++cursor;
+  while (cursor != end) {
+    cursor = find_json_special(cursor, end);
+    if (cursor == end) break;
+    if (*cursor == '"') return cursor + 1;
+    cursor += *cursor == '\\' && end - cursor > 1 ? 2 : 1;
   }
-  return at;
+  return cursor;
 }
 
-const char* skip_value(const char* at, const char* end) {
+const char* skip_value(const char* cursor, const char* end) {
   std::size_t depth = 0;
-  at = skip_space(at, end);
-  while (at != end) {
-    if (*at == '"') {
-      at = skip_string(at, end);
-    } else if (*at == '{' || *at == '[') {
+  cursor = skip_space(cursor, end);
+  while (cursor != end) {
+    if (*cursor == '"') {
+      cursor = skip_string(cursor, end);
+    } else if (*cursor == '{' || *cursor == '[') {
       ++depth;
-      ++at;
+      ++cursor;
       continue;
-    } else if (*at == '}' || *at == ']') {
-      if (depth == 0) return at;
+    } else if (*cursor == '}' || *cursor == ']') {
+      if (depth == 0) return cursor;
       --depth;
-      ++at;
+      ++cursor;
     } else if (depth == 0) {
-      return std::find_if(at, end, [](char c) {
-        return c == ',' || c == ']' || c == '}' || c == ' ' || c == '\n' || c == '\t' || c == '\r';
+      return std::find_if(cursor, end, [](char character) {
+        return character == ',' || character == ']' || character == '}' || character == ' ' ||
+               character == '\n' || character == '\t' || character == '\r';
       });
     } else {
-      ++at;
+      ++cursor;
       continue;
     }
-    if (depth == 0) return at;
+    if (depth == 0) return cursor;
   }
-  return at;
+  return cursor;
 }
 
 }  // namespace gossamer::socketio

@@ -34,13 +34,13 @@ struct json_outline {
 [[nodiscard]] std::size_t json_fault_offset(std::string_view text);
 
 /// What kind of value starts here.
-[[nodiscard]] json_kind kind_at(const char* at, const char* end);
+[[nodiscard]] json_kind kind_at(const char* cursor, const char* end);
 
 // The following walk over text that `outline_json` has accepted. On other text they stay inside it.
-[[nodiscard]] const char* skip_space(const char* at, const char* end);
-/// `at` is the opening quote; returns what follows the closing one.
-[[nodiscard]] const char* skip_string(const char* at, const char* end);
-[[nodiscard]] const char* skip_value(const char* at, const char* end);
+[[nodiscard]] const char* skip_space(const char* cursor, const char* end);
+/// `cursor` is the opening quote; returns what follows the closing one.
+[[nodiscard]] const char* skip_string(const char* cursor, const char* end);
+[[nodiscard]] const char* skip_value(const char* cursor, const char* end);
 
 }  // namespace gossamer::socketio
 

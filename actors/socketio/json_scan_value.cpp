@@ -17,13 +17,13 @@ namespace {
 void push_number(boost::json::value_stack& stack, std::string_view raw) {
   const char* end = raw.data() + raw.size();
   std::int64_t integer = 0;
-  if (const auto read = std::from_chars(raw.data(), end, integer);
-      read.ec == std::errc() && read.ptr == end) {
+  if (const auto conversion = std::from_chars(raw.data(), end, integer);
+      conversion.ec == std::errc() && conversion.ptr == end) {
     return stack.push_int64(integer);
   }
   std::uint64_t large = 0;
-  if (const auto read = std::from_chars(raw.data(), end, large);
-      read.ec == std::errc() && read.ptr == end) {
+  if (const auto conversion = std::from_chars(raw.data(), end, large);
+      conversion.ec == std::errc() && conversion.ptr == end) {
     return stack.push_uint64(large);
   }
   stack.push_double(socketio::parse_json_number(raw));
@@ -33,69 +33,69 @@ void push_number(boost::json::value_stack& stack, std::string_view raw) {
 class tree_builder {
  public:
   explicit tree_builder(std::string_view text)
-      : at_(text.data()), end_(text.data() + text.size()) {}
+      : cursor_(text.data()), end_(text.data() + text.size()) {}
 
   boost::json::value run() {
     stack_.reset();
-    for (bool done = false; !done;) {
-      at_ = socketio::skip_space(at_, end_);
-      if (at_ == end_) break;
+    for (bool is_done = false; !is_done;) {
+      cursor_ = socketio::skip_space(cursor_, end_);
+      if (cursor_ == end_) break;
       step();
-      done = open_.empty() && values_ != 0;
+      is_done = open_.empty() && value_count_ != 0;
     }
-    if (!open_.empty() || values_ == 0) return nullptr;
+    if (!open_.empty() || value_count_ == 0) return nullptr;
     return stack_.release();
   }
 
  private:
   struct level {
-    bool object = false;
+    bool is_object = false;
     std::size_t count = 0;
   };
 
   void step() {
-    const char c = *at_;
-    if (c == '{' || c == '[') {
-      open_.push_back({c == '{', 0});
-      ++at_;
-    } else if (c == '}' || c == ']') {
+    const char character = *cursor_;
+    if (character == '{' || character == '[') {
+      open_.push_back({character == '{', 0});
+      ++cursor_;
+    } else if (character == '}' || character == ']') {
       close();
-    } else if (c == ',' || c == ':') {
-      ++at_;
+    } else if (character == ',' || character == ':') {
+      ++cursor_;
     } else {
       scalar();
     }
   }
 
   void close() {
-    ++at_;
+    ++cursor_;
     if (open_.empty()) return;
-    const level done = open_.back();
+    const level container = open_.back();
     open_.pop_back();
-    if (done.object) {
-      stack_.push_object(done.count);
+    if (container.is_object) {
+      stack_.push_object(container.count);
     } else {
-      stack_.push_array(done.count);
+      stack_.push_array(container.count);
     }
-    pushed();
+    count_value();
   }
 
-  void pushed() {
-    ++values_;
+  void count_value() {
+    ++value_count_;
     if (!open_.empty()) ++open_.back().count;
   }
 
   void scalar() {
-    const json_kind kind = socketio::kind_at(at_, end_);
-    const char* begin = at_;
-    at_ = std::max(socketio::skip_value(at_, end_), begin + 1);
-    const std::string_view raw(begin, static_cast<std::size_t>(at_ - begin));
+    const json_kind kind = socketio::kind_at(cursor_, end_);
+    const char* begin = cursor_;
+    cursor_ = std::max(socketio::skip_value(cursor_, end_), begin + 1);
+    const std::string_view raw(begin, static_cast<std::size_t>(cursor_ - begin));
     if (kind == json_kind::string) {
-      const char* after = socketio::skip_space(at_, end_);
+      const char* after = socketio::skip_space(cursor_, end_);
       buffer_.clear();
       socketio::append_decoded(buffer_, socketio::unquoted(raw));
-      const bool key = after != end_ && *after == ':' && !open_.empty();
-      if (key) return stack_.push_key({buffer_.data(), buffer_.size()});
+      const bool is_key = after != end_ && *after == ':' && !open_.empty();
+      if (is_key) return stack_.push_key({buffer_.data(), buffer_.size()});
       stack_.push_string({buffer_.data(), buffer_.size()});
     } else if (kind == json_kind::number) {
       push_number(stack_, raw);
@@ -104,14 +104,14 @@ class tree_builder {
     } else {
       stack_.push_null();
     }
-    pushed();
+    count_value();
   }
 
-  const char* at_;
+  const char* cursor_;
   const char* end_;
   boost::json::value_stack stack_;
   std::vector<level> open_;
-  std::size_t values_ = 0;
+  std::size_t value_count_ = 0;
   std::string buffer_;
 };
 

@@ -10,8 +10,8 @@
 namespace gossamer::socketio {
 namespace {
 
-void append_code_point(std::string& out, std::uint32_t code) {
-  const auto push = [&out](std::uint32_t byte) { out += static_cast<char>(byte); };
+void append_code_point(std::string& output, std::uint32_t code) {
+  const auto push = [&output](std::uint32_t byte) { output += static_cast<char>(byte); };
   if (code < 0x80) return push(code);
   if (code < 0x800) {
     push(0xc0U | (code >> 6U));
@@ -36,91 +36,93 @@ std::uint32_t unit_at(std::string_view raw) {
 }
 
 // Decodes the escape at the start of `raw` and returns its length.
-std::size_t append_decoded_escape(std::string& out, std::string_view raw) {
+std::size_t append_decoded_escape(std::string& output, std::string_view raw) {
   if (raw.size() < 2) return raw.size();
   switch (raw[1]) {
-    case 'b': out += '\b'; return 2;
-    case 'f': out += '\f'; return 2;
-    case 'n': out += '\n'; return 2;
-    case 'r': out += '\r'; return 2;
-    case 't': out += '\t'; return 2;
+    case 'b': output += '\b'; return 2;
+    case 'f': output += '\f'; return 2;
+    case 'n': output += '\n'; return 2;
+    case 'r': output += '\r'; return 2;
+    case 't': output += '\t'; return 2;
     case 'u': break;
-    default: out += raw[1]; return 2;
+    default: output += raw[1]; return 2;
   }
   const std::uint32_t unit = unit_at(raw);
   if (unit == no_unit) return 2;
   if ((unit & 0xfc00U) == 0xd800U) {
     const std::uint32_t low = unit_at(raw.substr(6));
     if ((low & 0xfffffc00U) == 0xdc00U) {
-      append_code_point(out, 0x10000U + ((unit & 0x3ffU) << 10U) + (low & 0x3ffU));
+      append_code_point(output, 0x10000U + ((unit & 0x3ffU) << 10U) + (low & 0x3ffU));
       return 12;
     }
   }
-  append_code_point(out, unit);
+  append_code_point(output, unit);
   return 6;
 }
 
 }  // namespace
 
-void append_decoded(std::string& out, std::string_view raw) {
+void append_decoded(std::string& output, std::string_view raw) {
   while (!raw.empty()) {
-    const std::size_t run = std::min(raw.find('\\'), raw.size());
-    out += raw.substr(0, run);
-    raw.remove_prefix(run);
-    if (!raw.empty()) raw.remove_prefix(append_decoded_escape(out, raw));
+    const std::size_t plain_size = std::min(raw.find('\\'), raw.size());
+    output += raw.substr(0, plain_size);
+    raw.remove_prefix(plain_size);
+    if (!raw.empty()) raw.remove_prefix(append_decoded_escape(output, raw));
   }
 }
 
 // ECMAScript, Number::toString: shortest digits; plain from 1e-6 to below 1e21, else an exponent.
-void append_js_number(std::string& out, double value) {
+void append_js_number(std::string& output, double value) {
   if (std::isnan(value)) {
-    out += "NaN";
+    output += "NaN";
     return;
   }
   if (std::isinf(value)) {
-    out += value < 0 ? "-Infinity" : "Infinity";
+    output += value < 0 ? "-Infinity" : "Infinity";
     return;
   }
   if (value == 0) {
-    out += '0';
+    output += '0';
     return;
   }
-  if (value < 0) out += '-';
+  if (value < 0) output += '-';
   value = std::fabs(value);
   std::array<char, 64> buffer{};
   if (value >= 1e-6 && value < 1e21) {
-    const auto made = std::to_chars(buffer.data(), buffer.data() + buffer.size(), value,
-                                    std::chars_format::fixed);
-    std::string_view digits(buffer.data(), static_cast<std::size_t>(made.ptr - buffer.data()));
+    const auto conversion = std::to_chars(buffer.data(), buffer.data() + buffer.size(), value,
+                                          std::chars_format::fixed);
+    std::string_view digits(buffer.data(),
+                            static_cast<std::size_t>(conversion.ptr - buffer.data()));
     if (value < 9007199254740992.0 || digits.find('.') != std::string_view::npos) {
-      out += digits;
+      output += digits;
       return;
     }
   }
-  const auto made = std::to_chars(buffer.data(), buffer.data() + buffer.size(), value,
-                                  std::chars_format::scientific);
-  const std::string_view all(buffer.data(), static_cast<std::size_t>(made.ptr - buffer.data()));
-  const std::size_t e = all.find('e');
-  std::string digits(all.substr(0, e));
+  const auto conversion = std::to_chars(buffer.data(), buffer.data() + buffer.size(), value,
+                                        std::chars_format::scientific);
+  const std::string_view scientific(buffer.data(),
+                                    static_cast<std::size_t>(conversion.ptr - buffer.data()));
+  const std::size_t exponent_offset = scientific.find('e');
+  std::string digits(scientific.substr(0, exponent_offset));
   int exponent = 0;
-  const std::string_view power = all.substr(e + 1);
+  const std::string_view power = scientific.substr(exponent_offset + 1);
   std::from_chars(power.data() + (power[0] == '+' ? 1 : 0), power.data() + power.size(), exponent);
   if (exponent < 21 && exponent > 0) {  // an integer beyond 2^53: shortest digits, then zeros
     std::erase(digits, '.');
     digits.resize(static_cast<std::size_t>(exponent) + 1, '0');
-    out += digits;
+    output += digits;
     return;
   }
-  out += digits;
-  out += exponent < 0 ? "e-" : "e+";
-  out += std::to_string(std::abs(exponent));
+  output += digits;
+  output += exponent < 0 ? "e-" : "e+";
+  output += std::to_string(std::abs(exponent));
 }
 
-void append_json_number(std::string& out, double value) {
+void append_json_number(std::string& output, double value) {
   if (!std::isfinite(value)) {
-    out += "null";
+    output += "null";
   } else {
-    append_js_number(out, value);
+    append_js_number(output, value);
   }
 }
 
@@ -130,21 +132,21 @@ double parse_json_number(std::string_view raw) {
   double value = 0;
   const auto parsed = std::from_chars(raw.data(), raw.data() + raw.size(), value);
   if (parsed.ec != std::errc::result_out_of_range) return value;
-  const bool negative = raw.starts_with('-');
-  const std::size_t e = std::min(raw.find_first_of("eE"), raw.size());
-  const std::string_view mantissa = raw.substr(0, e);
-  const auto point = static_cast<std::int64_t>(std::min(mantissa.find('.'), e));
+  const bool is_negative = raw.starts_with('-');
+  const std::size_t exponent_offset = std::min(raw.find_first_of("eE"), raw.size());
+  const std::string_view mantissa = raw.substr(0, exponent_offset);
+  const auto point = static_cast<std::int64_t>(std::min(mantissa.find('.'), exponent_offset));
   const auto first = static_cast<std::int64_t>(mantissa.find_first_of("123456789"));
   std::int64_t power = 0;
-  if (e != raw.size()) {
-    std::string_view digits = raw.substr(e + 1);
+  if (exponent_offset != raw.size()) {
+    std::string_view digits = raw.substr(exponent_offset + 1);
     if (digits.starts_with('+')) digits.remove_prefix(1);
-    const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), power);
-    if (read.ec != std::errc())
+    const auto conversion = std::from_chars(digits.data(), digits.data() + digits.size(), power);
+    if (conversion.ec != std::errc())
       power = digits.starts_with('-') ? -1'000'000'000'000 : 1'000'000'000'000;
   }
   value = power + point - first > 0 ? std::numeric_limits<double>::infinity() : 0.0;
-  return negative ? -value : value;
+  return is_negative ? -value : value;
 }
 
 }  // namespace gossamer::socketio

@@ -19,12 +19,12 @@ inline constexpr std::string_view minus_infinity_text = R"({"_number":"-Infinity
   return json.size() < 2 ? std::string_view() : json.substr(1, json.size() - 2);
 }
 /// Appends the text that a JSON string means; `raw` is without the quotes.
-void append_decoded(std::string& out, std::string_view raw);
+void append_decoded(std::string& output, std::string_view raw);
 
 /// Appends a number as JavaScript prints it: `1`, `0.1`, `1e+21`, `Infinity`.
-void append_js_number(std::string& out, double value);
+void append_js_number(std::string& output, double value);
 /// As JSON.stringify does: `null` for NaN and the infinities.
-void append_json_number(std::string& out, double value);
+void append_json_number(std::string& output, double value);
 
 /// The value of a JSON number, infinite beyond the range of a double.
 [[nodiscard]] double parse_json_number(std::string_view raw);

@@ -13,10 +13,10 @@ namespace gossamer {
 namespace {
 
 template <class Number>
-void append_number(std::string& out, Number value) {
+void append_number(std::string& output, Number value) {
   std::array<char, 32> buffer{};
-  const auto made = std::to_chars(buffer.data(), buffer.data() + buffer.size(), value);
-  out.append(buffer.data(), made.ptr);
+  const auto conversion = std::to_chars(buffer.data(), buffer.data() + buffer.size(), value);
+  output.append(buffer.data(), conversion.ptr);
 }
 
 // The memory that a thread reuses.
@@ -69,39 +69,39 @@ void json_writer::close(char bracket) {
   comma_ = true;
 }
 
-void json_writer::integer(std::int64_t given) {
+void json_writer::integer(std::int64_t input) {
   separate();
-  append_number(text_, given);
+  append_number(text_, input);
 }
 
-void json_writer::unsigned_integer(std::uint64_t given) {
+void json_writer::unsigned_integer(std::uint64_t input) {
   separate();
-  append_number(text_, given);
+  append_number(text_, input);
 }
 
-void json_writer::non_finite(double given) {
+void json_writer::non_finite(double input) {
   if (!socketio::lossless_scope::is_active()) return null();
-  scalar(std::isnan(given) ? socketio::nan_text
-         : given > 0       ? socketio::infinity_text
+  scalar(std::isnan(input) ? socketio::nan_text
+         : input > 0       ? socketio::infinity_text
                            : socketio::minus_infinity_text);
 }
 
-void json_writer::number(double given) {
-  if (!std::isfinite(given)) return non_finite(given);
+void json_writer::number(double input) {
+  if (!std::isfinite(input)) return non_finite(input);
   separate();
-  socketio::append_json_number(text_, given);
+  socketio::append_json_number(text_, input);
 }
 
 // The shortest digits that give the same float: 0.1F is `0.1`, not `0.10000000149011612`.
-void json_writer::number(float given) {
-  if (!std::isfinite(given)) return non_finite(given);
+void json_writer::number(float input) {
+  if (!std::isfinite(input)) return non_finite(input);
   separate();
-  append_number(text_, given);
+  append_number(text_, input);
 }
 
-void json_writer::string(std::string_view given) {
+void json_writer::string(std::string_view input) {
   separate();
-  append_json_string(text_, given);
+  append_json_string(text_, input);
 }
 
 void json_writer::key(std::string_view name) {
@@ -111,19 +111,19 @@ void json_writer::key(std::string_view name) {
   comma_ = false;
 }
 
-void json_writer::binary(const bytes& given) {
+void json_writer::binary(const bytes& attachment) {
   separate();
-  placeholder(attach(given));
+  placeholder(attach(attachment));
 }
 
 // Text without attachments needs no marks, so the first attachment adds those of the text so far.
-std::size_t json_writer::attach(const bytes& given) {
+std::size_t json_writer::attach(const bytes& attachment) {
   if (attachments_.empty() &&
       (text_.find("_placeholder") != std::string::npos || text_.find("\\u") != std::string::npos)) {
     const std::string earlier = std::exchange(text_, {});
     socketio::append_without_placeholders(text_, earlier);
   }
-  attachments_.push_back(given);
+  attachments_.push_back(attachment);
   return attachments_.size() - 1;
 }
 
@@ -143,23 +143,23 @@ void json_writer::placeholder(std::size_t number) {
   text_ += '}';
 }
 
-void json_writer::json(const boost::json::value& given) {
-  switch (given.kind()) {
+void json_writer::json(const boost::json::value& input) {
+  switch (input.kind()) {
     case boost::json::kind::null: return null();
-    case boost::json::kind::bool_: return boolean(given.get_bool());
-    case boost::json::kind::int64: return integer(given.get_int64());
-    case boost::json::kind::uint64: return unsigned_integer(given.get_uint64());
+    case boost::json::kind::bool_: return boolean(input.get_bool());
+    case boost::json::kind::int64: return integer(input.get_int64());
+    case boost::json::kind::uint64: return unsigned_integer(input.get_uint64());
     case boost::json::kind::double_:  // a tree could not tell the lossless form from an object
-      return std::isfinite(given.get_double()) ? number(given.get_double()) : null();
+      return std::isfinite(input.get_double()) ? number(input.get_double()) : null();
     case boost::json::kind::string:
-      return string({given.get_string().data(), given.get_string().size()});
+      return string({input.get_string().data(), input.get_string().size()});
     case boost::json::kind::array:
       begin_array();
-      for (const auto& item : given.get_array()) json(item);
+      for (const auto& item : input.get_array()) json(item);
       return end_array();
     case boost::json::kind::object:
       begin_object();
-      for (const auto& member : given.get_object()) {
+      for (const auto& member : input.get_object()) {
         key({member.key().data(), member.key().size()});
         json(member.value());
       }
@@ -167,24 +167,24 @@ void json_writer::json(const boost::json::value& given) {
   }
 }
 
-void json_writer::splice(const args_view& given) {
-  if (given.empty()) return;
+void json_writer::splice(const args_view& arguments) {
+  if (arguments.empty()) return;
   separate();
-  const auto attachments = given.attachments();
-  std::string_view items = given.items();
+  const auto attachments = arguments.attachments();
+  std::string_view items = arguments.items();
   if (!attachments.empty()) {
     // Placeholders that share an attachment go on sharing it, so the result is never larger.
     std::vector<std::optional<std::size_t>> renumbered(attachments.size());
-    std::size_t done = 0;
-    for (const auto& found : socketio::find_placeholders(items)) {
-      if (!found.num || *found.num >= attachments.size()) continue;
-      auto& number = renumbered[*found.num];
-      if (!number) number = attach(attachments[*found.num]);
-      append_data(items.substr(done, found.begin - done));
+    std::size_t copied_size = 0;
+    for (const auto& reference : socketio::find_placeholders(items)) {
+      if (!reference.num || *reference.num >= attachments.size()) continue;
+      auto& number = renumbered[*reference.num];
+      if (!number) number = attach(attachments[*reference.num]);
+      append_data(items.substr(copied_size, reference.begin - copied_size));
       placeholder(*number);
-      done = found.end;
+      copied_size = reference.end;
     }
-    items.remove_prefix(done);
+    items.remove_prefix(copied_size);
   }
   append_data(items);
 }

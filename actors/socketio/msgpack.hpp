@@ -36,6 +36,6 @@ inline constexpr std::size_t msgpack_binaries_max = 65'536;
 
 [[nodiscard]] result<incoming_packet> decode_msgpack(std::string_view message);
 /// Appends the message.
-void encode_msgpack(const outgoing_packet& packet, std::string& out);
+void encode_msgpack(const outgoing_packet& packet, std::string& output);
 
 }  // namespace gossamer::socketio

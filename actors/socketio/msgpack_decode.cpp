@@ -20,10 +20,10 @@ constexpr int undefined_ext = 1;  // the size of its content tells what an ext o
 constexpr int date_ext = 8;
 
 template <class Integer>
-void append_integer(std::string& out, Integer value) {
+void append_integer(std::string& output, Integer value) {
   std::array<char, 24> buffer{};
-  const auto made = std::to_chars(buffer.data(), buffer.data() + buffer.size(), value);
-  out.append(buffer.data(), made.ptr);
+  const auto conversion = std::to_chars(buffer.data(), buffer.data() + buffer.size(), value);
+  output.append(buffer.data(), conversion.ptr);
 }
 
 // The kinds of value that the fields of a packet may have.
@@ -33,7 +33,7 @@ enum class field_kind : std::uint8_t { absent, null, number, text, array, object
 // which the end of its array or map turns into a bracket.
 class packet_reader : public msgpack::null_visitor {
  public:
-  explicit packet_reader(std::size_t message_size) : left_(message_size) {}
+  explicit packet_reader(std::size_t message_size) : unclaimed_bytes_(message_size) {}
 
   result<incoming_packet> finish() &&;
 
@@ -41,29 +41,29 @@ class packet_reader : public msgpack::null_visitor {
 
   bool visit_nil() {
     if (in_key_) return key("null");
-    return scalar(field_kind::null, [](std::string& out) { out += "null"; });
+    return scalar(field_kind::null, [](std::string& output) { output += "null"; });
   }
-  bool visit_boolean(bool v) {
-    const std::string_view text = v ? "true" : "false";
+  bool visit_boolean(bool value) {
+    const std::string_view text = value ? "true" : "false";
     if (in_key_) return key(text);
-    return scalar(field_kind::other, [&](std::string& out) { out += text; });
+    return scalar(field_kind::other, [&](std::string& output) { output += text; });
   }
-  bool visit_positive_integer(std::uint64_t v) { return integer(v); }
-  bool visit_negative_integer(std::int64_t v) { return integer(v); }
-  bool visit_float32(float v) { return floating(static_cast<double>(v)); }
-  bool visit_float64(double v) { return floating(v); }
-  bool visit_str(const char* v, std::uint32_t size) {
-    const std::string_view text(v, size);
+  bool visit_positive_integer(std::uint64_t value) { return integer(value); }
+  bool visit_negative_integer(std::int64_t value) { return integer(value); }
+  bool visit_float32(float value) { return floating(static_cast<double>(value)); }
+  bool visit_float64(double value) { return floating(value); }
+  bool visit_str(const char* data, std::uint32_t size) {
+    const std::string_view text(data, size);
     if (in_key_) return key(text);
     if (depth_ == 1 && field_ == field::nsp) set_nsp(text);
-    return scalar(field_kind::text, [&](std::string& out) { append_json_string(out, text); });
+    return scalar(field_kind::text, [&](std::string& output) { append_json_string(output, text); });
   }
-  bool visit_bin(const char* v, std::uint32_t size) {
-    const std::string_view content(v, size);
+  bool visit_bin(const char* data, std::uint32_t size) {
+    const std::string_view content(data, size);
     if (in_key_) return key(content);
-    return scalar(field_kind::other, [&](std::string& out) { binary(out, content); });
+    return scalar(field_kind::other, [&](std::string& output) { binary(output, content); });
   }
-  bool visit_ext(const char* v, std::uint32_t size);
+  bool visit_ext(const char* data, std::uint32_t size);
 
   bool start_array(std::uint32_t count) { return open(count, '[', field_kind::array); }
   bool end_array_item() { return comma(); }
@@ -92,40 +92,42 @@ class packet_reader : public msgpack::null_visitor {
   enum class field : std::uint8_t { type, nsp, data, id, other };
 
   // True if this value is part of the payload. Values of other fields are checked and dropped.
-  [[nodiscard]] bool writes() const { return field_ == field::data && skipped_depth_ == 0; }
+  [[nodiscard]] bool is_in_payload() const { return field_ == field::data && skipped_depth_ == 0; }
 
   template <class Write>
   bool scalar(field_kind kind, Write&& write) {
     if (depth_ == 0) return false;  // the packet is a map
     if (depth_ == 1) set_field(kind);
-    if (writes()) write(found_.json);
+    if (is_in_payload()) write(packet_.json);
     return bin_count_ <= msgpack_binaries_max;
   }
   template <class Integer>
-  bool integer(Integer v) {
+  bool integer(Integer value) {
     std::string_view raw;
     std::array<char, 24> buffer{};
     raw = {buffer.data(),
            static_cast<std::size_t>(
-               std::to_chars(buffer.data(), buffer.data() + buffer.size(), v).ptr - buffer.data())};
+               std::to_chars(buffer.data(), buffer.data() + buffer.size(), value).ptr -
+               buffer.data())};
     if (in_key_) return key(raw);
-    number_ = static_cast<double>(v);
-    return scalar(field_kind::number, [&](std::string& out) { out += raw; });
+    number_ = static_cast<double>(value);
+    return scalar(field_kind::number, [&](std::string& output) { output += raw; });
   }
-  bool floating(double v);
+  bool floating(double value);
   bool key(std::string_view name);
   bool open(std::uint64_t children, char bracket, field_kind kind);
   bool close(char opening, char closing);
   bool comma() {
-    if (depth_ > 1 && writes()) found_.json += ',';
+    if (depth_ > 1 && is_in_payload()) packet_.json += ',';
     return true;
   }
-  void binary(std::string& out, std::string_view content);
+  void binary(std::string& output, std::string_view content);
   void set_field(field_kind kind);
   void set_nsp(std::string_view name);
 
-  incoming_packet found_;
-  std::uint64_t left_;  // bytes that no container has claimed yet: each value takes at least one
+  incoming_packet packet_;
+  std::uint64_t
+      unclaimed_bytes_;  // bytes that no container has claimed yet: each value takes at least one
   std::size_t depth_ = 0;
   std::size_t skipped_depth_ = 0;  // of the map that has `__proto__`, while its value is read
   std::size_t bin_count_ = 0;
@@ -153,8 +155,8 @@ void packet_reader::set_field(field_kind kind) {
       return;
     case field::data:  // the last one of this name counts
       data_kind_ = kind;
-      found_.json.clear();
-      found_.attachments.clear();
+      packet_.json.clear();
+      packet_.attachments.clear();
       return;
     case field::other: return;
   }
@@ -162,28 +164,28 @@ void packet_reader::set_field(field_kind kind) {
 
 // Invalid UTF-8 becomes U+FFFD, as in all other text.
 void packet_reader::set_nsp(std::string_view name) {
-  found_.nsp = name;
+  packet_.nsp = name;
   if (is_plain_json(name)) return;
   std::string quoted;
   append_json_string(quoted, name);
-  found_.nsp.clear();
-  append_decoded(found_.nsp, std::string_view(quoted).substr(1, quoted.size() - 2));
+  packet_.nsp.clear();
+  append_decoded(packet_.nsp, std::string_view(quoted).substr(1, quoted.size() - 2));
 }
 
-bool packet_reader::floating(double v) {
+bool packet_reader::floating(double value) {
   if (in_key_) {
     std::string name;
-    append_js_number(name, v);
+    append_js_number(name, value);
     return key(name);
   }
-  number_ = v;
-  return scalar(field_kind::number, [&](std::string& out) {
-    if (std::isnan(v)) {
-      out += marks::not_a_number;
-    } else if (std::isinf(v)) {
-      out += v > 0 ? marks::infinity : marks::minus_infinity;
+  number_ = value;
+  return scalar(field_kind::number, [&](std::string& output) {
+    if (std::isnan(value)) {
+      output += marks::not_a_number;
+    } else if (std::isinf(value)) {
+      output += value > 0 ? marks::infinity : marks::minus_infinity;
     } else {
-      append_js_number(out, v);
+      append_js_number(output, value);
     }
   });
 }
@@ -197,86 +199,87 @@ bool packet_reader::key(std::string_view name) {
                               : field::other;
     return true;
   }
-  if (!writes()) return true;
+  if (!is_in_payload()) return true;
   if (name == "__proto__") {
     skipped_depth_ = depth_;
     return true;
   }
-  append_json_string(found_.json, name);
-  if (name == "_placeholder") found_.json += marks::no_placeholder;
-  found_.json += ':';
+  append_json_string(packet_.json, name);
+  if (name == "_placeholder") packet_.json += marks::no_placeholder;
+  packet_.json += ':';
   return true;
 }
 
 bool packet_reader::open(std::uint64_t children, char bracket, field_kind kind) {
-  if (in_key_ || children > left_) return false;
-  left_ -= children;
+  if (in_key_ || children > unclaimed_bytes_) return false;
+  unclaimed_bytes_ -= children;
   if (depth_ == 0 && kind != field_kind::object) return false;
   if (depth_ == 1) set_field(kind);
   if (++depth_ > limits::json_depth_max + 1) return false;
-  if (depth_ > 1 && writes()) found_.json += bracket;
+  if (depth_ > 1 && is_in_payload()) packet_.json += bracket;
   return true;
 }
 
 bool packet_reader::close(char opening, char closing) {
-  auto& out = found_.json;
-  if (depth_ > 1 && writes()) {
-    if (out.back() == opening) {
-      out += closing;
+  auto& output = packet_.json;
+  if (depth_ > 1 && is_in_payload()) {
+    if (output.back() == opening) {
+      output += closing;
     } else {
-      out.back() = closing;  // in place of the comma after the last value
+      output.back() = closing;  // in place of the comma after the last value
     }
   }
   --depth_;
   return true;
 }
 
-void packet_reader::binary(std::string& out, std::string_view content) {
+void packet_reader::binary(std::string& output, std::string_view content) {
   if (++bin_count_ > msgpack_binaries_max) return;
-  out += R"({"_placeholder":true,"num":)";
-  append_integer(out, found_.attachments.size());
-  out += '}';
-  found_.attachments.emplace_back(content);
+  output += R"({"_placeholder":true,"num":)";
+  append_integer(output, packet_.attachments.size());
+  output += '}';
+  packet_.attachments.emplace_back(content);
 }
 
-// `v` points at the type, followed by the content. Forms of a fixed size (d4 to d8) and forms with
-// a length mean different things. The byte before the type tells them apart: it is the form, or the
-// end of the length.
-bool packet_reader::visit_ext(const char* v, std::uint32_t size) {
-  const auto type = static_cast<signed char>(v[0]);
-  const std::string_view content(v + 1, size - 1);
-  const bool fixed = static_cast<unsigned char>(v[-1]) >= 0xd4 && content.size() <= 16;
-  if (in_key_) return type == 0 && fixed && content.size() == undefined_ext && key("undefined");
-  if (type == 0 && fixed && content.size() == undefined_ext) {
-    return scalar(field_kind::absent, [](std::string& out) { out += marks::undefined; });
+// `data` points at the type, followed by the content. Forms of a fixed size (d4 to d8) and forms
+// with a length mean different things. The byte before the type tells them apart: it is the form,
+// or the end of the length.
+bool packet_reader::visit_ext(const char* data, std::uint32_t size) {
+  const auto type = static_cast<signed char>(data[0]);
+  const std::string_view content(data + 1, size - 1);
+  const bool is_fixed = static_cast<unsigned char>(data[-1]) >= 0xd4 && content.size() <= 16;
+  if (in_key_) return type == 0 && is_fixed && content.size() == undefined_ext && key("undefined");
+  if (type == 0 && is_fixed && content.size() == undefined_ext) {
+    return scalar(field_kind::absent, [](std::string& output) { output += marks::undefined; });
   }
-  if (type == 0 && fixed && content.size() == date_ext) {
+  if (type == 0 && is_fixed && content.size() == date_ext) {
     std::uint64_t bits = 0;
-    for (const char c : content) bits = bits << 8U | static_cast<unsigned char>(c);
+    for (const char byte : content) bits = bits << 8U | static_cast<unsigned char>(byte);
     const auto ms = static_cast<std::int64_t>(bits);
-    return scalar(field_kind::other, [&](std::string& out) {
+    return scalar(field_kind::other, [&](std::string& output) {
       if (!is_date_ms(ms)) {
-        out += marks::invalid_date;
+        output += marks::invalid_date;
         return;
       }
-      out += '"';
-      append_iso_date(out, ms);
-      out += '"';
-      out += marks::date;
+      output += '"';
+      append_iso_date(output, ms);
+      output += '"';
+      output += marks::date;
     });
   }
-  return scalar(type == 0 && !fixed ? field_kind::other : field_kind::array, [&](std::string& out) {
-    if (type == 0 && !fixed) {
-      binary(out, content);
-      out += marks::array_buffer;
-      return;
-    }
-    out += '[';
-    append_integer(out, static_cast<int>(type));
-    out += ',';
-    binary(out, content);
-    out += ']';
-  });
+  return scalar(type == 0 && !is_fixed ? field_kind::other : field_kind::array,
+                [&](std::string& output) {
+                  if (type == 0 && !is_fixed) {
+                    binary(output, content);
+                    output += marks::array_buffer;
+                    return;
+                  }
+                  output += '[';
+                  append_integer(output, static_cast<int>(type));
+                  output += ',';
+                  binary(output, content);
+                  output += ']';
+                });
 }
 
 bool is_integer(double value) {
@@ -288,22 +291,22 @@ result<incoming_packet> packet_reader::finish() && {
     return errc::unknown_packet_type;
   }
   if (nsp_kind_ != field_kind::text) return errc::invalid_payload;
-  found_.type = static_cast<packet_type>(type_);
-  const bool object = data_kind_ == field_kind::object;
+  packet_.type = static_cast<packet_type>(type_);
+  const bool is_object = data_kind_ == field_kind::object;
   bool fits = false;
-  switch (found_.type) {
-    case packet_type::connect: fits = object || data_kind_ == field_kind::absent; break;
+  switch (packet_.type) {
+    case packet_type::connect: fits = is_object || data_kind_ == field_kind::absent; break;
     case packet_type::disconnect: fits = data_kind_ == field_kind::absent; break;
-    case packet_type::connect_error: fits = object || data_kind_ == field_kind::text; break;
+    case packet_type::connect_error: fits = is_object || data_kind_ == field_kind::text; break;
     default: fits = data_kind_ == field_kind::array; break;
   }
   if (!fits) return errc::invalid_payload;
-  if (data_kind_ == field_kind::absent) found_.json.clear();  // `undefined` was written
+  if (data_kind_ == field_kind::absent) packet_.json.clear();  // `undefined` was written
   if (id_kind_ != field_kind::absent) {
     if (id_kind_ != field_kind::number || !is_integer(id_)) return errc::invalid_payload;
-    found_.id = ack_id::from_number(id_);
+    packet_.id = ack_id::from_number(id_);
   }
-  return std::move(found_);
+  return std::move(packet_);
 }
 
 }  // namespace

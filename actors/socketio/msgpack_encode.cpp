@@ -19,77 +19,80 @@ namespace gossamer::socketio {
 namespace {
 
 struct text_stream {
-  std::string& out;
-  void write(const char* data, std::size_t size) { out.append(data, size); }
+  std::string& output;
+  void write(const char* data, std::size_t size) { output.append(data, size); }
 };
 using packer = msgpack::packer<text_stream>;
 
-void pack_text(packer& to, std::string_view text) {
-  to.pack_str(static_cast<std::uint32_t>(text.size()));
-  to.pack_str_body(text.data(), static_cast<std::uint32_t>(text.size()));
+void pack_text(packer& writer, std::string_view text) {
+  writer.pack_str(static_cast<std::uint32_t>(text.size()));
+  writer.pack_str_body(text.data(), static_cast<std::uint32_t>(text.size()));
 }
 
 std::array<char, 8> big_endian(std::uint64_t value) {
-  std::array<char, 8> out{};
-  for (std::size_t i = 0; i < out.size(); ++i) out[i] = static_cast<char>(value >> (56 - 8 * i));
-  return out;
+  std::array<char, 8> output{};
+  for (std::size_t i = 0; i < output.size(); ++i)
+    output[i] = static_cast<char>(value >> (56 - 8 * i));
+  return output;
 }
 
 // The library's pack_double first converts 2^64 to an integer, which is undefined.
-void pack_double(packer& to, double value) {
-  to.pack_str_body("\xCB", 1);  // float 64
-  to.pack_str_body(big_endian(std::bit_cast<std::uint64_t>(value)).data(), sizeof value);
+void pack_double(packer& writer, double value) {
+  writer.pack_str_body("\xCB", 1);  // float 64
+  writer.pack_str_body(big_endian(std::bit_cast<std::uint64_t>(value)).data(), sizeof value);
 }
 
 // Packs a value without a fraction as an integer, as JavaScript does.
-void pack_number(packer& to, double value) {
+void pack_number(packer& writer, double value) {
   if (std::trunc(value) != value || value < -0x1p63 || value >= 0x1p64) {
-    pack_double(to, value);
+    pack_double(writer, value);
   } else if (value < 0) {
-    to.pack_int64(static_cast<std::int64_t>(value));
+    writer.pack_int64(static_cast<std::int64_t>(value));
   } else {
-    to.pack_uint64(static_cast<std::uint64_t>(value));
+    writer.pack_uint64(static_cast<std::uint64_t>(value));
   }
 }
 
-void pack_number(packer& to, std::string_view raw) {
+void pack_number(packer& writer, std::string_view raw) {
   const char* end = raw.data() + raw.size();
   std::uint64_t positive = 0;
-  if (const auto read = std::from_chars(raw.data(), end, positive);
-      read.ec == std::errc() && read.ptr == end) {
-    to.pack_uint64(positive);
+  if (const auto conversion = std::from_chars(raw.data(), end, positive);
+      conversion.ec == std::errc() && conversion.ptr == end) {
+    writer.pack_uint64(positive);
     return;
   }
   std::int64_t negative = 0;
-  if (const auto read = std::from_chars(raw.data(), end, negative);
-      read.ec == std::errc() && read.ptr == end) {
-    to.pack_int64(negative);
+  if (const auto conversion = std::from_chars(raw.data(), end, negative);
+      conversion.ec == std::errc() && conversion.ptr == end) {
+    writer.pack_int64(negative);
     return;
   }
-  pack_number(to, parse_json_number(raw));
+  pack_number(writer, parse_json_number(raw));
 }
 
-void pack_date(packer& to, std::int64_t ms) {
+void pack_date(packer& writer, std::int64_t ms) {
   const auto content = big_endian(static_cast<std::uint64_t>(ms));
-  to.pack_ext(content.size(), 0);
-  to.pack_ext_body(content.data(), content.size());
+  writer.pack_ext(content.size(), 0);
+  writer.pack_ext_body(content.data(), content.size());
 }
 
 // Always the form with a length: the fixed forms of ext type 0 mean other things.
-void append_array_buffer(std::string& out, std::string_view content) {
+void append_array_buffer(std::string& output, std::string_view content) {
   const auto size = static_cast<std::uint32_t>(content.size());
   const int width = size < 0x100 ? 1 : size < 0x10000 ? 2 : 4;
-  out += static_cast<char>(width == 1 ? 0xc7 : width == 2 ? 0xc8 : 0xc9);
-  for (int i = width - 1; i >= 0; --i) out += static_cast<char>(size >> (8U * unsigned(i)));
-  out += '\0';
-  out += content;
+  output += static_cast<char>(width == 1 ? 0xc7 : width == 2 ? 0xc8 : 0xc9);
+  for (int i = width - 1; i >= 0; --i) output += static_cast<char>(size >> (8U * unsigned(i)));
+  output += '\0';
+  output += content;
 }
 
 // Text inside the program may hold unpaired surrogates (json_text.hpp). Outside they are U+FFFD.
 void replace_surrogates(std::string& text) {
-  std::size_t at = text.find('\xed');
-  for (; at != std::string::npos && at + 2 < text.size(); at = text.find('\xed', at + 1)) {
-    if (static_cast<unsigned char>(text[at + 1]) >= 0xa0) text.replace(at, 3, "\xef\xbf\xbd");
+  std::size_t offset = text.find('\xed');
+  for (; offset != std::string::npos && offset + 2 < text.size();
+       offset = text.find('\xed', offset + 1)) {
+    if (static_cast<unsigned char>(text[offset + 1]) >= 0xa0)
+      text.replace(offset, 3, "\xef\xbf\xbd");
   }
 }
 
@@ -97,31 +100,36 @@ void replace_surrogates(std::string& text) {
 template <class Derived>
 class json_walk {
  public:
-  json_walk(std::string_view text, const std::vector<placeholder>& holes)
-      : begin_(text.data()), at_(text.data()), end_(text.data() + text.size()), holes_(holes) {}
+  json_walk(std::string_view text, const std::vector<placeholder>& placeholders)
+      : begin_(text.data()),
+        cursor_(text.data()),
+        end_(text.data() + text.size()),
+        placeholders_(placeholders) {}
 
   void run() {
-    while (at_ != end_) step();
+    while (cursor_ != end_) step();
   }
 
  protected:
   const char* begin_;
-  const char* at_;
+  const char* cursor_;
   const char* end_;
 
  private:
   Derived& self() { return static_cast<Derived&>(*this); }
 
   void step() {
-    switch (*at_) {
+    switch (*cursor_) {
       case '{':
       case '[':
-        if (next_hole_ < holes_.size() && begin_ + holes_[next_hole_].begin == at_) return hole();
-        self().opened(*at_++ == '{');
+        if (next_placeholder_ < placeholders_.size() &&
+            begin_ + placeholders_[next_placeholder_].begin == cursor_)
+          return take_placeholder();
+        self().opened(*cursor_++ == '{');
         return;
       case '}':
       case ']':
-        ++at_;
+        ++cursor_;
         self().closed();
         return;
       case ',':
@@ -129,37 +137,37 @@ class json_walk {
       case ' ':
       case '\t':
       case '\r':
-      case '\n': ++at_; return;
+      case '\n': ++cursor_; return;
       case '"': return text();
       default: return word();
     }
   }
-  void hole() {
-    const auto& found = holes_[next_hole_++];
-    at_ = begin_ + found.end;
-    self().binary(*found.num, marks::tabs_at(at_, end_) == marks::array_buffer.size());
+  void take_placeholder() {
+    const auto& reference = placeholders_[next_placeholder_++];
+    cursor_ = begin_ + reference.end;
+    self().binary(*reference.num, marks::tabs_at(cursor_, end_) == marks::array_buffer.size());
   }
   void text() {
-    const char* begin = at_ + 1;
-    at_ = skip_string(at_, end_);
-    const char* close = at_ == begin ? begin : at_ - 1;
+    const char* begin = cursor_ + 1;
+    cursor_ = skip_string(cursor_, end_);
+    const char* close = cursor_ == begin ? begin : cursor_ - 1;
     const std::string_view raw(begin, static_cast<std::size_t>(close - begin));
-    const char* after = skip_space(at_, end_);
+    const char* after = skip_space(cursor_, end_);
     if (after != end_ && *after == ':') {
       self().key(raw);
     } else {
-      self().string(raw, marks::tabs_at(at_, end_) == marks::date.size());
+      self().string(raw, marks::tabs_at(cursor_, end_) == marks::date.size());
     }
   }
   void word() {
-    const char* begin = at_;
-    at_ = std::max(skip_value(at_, end_), begin + 1);
-    self().word(std::string_view(begin, static_cast<std::size_t>(at_ - begin)),
-                marks::tabs_at(at_, end_));
+    const char* begin = cursor_;
+    cursor_ = std::max(skip_value(cursor_, end_), begin + 1);
+    self().word(std::string_view(begin, static_cast<std::size_t>(cursor_ - begin)),
+                marks::tabs_at(cursor_, end_));
   }
 
-  const std::vector<placeholder>& holes_;
-  std::size_t next_hole_ = 0;
+  const std::vector<placeholder>& placeholders_;
+  std::size_t next_placeholder_ = 0;
 };
 
 // Counts the items of each array and the members of each object, in the order in which they open.
@@ -169,16 +177,16 @@ class counter : public json_walk<counter> {
   using json_walk::json_walk;
   std::vector<std::uint32_t> counts;
 
-  void opened(bool object) {
+  void opened(bool is_object) {
     value();
-    open_.push_back({counts.size(), object});
+    open_.push_back({counts.size(), is_object});
     counts.push_back(0);
   }
   void closed() {
     if (!open_.empty()) open_.pop_back();
   }
   void key(std::string_view) {
-    if (!open_.empty() && open_.back().object) ++counts[open_.back().index];
+    if (!open_.empty() && open_.back().is_object) ++counts[open_.back().index];
   }
   void string(std::string_view, bool) { value(); }
   void binary(std::size_t, bool) { value(); }
@@ -187,79 +195,79 @@ class counter : public json_walk<counter> {
  private:
   struct level {
     std::size_t index = 0;
-    bool object = false;
+    bool is_object = false;
   };
   void value() {
-    if (!open_.empty() && !open_.back().object) ++counts[open_.back().index];
+    if (!open_.empty() && !open_.back().is_object) ++counts[open_.back().index];
   }
   std::vector<level> open_;
 };
 
 class transcoder : public json_walk<transcoder> {
  public:
-  transcoder(std::string_view text, const std::vector<placeholder>& holes,
+  transcoder(std::string_view text, const std::vector<placeholder>& placeholders,
              std::span<const bytes> attachments, const std::vector<std::uint32_t>& counts,
-             std::string& out)
-      : json_walk(text, holes),
+             std::string& output)
+      : json_walk(text, placeholders),
         attachments_(attachments),
         counts_(counts),
-        out_(out),
-        stream_{out},
-        to_(stream_) {}
+        output_(output),
+        stream_{output},
+        writer_(stream_) {}
 
-  void opened(bool object) {
+  void opened(bool is_object) {
     const std::uint32_t count = counts_[next_count_++];
-    if (object) {
-      to_.pack_map(count);
+    if (is_object) {
+      writer_.pack_map(count);
     } else {
-      to_.pack_array(count);
+      writer_.pack_array(count);
     }
   }
   void closed() {}
-  void key(std::string_view raw) { pack_text(to_, decoded(raw)); }
-  void string(std::string_view raw, bool marked) {
+  void key(std::string_view raw) { pack_text(writer_, decoded(raw)); }
+  void string(std::string_view raw, bool is_marked) {
     const std::string_view text = decoded(raw);
-    if (marked) {
-      if (const auto ms = parse_iso_date(text)) return pack_date(to_, *ms);
+    if (is_marked) {
+      if (const auto ms = parse_iso_date(text)) return pack_date(writer_, *ms);
     }
-    pack_text(to_, text);
+    pack_text(writer_, text);
   }
-  void binary(std::size_t number, bool marked) {
+  void binary(std::size_t number, bool is_marked) {
     const std::string_view content = attachments_[number].view();
-    if (marked) return append_array_buffer(out_, content);
-    to_.pack_bin(static_cast<std::uint32_t>(content.size()));
-    to_.pack_bin_body(content.data(), static_cast<std::uint32_t>(content.size()));
+    if (is_marked) return append_array_buffer(output_, content);
+    writer_.pack_bin(static_cast<std::uint32_t>(content.size()));
+    writer_.pack_bin_body(content.data(), static_cast<std::uint32_t>(content.size()));
   }
   void word(std::string_view raw, std::size_t tabs) {
     if (raw == "true") {
-      to_.pack_true();
+      writer_.pack_true();
     } else if (raw == "false") {
-      to_.pack_false();
+      writer_.pack_false();
     } else if (raw == "null") {
       null(tabs);
     } else {
-      pack_number(to_, raw);
+      pack_number(writer_, raw);
     }
   }
 
  private:
   void null(std::size_t tabs) {
     constexpr double infinite = std::numeric_limits<double>::infinity();
-    constexpr std::size_t plain = std::string_view("null").size();
-    switch (tabs + plain) {
-      case marks::undefined.size(): out_.append("\xd4\0\0", 3); return;
+    constexpr std::size_t null_size = std::string_view("null").size();
+    switch (tabs + null_size) {
+      case marks::undefined.size(): output_.append("\xd4\0\0", 3); return;
       case marks::not_a_number.size():
-        pack_double(to_, std::numeric_limits<double>::quiet_NaN());
+        pack_double(writer_, std::numeric_limits<double>::quiet_NaN());
         return;
-      case marks::infinity.size(): pack_double(to_, infinite); return;
-      case marks::minus_infinity.size(): pack_double(to_, -infinite); return;
-      case marks::invalid_date.size(): return pack_date(to_, 0);
-      default: to_.pack_nil(); return;
+      case marks::infinity.size(): pack_double(writer_, infinite); return;
+      case marks::minus_infinity.size(): pack_double(writer_, -infinite); return;
+      case marks::invalid_date.size(): return pack_date(writer_, 0);
+      default: writer_.pack_nil(); return;
     }
   }
   std::string_view decoded(std::string_view raw) {
-    const bool plain = raw.find('\\') == std::string_view::npos;
-    if (plain && raw.find('\xed') == std::string_view::npos) return raw;
+    const bool is_plain = raw.find('\\') == std::string_view::npos;
+    if (is_plain && raw.find('\xed') == std::string_view::npos) return raw;
     buffer_.clear();
     append_decoded(buffer_, raw);
     replace_surrogates(buffer_);
@@ -269,43 +277,45 @@ class transcoder : public json_walk<transcoder> {
   std::span<const bytes> attachments_;
   const std::vector<std::uint32_t>& counts_;
   std::size_t next_count_ = 0;
-  std::string& out_;
+  std::string& output_;
   text_stream stream_;
-  packer to_;
+  packer writer_;
   std::string buffer_;
 };
 
-void append_payload(std::string_view json, std::span<const bytes> attachments, std::string& out) {
-  std::vector<placeholder> holes;
-  if (!attachments.empty()) holes = find_placeholders(json);
-  std::erase_if(
-      holes, [&](const placeholder& hole) { return !hole.num || *hole.num >= attachments.size(); });
-  counter counted(json, holes);
-  counted.run();
-  transcoder(json, holes, attachments, counted.counts, out).run();
+void append_payload(std::string_view json, std::span<const bytes> attachments,
+                    std::string& output) {
+  std::vector<placeholder> placeholders;
+  if (!attachments.empty()) placeholders = find_placeholders(json);
+  std::erase_if(placeholders, [&](const placeholder& reference) {
+    return !reference.num || *reference.num >= attachments.size();
+  });
+  counter sizes(json, placeholders);
+  sizes.run();
+  transcoder(json, placeholders, attachments, sizes.counts, output).run();
 }
 
 }  // namespace
 
-void encode_msgpack(const outgoing_packet& packet, std::string& out) {
-  text_stream stream{out};
-  packer to(stream);
-  const auto id = [&] {
-    pack_text(to, "id");
-    pack_number(to, packet.id->number());
+void encode_msgpack(const outgoing_packet& packet, std::string& output) {
+  text_stream stream{output};
+  packer writer(stream);
+  const auto pack_id = [&] {
+    pack_text(writer, "id");
+    pack_number(writer, packet.id->number());
   };
   const bool id_first = packet.type == packet_type::ack;  // the order in which Node makes them
-  to.pack_map(2U + (packet.json.empty() ? 0U : 1U) + (packet.id ? 1U : 0U));
-  if (packet.id && id_first) id();
-  pack_text(to, "type");
-  to.pack_uint8(static_cast<std::uint8_t>(packet.type));
+  writer.pack_map(2U + (packet.json.empty() ? 0U : 1U) + (packet.id ? 1U : 0U));
+  if (packet.id && id_first) pack_id();
+  pack_text(writer, "type");
+  writer.pack_uint8(static_cast<std::uint8_t>(packet.type));
   if (!packet.json.empty()) {
-    pack_text(to, "data");
-    append_payload(packet.json, packet.attachments, out);
+    pack_text(writer, "data");
+    append_payload(packet.json, packet.attachments, output);
   }
-  if (packet.id && !id_first) id();
-  pack_text(to, "nsp");
-  pack_text(to, packet.nsp);
+  if (packet.id && !id_first) pack_id();
+  pack_text(writer, "nsp");
+  pack_text(writer, packet.nsp);
 }
 
 }  // namespace gossamer::socketio

@@ -8,10 +8,10 @@ namespace {
 
 class msgpack_format final : public parser {
  public:
-  void encode(const outgoing_packet& packet, message_list& out) const override {
+  void encode(const outgoing_packet& packet, message_list& output) const override {
     socketio::scratch_text text;
     socketio::encode_msgpack(packet, *text);
-    out.binary(*text);
+    output.binary(*text);
   }
   [[nodiscard]] result<std::optional<incoming_packet>> decode_text(
       std::string_view, parser_memory_ptr&) const override {
@@ -19,17 +19,17 @@ class msgpack_format final : public parser {
   }
   [[nodiscard]] result<std::optional<incoming_packet>> decode_binary(
       const bytes& message, parser_memory_ptr&) const override {
-    auto found = socketio::decode_msgpack(message.view());
-    if (!found) return found.error();
-    return std::optional<incoming_packet>(std::move(*found));
+    auto decoded = socketio::decode_msgpack(message.view());
+    if (!decoded) return decoded.error();
+    return std::optional<incoming_packet>(std::move(*decoded));
   }
 };
 
 }  // namespace
 
 std::shared_ptr<const parser> msgpack_parser() {
-  static const auto only = std::make_shared<const msgpack_format>();
-  return only;
+  static const auto instance = std::make_shared<const msgpack_format>();
+  return instance;
 }
 
 }  // namespace gossamer

@@ -23,22 +23,22 @@ bool is_reserved_event(std::string_view name) {
   return std::find(reserved.begin(), reserved.end(), name) != reserved.end();
 }
 
-error_code set_event_name(std::string_view raw, packet& p) {
-  p.has_name = true;
+error_code set_event_name(std::string_view raw, packet& decoded) {
+  decoded.has_name = true;
   if (!raw.starts_with('"')) {
     if (raw.size() <= plain_number_digits_max && std::all_of(raw.begin(), raw.end(), is_digit)) {
-      p.plain_name = raw;
+      decoded.plain_name = raw;
     } else {
-      append_js_number(p.decoded_name, parse_json_number(raw));
+      append_js_number(decoded.decoded_name, parse_json_number(raw));
     }
     return {};
   }
-  p.plain_name = raw.substr(1, raw.size() - 2);
-  if (p.plain_name.find('\\') != std::string_view::npos) {
-    append_decoded(p.decoded_name, p.plain_name);
+  decoded.plain_name = raw.substr(1, raw.size() - 2);
+  if (decoded.plain_name.find('\\') != std::string_view::npos) {
+    append_decoded(decoded.decoded_name, decoded.plain_name);
   }
-  if (is_reserved_event(p.name())) return errc::invalid_payload;
-  if (p.name().size() > limits::event_name_bytes_max) return errc::event_name_too_long;
+  if (is_reserved_event(decoded.name())) return errc::invalid_payload;
+  if (decoded.name().size() > limits::event_name_bytes_max) return errc::event_name_too_long;
   return {};
 }
 

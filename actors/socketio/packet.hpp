@@ -46,16 +46,17 @@ struct packet {
 /// Sets the name of an event from its text in the payload: a JSON string or, as in Node, a number,
 /// which JavaScript turns into a string. Errors: errc::invalid_payload (reserved),
 /// event_name_too_long.
-[[nodiscard]] error_code set_event_name(std::string_view raw, packet& p);
+[[nodiscard]] error_code set_event_name(std::string_view raw, packet& decoded);
 
 /// What one connection sends, by a parser: a checked packet. The packet owns its text.
-[[nodiscard]] result<std::optional<packet>> decode_text(const parser& with,
+[[nodiscard]] result<std::optional<packet>> decode_text(const parser& custom_parser,
                                                         std::string_view message,
                                                         parser_memory_ptr& memory);
-[[nodiscard]] result<std::optional<packet>> decode_binary(const parser& with, const bytes& message,
+[[nodiscard]] result<std::optional<packet>> decode_binary(const parser& custom_parser,
+                                                          const bytes& message,
                                                           parser_memory_ptr& memory);
 /// The checks alone. Errors: errc::invalid_payload, illegal_attachments, namespace_too_long,
 /// event_name_too_long.
-[[nodiscard]] result<packet> checked(incoming_packet found);
+[[nodiscard]] result<packet> checked(incoming_packet incoming);
 
 }  // namespace gossamer::socketio

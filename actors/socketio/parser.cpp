@@ -22,83 +22,86 @@ namespace {
 
 // The first item is the name. In formats other than the default one, an event may have no name, or
 // one that is not text: only catch-all handlers get it.
-error_code set_parsed_event(const json_outline& found, std::span<const bytes> attachments,
-                            packet& p) {
-  if (found.kind != json_kind::array) return errc::invalid_payload;
-  if (found.item_count == 0) return {};
-  p.args = args_view(found.rest, found.item_count - 1, attachments, p.storage.get());
-  const auto kind = kind_at(found.first.data(), found.first.data() + found.first.size());
+error_code set_parsed_event(const json_outline& outline, std::span<const bytes> attachments,
+                            packet& decoded) {
+  if (outline.kind != json_kind::array) return errc::invalid_payload;
+  if (outline.item_count == 0) return {};
+  decoded.args =
+      args_view(outline.rest, outline.item_count - 1, attachments, decoded.storage.get());
+  const auto kind = kind_at(outline.first.data(), outline.first.data() + outline.first.size());
   if (kind != json_kind::string && kind != json_kind::number) return {};
-  return set_event_name(found.first, p);
+  return set_event_name(outline.first, decoded);
 }
 
-error_code set_payload(std::span<const bytes> attachments, packet& p) {
-  if (p.payload.empty()) {
-    const bool may_be = p.type != packet_type::ack && p.type != packet_type::connect_error;
-    return may_be ? error_code() : make_error_code(errc::invalid_payload);
+error_code set_payload(std::span<const bytes> attachments, packet& decoded) {
+  if (decoded.payload.empty()) {
+    const bool may_be_empty =
+        decoded.type != packet_type::ack && decoded.type != packet_type::connect_error;
+    return may_be_empty ? error_code() : make_error_code(errc::invalid_payload);
   }
-  const json_outline found = outline_json(p.payload, limits::json_depth_max);
-  switch (p.type) {
+  const json_outline outline = outline_json(decoded.payload, limits::json_depth_max);
+  switch (decoded.type) {
     case packet_type::connect:
-      if (found.kind != json_kind::object) break;
-      p.args = args_view(p.payload, 1, attachments, p.storage.get());
+      if (outline.kind != json_kind::object) break;
+      decoded.args = args_view(decoded.payload, 1, attachments, decoded.storage.get());
       return {};
     case packet_type::disconnect: break;
-    case packet_type::event: return set_parsed_event(found, attachments, p);
+    case packet_type::event: return set_parsed_event(outline, attachments, decoded);
     case packet_type::ack:
-      if (found.kind != json_kind::array) break;
-      p.args = args_view(found.items, found.item_count, attachments, p.storage.get());
+      if (outline.kind != json_kind::array) break;
+      decoded.args =
+          args_view(outline.items, outline.item_count, attachments, decoded.storage.get());
       return {};
     case packet_type::connect_error:
-      if (found.kind == json_kind::object || found.kind == json_kind::string) return {};
+      if (outline.kind == json_kind::object || outline.kind == json_kind::string) return {};
       break;
   }
   return errc::invalid_payload;
 }
 
-result<std::optional<packet>> checked_if_any(result<std::optional<incoming_packet>> found) {
-  if (!found) return found.error();
-  if (!*found) return std::optional<packet>();
-  auto made = checked(std::move(**found));
-  if (!made) return made.error();
-  return std::optional<packet>(std::move(*made));
+result<std::optional<packet>> checked_if_any(result<std::optional<incoming_packet>> incoming) {
+  if (!incoming) return incoming.error();
+  if (!*incoming) return std::optional<packet>();
+  auto decoded = checked(std::move(**incoming));
+  if (!decoded) return decoded.error();
+  return std::optional<packet>(std::move(*decoded));
 }
 
 }  // namespace
 
-result<packet> checked(incoming_packet found) {
-  if (found.type > packet_type::connect_error) return errc::unknown_packet_type;
-  if (found.nsp.size() > limits::namespace_bytes_max) return errc::namespace_too_long;
-  const std::size_t nsp_size = found.nsp.size();
-  auto* block = args_block::make(found.nsp.append(found.json), found.attachments.size());
-  packet made;
-  made.storage = args_block_ptr(block);
+result<packet> checked(incoming_packet incoming) {
+  if (incoming.type > packet_type::connect_error) return errc::unknown_packet_type;
+  if (incoming.nsp.size() > limits::namespace_bytes_max) return errc::namespace_too_long;
+  const std::size_t nsp_size = incoming.nsp.size();
+  auto* block = args_block::make(incoming.nsp.append(incoming.json), incoming.attachments.size());
+  packet decoded;
+  decoded.storage = args_block_ptr(block);
   const std::span<bytes> attachments = block->attachments();
-  std::move(found.attachments.begin(), found.attachments.end(), attachments.begin());
-  made.type = found.type;
-  made.id = found.id;
-  made.nsp = block->text().substr(0, nsp_size);
-  made.payload = block->text().substr(nsp_size);
-  if (const auto wrong = set_payload(attachments, made)) return wrong;
-  if (!attachments.empty() && !placeholders_in_range(made.payload, attachments.size())) {
+  std::move(incoming.attachments.begin(), incoming.attachments.end(), attachments.begin());
+  decoded.type = incoming.type;
+  decoded.id = incoming.id;
+  decoded.nsp = block->text().substr(0, nsp_size);
+  decoded.payload = block->text().substr(nsp_size);
+  if (const auto error = set_payload(attachments, decoded)) return error;
+  if (!attachments.empty() && !placeholders_in_range(decoded.payload, attachments.size())) {
     return errc::illegal_attachments;
   }
-  return made;
+  return decoded;
 }
 
-result<std::optional<packet>> decode_text(const parser& with, std::string_view message,
+result<std::optional<packet>> decode_text(const parser& custom_parser, std::string_view message,
                                           parser_memory_ptr& memory) {
   try {
-    return checked_if_any(with.decode_text(message, memory));
+    return checked_if_any(custom_parser.decode_text(message, memory));
   } catch (...) {
     return errc::invalid_payload;
   }
 }
 
-result<std::optional<packet>> decode_binary(const parser& with, const bytes& message,
+result<std::optional<packet>> decode_binary(const parser& custom_parser, const bytes& message,
                                             parser_memory_ptr& memory) {
   try {
-    return checked_if_any(with.decode_binary(message, memory));
+    return checked_if_any(custom_parser.decode_binary(message, memory));
   } catch (...) {
     return errc::invalid_payload;
   }

@@ -15,7 +15,7 @@ namespace {
 struct level {
   std::size_t begin = 0;
   std::size_t found_before = 0;  // the number of placeholders in front of it
-  bool marked = false;
+  bool is_placeholder = false;
   std::string_view num;
   // What a client sees, which ignores marks.
   std::string_view seen_flag{};  // the text from the value of `_placeholder` on
@@ -50,34 +50,34 @@ std::optional<std::size_t> index_of(std::string_view raw) {
 class finder {
  public:
   explicit finder(std::string_view text)
-      : text_(text), at_(text.data()), end_(text.data() + text.size()) {}
+      : text_(text), cursor_(text.data()), end_(text.data() + text.size()) {}
 
   std::vector<placeholder> run() {
-    while (at_ != end_) step();
-    return std::move(found_);
+    while (cursor_ != end_) step();
+    return std::move(placeholders_);
   }
   /// Valid after `run`.
   [[nodiscard]] bool misleads_clients() const { return misleads_clients_; }
 
  private:
   void step() {
-    switch (*at_) {
+    switch (*cursor_) {
       case '{':
-      case '[': open_.push_back({offset(at_++), found_.size(), false, {}}); return;
+      case '[': open_.push_back({offset(cursor_++), placeholders_.size(), false, {}}); return;
       case '}':
       case ']': close(); return;
       case '"': string(); return;
-      default: ++at_; return;
+      default: ++cursor_; return;
     }
   }
 
   // Reads a string. If it is a key that makes a placeholder, its value is stored.
   void string() {
-    const char* begin = at_ + 1;
-    at_ = skip_string(at_, end_);
-    const char* value = skip_space(at_, end_);
+    const char* begin = cursor_ + 1;
+    cursor_ = skip_string(cursor_, end_);
+    const char* value = skip_space(cursor_, end_);
     if (value == end_ || *value != ':' || open_.empty()) return;
-    const std::string_view raw(begin, static_cast<std::size_t>(at_ - begin - 1));
+    const std::string_view raw(begin, static_cast<std::size_t>(cursor_ - begin - 1));
     const std::string_view name = name_of_key(raw, buffer_);
     if (name == "hasOwnProperty") misleads_clients_ = true;
     if (name != "_placeholder" && name != "num") return;
@@ -86,48 +86,48 @@ class finder {
       open_.back().has_num = true;
     } else {
       open_.back().seen_flag = text_.substr(offset(value));
-      if (marks::tabs_at(at_, end_) == marks::no_placeholder.size()) return;
+      if (marks::tabs_at(cursor_, end_) == marks::no_placeholder.size()) return;
     }
-    std::string_view given;
+    std::string_view scalar;
     const json_kind kind = kind_at(value, end_);
     if (kind == json_kind::number || kind == json_kind::boolean) {
-      given = {value, static_cast<std::size_t>(skip_value(value, end_) - value)};
+      scalar = {value, static_cast<std::size_t>(skip_value(value, end_) - value)};
     }
     if (name == "num") {
-      open_.back().num = given;
+      open_.back().num = scalar;
     } else {
-      open_.back().marked = given == "true";
+      open_.back().is_placeholder = scalar == "true";
     }
   }
 
   void close() {
-    ++at_;
+    ++cursor_;
     if (open_.empty()) return;
-    const level done = open_.back();
+    const level container = open_.back();
     open_.pop_back();
-    if (!done.marked && resembles_placeholder(done)) misleads_clients_ = true;
-    if (!done.marked) return;
+    if (!container.is_placeholder && resembles_placeholder(container)) misleads_clients_ = true;
+    if (!container.is_placeholder) return;
     // What a placeholder holds does not count.
-    found_.resize(done.found_before);
-    found_.push_back({done.begin, offset(at_), index_of(done.num)});
+    placeholders_.resize(container.found_before);
+    placeholders_.push_back({container.begin, offset(cursor_), index_of(container.num)});
   }
 
-  [[nodiscard]] std::size_t offset(const char* at) const {
-    return static_cast<std::size_t>(at - text_.data());
+  [[nodiscard]] std::size_t offset(const char* cursor) const {
+    return static_cast<std::size_t>(cursor - text_.data());
   }
 
   std::string_view text_;
-  const char* at_;
+  const char* cursor_;
   const char* end_;
   std::vector<level> open_;
-  std::vector<placeholder> found_;
+  std::vector<placeholder> placeholders_;
   std::string buffer_;
   bool misleads_clients_ = false;
 };
 
-bool all_in_range(const std::vector<placeholder>& found, std::size_t attachment_count) {
+bool all_in_range(const std::vector<placeholder>& placeholders, std::size_t attachment_count) {
   return std::ranges::all_of(
-      found, [&](const placeholder& p) { return p.num && *p.num < attachment_count; });
+      placeholders, [&](const placeholder& p) { return p.num && *p.num < attachment_count; });
 }
 
 }  // namespace
@@ -146,20 +146,21 @@ bool fits_default_parser(std::string_view text, std::size_t attachment_count) {
   return all_in_range(search.run(), attachment_count) && !search.misleads_clients();
 }
 
-void append_without_placeholders(std::string& out, std::string_view text) {
+void append_without_placeholders(std::string& output, std::string_view text) {
   const char* copied = text.data();
   const char* const end = copied + text.size();
   std::string buffer;
-  for (const char* at = std::find(copied, end, '"'); at != end; at = std::find(at, end, '"')) {
-    const char* const name = at + 1;
-    at = skip_string(at, end);
-    const char* const colon = skip_space(at, end);
+  for (const char* cursor = std::find(copied, end, '"'); cursor != end;
+       cursor = std::find(cursor, end, '"')) {
+    const char* const name = cursor + 1;
+    cursor = skip_string(cursor, end);
+    const char* const colon = skip_space(cursor, end);
     if (colon == end || *colon != ':') continue;
-    if (name_of_key(std::string_view(name, at - 1), buffer) != "_placeholder") continue;
-    out.append(copied, at).append(marks::no_placeholder);
+    if (name_of_key(std::string_view(name, cursor - 1), buffer) != "_placeholder") continue;
+    output.append(copied, cursor).append(marks::no_placeholder);
     copied = colon;
   }
-  out.append(copied, end);
+  output.append(copied, end);
 }
 
 }  // namespace gossamer::socketio

@@ -13,8 +13,8 @@ class parser;
 
 namespace gossamer::socketio {
 
-/// `with` is the parser that encoded the frames; null for the default one. The packet refers to
-/// `frames`. Empty if the parser does not understand its own messages.
-[[nodiscard]] std::optional<packet> read_back(const frame_set& frames, const parser* with);
+/// `custom_parser` is the parser that encoded the frames; null for the default one. The packet
+/// refers to `frames`. Empty if the parser does not understand its own messages.
+[[nodiscard]] std::optional<packet> read_back(const frame_set& frames, const parser* custom_parser);
 
 }  // namespace gossamer::socketio

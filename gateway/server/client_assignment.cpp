@@ -21,19 +21,19 @@ client_assignment::client_assignment(const options& settings, server_core& table
       session_count_(std::move(session_count)) {}
 
 void client_assignment::serve(http::application& routes) {
-  table_.on_report = [this](const std::string& node, const args_view& values) {
-    const auto url = values.get<std::string>(0);
-    const auto sessions = values.get<std::uint64_t>(1);
-    const auto ready = values.get<bool>(2);
-    if (!url || !sessions || !ready) return;
+  table_.on_report = [this](const std::string& node, const args_view& arguments) {
+    const auto url = arguments.get<std::string>(0);
+    const auto sessions = arguments.get<std::uint64_t>(1);
+    const auto is_ready = arguments.get<bool>(2);
+    if (!url || !sessions || !is_ready) return;
     const std::lock_guard lock(mutex_);
-    loads_.hear(node, {*url, *sessions, *ready}, clock::now());
+    loads_.hear(node, {*url, *sessions, *is_ready}, clock::now());
   };
   if (settings_.public_url.empty() || settings_.assign_path.empty()) return;
-  http::cors_options anybody;
-  anybody.methods = "GET";
+  http::cors_options any_origin;
+  any_origin.methods = "GET";
   routes.route(settings_.assign_path)
-      .any(http::cors(settings_.cors.value_or(anybody)))
+      .any(http::cors(settings_.cors.value_or(any_origin)))
       .get([this](const auto&, http::responder& answer) {
         answer.header("Cache-Control", "no-store");
         const auto url = assign_url();
@@ -48,20 +48,21 @@ void client_assignment::report_load(bool withdraws) {
   if (settings_.public_url.empty()) return;
   const std::lock_guard lock(mutex_);
   has_withdrawn_ = has_withdrawn_ || withdraws;
-  const load_report own{settings_.public_url, session_count_(),
-                        !has_withdrawn_ && ready_.not_ready().empty()};
-  loads_.hear({}, own, clock::now());
-  const auto port = cluster_.adapter();
-  if (port == nullptr || port->is_alone()) return;
-  auto image = socketio::image_of(server_core::report_nsp, "load",
-                                  args_builder(own.url, own.sessions, own.ready).view());
+  const load_report own_report{settings_.public_url, session_count_(),
+                               !has_withdrawn_ && ready_.not_ready().empty()};
+  loads_.hear({}, own_report, clock::now());
+  const auto adapter = cluster_.adapter();
+  if (adapter == nullptr || adapter->is_alone()) return;
+  auto image = socketio::image_of(
+      server_core::report_nsp, "load",
+      args_builder(own_report.url, own_report.sessions, own_report.ready).view());
   image.is_volatile = true;  // An old report is useless, so it is not held and its loss is no gap.
-  (void)port->send(cluster::server_emit{std::move(image)}, cluster::priority::control);
+  (void)adapter->send(cluster::server_emit{std::move(image)}, cluster::priority::control);
 }
 
 // The reports come from a lane, so that a node whose first lane hangs is soon no longer named.
 void client_assignment::start_reports() {
-  if (settings_.public_url.empty() || std::exchange(reports_, true)) return;
+  if (settings_.public_url.empty() || std::exchange(has_started_, true)) return;
   report_load();
   constexpr auto interval = node_loads::report_interval;
   (void)delayed_.add(
@@ -73,16 +74,16 @@ std::optional<std::string> client_assignment::assign_url() {
   const auto is_reachable = [&](const std::string& name) {
     if (name.empty()) return true;  // this node
     if (view == nullptr) return false;
-    const auto found =
+    const auto first =
         std::lower_bound(view->members.begin() + 1, view->members.end(), name,
-                         [](const node::member_view& one, const std::string& wanted) {
-                           return one.record.name < wanted;
+                         [](const node::member_view& peer, const std::string& sought_name) {
+                           return peer.record.name < sought_name;
                          });
     return std::any_of(
-        found,
-        std::find_if(found, view->members.end(),
-                     [&](const auto& one) { return one.record.name != name; }),
-        [](const auto& one) { return one.linked && one.state == membership::status::alive; });
+        first,
+        std::find_if(first, view->members.end(),
+                     [&](const auto& peer) { return peer.record.name != name; }),
+        [](const auto& peer) { return peer.linked && peer.state == membership::status::alive; });
   };
   const std::lock_guard lock(mutex_);
   return loads_.assign(clock::now(), random_.next(), is_reachable);

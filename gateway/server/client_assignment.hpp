@@ -49,7 +49,7 @@ class client_assignment {
   const readiness& ready_;
   delayed_calls& delayed_;
   const std::function<std::size_t()> session_count_;
-  bool reports_ = false;
+  bool has_started_ = false;
   std::mutex mutex_;  // guards the members below
   node_loads loads_;
   kernel_random random_;

@@ -25,10 +25,10 @@ class delayed_calls;
 /// cancelled.
 class delayed_call final : public timer, public std::enable_shared_from_this<delayed_call> {
  public:
-  delayed_call(std::shared_ptr<delayed_calls> holder, lane& home, std::function<void()> what,
+  delayed_call(std::shared_ptr<delayed_calls> holder, lane& home, std::function<void()> action,
                milliseconds interval);
   /// Runs on: its lane.
-  void start(time_point when);
+  void start(time_point deadline);
   /// Any thread.
   void cancel();
   void on_timer(time_point now) override;
@@ -40,9 +40,9 @@ class delayed_call final : public timer, public std::enable_shared_from_this<del
   const std::shared_ptr<delayed_calls> holder_;
   const std::shared_ptr<lane> home_;  // `cancel` may come after the server has ended
   turn_taking* const turns_;          // of the calling handler; null if it needs none
-  std::atomic<bool> cancelled_{false};
-  const milliseconds interval_;  // 0: it runs once
-  std::function<void()> what_;   // empty if cancelled; only the lane uses this and the next
+  std::atomic<bool> is_cancelled_{false};
+  const milliseconds interval_;   // 0: it runs once
+  std::function<void()> action_;  // empty if cancelled; only the lane uses this and the next
   time_point due_{};
 };
 
@@ -50,17 +50,17 @@ class delayed_call final : public timer, public std::enable_shared_from_this<del
 /// Runs on: any thread.
 class delayed_calls : public std::enable_shared_from_this<delayed_calls> {
  public:
-  /// Calls `what` after `delay`, on the lane whose handler calls this, or else on the first lane.
+  /// Calls `action` after `delay`, on the lane whose handler calls this, or else on the first lane.
   /// With an interval, again and again. Null after `close`: the lanes may then be gone.
   [[nodiscard]] std::shared_ptr<delayed_call> add(lane_group& lanes, milliseconds delay,
-                                                  std::function<void()> what,
+                                                  std::function<void()> action,
                                                   milliseconds interval = milliseconds(0));
   /// From now on, no waiting call runs. Waits for those that are running: a handler of another
   /// server may have made them, and their lane is then not ours. False if one still runs at
   /// `until`.
   [[nodiscard]] bool close(time_point until);
-  /// Destroys the calls that wait on that lane. Runs on: `here`.
-  void clear_lane(const lane& here);
+  /// Destroys the calls that wait on that lane. Runs on: `current_lane`.
+  void clear_lane(const lane& current_lane);
   /// Destroys all remaining calls. Call it when this server no longer uses any lane.
   void clear();
 
@@ -76,8 +76,8 @@ class delayed_calls : public std::enable_shared_from_this<delayed_calls> {
 
   std::mutex mutex_;
   std::condition_variable idle_;
-  std::size_t running_ = 0;
-  bool closed_ = false;
+  std::size_t running_count_ = 0;
+  bool is_closed_ = false;
   std::unordered_set<std::shared_ptr<delayed_call>> waiting_;
 };
 

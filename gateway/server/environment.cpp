@@ -15,8 +15,8 @@ bool is_service_variable(std::string_view name, std::string_view value) {
   }
   // NAME_PORT_80_TCP, also with _ADDR, _PORT or _PROTO after it.
   constexpr std::string_view port = "_PORT_";
-  for (auto at = name.find(port); at != nowhere; at = name.find(port, at + 1)) {
-    auto rest = name.substr(at + port.size());
+  for (auto offset = name.find(port); offset != nowhere; offset = name.find(port, offset + 1)) {
+    auto rest = name.substr(offset + port.size());
     const auto size = rest.size();
     while (!rest.empty() && is_digit(rest.front())) rest.remove_prefix(1);
     const bool has_protocol =

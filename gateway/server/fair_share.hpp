@@ -16,9 +16,9 @@
 namespace gossamer::detail {
 
 struct client_counts {
-  std::size_t here = 0;
-  std::size_t elsewhere = 0;
-  std::size_t others = 0;  // nodes
+  std::size_t local_clients = 0;
+  std::size_t remote_clients = 0;
+  std::size_t other_nodes = 0;  // nodes
 };
 
 class fair_share {
@@ -34,9 +34,11 @@ class fair_share {
       last_ = count_();
       counted_at_ = now;
     }
-    const std::size_t mean = last_.others == 0 ? last_.here : last_.elsewhere / last_.others;
-    const std::size_t excess = last_.here - std::min(last_.here, mean + mean / 50);
-    if (excess == 0) ++last_.here;
+    const std::size_t mean =
+        last_.other_nodes == 0 ? last_.local_clients : last_.remote_clients / last_.other_nodes;
+    const std::size_t excess =
+        last_.local_clients - std::min(last_.local_clients, mean + mean / 50);
+    if (excess == 0) ++last_.local_clients;
     return std::min(ticks_max, static_cast<unsigned>(std::bit_width(excess)));
   }
 

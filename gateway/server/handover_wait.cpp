@@ -8,9 +8,10 @@
 
 namespace gossamer::detail {
 
-handover_wait::handover_wait(lane_group& lanes, service_list all, milliseconds patience, logger log)
+handover_wait::handover_wait(lane_group& lanes, service_list services, milliseconds patience,
+                             logger log)
     : lanes_(lanes),
-      all_(std::move(all)),
+      services_(std::move(services)),
       patience_(patience),
       log_(std::move(log)),
       deadline_(clock::now() + patience),
@@ -18,12 +19,12 @@ handover_wait::handover_wait(lane_group& lanes, service_list all, milliseconds p
 
 void handover_wait::note_progress() {
   std::uint64_t sum = 0;
-  for (const auto& one : all_) sum += one->progress_count();
+  for (const auto& service : services_) sum += service->progress_count();
   if (std::exchange(progress_count_, sum) != sum)
     deadline_ = std::max(deadline_, std::min(clock::now() + patience_, deadline_max_));
 }
 
-void handover_wait::leave(const service_list& some) {
+void handover_wait::leave(const service_list& leaving_services) {
   constexpr milliseconds step{50};
   constexpr milliseconds grace{1000};
   note_progress();
@@ -31,28 +32,30 @@ void handover_wait::leave(const service_list& some) {
   using report = std::promise<std::optional<node::leftover>>;
   std::vector<std::shared_ptr<report>> reports;  // They outlive a handler that is never called.
   std::vector<std::future<std::optional<node::leftover>>> results;
-  for (const auto& one : some) {
+  for (const auto& service : leaving_services) {
     results.push_back(reports.emplace_back(std::make_shared<report>())->get_future());
-    one->leave([to = reports.back()](auto rest) { to->set_value(std::move(rest)); });
+    service->leave(
+        [promise = reports.back()](auto leftover) { promise->set_value(std::move(leftover)); });
   }
-  for (const auto& one : results) {
-    while (clock::now() < deadline_ && !lanes_.await(one, std::min(deadline_, clock::now() + step)))
+  for (const auto& future : results) {
+    while (clock::now() < deadline_ &&
+           !lanes_.await(future, std::min(deadline_, clock::now() + step)))
       note_progress();
   }
-  for (const auto& one : some) one->give_up();
-  const time_point reported_by = clock::now() + grace;
-  for (std::size_t i = 0; i < some.size(); ++i) {
-    const auto rest =
-        lanes_.await(results[i], reported_by)
-            ? results[i].get()
-            : node::leftover{"items of a service whose lane is blocked", some[i]->shares_copies()};
-    if (rest && rest->is_lost) {
+  for (const auto& service : leaving_services) service->give_up();
+  const time_point report_deadline = clock::now() + grace;
+  for (std::size_t i = 0; i < leaving_services.size(); ++i) {
+    const auto leftover = lanes_.await(results[i], report_deadline)
+                              ? results[i].get()
+                              : node::leftover{"items of a service whose lane is blocked",
+                                               leaving_services[i]->shares_copies()};
+    if (leftover && leftover->is_lost) {
       log_.error("this stop loses the last copies of {}, because no other member has taken them",
-                 rest->description);
-      lost_.push_back(rest->description);
-    } else if (rest) {
-      log_.warn("not all {} were handed over within cluster_handover_time={}ms", rest->description,
-                patience_.count());
+                 leftover->description);
+      lost_.push_back(leftover->description);
+    } else if (leftover) {
+      log_.warn("not all {} were handed over within cluster_handover_time={}ms",
+                leftover->description, patience_.count());
     }
   }
 }

@@ -17,11 +17,11 @@ using service_list = std::vector<std::shared_ptr<node::service_driver>>;
 
 class handover_wait {
  public:
-  handover_wait(lane_group& lanes, service_list all, milliseconds patience, logger log);
+  handover_wait(lane_group& lanes, service_list services, milliseconds patience, logger log);
 
   /// Lets these services leave, and logs what nobody has taken. After the deadline they still get a
   /// second.
-  void leave(const service_list& some);
+  void leave(const service_list& leaving_services);
   [[nodiscard]] time_point deadline() const { return deadline_; }
   /// The last copies that nobody has taken.
   [[nodiscard]] const std::vector<std::string>& lost() const { return lost_; }
@@ -30,7 +30,7 @@ class handover_wait {
   void note_progress();
 
   lane_group& lanes_;
-  const service_list all_;
+  const service_list services_;
   const milliseconds patience_;
   const logger log_;
   time_point deadline_;

@@ -20,32 +20,34 @@ const char* fault_of_retention(std::size_t size, milliseconds age, bool has_stor
   return nullptr;
 }
 
-const char* fault_of_history(const history_options& how, bool has_store) {
-  if (how.rooms.empty() || !std::ranges::all_of(how.rooms, is_room_pattern))
+const char* fault_of_history(const history_options& options, bool has_store) {
+  if (options.rooms.empty() || !std::ranges::all_of(options.rooms, is_room_pattern))
     return "rooms must be names, or prefixes as chat:*";
-  if (const char* const wrong = fault_of_retention(how.size, how.age, has_store)) return wrong;
-  for (const history_rule& one : how.rules) {
-    if (const char* const wrong =
-            fault_of_retention(one.size.value_or(how.size), one.age.value_or(how.age), has_store))
-      return wrong;
-    if (std::ranges::count(how.rules, one.rooms, &history_rule::rooms) != 1)
+  if (const char* const problem = fault_of_retention(options.size, options.age, has_store))
+    return problem;
+  for (const history_rule& rule : options.rules) {
+    if (const char* const problem = fault_of_retention(rule.size.value_or(options.size),
+                                                       rule.age.value_or(options.age), has_store))
+      return problem;
+    if (std::ranges::count(options.rules, rule.rooms, &history_rule::rooms) != 1)
       return "two rules must not have the same pattern";
   }
-  if (how.entry_bytes_max == 0 || how.entry_bytes_max > std::size_t{1} << 20U)
+  if (options.entry_bytes_max == 0 || options.entry_bytes_max > std::size_t{1} << 20U)
     return "entry_bytes_max must be 1 to 1048576";
-  if (how.bytes_max < how.entry_bytes_max) return "bytes_max must be at least entry_bytes_max";
-  if (how.copies == 0 || how.copies > 5) return "copies must be 1 to 5";
-  return how.nsp.size() > 256 ? "nsp must have at most 256 bytes" : nullptr;
+  if (options.bytes_max < options.entry_bytes_max)
+    return "bytes_max must be at least entry_bytes_max";
+  if (options.copies == 0 || options.copies > 5) return "copies must be 1 to 5";
+  return options.nsp.size() > 256 ? "nsp must have at most 256 bytes" : nullptr;
 }
 
 }  // namespace
 
-history::history(server& io, history_options how) {
-  for (const history_rule& one : how.rules) how.rooms.push_back(one.rooms);
-  if (const char* const wrong = fault_of_history(how, io.has_store()))
-    throw std::invalid_argument(std::string("gossamer: history: ") + wrong);
-  const detail::nsp_ref in = io.of(how.nsp).ref();
-  driver_ = io.parts_->registry.add_history(in, std::move(how), *io.parts_->metrics);
+history::history(server& io, history_options options) {
+  for (const history_rule& rule : options.rules) options.rooms.push_back(rule.rooms);
+  if (const char* const problem = fault_of_history(options, io.has_store()))
+    throw std::invalid_argument(std::string("gossamer: history: ") + problem);
+  const detail::nsp_ref nsp = io.of(options.nsp).ref();
+  driver_ = io.parts_->registry.add_history(nsp, std::move(options), *io.parts_->metrics);
 }
 
 std::size_t history::members_without() const {

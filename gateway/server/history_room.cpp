@@ -20,8 +20,8 @@ using history_op = room_history::operation;
 using detail::early_result;
 
 template <class T>
-task<outcome<T>> refused_call(failure why) {
-  co_return why;
+task<outcome<T>> refused_call(failure error) {
+  co_return error;
 }
 
 std::uint64_t nonzero_hash(std::string_view text) {
@@ -33,13 +33,13 @@ room_history::position checked_position(std::string_view text, std::string_view 
 }
 
 task<outcome<history_receipt>> write_log(detail::history_driver& driver,
-                                         room_history::request what) {
-  const bool has_key = what.new_entry.id != 0;
-  if (has_key && what.new_entry.digest == 0) what.new_entry.digest = nonzero_hash("");
+                                         room_history::request request) {
+  const bool has_key = request.new_entry.id != 0;
+  if (has_key && request.new_entry.digest == 0) request.new_entry.digest = nonzero_hash("");
   auto result = std::make_shared<early_result<history_receipt>>();
-  auto done = [result, has_key, room = what.room](const room_history::reply& answer) {
-    if (const auto failed = detail::failure_of(answer.status, answer.cause))
-      return result->set(*failed);
+  auto done = [result, has_key, room = request.room](const room_history::reply& answer) {
+    if (const auto error = detail::failure_of(answer.status, answer.cause))
+      return result->set(*error);
     const storage::log_row* const row = answer.page ? &answer.page->rows.front() : nullptr;
     result->set(history_receipt{text_of(row != nullptr ? room_history::position_of(row->id)
                                                        : answer.slice.head.position_at(answer.last),
@@ -47,7 +47,7 @@ task<outcome<history_receipt>> write_log(detail::history_driver& driver,
                                 row != nullptr ? row->number : answer.slice.entries.at(0).number,
                                 has_key && answer.status == room_history::reply_status::repeated});
   };
-  driver.call(std::move(what), std::move(done));
+  driver.call(std::move(request), std::move(done));
   return early_result<history_receipt>::wait(std::move(result));
 }
 
@@ -60,55 +60,55 @@ task<outcome<history_page>> page_from(task<outcome<room_history::reply>> reading
 }
 
 task<outcome<history_page>> read_log(detail::history_driver& driver,
-                                     const room_history::request& what) {
+                                     const room_history::request& request) {
   auto result = std::make_shared<early_result<room_history::reply>>();
-  driver.call(what, [result](const room_history::reply& answer) { result->set(answer); });
-  return page_from(early_result<room_history::reply>::wait(std::move(result)), what.room);
+  driver.call(request, [result](const room_history::reply& answer) { result->set(answer); });
+  return page_from(early_result<room_history::reply>::wait(std::move(result)), request.room);
 }
 
-task<outcome<history_page>> replay_log(const detail::history_driver& driver, const socket& who,
+task<outcome<history_page>> replay_log(const detail::history_driver& driver, const socket& client,
                                        std::string_view room,
-                                       const room_history::reader_state& from) {
-  const auto* const member = detail::on_lane(who.ref());
+                                       const room_history::reader_state& start) {
+  const auto* const member = detail::on_lane(client.ref());
   auto* const readers = driver.readers_of(member);
   if (readers == nullptr) return refused_call<history_page>(detail::not_a_member());
   auto result = std::make_shared<early_result<history_page>>();
-  readers->replay(*member, room, from,
+  readers->replay(*member, room, start,
                   [result](outcome<history_page> page) { result->set(std::move(page)); });
   return early_result<history_page>::wait(std::move(result));
 }
 
 }  // namespace
 
-history_room history_room::key(std::string_view unique) const {
-  history_room changed = *this;
-  changed.key_hash_ = nonzero_hash(unique);
-  return changed;
+history_room history_room::key(std::string_view unique_key) const {
+  history_room copy = *this;
+  copy.key_hash_ = nonzero_hash(unique_key);
+  return copy;
 }
 
-history_room history_room::except(const socket& who) const {
-  history_room changed = *this;
-  changed.except_ = who.ref().id.text();
-  return changed;
+history_room history_room::except(const socket& client) const {
+  history_room copy = *this;
+  copy.except_ = client.ref().id.text();
+  return copy;
 }
 
-history_room history_room::number_from(std::uint64_t least) const {
-  history_room changed = *this;
-  changed.number_min_ = least;
-  return changed;
+history_room history_room::number_from(std::uint64_t number_min) const {
+  history_room copy = *this;
+  copy.number_min_ = number_min;
+  return copy;
 }
 
 history_room history_room::replaces(std::string_view position) const {
-  history_room changed = *this;
-  changed.replaces_ = position;
-  changed.is_deletion_ = false;
-  return changed;
+  history_room copy = *this;
+  copy.replaces_ = position;
+  copy.is_deletion_ = false;
+  return copy;
 }
 
 history_room history_room::deletes(std::string_view position) const {
-  history_room changed = replaces(position);
-  changed.is_deletion_ = true;
-  return changed;
+  history_room copy = replaces(position);
+  copy.is_deletion_ = true;
+  return copy;
 }
 
 std::optional<failure> history_room::check(std::optional<std::string_view> position) const {
@@ -120,8 +120,8 @@ std::optional<failure> history_room::check(std::optional<std::string_view> posit
     return failure{"needs_store", "only a store can find or replace a single entry"};
   if (!position) position = replaces_;
   if (!position) return std::nullopt;
-  const auto read = room_history::read_position(*position, room_);
-  const auto* const fault = std::get_if<room_history::position_fault>(&read);
+  const auto parsed = room_history::read_position(*position, room_);
+  const auto* const fault = std::get_if<room_history::position_fault>(&parsed);
   if (fault == nullptr) return std::nullopt;
   return failure{"bad_position", *fault == room_history::position_fault::other_room
                                      ? "the position belongs to another room"
@@ -129,14 +129,14 @@ std::optional<failure> history_room::check(std::optional<std::string_view> posit
 }
 
 task<outcome<history_receipt>> history_room::append(std::string_view event,
-                                                    const args_view& items) const {
-  if (auto wrong = check()) return refused_call<history_receipt>(*wrong);
-  std::size_t size = event.size() + items.items().size();
-  cluster::event_image image = socketio::image_of("/", event, items);
-  for (const bytes& one : image.attachments) size += one.size();
-  if (const std::size_t most = driver_->options().entry_bytes_max; size > most)
+                                                    const args_view& arguments) const {
+  if (auto error = check()) return refused_call<history_receipt>(*error);
+  std::size_t size = event.size() + arguments.items().size();
+  cluster::event_image image = socketio::image_of("/", event, arguments);
+  for (const bytes& attachment : image.attachments) size += attachment.size();
+  if (const std::size_t bytes_max = driver_->options().entry_bytes_max; size > bytes_max)
     return refused_call<history_receipt>(
-        {"too_large", fmt::format("the entry has {} bytes, and the limit is {}", size, most)});
+        {"too_large", fmt::format("the entry has {} bytes, and the limit is {}", size, bytes_max)});
   if (!socketio::event_in(image))
     return refused_call<history_receipt>(
         {"bad_arguments",
@@ -159,54 +159,55 @@ task<outcome<history_receipt>> history_room::append(std::string_view event,
 }
 
 task<outcome<history_receipt>> history_room::forget() const {
-  if (auto wrong = check()) return refused_call<history_receipt>(*wrong);
+  if (auto error = check()) return refused_call<history_receipt>(*error);
   return write_log(*driver_, {history_op::append, room_, {.id = key_hash_}});
 }
 
 task<outcome<history_receipt>> history_room::receipt() const {
-  if (auto wrong = check()) return refused_call<history_receipt>(*wrong);
+  if (auto error = check()) return refused_call<history_receipt>(*error);
   return write_log(*driver_, {history_op::find, room_, {.id = key_hash_}});
 }
 
 task<outcome<history_page>> history_room::last(std::size_t count) const {
-  if (auto wrong = check()) return refused_call<history_page>(*wrong);
+  if (auto error = check()) return refused_call<history_page>(*error);
   return read_log(*driver_, {.op = history_op::read_last, .room = room_, .count = count});
 }
 
 task<outcome<history_page>> history_room::at(std::string_view position) const {
-  if (auto wrong = replaces(position).check()) return refused_call<history_page>(*wrong);
+  if (auto error = replaces(position).check()) return refused_call<history_page>(*error);
   return read_log(*driver_, {history_op::read_at, room_, {}, checked_position(position, room_), 1});
 }
 
 task<outcome<history_page>> history_room::since(std::string_view position,
                                                 std::size_t limit) const {
-  if (auto wrong = check(position)) return refused_call<history_page>(*wrong);
+  if (auto error = check(position)) return refused_call<history_page>(*error);
   return read_log(*driver_,
                   {history_op::read_since, room_, {}, checked_position(position, room_), limit});
 }
 
 task<outcome<history_page>> history_room::before(std::string_view position,
                                                  std::size_t limit) const {
-  if (auto wrong = check(position)) return refused_call<history_page>(*wrong);
+  if (auto error = check(position)) return refused_call<history_page>(*error);
   return read_log(*driver_,
                   {history_op::read_before, room_, {}, checked_position(position, room_), limit});
 }
 
-task<outcome<history_page>> history_room::replay_since(const socket& who,
+task<outcome<history_page>> history_room::replay_since(const socket& client,
                                                        std::string_view position) const {
-  if (auto wrong = check(position)) return refused_call<history_page>(*wrong);
-  return replay_log(*driver_, who, room_, {.since = checked_position(position, room_)});
+  if (auto error = check(position)) return refused_call<history_page>(*error);
+  return replay_log(*driver_, client, room_, {.since = checked_position(position, room_)});
 }
 
-task<outcome<history_page>> history_room::replay_last(const socket& who, std::size_t count) const {
-  if (auto wrong = check()) return refused_call<history_page>(*wrong);
+task<outcome<history_page>> history_room::replay_last(const socket& client,
+                                                      std::size_t count) const {
+  if (auto error = check()) return refused_call<history_page>(*error);
   // Without a count the member keeps its start, which is its join or that of an earlier replay.
-  return replay_log(*driver_, who, room_,
+  return replay_log(*driver_, client, room_,
                     {.last = count == 0 ? std::nullopt : std::optional(count)});
 }
 
-std::optional<std::string> history_room::position_of(const socket& who) const {
-  const auto* const member = detail::on_lane(who.ref());
+std::optional<std::string> history_room::position_of(const socket& client) const {
+  const auto* const member = detail::on_lane(client.ref());
   auto* const readers = driver_->readers_of(member);
   return readers == nullptr ? std::nullopt : readers->position_of(*member, room_);
 }

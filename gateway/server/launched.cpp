@@ -21,8 +21,8 @@ std::optional<std::int64_t> number_of(const std::string& name) {
   if (!text) return std::nullopt;
   std::int64_t value = 0;
   const auto* end = text->data() + text->size();
-  const auto [stopped, failed] = std::from_chars(text->data(), end, value);
-  if (failed == std::errc() && stopped == end && value >= 0) return value;
+  const auto [parsed_end, error] = std::from_chars(text->data(), end, value);
+  if (error == std::errc() && parsed_end == end && value >= 0) return value;
   throw std::invalid_argument(fmt::format("{} = '{}': must be a number", name, *text));
 }
 
@@ -32,30 +32,30 @@ bool is_for_other(const std::string& pid_variable) {
   return pid && *pid != ::getpid();
 }
 
-void read_option(const option& to) {
-  const auto name = variable_of(to.name);
+void read_option(const option& row) {
+  const auto name = variable_of(row.name);
   const auto text = detail::environment_value(name);
   if (!text) return;
-  const auto texts = texts_in(*text, to);
-  if (!set_value(to, texts)) throw std::invalid_argument(wrong_value(name, to, texts));
+  const auto texts = texts_in(*text, row);
+  if (!set_value(row, texts)) throw std::invalid_argument(wrong_value(name, row, texts));
 }
 
-void read_ops(std::optional<ops_options>& to) {
+void read_ops(std::optional<ops_options>& ops) {
   const std::string name = "GOSSAMER_OPS_LISTEN";
   const auto text = detail::environment_value(name);
   if (!text) return;
-  if (stripped(*text).empty()) return to.reset();
-  const auto at = detail::read_address(stripped(*text));
-  if (!at) {
+  if (stripped(*text).empty()) return ops.reset();
+  const auto endpoint = detail::read_address(stripped(*text));
+  if (!endpoint) {
     throw std::invalid_argument(fmt::format(
         "{} = '{}': must be an address as 127.0.0.1:9464 or unix:/path, or empty", name, *text));
   }
-  to = {at->host, at->port};
+  ops = {endpoint->host, endpoint->port};
 }
 
 }  // namespace
 
-void detail::take_over(notify_options& notify, std::optional<int>& listening) {
+void detail::take_over(notify_options& notify, std::optional<int>& listen_fd) {
   if (const auto socket = detail::environment_value("NOTIFY_SOCKET")) notify.socket = *socket;
   const auto watchdog = number_of("WATCHDOG_USEC");
   if (watchdog && !is_for_other("WATCHDOG_PID")) {
@@ -70,28 +70,28 @@ void detail::take_over(notify_options& notify, std::optional<int>& listening) {
                     "ListenStream=",
                     *sockets));
   }
-  listening = first_passed_fd;
+  listen_fd = first_passed_fd;
 }
 
 void detail::raise_fd_limit(const logger& log) {
   rlimit limit{};
   if (getrlimit(RLIMIT_NOFILE, &limit) != 0) return log.warn("fd limit unknown");
-  const auto before = limit.rlim_cur;
+  const auto old_limit = limit.rlim_cur;
   limit.rlim_cur = limit.rlim_max;
-  if (setrlimit(RLIMIT_NOFILE, &limit) != 0) limit.rlim_cur = before;
-  log.info("fd limit={} was={} hard={}", limit.rlim_cur, before, limit.rlim_max);
+  if (setrlimit(RLIMIT_NOFILE, &limit) != 0) limit.rlim_cur = old_limit;
+  log.info("fd limit={} was={} hard={}", limit.rlim_cur, old_limit, limit.rlim_max);
 }
 
-void launched(options& how, listen_options& where) {
-  for (const option& one : all_options(how)) {
-    const bool is_meant = one.name.starts_with("cluster.") || one.name.starts_with("redis") ||
-                          one.name.starts_with("drain_") || one.name == "trusted_proxies" ||
-                          one.name == "proxy_protocol" || one.name == "public_url";
-    if (is_meant) read_option(one);
+void launched(options& settings, listen_options& address) {
+  for (const option& row : all_options(settings)) {
+    const bool is_read = row.name.starts_with("cluster.") || row.name.starts_with("redis") ||
+                         row.name.starts_with("drain_") || row.name == "trusted_proxies" ||
+                         row.name == "proxy_protocol" || row.name == "public_url";
+    if (is_read) read_option(row);
   }
-  read_ops(how.ops);
-  detail::take_over(how.notify, where.fd);
-  detail::raise_fd_limit(how.log);
+  read_ops(settings.ops);
+  detail::take_over(settings.notify, address.fd);
+  detail::raise_fd_limit(settings.log);
 }
 
 }  // namespace gossamer

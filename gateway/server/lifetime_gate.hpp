@@ -23,7 +23,7 @@ class lifetime_gate {
   /// Refuses further callers, and waits for those that have entered.
   void shut() {
     is_shut_ = true;
-    const std::unique_lock alone(mutex_);
+    const std::unique_lock exclusive_lock(mutex_);
   }
 
   [[nodiscard]] bool is_shut() const { return is_shut_; }

@@ -12,14 +12,15 @@ std::optional<address> read_address(std::string_view text) {
   const auto colon = text.rfind(':');
   if (colon == std::string_view::npos) return std::nullopt;
   auto host = text.substr(0, colon);
-  const bool bracketed = host.starts_with('[') && host.ends_with(']');
-  if (bracketed) host = host.substr(1, host.size() - 2);
-  if (host.empty() || bracketed != (host.find(':') != std::string_view::npos)) return std::nullopt;
-  address read{std::string(host), 0};
+  const bool has_brackets = host.starts_with('[') && host.ends_with(']');
+  if (has_brackets) host = host.substr(1, host.size() - 2);
+  if (host.empty() || has_brackets != (host.find(':') != std::string_view::npos))
+    return std::nullopt;
+  address endpoint{std::string(host), 0};
   const auto* end = text.data() + text.size();
-  const auto [stopped, failed] = std::from_chars(text.data() + colon + 1, end, read.port);
-  if (failed != std::errc() || stopped != end) return std::nullopt;
-  return read;
+  const auto [parsed_end, error] = std::from_chars(text.data() + colon + 1, end, endpoint.port);
+  if (error != std::errc() || parsed_end != end) return std::nullopt;
+  return endpoint;
 }
 
 }  // namespace gossamer::detail

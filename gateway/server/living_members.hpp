@@ -9,13 +9,13 @@
 namespace gossamer::detail {
 
 /// The count includes this node.
-[[nodiscard]] inline std::size_t living_members(const node::cluster_view& now,
+[[nodiscard]] inline std::size_t living_members(const node::cluster_view& view,
                                                 bool only_leaving = false) {
   return static_cast<std::size_t>(
-      std::count_if(now.members.begin(), now.members.end(), [=](const auto& each) {
+      std::count_if(view.members.begin(), view.members.end(), [=](const auto& member) {
         using membership::status;
-        if (only_leaving && !each.record.leaving) return false;
-        return each.state == status::alive || each.state == status::suspect;
+        if (only_leaving && !member.record.leaving) return false;
+        return member.state == status::alive || member.state == status::suspect;
       }));
 }
 

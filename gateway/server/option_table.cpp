@@ -34,14 +34,15 @@ constexpr allowed_values folder{.words = "a folder"};
 
 // Texts without control characters, which end up in logs and paths.
 bool is_label(std::string_view text, std::size_t size_max) {
-  return text.size() <= size_max && std::all_of(text.begin(), text.end(), [](unsigned char c) {
-           return c > ' ' && c != 0x7f;
-         });
+  return text.size() <= size_max &&
+         std::all_of(text.begin(), text.end(),
+                     [](unsigned char character) { return character > ' ' && character != 0x7f; });
 }
-constexpr allowed_values node_name{
-    .words = "up to 64 characters without blanks and slashes", .accepts = [](std::string_view t) {
-      return is_label(t, membership::name_bytes_max) && t.find('/') == std::string_view::npos;
-    }};
+constexpr allowed_values node_name{.words = "up to 64 characters without blanks and slashes",
+                                   .accepts = [](std::string_view text) {
+                                     return is_label(text, membership::name_bytes_max) &&
+                                            text.find('/') == std::string_view::npos;
+                                   }};
 constexpr allowed_values label{.words = "up to 64 characters without blanks",
                                .accepts = [](std::string_view text) {
                                  return is_label(text, membership::envelope::label_bytes_max);
@@ -58,13 +59,13 @@ constexpr allowed_values gap_policy{
 constexpr allowed_values node_address{
     .words = "an IP address as 10.0.0.1:7946 or 0.0.0.0:7946, or empty",
     .accepts = [](std::string_view text) {
-      const auto at = net::parse_host_and_port(text);
-      return text.empty() || (at && at->endpoint);
+      const auto address = net::parse_host_and_port(text);
+      return text.empty() || (address && address->endpoint);
     }};
 constexpr allowed_values advertised_address{
     .words = "auto, or an IP address with or without a port", .accepts = [](std::string_view text) {
-      const auto at = net::parse_host_and_port(text);
-      return text == "auto" || (at && at->endpoint);
+      const auto address = net::parse_host_and_port(text);
+      return text == "auto" || (address && address->endpoint);
     }};
 constexpr allowed_values seeds{
     .words = "addresses and names as 10.0.0.1:7946 or node.example, srv:NAME, file:PATH, exec:PATH",
@@ -123,9 +124,9 @@ bool is_web_url(std::string_view text) {
 constexpr allowed_values web_url{.words = "a URL as https://node1.example.org, or empty",
                                  .accepts = is_web_url};
 constexpr allowed_values transport_names{
-    .min = 1, .words = "of polling and websocket, at least one", .accepts = [](std::string_view t) {
-      return t == "polling" || t == "websocket";
-    }};
+    .min = 1,
+    .words = "of polling and websocket, at least one",
+    .accepts = [](std::string_view text) { return text == "polling" || text == "websocket"; }};
 
 // -- the table ------------------------------------------------------------------------------------
 
@@ -145,8 +146,10 @@ constexpr row<Member> make_row(const char* name, Member member, allowed_values a
 
 // SHARED: a part of the server has an option of this name. OWN: none has; the server uses it, or
 // translates it for a part.
-#define GOSSAMER_MEMBER(name) [](auto& of) -> decltype((of.name)) { return of.name; }
-#define GOSSAMER_OWN_MEMBER(name) [](options& of) -> decltype((of.name)) { return of.name; }
+#define GOSSAMER_MEMBER(name) \
+  [](auto& settings) -> decltype((settings.name)) { return settings.name; }
+#define GOSSAMER_OWN_MEMBER(name) \
+  [](options& settings) -> decltype((settings.name)) { return settings.name; }
 #define GOSSAMER_SHARED(name, ...) make_row(#name, GOSSAMER_MEMBER(name), __VA_ARGS__)
 #define GOSSAMER_OWN(name, ...) make_row(#name, GOSSAMER_OWN_MEMBER(name), __VA_ARGS__)
 
@@ -231,185 +234,200 @@ constexpr std::tuple shared_members{GOSSAMER_MEMBER(log),
 
 using rows = std::vector<option>;
 
-void add(rows& to, const rows& more) {
-  to.insert(to.end(), more.begin(), more.end());
+void add(rows& output, const rows& group_rows) {
+  output.insert(output.end(), group_rows.begin(), group_rows.end());
 }
 
-rows recovery_rows(connection_state_recovery_options& of) {
+rows recovery_rows(connection_state_recovery_options& settings) {
   const std::string group = "connection_state_recovery.";
   return {
-      {group + "max_disconnection_duration", &of.max_disconnection_duration, times,
+      {group + "max_disconnection_duration", &settings.max_disconnection_duration, times,
        "how long a client may be away"},
-      {group + "skip_middlewares", &of.skip_middlewares, yes_or_no,
+      {group + "skip_middlewares", &settings.skip_middlewares, yes_or_no,
        "clients that come back are not asked by middleware again"},
-      {group + "revoke_when_away", &of.revoke_when_away, yes_or_no,
+      {group + "revoke_when_away", &settings.revoke_when_away, yes_or_no,
        "a leave or disconnect ends the sessions of selected clients that are away"},
-      {group + "bytes_max", &of.bytes_max, byte_counts, "bound of stored events"},
-      {group + "sessions_max", &of.sessions_max, count, "clients that are away at once"},
-      {group + "session_events_max", &of.session_events_max, count, "stored events of one client"},
+      {group + "bytes_max", &settings.bytes_max, byte_counts, "bound of stored events"},
+      {group + "sessions_max", &settings.sessions_max, count, "clients that are away at once"},
+      {group + "session_events_max", &settings.session_events_max, count,
+       "stored events of one client"},
   };
 }
 
-rows deflate_rows(websocket::deflate_options& of) {
+rows deflate_rows(websocket::deflate_options& settings) {
   const std::string group = "per_message_deflate.";
   return {
-      {group + "threshold", &of.threshold, bytes_or_none, "shorter messages are sent as they are"},
-      {group + "level", &of.level, level, "1 is fast, 9 is small"},
-      {group + "memory_level", &of.memory_level, level, "memory of a thread's compressor"},
+      {group + "threshold", &settings.threshold, bytes_or_none,
+       "shorter messages are sent as they are"},
+      {group + "level", &settings.level, level, "1 is fast, 9 is small"},
+      {group + "memory_level", &settings.memory_level, level, "memory of a thread's compressor"},
       {group + "server_max_window_bits",
-       &of.server_max_window_bits,
+       &settings.server_max_window_bits,
        {9, 15},
        "window of messages to clients"},
       {group + "client_max_window_bits",
-       &of.client_max_window_bits,
+       &settings.client_max_window_bits,
        {8, 15},
        "window of messages from clients"},
   };
 }
 
-rows compression_rows(http::compression_options& of) {
+rows compression_rows(http::compression_options& settings) {
   const std::string group = "http_compression.";
   return {
-      {group + "threshold", &of.threshold, bytes_or_none, "shorter answers are sent as they are"},
-      {group + "level", &of.level, level, "1 is fast, 9 is small"},
+      {group + "threshold", &settings.threshold, bytes_or_none,
+       "shorter answers are sent as they are"},
+      {group + "level", &settings.level, level, "1 is fast, 9 is small"},
   };
 }
 
-rows cookie_rows(http::cookie_options& of) {
+rows cookie_rows(http::cookie_options& settings) {
   return {{"cookie.name",
-           &of.name,
+           &settings.name,
            {.words = "a name without spaces and separators", .accepts = http::is_cookie_name},
            "name of the cookie"}};
 }
 
-rows cluster_rows(cluster_options& of) {
+rows cluster_rows(cluster_options& settings) {
   const std::string group = "cluster.";
   return {
-      {group + "name", &of.name, node_name,
+      {group + "name", &settings.name, node_name,
        "name of this node; empty: the machine's name and the port"},
-      {group + "listen", &of.listen, node_address, "where other nodes reach this one; turns it on"},
-      {group + "advertise", &of.advertise, advertised_address, "the address that others are told"},
-      {group + "join", &of.join, seeds, "where to find other nodes"},
-      {group + "secret", &of.secret, secret,
+      {group + "listen", &settings.listen, node_address,
+       "where other nodes reach this one; turns it on"},
+      {group + "advertise", &settings.advertise, advertised_address,
+       "the address that others are told"},
+      {group + "join", &settings.join, seeds, "where to find other nodes"},
+      {group + "secret", &settings.secret, secret,
        "the same for all nodes; better in the file of secret_file"},
-      {group + "secret_file", &of.secret_file, file, "a file with the secret"},
-      {group + "key_files", &of.key_files, files, "further secrets that are accepted"},
-      {group + "label", &of.label, label, "nodes with another label never join"},
-      {group + "zone", &of.zone, domain_name,
+      {group + "secret_file", &settings.secret_file, file, "a file with the secret"},
+      {group + "key_files", &settings.key_files, files, "further secrets that are accepted"},
+      {group + "label", &settings.label, label, "nodes with another label never join"},
+      {group + "zone", &settings.zone, domain_name,
        "the zone of this node; copies prefer different zones"},
-      {group + "machine", &of.machine, domain_name,
+      {group + "machine", &settings.machine, domain_name,
        "the machine of this node; copies prefer different ones; empty: its address"},
-      {group + "profile", &of.profile, profile, "how fast deaths are noticed"},
-      {group + "state_dir", &of.state_dir, folder,
+      {group + "profile", &settings.profile, profile, "how fast deaths are noticed"},
+      {group + "state_dir", &settings.state_dir, folder,
        "remembers other nodes and revoked users for the next start"},
-      {group + "control_dir", &of.control_dir, folder, "for the socket of `gossamer members`"},
-      {group + "lane_dead", &of.lane_dead, times, "a handler that runs longer takes the node down"},
-      {group + "exit_when_unwell", &of.exit_when_unwell, yes_or_no,
+      {group + "control_dir", &settings.control_dir, folder,
+       "for the socket of `gossamer members`"},
+      {group + "lane_dead", &settings.lane_dead, times,
+       "a handler that runs longer takes the node down"},
+      {group + "exit_when_unwell", &settings.exit_when_unwell, yes_or_no,
        "exit with code 70 if a handler exceeds cluster_lane_dead, or if another node has this "
        "name"},
-      {group + "scope", &of.scope, scope, "servers with the same scope are one; empty: the path"},
-      {group + "forward_bytes_max", &of.forward_bytes_max, byte_counts,
+      {group + "scope", &settings.scope, scope,
+       "servers with the same scope are one; empty: the path"},
+      {group + "forward_bytes_max", &settings.forward_bytes_max, byte_counts,
        "bodies that wait for sessions on other nodes"},
-      {group + "forward_requests_max", &of.forward_requests_max, count,
+      {group + "forward_requests_max", &settings.forward_requests_max, count,
        "POSTs that wait for sessions on other nodes"},
-      {group + "link_queue_bytes_max", &of.link_queue_bytes_max, byte_counts,
+      {group + "link_queue_bytes_max", &settings.link_queue_bytes_max, byte_counts,
        "what waits for another node before its sources are slowed"},
-      {group + "hold_time", &of.hold_time, times,
+      {group + "hold_time", &settings.hold_time, times,
        "how long messages wait for a member that cannot be reached"},
-      {group + "write_interval", &of.write_interval, write_intervals,
+      {group + "write_interval", &settings.write_interval, write_intervals,
        "events for other nodes wait up to this time, to share their writes; 0: they never wait"},
-      {group + "members_min", &of.members_min, count,
+      {group + "members_min", &settings.members_min, count,
        "a node that reaches fewer members, with itself, is unready"},
-      {group + "join_time", &of.join_time, times,
+      {group + "join_time", &settings.join_time, times,
        "the longest wait of a starting node for its cluster"},
-      {group + "on_gap", &of.on_gap, gap_policy,
+      {group + "on_gap", &settings.on_gap, gap_policy,
        "reconnect: clients that may have missed events are closed"},
-      {group + "legacy_links", &of.legacy_links, yes_or_no,
+      {group + "legacy_links", &settings.legacy_links, yes_or_no,
        "nodes of releases before TLS links may join"},
-      {group + "handover_time", &of.handover_time, times,
+      {group + "handover_time", &settings.handover_time, times,
        "the longest wait of a stop for the next progress of its handover"},
-      {group + "spare_listen", &of.spare_listen, node_address,
+      {group + "spare_listen", &settings.spare_listen, node_address,
        "set by gossamer cluster for a node that starts beside its predecessor"},
   };
 }
 
 }  // namespace
 
-std::vector<option> all_options(options& of) {
-  rows all;
+std::vector<option> all_options(options& settings) {
+  rows entries;
   std::apply(
-      [&](const auto&... one) {
-        (all.push_back({one.name, &one.member(of), one.allowed, one.help, one.at_least}), ...);
+      [&](const auto&... entry) {
+        (entries.push_back(
+             {entry.name, &entry.member(settings), entry.allowed, entry.help, entry.at_least}),
+         ...);
       },
       table);
-  add(all, cluster_rows(of.cluster));
-  if (of.connection_state_recovery) add(all, recovery_rows(*of.connection_state_recovery));
-  if (of.per_message_deflate) add(all, deflate_rows(*of.per_message_deflate));
-  if (of.http_compression) add(all, compression_rows(*of.http_compression));
-  if (of.cookie) add(all, cookie_rows(*of.cookie));
-  return all;
+  add(entries, cluster_rows(settings.cluster));
+  if (settings.connection_state_recovery)
+    add(entries, recovery_rows(*settings.connection_state_recovery));
+  if (settings.per_message_deflate) add(entries, deflate_rows(*settings.per_message_deflate));
+  if (settings.http_compression) add(entries, compression_rows(*settings.http_compression));
+  if (settings.cookie) add(entries, cookie_rows(*settings.cookie));
+  return entries;
 }
 
 std::optional<std::int64_t> number_in(const option_value& value) {
-  if (const auto* at = std::get_if<int*>(&value)) return **at;
-  if (const auto* at = std::get_if<std::size_t*>(&value)) return static_cast<std::int64_t>(**at);
-  if (const auto* at = std::get_if<milliseconds*>(&value)) return (*at)->count();
+  if (const auto* pointer = std::get_if<int*>(&value)) return **pointer;
+  if (const auto* pointer = std::get_if<std::size_t*>(&value))
+    return static_cast<std::int64_t>(**pointer);
+  if (const auto* pointer = std::get_if<milliseconds*>(&value)) return (*pointer)->count();
   return std::nullopt;
 }
 
-std::string allowed_text(const option& which) {
-  const auto& [min, max, words, accepts, is_secret, keeps_blanks, is_text_or_list] = which.allowed;
-  if (std::holds_alternative<bool*>(which.value)) return "true or false";
-  if (!number_in(which.value)) return std::string(words);
+std::string allowed_text(const option& entry) {
+  const auto& [min, max, words, accepts, is_secret, keeps_blanks, is_text_or_list] = entry.allowed;
+  if (std::holds_alternative<bool*>(entry.value)) return "true or false";
+  if (!number_in(entry.value)) return std::string(words);
   return fmt::format("{} to {}{}{}{}{}", min, max, words.empty() ? "" : " ", words,
-                     which.at_least.empty() ? "" : ", at least ", which.at_least);
+                     entry.at_least.empty() ? "" : ", at least ", entry.at_least);
 }
 
-bool is_allowed(const option& which) {
-  const auto& allowed = which.allowed;
-  if (const auto number = number_in(which.value)) {
+bool is_allowed(const option& entry) {
+  const auto& allowed = entry.allowed;
+  if (const auto number = number_in(entry.value)) {
     return *number >= allowed.min && *number <= allowed.max;
   }
   const auto fits = [accepts = allowed.accepts](std::string_view text) {
     return accepts == nullptr || accepts(text);
   };
-  if (const auto* text = std::get_if<std::string*>(&which.value)) return fits(**text);
-  const auto* list = std::get_if<std::vector<std::string>*>(&which.value);
+  if (const auto* text = std::get_if<std::string*>(&entry.value)) return fits(**text);
+  const auto* list = std::get_if<std::vector<std::string>*>(&entry.value);
   if (list == nullptr) return true;
   return std::ssize(**list) >= allowed.min && std::all_of((*list)->begin(), (*list)->end(), fits);
 }
 
-std::optional<std::string> error_in(std::span<const option> all) {
-  for (const auto& one : all) {
-    const auto other = std::find_if(all.begin(), all.end(),
-                                    [&](const auto& each) { return each.name == one.at_least; });
-    if (!is_allowed(one)) return fmt::format("{}: must be {}", one.name, allowed_text(one));
-    if (other != all.end() && number_in(one.value) < number_in(other->value)) {
-      return fmt::format("{}: must be at least {}, but they are {} and {}", one.name, other->name,
-                         *number_in(one.value), *number_in(other->value));
+std::optional<std::string> error_in(std::span<const option> entries) {
+  for (const auto& entry : entries) {
+    const auto lower_bound =
+        std::find_if(entries.begin(), entries.end(),
+                     [&](const auto& candidate) { return candidate.name == entry.at_least; });
+    if (!is_allowed(entry)) return fmt::format("{}: must be {}", entry.name, allowed_text(entry));
+    if (lower_bound != entries.end() && number_in(entry.value) < number_in(lower_bound->value)) {
+      return fmt::format("{}: must be at least {}, but they are {} and {}", entry.name,
+                         lower_bound->name, *number_in(entry.value),
+                         *number_in(lower_bound->value));
     }
   }
   return std::nullopt;
 }
 
-std::optional<std::string> contradiction_in(const options& of) {
-  if (of.proxy_protocol && of.trusted_proxies.empty()) {
+std::optional<std::string> contradiction_in(const options& settings) {
+  if (settings.proxy_protocol && settings.trusted_proxies.empty()) {
     return "proxy_protocol: needs trusted_proxies, the addresses that send the header";
   }
-  const auto engine_path = of.path + (of.add_trailing_slash && !of.path.ends_with('/') ? "/" : "");
-  if (!of.public_url.empty() && of.assign_path.starts_with(engine_path)) {
+  const auto engine_path =
+      settings.path + (settings.add_trailing_slash && !settings.path.ends_with('/') ? "/" : "");
+  if (!settings.public_url.empty() && settings.assign_path.starts_with(engine_path)) {
     return "assign_path: must not be below the option path";
   }
-  if (of.redis.empty() || of.redis_ca_file.empty()) return std::nullopt;
-  const auto where = redis::read_url(of.redis);
-  if (where && !where->tls) return "redis_ca_file: needs a URL with rediss://";
+  if (settings.redis.empty() || settings.redis_ca_file.empty()) return std::nullopt;
+  const auto url = redis::read_url(settings.redis);
+  if (url && !url->tls) return "redis_ca_file: needs a URL with rediss://";
   return std::nullopt;
 }
 
-void hand_on(const options& from, part_options& to) {
+void copy_shared_options(const options& settings, part_options& output) {
   const auto to_part = [&](const auto& member, auto& part) {
     if constexpr (std::is_invocable_v<decltype(member), decltype(part)>) {
-      member(part) = member(from);
+      member(part) = member(settings);
     }
   };
   const auto to_parts = [&](const auto& member, auto&... parts) {
@@ -420,9 +438,9 @@ void hand_on(const options& from, part_options& to) {
     }
   };
   const auto to_all = [&](const auto& member) {
-    to_parts(member, to.lanes, to.engine, to.sockets, to.http);
+    to_parts(member, output.lanes, output.engine, output.sockets, output.http);
   };
-  std::apply([&](const auto&... one) { (to_all(one.member), ...); }, table);
+  std::apply([&](const auto&... entry) { (to_all(entry.member), ...); }, table);
   std::apply([&](const auto&... member) { (to_all(member), ...); }, shared_members);
 }
 

@@ -46,20 +46,20 @@ struct option {
 
 /// The table for these options. Groups that are off, such as a `cookie` without a value, have no
 /// rows.
-[[nodiscard]] std::vector<option> all_options(options& of);
+[[nodiscard]] std::vector<option> all_options(options& settings);
 
 /// Sets the value from texts: one, or any number for a list. False if they are not allowed; the
 /// value is then unspecified.
-[[nodiscard]] bool set_value(const option& which, const std::vector<std::string>& texts);
+[[nodiscard]] bool set_value(const option& entry, const std::vector<std::string>& texts);
 /// True for a duration or a size, whose text may have a unit: `20s`, `64MiB`.
-[[nodiscard]] bool takes_unit(const option& which);
+[[nodiscard]] bool takes_unit(const option& entry);
 /// The texts in an environment variable, without white space around them unless the option
 /// `keeps_blanks`. Commas separate the items of a list; empty items are left out, so an empty text
 /// is an empty list. With `is_text_or_list`, line breaks separate them.
-[[nodiscard]] std::vector<std::string> texts_in(std::string_view variable, const option& of);
+[[nodiscard]] std::vector<std::string> texts_in(std::string_view variable, const option& entry);
 /// The value is not allowed: `ping_interval = 'x': must be ...`, for an option that is called
 /// `name` there. Secrets are not repeated.
-[[nodiscard]] std::string wrong_value(std::string_view name, const option& which,
+[[nodiscard]] std::string wrong_value(std::string_view name, const option& entry,
                                       const std::vector<std::string>& texts);
 /// `GOSSAMER_COOKIE_NAME` for `cookie.name` and `cookie_name`.
 [[nodiscard]] std::string variable_of(std::string_view name);
@@ -67,15 +67,15 @@ struct option {
 /// The number, in milliseconds if it is a time. Empty if the value is not a number.
 [[nodiscard]] std::optional<std::int64_t> number_in(const option_value& value);
 /// Completes "must be ...": `1 to 64`, `true or false`.
-[[nodiscard]] std::string allowed_text(const option& which);
-[[nodiscard]] bool is_allowed(const option& which);
+[[nodiscard]] std::string allowed_text(const option& entry);
+[[nodiscard]] bool is_allowed(const option& entry);
 /// Describes the first value that is not allowed: `lanes: must be 0 to 64`. Empty if all are
 /// allowed.
-[[nodiscard]] std::optional<std::string> error_in(std::span<const option> all);
+[[nodiscard]] std::optional<std::string> error_in(std::span<const option> entries);
 /// Describes values that are allowed one by one, but not together. Without the group `cluster`.
-[[nodiscard]] std::optional<std::string> contradiction_in(const options& of);
+[[nodiscard]] std::optional<std::string> contradiction_in(const options& settings);
 
 /// Copies each option to the parts of a server that have an option of the same name.
-void hand_on(const options& from, part_options& to);
+void copy_shared_options(const options& settings, part_options& output);
 
 }  // namespace gossamer

@@ -49,9 +49,9 @@ void readiness::await_others() const {
   };
   while (is_joining() && !draining_) lanes_.wait_until(clock::now() + step);
   if (cluster_.adapter() == nullptr || draining_) return;
-  const auto known = std::make_shared<std::promise<void>>();
-  cluster_.adapter()->when_published([known](const auto&) { known->set_value(); });
-  (void)lanes_.await(known->get_future(), clock::now() + timeouts::first_publication());
+  const auto published = std::make_shared<std::promise<void>>();
+  cluster_.adapter()->when_published([published](const auto&) { published->set_value(); });
+  (void)lanes_.await(published->get_future(), clock::now() + timeouts::first_publication());
 }
 
 }  // namespace gossamer::detail

@@ -9,52 +9,53 @@ namespace {
 
 constexpr milliseconds answer_time{2000};
 
-std::vector<control::node_clients> nodes_in(const cluster::request_outcome& heard) {
-  std::vector<control::node_clients> all;
-  for (const auto& one : heard.answers) {
-    const auto* const answer =
-        one.parts.empty() ? nullptr : std::get_if<cluster::server_answer>(&one.parts.front());
+std::vector<control::node_clients> nodes_in(const cluster::request_outcome& outcome) {
+  std::vector<control::node_clients> nodes;
+  for (const auto& response : outcome.answers) {
+    const auto* const answer = response.parts.empty()
+                                   ? nullptr
+                                   : std::get_if<cluster::server_answer>(&response.parts.front());
     if (answer == nullptr) continue;
     const auto node = socketio::args_in(answer->json, {}).get<control::node_clients>(0);
-    if (node) all.push_back(*node);
+    if (node) nodes.push_back(*node);
   }
-  for (const auto& one : heard.missing) {
-    all.push_back({one.name, 0, "it does not answer, or is of an older release"});
+  for (const auto& silent_node : outcome.missing) {
+    nodes.push_back({silent_node.name, 0, "it does not answer, or is of an older release"});
   }
-  return all;
+  return nodes;
 }
 
 }  // namespace
 
-control::node_clients rebalancer::shed_own(const control::clients_by_node& wanted) {
-  const auto in = gate_.enter();
+control::node_clients rebalancer::shed_own(const control::clients_by_node& shed_counts) {
+  const auto gate_lock = gate_.enter();
   const auto view = cluster_.view();
-  control::node_clients own{view->members.front().record.name, 0, ready_.not_ready()};
-  if (!in || !own.problem.empty()) return own;
-  const auto count = wanted.find(own.name);
-  std::size_t left = count == wanted.end() ? 0 : count->second;
+  control::node_clients own_report{view->members.front().record.name, 0, ready_.not_ready()};
+  if (!gate_lock || !own_report.problem.empty()) return own_report;
+  const auto count = shed_counts.find(own_report.name);
+  std::size_t remaining = count == shed_counts.end() ? 0 : count->second;
   for (const auto& engine : engines_) {
     const std::size_t sessions = engine->stats().sessions();
-    own.clients += sessions;
-    if (left != 0) engine->shed(left, control::shed_time);
-    left -= std::min(left, sessions);
+    own_report.clients += sessions;
+    if (remaining != 0) engine->shed(remaining, control::shed_time);
+    remaining -= std::min(remaining, sessions);
   }
-  return own;
+  return own_report;
 }
 
 void rebalancer::serve(server_core& table, control::inventory& commands) {
-  table.on_request = [this](const args_view& values) {
-    const auto wanted = values.get<control::clients_by_node>(0);
-    return wanted ? make_args(shed_own(*wanted)) : args();
+  table.on_request = [this](const args_view& arguments) {
+    const auto shed_counts = arguments.get<control::clients_by_node>(0);
+    return shed_counts ? make_args(shed_own(*shed_counts)) : args();
   };
-  commands.shed = [this](const control::clients_by_node& wanted, auto done) {
-    auto image = socketio::image_of(server_core::report_nsp, "shed", make_args(wanted));
+  commands.shed = [this](const control::clients_by_node& shed_counts, auto done) {
+    auto image = socketio::image_of(server_core::report_nsp, "shed", make_args(shed_counts));
     (void)cluster_.adapter()->ask(
         cluster::server_emit_ack{{}, answer_time, std::move(image)}, answer_time,
-        [own = shed_own(wanted), done](const cluster::request_outcome& heard) {
-          auto all = nodes_in(heard);
-          all.push_back(own);
-          done(all);
+        [own_report = shed_own(shed_counts), done](const cluster::request_outcome& outcome) {
+          auto nodes = nodes_in(outcome);
+          nodes.push_back(own_report);
+          done(nodes);
         });
   };
 }

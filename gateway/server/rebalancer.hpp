@@ -30,7 +30,7 @@ class rebalancer {
   void serve(server_core& table, control::inventory& commands);
 
  private:
-  [[nodiscard]] control::node_clients shed_own(const control::clients_by_node& wanted);
+  [[nodiscard]] control::node_clients shed_own(const control::clients_by_node& shed_counts);
 
   const cluster_side& cluster_;
   const readiness& ready_;

@@ -15,33 +15,35 @@
 namespace gossamer {
 
 struct redis_emitter::connection {
-  connection(redis::url where, std::string its_key, redis::format its_format)
-      : to(std::move(where)), key(redis::key_or_default(std::move(its_key))), format(its_format) {}
+  connection(redis::url address, std::string channel_key, redis::format message_format)
+      : publisher(std::move(address)),
+        key(redis::key_or_default(std::move(channel_key))),
+        format(message_format) {}
   result<std::size_t> publish(const std::string& channel, std::string message) {
     const auto text = redis::in_format(format, std::move(message));
     if (text.empty()) return make_error_code(boost::system::errc::value_too_large);
-    return to.publish(channel, text);
+    return publisher.publish(channel, text);
   }
-  result<std::size_t> ask(const std::string& nsp, const redis::request& what) {
-    return publish(fmt::format("{}-request#{}#", key, nsp), redis::request_text(what));
+  result<std::size_t> ask(const std::string& nsp, const redis::request& request) {
+    return publish(fmt::format("{}-request#{}#", key, nsp), redis::request_text(request));
   }
 
-  redis::publisher to;
+  redis::publisher publisher;
   const std::string key;
   const redis::format format;
 };
 
 struct redis_emitter::choice {
   std::string nsp = "/";
-  cluster::selection which;
+  cluster::selection selection;
   std::vector<std::pair<std::string, bool>> flags;
 
   /// As keys of an object in JavaScript: each once, at its first place.
   void set(std::string_view flag, bool value) {
-    const auto found = std::find_if(flags.begin(), flags.end(),
-                                    [&](const auto& one) { return one.first == flag; });
-    if (found != flags.end()) {
-      found->second = value;
+    const auto entry = std::find_if(flags.begin(), flags.end(),
+                                    [&](const auto& pair) { return pair.first == flag; });
+    if (entry != flags.end()) {
+      entry->second = value;
     } else {
       flags.emplace_back(flag, value);
     }
@@ -50,85 +52,86 @@ struct redis_emitter::choice {
 
 namespace {
 
-void add_once(std::vector<std::string>& to, const room_names& rooms) {
+void add_once(std::vector<std::string>& names, const room_names& rooms) {
   for (const auto& room : rooms.names) {
-    if (std::find(to.begin(), to.end(), room) == to.end()) to.push_back(room);
+    if (std::find(names.begin(), names.end(), room) == names.end()) names.push_back(room);
   }
 }
 
 }  // namespace
 
 redis_emitter::redis_emitter(std::string_view url, std::string key,
-                             const redis_emitter_options& how)
-    : which_(std::make_shared<const choice>()) {
-  auto where = redis::read_url(url);
-  if (!where)
+                             const redis_emitter_options& options)
+    : choice_(std::make_shared<const choice>()) {
+  auto address = redis::read_url(url);
+  if (!address)
     throw std::invalid_argument("redis_emitter: must be " + std::string(redis::url_forms));
-  const auto format = redis::format_named(how.parser);
+  const auto format = redis::format_named(options.parser);
   if (!format) throw std::invalid_argument("redis_emitter: the parser must be msgpack or json");
-  if (!how.ca_file.empty()) where->files.authorities = how.ca_file;
-  connection_ = std::make_shared<connection>(std::move(*where), std::move(key), *format);
+  if (!options.ca_file.empty()) address->files.authorities = options.ca_file;
+  connection_ = std::make_shared<connection>(std::move(*address), std::move(key), *format);
 }
 
 std::string redis_emitter::last_failure() const {
-  return connection_->to.last_failure();
+  return connection_->publisher.last_failure();
 }
 
 redis_emitter redis_emitter::of(std::string_view nsp) const {
-  auto changed = std::make_shared<choice>(*which_);
+  auto changed = std::make_shared<choice>(*choice_);
   changed->nsp = nsp.starts_with('/') ? std::string(nsp) : "/" + std::string(nsp);
   return {*this, changed};
 }
 redis_emitter redis_emitter::to(const room_names& rooms) const {
-  auto changed = std::make_shared<choice>(*which_);
-  add_once(changed->which.rooms, rooms);
+  auto changed = std::make_shared<choice>(*choice_);
+  add_once(changed->selection.rooms, rooms);
   return {*this, changed};
 }
 redis_emitter redis_emitter::except(const room_names& rooms) const {
-  auto changed = std::make_shared<choice>(*which_);
-  add_once(changed->which.except, rooms);
+  auto changed = std::make_shared<choice>(*choice_);
+  add_once(changed->selection.except, rooms);
   return {*this, changed};
 }
 redis_emitter redis_emitter::volatile_() const {
-  auto changed = std::make_shared<choice>(*which_);
+  auto changed = std::make_shared<choice>(*choice_);
   changed->set("volatile", true);
   return {*this, changed};
 }
-redis_emitter redis_emitter::compress(bool on) const {
-  auto changed = std::make_shared<choice>(*which_);
-  changed->set("compress", on);
+redis_emitter redis_emitter::compress(bool is_enabled) const {
+  auto changed = std::make_shared<choice>(*choice_);
+  changed->set("compress", is_enabled);
   return {*this, changed};
 }
 
 result<std::size_t> redis_emitter::emit_args(std::string_view name, const args& values) const {
   if (socketio::is_reserved_event(name)) return socketio::errc::reserved_event_name;
-  const auto image = socketio::image_of(which_->nsp, name, values.view());
-  auto channel = fmt::format("{}#{}#", connection_->key, which_->nsp);
-  if (which_->which.rooms.size() == 1) channel += which_->which.rooms.front() + "#";
-  return connection_->publish(channel, redis::emitter_text(image, which_->which, which_->flags));
+  const auto image = socketio::image_of(choice_->nsp, name, values.view());
+  auto channel = fmt::format("{}#{}#", connection_->key, choice_->nsp);
+  if (choice_->selection.rooms.size() == 1) channel += choice_->selection.rooms.front() + "#";
+  return connection_->publish(channel,
+                              redis::emitter_text(image, choice_->selection, choice_->flags));
 }
 
 result<std::size_t> redis_emitter::sockets_join(const room_names& rooms) const {
   return connection_->ask(
-      which_->nsp,
-      {.type = redis::request_type::join, .selection = which_->which, .rooms = rooms.names});
+      choice_->nsp,
+      {.type = redis::request_type::join, .selection = choice_->selection, .rooms = rooms.names});
 }
 result<std::size_t> redis_emitter::sockets_leave(const room_names& rooms) const {
   return connection_->ask(
-      which_->nsp,
-      {.type = redis::request_type::leave, .selection = which_->which, .rooms = rooms.names});
+      choice_->nsp,
+      {.type = redis::request_type::leave, .selection = choice_->selection, .rooms = rooms.names});
 }
 result<std::size_t> redis_emitter::disconnect_sockets(bool close) const {
   return connection_->ask(
-      which_->nsp,
-      {.type = redis::request_type::disconnect, .selection = which_->which, .close = close});
+      choice_->nsp,
+      {.type = redis::request_type::disconnect, .selection = choice_->selection, .close = close});
 }
 result<std::size_t> redis_emitter::server_side_emit_args(std::string_view name,
                                                          const args& values) const {
-  return connection_->ask(which_->nsp,
+  return connection_->ask(choice_->nsp,
                           {.type = redis::request_type::server_emit,
                            .uid = "emitter",
-                           .event = socketio::image_of(which_->nsp, name, values.view())});
+                           .event = socketio::image_of(choice_->nsp, name, values.view())});
 }
 
 }  // namespace gossamer

@@ -17,7 +17,7 @@ namespace gossamer::detail {
 /// Runs on: the connection's lane, so several lanes at once.
 class request_dispatcher final : public http::route_table {
  public:
-  explicit request_dispatcher(http::router& others) : others_(others) {}
+  explicit request_dispatcher(http::router& router) : router_(router) {}
 
   /// Call it before the server listens. `files` may be null.
   void add(std::shared_ptr<transport::engine> engine, std::shared_ptr<http::static_files> files) {
@@ -26,18 +26,18 @@ class request_dispatcher final : public http::route_table {
   /// Call it when no connection is left.
   void clear() { mounted_.clear(); }
   [[nodiscard]] http::route_choice choose(const http::request& head) const override {
-    for (const auto& one : mounted_) {
-      if (!head.path().starts_with(one.engine->path())) continue;
-      const auto name = head.path().substr(one.engine->path().size());
+    for (const auto& mount : mounted_) {
+      if (!head.path().starts_with(mount.engine->path())) continue;
+      const auto name = head.path().substr(mount.engine->path().size());
       const bool is_client = name.starts_with("socket.io.");  // socket.io.min.js and others
-      if (one.files != nullptr && (is_client || one.files->has(head))) return {one.files, 0};
-      return {one.engine, one.engine->options().max_http_buffer_size};
+      if (mount.files != nullptr && (is_client || mount.files->has(head))) return {mount.files, 0};
+      return {mount.engine, mount.engine->options().max_http_buffer_size};
     }
-    auto chosen = others_.choose(head);
-    if (dynamic_cast<http::routing::dispatch*>(chosen.handler.get()) == nullptr) {
-      chosen.handler = std::make_shared<as_callback>(std::move(chosen.handler));
+    auto choice = router_.choose(head);
+    if (dynamic_cast<http::routing::dispatch*>(choice.handler.get()) == nullptr) {
+      choice.handler = std::make_shared<as_callback>(std::move(choice.handler));
     }
-    return chosen;
+    return choice;
   }
 
  private:
@@ -63,7 +63,7 @@ class request_dispatcher final : public http::route_table {
     std::shared_ptr<transport::engine> engine;
     std::shared_ptr<http::static_files> files;
   };
-  http::router& others_;
+  http::router& router_;
   std::vector<mounted_engine> mounted_;
 };
 

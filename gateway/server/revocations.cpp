@@ -16,12 +16,13 @@ using unconfirmed_nodes = outcome<std::vector<std::string>>;
 
 using revocation_keys = std::vector<std::string>;
 
-std::optional<failure> check_sizes(const char* what, const revocation_keys& all,
+std::optional<failure> check_sizes(const char* kind_name, const revocation_keys& keys,
                                    std::size_t bytes_max) {
-  if (std::ranges::all_of(all,
-                          [=](const auto& one) { return !one.empty() && one.size() <= bytes_max; }))
+  if (std::ranges::all_of(keys,
+                          [=](const auto& key) { return !key.empty() && key.size() <= bytes_max; }))
     return std::nullopt;
-  return failure{"bad_arguments", fmt::format("the {} must have 1 to {} bytes", what, bytes_max)};
+  return failure{"bad_arguments",
+                 fmt::format("the {} must have 1 to {} bytes", kind_name, bytes_max)};
 }
 
 task<unconfirmed_nodes> begin_revoking(detail::revocation_driver& driver,
@@ -42,7 +43,7 @@ task<unconfirmed_nodes> begin_revoking(detail::revocation_driver& driver,
 task<unconfirmed_nodes> revoke_at(revocation_driver_ptr driver, std::string user,
                                   revocations::wall_time until) {
   const revocation_keys keys(1, user);
-  if (const auto wrong = check_sizes("user", keys, revocation::user_bytes_max)) co_return *wrong;
+  if (const auto error = check_sizes("user", keys, revocation::user_bytes_max)) co_return *error;
   auto revoking = begin_revoking(*driver, keys, until);
   co_return co_await revoking;
 }
@@ -51,21 +52,21 @@ task<unconfirmed_nodes> revoke_at(revocation_driver_ptr driver, std::string user
 template <class T, class Convert>
 task<outcome<T>> covered_at(revocation_driver_ptr driver, std::string user, revocation_keys keys,
                             std::optional<double> iat, Convert convert) {
-  auto known = driver->covered(user, keys, iat);
-  if (!known) {
+  auto revoked_keys = driver->covered(user, keys, iat);
+  if (!revoked_keys) {
     co_await completion<>([&](auto done) { driver->await_list(std::move(done)); });
-    known = driver->covered(user, keys, iat);
+    revoked_keys = driver->covered(user, keys, iat);
   }
-  if (!known)
+  if (!revoked_keys)
     co_return failure{"unavailable",
                       fmt::format("this node does not have the list of {}", driver->kind.content)};
-  co_return outcome<T>(convert(std::move(*known)));
+  co_return outcome<T>(convert(std::move(*revoked_keys)));
 }
 
 }  // namespace
 
 revocations::revocations(server& io, std::size_t users_max, const std::string& folder)
-    : in_(io.sockets().ref()) {
+    : nsp_(io.sockets().ref()) {
   const std::string& state_dir = io.parts_->settings.cluster.state_dir;
   driver_ = io.parts_->registry.add_revocations(revocation::user_list, users_max, io.cluster(),
                                                 state_dir.empty() ? folder : state_dir);
@@ -77,8 +78,9 @@ task<unconfirmed_nodes> revocations::set(std::string user, wall_time until) cons
 
 task<outcome<bool>> revocations::covers(std::string user, std::optional<double> iat) const {
   revocation_keys keys{user};
-  return covered_at<bool>(driver_, std::move(user), std::move(keys), iat,
-                          [](const revocation_keys& found) { return !found.empty(); });
+  return covered_at<bool>(
+      driver_, std::move(user), std::move(keys), iat,
+      [](const revocation_keys& revoked_keys) { return !revoked_keys.empty(); });
 }
 
 std::size_t revocations::size() const {
@@ -92,7 +94,7 @@ void revocations::add_handler(std::function<void(const std::string&)> handler) c
 // -- rooms ----------------------------------------------------------------------------------------
 
 room_revocations::room_revocations(server& io, std::size_t pairs_max, const std::string& folder)
-    : in_(io.sockets().ref()) {
+    : nsp_(io.sockets().ref()) {
   const std::string& state_dir = io.parts_->settings.cluster.state_dir;
   driver_ = io.parts_->registry.add_revocations(revocation::room_list, pairs_max, io.cluster(),
                                                 state_dir.empty() ? folder : state_dir);
@@ -100,9 +102,9 @@ room_revocations::room_revocations(server& io, std::size_t pairs_max, const std:
 
 task<unconfirmed_nodes> room_revocations::set(const names& users, const names& rooms,
                                               revocations::wall_time until) const {
-  auto wrong = check_sizes("user", users, revocation::user_bytes_max);
-  if (!wrong) wrong = check_sizes("room", rooms, revocation::room_bytes_max);
-  if (wrong) return begin_revoking(*driver_, *wrong, until);
+  auto error = check_sizes("user", users, revocation::user_bytes_max);
+  if (!error) error = check_sizes("room", rooms, revocation::room_bytes_max);
+  if (error) return begin_revoking(*driver_, *error, until);
   revocation_keys keys;
   for (const std::string& user : users) {
     for (const std::string& room : rooms) keys.push_back(revocation::room_key(user, room));
@@ -118,10 +120,10 @@ task<outcome<room_revocations::names>> room_revocations::covered(std::string use
     for (const std::string& room : rooms) keys.push_back(revocation::room_key(user, room));
   }
   return covered_at<names>(driver_, std::move(user), std::move(keys), iat,
-                           [](revocation_keys found) {
-                             for (std::string& key : found)
+                           [](revocation_keys revoked_keys) {
+                             for (std::string& key : revoked_keys)
                                key = std::string(revocation::split_room_key(key).second);
-                             return found;
+                             return revoked_keys;
                            });
 }
 

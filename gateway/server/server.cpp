@@ -20,12 +20,12 @@ namespace gossamer {
 namespace {
 
 // The lanes of the program's own actor system exist already, so these options cannot change them.
-void check_lanes(const options& from, const lane_group& lanes) {
+void check_lanes(const options& settings, const lane_group& lanes) {
   const std::string as_configured = ", as gossamer::configure was told for this actor system";
-  if (from.lanes != 0 && from.lanes != lanes.size()) {
+  if (settings.lanes != 0 && settings.lanes != lanes.size()) {
     refuse_option("lanes: must be 0 or " + std::to_string(lanes.size()) + as_configured);
   }
-  if (from.polled && !lanes.driven()) refuse_option("polled: must be false" + as_configured);
+  if (settings.polled && !lanes.driven()) refuse_option("polled: must be false" + as_configured);
 }
 
 }  // namespace
@@ -36,8 +36,8 @@ server::server(caf::actor_system& system, options settings)
     : server(detail::attached_runtime(system), std::move(settings)) {}
 
 server::server(std::unique_ptr<detail::runtime_side> side, options settings) {
-  if (const auto wrong = error_in(all_options(settings))) refuse_option(*wrong);
-  if (const auto wrong = contradiction_in(settings)) refuse_option(*wrong);
+  if (const auto problem = error_in(all_options(settings))) refuse_option(*problem);
+  if (const auto problem = contradiction_in(settings)) refuse_option(*problem);
   if (settings.polled && settings.lanes > 1) {
     refuse_option("lanes: must be 0 or 1 where polled is true");
   }
@@ -54,17 +54,17 @@ server::server(std::unique_ptr<detail::runtime_side> side, options settings) {
 }
 
 detail::server_inside server::inside() {
-  auto in = parts_->gate.enter();
-  if (!in && !parts_->runtime->lanes_stay()) return {};
-  if (!in) return {std::move(in), &parts_->runtime->lanes()};
-  return {std::move(in),
+  auto gate_lock = parts_->gate.enter();
+  if (!gate_lock && !parts_->runtime->lanes_stay()) return {};
+  if (!gate_lock) return {std::move(gate_lock), &parts_->runtime->lanes()};
+  return {std::move(gate_lock),
           &parts_->runtime->lanes(),
           parts_->engines.front().get(),
           &*parts_->http_server,
           &parts_->ready,
           parts_->metrics.get(),
           parts_->forwarder.get(),
-          [this](milliseconds at_most) { parts::stop_sequence(parts_, at_most).retire(); },
+          [this](milliseconds timeout) { parts::stop_sequence(parts_, timeout).retire(); },
           parts_->bridge.get(),
           &parts_->traces->events,
           &parts_->application,
@@ -94,16 +94,15 @@ nsp server::of_matching(const plain_function<void(std::string_view, const handsh
 
 void server::on_new_namespace(const plain_function<void(nsp)>& handler) {
   parts_->core.on_new_namespace(
-      [handler = handler.get()](detail::nsp_core& made) { handler(nsp(made)); });
+      [handler = handler.get()](detail::nsp_core& new_nsp) { handler(nsp(new_nsp)); });
 }
 
-pending_call server::call_after(milliseconds delay, std::function<void()> what,
-                                bool again_and_again) {
-  const auto in = parts_->gate.enter();
-  if (!in) return {};
-  const auto interval = again_and_again ? std::max(delay, timer_wheel::tick) : milliseconds(0);
+pending_call server::call_after(milliseconds delay, std::function<void()> action, bool repeats) {
+  const auto gate_lock = parts_->gate.enter();
+  if (!gate_lock) return {};
+  const auto interval = repeats ? std::max(delay, timer_wheel::tick) : milliseconds(0);
   return pending_call(
-      parts_->delayed->add(parts_->runtime->lanes(), delay, std::move(what), interval));
+      parts_->delayed->add(parts_->runtime->lanes(), delay, std::move(action), interval));
 }
 
 task<> server::sleep(milliseconds time) {
@@ -111,43 +110,43 @@ task<> server::sleep(milliseconds time) {
 }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine keeps its arguments
-task<> server::run_blocking(std::function<void()> what) {
-  const auto failed = co_await completion<error_code>([&](const auto& done) {
-    const auto in = parts_->gate.enter();
-    const auto refused = !in ? make_error_code(errc::server_stopped)
-                             : parts_->blocking.run([what = std::move(what), done] {
-                                 what();
-                                 done({});
-                               });
-    if (refused) done(refused);
+task<> server::run_blocking(std::function<void()> work) {
+  const auto error = co_await completion<error_code>([&](const auto& done) {
+    const auto gate_lock = parts_->gate.enter();
+    const auto queue_error = !gate_lock ? make_error_code(errc::server_stopped)
+                                        : parts_->blocking.run([work = std::move(work), done] {
+                                            work();
+                                            done({});
+                                          });
+    if (queue_error) done(queue_error);
   });
-  if (failed) throw boost::system::system_error(failed);
+  if (error) throw boost::system::system_error(error);
 }
 
 // It polls, because a notification would cost each turn of each lane, and full queues are rare.
 error_code server::wait_for_space(milliseconds timeout) const {
-  for (const time_point began = clock::now();; std::this_thread::sleep_for(milliseconds(1))) {
-    const auto in = parts_->gate.enter();
-    if (!in) return errc::server_stopped;
+  for (const time_point started_at = clock::now();; std::this_thread::sleep_for(milliseconds(1))) {
+    const auto gate_lock = parts_->gate.enter();
+    if (!gate_lock) return errc::server_stopped;
     lane_group& lanes = parts_->runtime->lanes();
     bool is_full = parts_->cluster->is_full();
     for (std::size_t i = 0; i < lanes.size(); ++i) is_full |= lanes.at(i).congested();
     if (!is_full) return {};
     const bool may_wait =
         lane::current() == nullptr && lanes.options().drive != lane_drive::stepped;
-    if (!may_wait || std::chrono::floor<milliseconds>(clock::now() - began) >= timeout)
+    if (!may_wait || std::chrono::floor<milliseconds>(clock::now() - started_at) >= timeout)
       return errc::lane_full;
   }
 }
 
-void server::add_metrics(std::shared_ptr<prometheus::Collectable> more) {
-  parts_->metrics->add(std::move(more));
+void server::add_metrics(std::shared_ptr<prometheus::Collectable> metrics) {
+  parts_->metrics->add(std::move(metrics));
 }
 
-void server::use_engine(engine_middleware one) {
-  if (const auto in = parts_->gate.enter()) {
-    parts_->mounted_middlewares->add(one);
-    parts_->engines.front()->options().middlewares->add(std::move(one));
+void server::use_engine(engine_middleware middleware) {
+  if (const auto gate_lock = parts_->gate.enter()) {
+    parts_->mounted_middlewares->add(middleware);
+    parts_->engines.front()->options().middlewares->add(std::move(middleware));
   }
 }
 
@@ -155,13 +154,13 @@ http::application& server::http() {
   return parts_->routes;
 }
 
-void server::mount_engine(std::string path, session_acceptor& above) {
-  const auto in = parts_->gate.enter();
-  if (!in) return;
-  auto how = parts_->settings_of_parts.engine;
-  how.path = std::move(path);
-  how.middlewares = parts_->mounted_middlewares;
-  parts_->add_engine(how, above);
+void server::mount_engine(std::string path, session_acceptor& acceptor) {
+  const auto gate_lock = parts_->gate.enter();
+  if (!gate_lock) return;
+  auto options = parts_->settings_of_parts.engine;
+  options.path = std::move(path);
+  options.middlewares = parts_->mounted_middlewares;
+  parts_->add_engine(options, acceptor);
 }
 
 result<std::size_t> server::serve_directory(std::string_view prefix, const std::string& directory) {
@@ -169,9 +168,9 @@ result<std::size_t> server::serve_directory(std::string_view prefix, const std::
   if (!folder.starts_with('/')) folder.insert(0, 1, '/');
   if (!folder.ends_with('/')) folder += '/';
   auto files = std::make_shared<http::static_files>();
-  const auto added = files->add_directory(directory, folder);
-  if (added) parts_->routes.mount(folder, 0, std::move(files));
-  return added;
+  const auto file_count = files->add_directory(directory, folder);
+  if (file_count) parts_->routes.mount(folder, 0, std::move(files));
+  return file_count;
 }
 
 void pending_call::cancel() const {
@@ -180,8 +179,8 @@ void pending_call::cancel() const {
 
 server_counts server::counts() const {
   server_counts sum;
-  const auto in = parts_->gate.enter();
-  if (!in) return sum;
+  const auto gate_lock = parts_->gate.enter();
+  if (!gate_lock) return sum;
   sum.connections = parts_->http_server->stats().connections();
   const auto engine = parts_->engine_stats();
   sum.polling_sessions = engine.polling;
@@ -206,8 +205,8 @@ cluster_handle server::cluster() const {
 }
 
 std::optional<std::string> server::assign_url() const {
-  const auto in = parts_->gate.enter();
-  return in ? parts_->assignment.assign_url() : std::nullopt;
+  const auto gate_lock = parts_->gate.enter();
+  return gate_lock ? parts_->assignment.assign_url() : std::nullopt;
 }
 
 std::shared_ptr<detail::entity_driver> server::add_entities(detail::entity_definition type) {

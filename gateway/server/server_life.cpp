@@ -16,29 +16,29 @@ namespace gossamer {
 server::~server() {
   try {
     (void)stop();
-  } catch (const std::exception& refused) {
-    std::fprintf(stderr, "gossamer: cannot destroy a server: %s\n", refused.what());
+  } catch (const std::exception& exception) {
+    std::fprintf(stderr, "gossamer: cannot destroy a server: %s\n", exception.what());
     std::abort();
   }
 }
 
-stop_report server::run(stop_options how) {
+stop_report server::run(stop_options options) {
   refuse_on_lane("server::run", "call it on another thread");
   {
     const detail::signal_wake signals(parts_->wake_fd);
     wait_for_wake();
   }
-  return stop(how);
+  return stop(options);
 }
 
-stop_report server::stop(stop_options how) {
+stop_report server::stop(stop_options options) {
   refuse_on_lane("server::stop", "call it on another thread, or let `run` do it by raise(SIGTERM)");
   detail::wake(parts_->wake_fd);
   const std::lock_guard lock(parts_->stopping);
-  constexpr milliseconds longest =
+  constexpr milliseconds timeout_max =
       std::chrono::hours(24 * 365);  // clocks cannot represent any time
-  const auto at_most = std::clamp(how.at_most, milliseconds(0), longest);
-  if (!parts_->stopped) parts_->stopped = parts::stop_sequence(parts_, at_most).run();
+  const auto timeout = std::clamp(options.at_most, milliseconds(0), timeout_max);
+  if (!parts_->stopped) parts_->stopped = parts::stop_sequence(parts_, timeout).run();
   return *parts_->stopped;
 }
 

@@ -7,23 +7,23 @@
 
 namespace gossamer {
 
-result<bound_address> server::listen_ops(const ops_options& where) {
+result<bound_address> server::listen_ops(const ops_options& address) {
   refuse_on_lane("server::listen_ops", "call it on another thread");
   const std::lock_guard lock(parts_->listening);
   if (parts_->ready.is_draining()) return make_error_code(errc::server_stopped);
-  http::listen_options how;
-  how.address = where.host;
-  how.port = where.port;
-  how.waits_if_in_use = parts_->waits_for_ports;
-  const auto bound = parts_->ops_http->listen(how);
+  http::listen_options options;
+  options.address = address.host;
+  options.port = address.port;
+  options.waits_if_in_use = parts_->waits_for_ports;
+  const auto bound = parts_->ops_http->listen(options);
   if (!bound) {
     parts_->settings.log.error("cannot listen for operators address={} port={} reason={}",
-                               where.host, where.port, bound.error().message());
+                               address.host, address.port, bound.error().message());
     return bound.error();
   }
-  const bound_address at{bound->address, bound->port};
-  if (!parts_->ops_bound) parts_->ops_bound = at;
-  return at;
+  const bound_address endpoint{bound->address, bound->port};
+  if (!parts_->ops_bound) parts_->ops_bound = endpoint;
+  return endpoint;
 }
 
 std::optional<bound_address> server::ops_address() const {
@@ -31,7 +31,7 @@ std::optional<bound_address> server::ops_address() const {
   return parts_->ops_bound;
 }
 
-result<bound_address> server::listen(listen_options where) {
+result<bound_address> server::listen(listen_options address) {
   refuse_on_lane("server::listen", "call it on another thread");
   if (parts_->ready.is_draining()) return make_error_code(errc::server_stopped);
   if (parts_->runtime->lanes().options().drive == lane_drive::stepped) return errc::not_supported;
@@ -39,28 +39,28 @@ result<bound_address> server::listen(listen_options where) {
   if (parts_->settings.ops && !ops_address()) {
     if (const auto ops = listen_ops(*parts_->settings.ops); !ops) return ops.error();
   }
-  http::listen_options how;
-  how.address = std::move(where.host);
-  how.port = where.port;
-  how.unix_mode = where.unix_mode;
-  how.fd = where.fd;
-  how.waits_if_in_use = parts_->waits_for_ports;
-  how.ticks_for_others = [port = &parts_->port_share] { return port->ticks_for_others(); };
-  if (where.tls) {
-    std::string why;
-    auto context = http::fresh_tls_context::make(*where.tls, parts_->settings.log, &why,
+  http::listen_options options;
+  options.address = std::move(address.host);
+  options.port = address.port;
+  options.unix_mode = address.unix_mode;
+  options.fd = address.fd;
+  options.waits_if_in_use = parts_->waits_for_ports;
+  options.ticks_for_others = [port = &parts_->port_share] { return port->ticks_for_others(); };
+  if (address.tls) {
+    std::string problem;
+    auto context = http::fresh_tls_context::make(*address.tls, parts_->settings.log, &problem,
                                                  http::fresh_tls_context::check_interval,
                                                  parts_->cluster->ticket_keys());
     if (!context) {
-      parts_->settings.log.error("cannot listen with TLS address={} port={} reason={}", how.address,
-                                 how.port, why);
+      parts_->settings.log.error("cannot listen with TLS address={} port={} reason={}",
+                                 options.address, options.port, problem);
       return context.error();
     }
-    how.tls = std::move(*context);
+    options.tls = std::move(*context);
   }
   if (const auto joined = parts_->cluster->join(); !joined) return joined.error();
   // Clients of a shared port go on at any node, so all nodes must know their sessions' tag.
-  if (where.fd) {
+  if (address.fd) {
     parts_->port_share.watch_staying_clients();
     parts_->ready.await_others();
   }
@@ -68,10 +68,10 @@ result<bound_address> server::listen(listen_options where) {
   const std::lock_guard lock(parts_->listening);
   if (parts_->ready.is_draining()) return make_error_code(errc::server_stopped);
   parts_->connect_redis();  // before the first client can emit
-  auto bound = parts_->http_server->listen(how);
+  auto bound = parts_->http_server->listen(options);
   if (!bound) {
-    parts_->settings.log.error("cannot listen address={} port={} reason={}", how.address, how.port,
-                               bound.error().message());
+    parts_->settings.log.error("cannot listen address={} port={} reason={}", options.address,
+                               options.port, bound.error().message());
     return bound.error();
   }
   parts_->open_single_control();

@@ -24,23 +24,23 @@
 namespace gossamer {
 namespace {
 
-engine_middleware cors_middleware(const http::cors_options& from) {
-  const auto rules = std::make_shared<const http::cors_rules>(from);
+engine_middleware cors_middleware(const http::cors_options& options) {
+  const auto rules = std::make_shared<const http::cors_rules>(options);
   return [rules](const http::request& request,
-                 http::header_fields& more) -> std::optional<http::response> {
-    const auto decided = rules->decide(request.method, request.headers);
-    if (decided.preflight) return rules->preflight_response(decided);
-    http::apply(decided.headers, more);
+                 http::header_fields& extra_fields) -> std::optional<http::response> {
+    const auto decision = rules->decide(request.method, request.headers);
+    if (decision.preflight) return rules->preflight_response(decision);
+    http::apply(decision.headers, extra_fields);
     return std::nullopt;
   };
 }
 
 // CORS sees a request before the other middlewares, as in Node.
-std::shared_ptr<transport::middleware_list> middlewares(const options& from) {
-  auto all = std::make_shared<transport::middleware_list>();
-  if (from.cors) all->add(cors_middleware(*from.cors));
-  for (const auto& one : from.engine_middlewares) all->add(one);
-  return all;
+std::shared_ptr<transport::middleware_list> middlewares(const options& settings) {
+  auto list = std::make_shared<transport::middleware_list>();
+  if (settings.cors) list->add(cors_middleware(*settings.cors));
+  for (const auto& middleware : settings.engine_middlewares) list->add(middleware);
+  return list;
 }
 
 /// Without `client_dir` there are no files, and requests for them get 404.
@@ -48,92 +48,95 @@ std::shared_ptr<http::static_files> client_files(const options& settings, std::s
   auto files = std::make_shared<http::static_files>();
   if (settings.cors) files->allow(*settings.cors);
   if (settings.client_dir.empty()) return files;
-  const auto added = files->add_directory(settings.client_dir, path);
-  if (added) return files;
+  const auto file_count = files->add_directory(settings.client_dir, path);
+  if (file_count) return files;
   throw std::invalid_argument("option client_dir: " + settings.client_dir + ": " +
-                              added.error().message());
+                              file_count.error().message());
 }
 
-void set_buffer_limits(const options& from, http::server_options& to) {
-  to.buffers_hard_bytes = from.buffer_bytes_max;
-  to.buffers_soft_bytes = from.buffer_bytes_max / 2;
-  if (from.buffer_bytes_max != 0) return;
+void set_buffer_limits(const options& settings, http::server_options& http_options) {
+  http_options.buffers_hard_bytes = settings.buffer_bytes_max;
+  http_options.buffers_soft_bytes = settings.buffer_bytes_max / 2;
+  if (settings.buffer_bytes_max != 0) return;
   const auto physical =
       static_cast<std::size_t>(::sysconf(_SC_PHYS_PAGES) * ::sysconf(_SC_PAGESIZE));
   const std::size_t memory =
       std::min<std::size_t>(physical, read_cgroup_limits().memory_bytes.value_or(physical));
   // The default leaves room for what the other options allow a single client.
-  const std::size_t of_one = std::max(from.send_cap_bytes, from.max_http_buffer_size);
-  to.buffers_hard_bytes = std::max(std::min(memory / 4, limits::buffers_hard_bytes), 2 * of_one);
-  to.buffers_soft_bytes =
-      std::max(std::min(to.buffers_hard_bytes / 2, limits::buffers_soft_bytes), of_one);
+  const std::size_t client_bytes_max =
+      std::max(settings.send_cap_bytes, settings.max_http_buffer_size);
+  http_options.buffers_hard_bytes =
+      std::max(std::min(memory / 4, limits::buffers_hard_bytes), 2 * client_bytes_max);
+  http_options.buffers_soft_bytes = std::max(
+      std::min(http_options.buffers_hard_bytes / 2, limits::buffers_soft_bytes), client_bytes_max);
 }
 
-redis::bridge_settings redis_settings_of(const options& from) {
-  if (from.redis.empty()) return {};
-  auto where = *redis::read_url(from.redis);
-  if (!from.redis_ca_file.empty()) where.files.authorities = from.redis_ca_file;
-  if (!where.ignored.empty()) {
-    from.log.warn("redis: these parameters of the URL have no effect: {}",
-                  fmt::join(where.ignored, ", "));
+redis::bridge_settings redis_settings_of(const options& settings) {
+  if (settings.redis.empty()) return {};
+  auto url = *redis::read_url(settings.redis);
+  if (!settings.redis_ca_file.empty()) url.files.authorities = settings.redis_ca_file;
+  if (!url.ignored.empty()) {
+    settings.log.warn("redis: these parameters of the URL have no effect: {}",
+                      fmt::join(url.ignored, ", "));
   }
   try {
-    auto tls = redis::make_tls_context(where);
-    return {std::move(where), std::move(tls), from.redis_namespace_as_socket_id,
-            from.redis_old_emitters};
-  } catch (const std::invalid_argument& wrong) {
-    refuse_option(std::string("redis: ") + wrong.what());
+    auto tls = redis::make_tls_context(url);
+    return {std::move(url), std::move(tls), settings.redis_namespace_as_socket_id,
+            settings.redis_old_emitters};
+  } catch (const std::invalid_argument& exception) {
+    refuse_option(std::string("redis: ") + exception.what());
   }
 }
 
 }  // namespace
 
-void refuse_option(const std::string& why) {
-  throw std::invalid_argument("option " + why);
+void refuse_option(const std::string& problem) {
+  throw std::invalid_argument("option " + problem);
 }
 
-void refuse_on_lane(const char* call, const char* instead) {
+void refuse_on_lane(const char* call, const char* advice) {
   if (lane::current() == nullptr && !detail::blocking_pool::runs_here()) return;
   throw std::logic_error(fmt::format(
       "gossamer: {} was called in a handler, an actor or io.blocking, and would wait for "
       "itself: {}",
-      call, instead));
+      call, advice));
 }
 
 // `hand_on` copies the options that a part has under the same name. The others are converted here.
-part_options::part_options(const options& from) {
-  hand_on(from, *this);
-  set_buffer_limits(from, http);
-  http.proxies = gossamer::http::trusted_proxies(from.trusted_proxies);
-  if (from.connections_per_address_max != 0 || from.handshakes_per_second_max != 0) {
+part_options::part_options(const options& settings) {
+  copy_shared_options(settings, *this);
+  set_buffer_limits(settings, http);
+  http.proxies = gossamer::http::trusted_proxies(settings.trusted_proxies);
+  if (settings.connections_per_address_max != 0 || settings.handshakes_per_second_max != 0) {
     engine.addresses = http.addresses =
         std::make_shared<gossamer::http::address_limits>(gossamer::http::address_limits::settings{
-            from.connections_per_address_max, from.handshakes_per_second_max,
+            settings.connections_per_address_max, settings.handshakes_per_second_max,
             kernel_random().next()});
   }
-  if (from.polled) lanes.drive = lane_drive::polled;
+  if (settings.polled) lanes.drive = lane_drive::polled;
   // A socket of revision 3 has the id of its session, which `generate_id` may have made.
-  sockets.ids_name_lanes = !(from.allow_eio3 && from.generate_id);
+  sockets.ids_name_lanes = !(settings.allow_eio3 && settings.generate_id);
   const auto offers = [&](std::string_view name) {
-    return std::find(from.transports.begin(), from.transports.end(), name) != from.transports.end();
+    return std::find(settings.transports.begin(), settings.transports.end(), name) !=
+           settings.transports.end();
   };
   engine.transports = {offers("polling"), offers("websocket")};
-  if (!from.on_connection_error) return;
-  engine.connection_error = [tell = from.on_connection_error.get()](const auto& refused) {
-    tell(
-        {refused.why.code, refused.why.message, refused.why.context, refused.sid, refused.request});
+  if (!settings.on_connection_error) return;
+  engine.connection_error = [handler = settings.on_connection_error.get()](const auto& refusal) {
+    handler(
+        {refusal.why.code, refusal.why.message, refusal.why.context, refusal.sid, refusal.request});
   };
 }
 
-server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
-    : settings(std::move(given)),
+server::parts::parts(std::unique_ptr<detail::runtime_side> side, options server_settings)
+    : settings(std::move(server_settings)),
       redis_settings(redis_settings_of(settings)),
       runtime(std::move(side)),
       cluster(std::make_shared<detail::cluster_side>(
           runtime->lanes(),
-          [calls = delayed, &lanes = runtime->lanes()](std::function<void()> what) {
+          [calls = delayed, &lanes = runtime->lanes()](std::function<void()> action) {
             const detail::foreign_scope on_the_first_lane;
-            (void)calls->add(lanes, milliseconds(0), std::move(what));
+            (void)calls->add(lanes, milliseconds(0), std::move(action));
           },
           detail::make_remote_actors(runtime->system(), runtime->lanes()))),
       core(runtime->lanes(), settings_of_parts.sockets, settings.log),
@@ -146,11 +149,13 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
                                     .log = settings.log}),
       metrics(std::make_shared<ops::metrics>(ops_sources())),
       wake_fd(::eventfd(0, EFD_CLOEXEC)) {
-  core.table().on_gap = [to = gaps](const gap& what, auto lanes) { to->report(what, lanes); };
-  core.table().has_untold_gaps = [of = gaps] { return of->has_untold(); };
+  core.table().on_gap = [reporter = gaps](const gap& event_gap, auto lanes) {
+    reporter->report(event_gap, lanes);
+  };
+  core.table().has_untold_gaps = [reporter = gaps] { return reporter->has_untold(); };
   core.table().gaps_end_sessions = settings.cluster.on_gap == "reconnect";
   core.table().own_count = [this] {
-    return ready.is_stopping() ? 0 : port_share.count_clients().here;
+    return ready.is_stopping() ? 0 : port_share.count_clients().local_clients;
   };
   assignment.serve(routes);
   if (!settings.cluster.listen.empty()) {
@@ -162,16 +167,16 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
   if (settings.public_probes) ops::add_public_probes(routes, metrics);
   core.started();
   (void)core.table().of("/");
-  auto how = settings_of_parts.engine;
-  how.middlewares = middlewares(settings);
-  for (const auto& one : settings.engine_middlewares) mounted_middlewares->add(one);
+  auto options = settings_of_parts.engine;
+  options.middlewares = middlewares(settings);
+  for (const auto& middleware : settings.engine_middlewares) mounted_middlewares->add(middleware);
   if (cluster->adapter() != nullptr) {
-    how.connection_error = [this, tell = how.connection_error](const auto& refused) {
-      if (refused.why.code == 1) cluster->unknown_session(refused.sid, settings.log);
-      if (tell) tell(refused);
+    options.connection_error = [this, handler = options.connection_error](const auto& refusal) {
+      if (refusal.why.code == 1) cluster->unknown_session(refusal.sid, settings.log);
+      if (handler) handler(refusal);
     };
   }
-  add_engine(how, core.sessions());
+  add_engine(options, core.sessions());
   // These come last, because only a stop ends a service.
   registry.watch_clocks();
   traces = std::make_shared<tracing::trace_service>(
@@ -187,18 +192,18 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options given)
 }
 
 control::inventory server::parts::inventory() {
-  auto made = control::inventory_of(core.table(), runtime->lanes().size());
-  made.trace = [this](const tracing::trace_filter& what) { return traces->poll(what); };
-  made.application = &application;
-  return made;
+  auto commands = control::inventory_of(core.table(), runtime->lanes().size());
+  commands.trace = [this](const tracing::trace_filter& filter) { return traces->poll(filter); };
+  commands.application = &application;
+  return commands;
 }
 
 void server::parts::open_single_control() {
   static std::atomic<int> count{0};
   if (single_control || !settings.cluster.listen.empty() || settings.cluster.control_dir.empty())
     return;
-  single_control.emplace(runtime->lanes(), [has = inventory()] {
-    return std::vector<control::control_socket::server>{{has, nullptr}};
+  single_control.emplace(runtime->lanes(), [commands = inventory()] {
+    return std::vector<control::control_socket::server>{{commands, nullptr}};
   });
   single_control->listen(settings.cluster.control_dir, fmt::format("{}@{}", ::getpid(), ++count),
                          false);
@@ -208,27 +213,29 @@ void server::parts::open_single_control() {
 std::shared_ptr<detail::gap_reporter> server::parts::make_gap_reporter() {
   return std::make_shared<detail::gap_reporter>(
       settings.log,
-      [calls = delayed, &lanes = runtime->lanes()](milliseconds delay, std::function<void()> what) {
+      [calls = delayed, &lanes = runtime->lanes()](milliseconds delay,
+                                                   std::function<void()> action) {
         const detail::foreign_scope on_the_first_lane;
-        (void)calls->add(lanes, delay, std::move(what));
+        (void)calls->add(lanes, delay, std::move(action));
       },
-      [this](const gap& what, std::uint64_t lanes) {
-        cluster->notify(what);
+      [this](const gap& event_gap, std::uint64_t lanes) {
+        cluster->notify(event_gap);
         if (settings.cluster.on_gap != "reconnect" || !ready.serves()) return;
         for (const auto& engine : engines) engine->reconnect(lanes);
       });
 }
 
 void server::parts::enter_cluster() {
-  const auto& how = settings.cluster;
+  const auto& options = settings.cluster;
   const detail::network_choice network{runtime->make_carrier(), runtime->make_network};
-  if (const auto wrong = detail::contradiction_in(how)) refuse_option(*wrong);
+  if (const auto problem = detail::contradiction_in(options)) refuse_option(*problem);
   if (!network.make_carrier && !network.make_network) {
     refuse_option(
         "cluster: the actor system was not prepared for it; call gossamer::configure with "
         "system_options::cluster");
   }
-  cluster->enter(runtime->lanes(), how, how.scope.empty() ? settings.path : how.scope, network);
+  cluster->enter(runtime->lanes(), options, options.scope.empty() ? settings.path : options.scope,
+                 network);
   auto commands = inventory();
   rebalancing.serve(core.table(), commands);
   cluster->set_inventory(commands);
@@ -237,16 +244,17 @@ void server::parts::enter_cluster() {
       runtime->lanes(), cluster->sessions(),
       forwarding::forward_limits{settings.cluster.forward_requests_max,
                                  settings.cluster.forward_bytes_max},
-      [calls = delayed, &lanes = runtime->lanes()](milliseconds delay, std::function<void()> what) {
-        (void)calls->add(lanes, delay, std::move(what));
+      [calls = delayed, &lanes = runtime->lanes()](milliseconds delay,
+                                                   std::function<void()> action) {
+        (void)calls->add(lanes, delay, std::move(action));
       });
 }
 
 std::shared_ptr<cluster::adapter> server::parts::with_redis(
     std::shared_ptr<cluster::adapter> nodes) {
   if (settings.redis.empty()) return nodes;
-  const auto& how = settings.cluster;
-  if (nodes != nullptr && how.secret.empty() && how.secret_file.empty()) {
+  const auto& options = settings.cluster;
+  if (nodes != nullptr && options.secret.empty() && options.secret_file.empty()) {
     refuse_option(
         "redis: the nodes of a cluster need cluster.secret or cluster.secret_file for it");
   }
@@ -259,10 +267,10 @@ std::shared_ptr<cluster::adapter> server::parts::with_redis(
 void server::parts::connect_redis() {
   if (bridge == nullptr) return;
   const auto keys = [nodes = cluster] {
-    const auto now = nodes->view();
+    const auto view = nodes->view();
     std::vector<std::string> names;
-    std::istringstream all(now == nullptr ? "" : now->key_names);
-    for (std::string one; all >> one;) names.push_back(one);
+    std::istringstream input(view == nullptr ? "" : view->key_names);
+    for (std::string name; input >> name;) names.push_back(name);
     return names;
   };
   bridge->open([&] {
@@ -278,9 +286,9 @@ server::parts::~parts() {
   ::close(wake_fd);
 }
 
-void server::parts::add_engine(transport::engine_options how, session_acceptor& above) {
-  how.nodes = forwarder;
-  engines.push_back(transport::engine::make(*http_server, above, std::move(how)));
+void server::parts::add_engine(transport::engine_options options, session_acceptor& acceptor) {
+  options.nodes = forwarder;
+  engines.push_back(transport::engine::make(*http_server, acceptor, std::move(options)));
   if (forwarder != nullptr) forwarder->add(engines.back());
   std::shared_ptr<http::static_files> files;
   if (engines.size() == 1 && settings.serve_client) {
@@ -307,12 +315,13 @@ ops::sources server::parts::ops_sources() {
           settings.lane_hangs_after,
           [this] {
             std::map<std::string, ops::entity_counts> counts;
-            for (const auto& one : registry.entity_types()) {
-              auto& of_type = counts[one->definition().name] = {one->entities, one->lost_calls};
-              if (one->copies() == nullptr) continue;
-              of_type.underreplicated_shards = one->copies()->underreplicated_count;
-              of_type.confined_shards = one->copies()->confined_count;
-              of_type.emptied_shards = one->copies()->emptied_count;
+            for (const auto& driver : registry.entity_types()) {
+              auto& type_counts =
+                  counts[driver->definition().name] = {driver->entities, driver->lost_calls};
+              if (driver->copies() == nullptr) continue;
+              type_counts.underreplicated_shards = driver->copies()->underreplicated_count;
+              type_counts.confined_shards = driver->copies()->confined_count;
+              type_counts.emptied_shards = driver->copies()->emptied_count;
             }
             return counts;
           },
@@ -335,13 +344,13 @@ bool server::parts::is_empty() const {
 }
 
 // Runs on the lane, because it still serves others and only it may destroy its objects.
-void server::parts::clear_lane(lane& here) {
-  delayed->clear_lane(here);
-  for (const auto& engine : engines) engine->clear_lane(here);
-  http_server->clear_lane(here);
-  ops_http->clear_lane(here);
-  if (single_control) single_control->clear_lane(here);
-  core.clear_lane(here);
+void server::parts::clear_lane(lane& current_lane) {
+  delayed->clear_lane(current_lane);
+  for (const auto& engine : engines) engine->clear_lane(current_lane);
+  http_server->clear_lane(current_lane);
+  ops_http->clear_lane(current_lane);
+  if (single_control) single_control->clear_lane(current_lane);
+  core.clear_lane(current_lane);
 }
 
 bool server::parts::end() {

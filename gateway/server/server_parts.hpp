@@ -45,7 +45,7 @@ class reporter;
 
 /// The options of the parts, derived from those of the server.
 struct part_options {
-  explicit part_options(const options& from);
+  explicit part_options(const options& settings);
   lane_options lanes;
   transport::engine_options engine;  // its middlewares are added later
   detail::socketio_options sockets;
@@ -55,12 +55,12 @@ struct part_options {
 struct server::parts {
   class stop_sequence;
 
-  parts(std::unique_ptr<detail::runtime_side> side, options given);
+  parts(std::unique_ptr<detail::runtime_side> side, options server_settings);
   parts(const parts&) = delete;
   parts& operator=(const parts&) = delete;
   ~parts();
 
-  void add_engine(transport::engine_options how, session_acceptor& above);
+  void add_engine(transport::engine_options options, session_acceptor& acceptor);
   /// The sum of all engines.
   [[nodiscard]] transport::engine_stats engine_stats() const;
   /// Opens the connections to Redis, if the options name a Redis server. Hold `listening`.
@@ -130,17 +130,17 @@ struct server::parts {
 
   [[nodiscard]] std::size_t session_count() const;
   [[nodiscard]] bool is_empty() const;
-  void clear_lane(lane& here);
+  void clear_lane(lane& current_lane);
   /// Destroys what the lanes have used. Call it when no lane uses these parts any more. If clients
   /// or blocking calls are left, it destroys nothing and returns false.
   bool end();
 };
 
-/// Throws std::invalid_argument. `why` begins with the name of the option.
-[[noreturn]] void refuse_option(const std::string& why);
+/// Throws std::invalid_argument. `problem` begins with the name of the option.
+[[noreturn]] void refuse_option(const std::string& problem);
 
 /// Throws std::logic_error on a lane, that is in a handler or an actor: `call` would wait for that
-/// lane. `instead` tells the programmer what to do.
-void refuse_on_lane(const char* call, const char* instead);
+/// lane. `advice` tells the programmer what to do.
+void refuse_on_lane(const char* call, const char* advice);
 
 }  // namespace gossamer

@@ -7,25 +7,26 @@
 
 namespace gossamer {
 
-presence::presence(server& io, std::string name, const presence_options& how)
-    : in_(io.sockets().ref()), driver_(io.parts_->registry.add_presence(std::move(name), how)) {}
+presence::presence(server& io, std::string name, const presence_options& options)
+    : nsp_(io.sockets().ref()),
+      driver_(io.parts_->registry.add_presence(std::move(name), options)) {}
 
-error_code presence::track_json(const socket& who, std::string_view room, std::string_view user,
+error_code presence::track_json(const socket& client, std::string_view room, std::string_view user,
                                 std::string_view info) const {
-  return driver_->track(who.ref(), room, user, info);
+  return driver_->track(client.ref(), room, user, info);
 }
 
-error_code presence::update_json(const socket& who, std::string_view room,
+error_code presence::update_json(const socket& client, std::string_view room,
                                  std::string_view info) const {
-  return driver_->update(who.ref(), room, info);
+  return driver_->update(client.ref(), room, info);
 }
 
-error_code presence::subscribe(const socket& who, std::string_view room) const {
-  return driver_->subscribe(who.ref(), room);
+error_code presence::subscribe(const socket& client, std::string_view room) const {
+  return driver_->subscribe(client.ref(), room);
 }
 
-void presence::leave(const socket& who, std::string_view room) const {
-  driver_->leave(who.ref(), room);
+void presence::leave(const socket& client, std::string_view room) const {
+  driver_->leave(client.ref(), room);
 }
 
 presence_list presence::list(std::string_view room, std::size_t limit) const {

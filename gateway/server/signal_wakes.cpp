@@ -14,11 +14,11 @@ namespace gossamer::detail {
 namespace {
 
 // Atomics, because the signal handler reads them. An entry is an fd plus 1, or one of these.
-constexpr int none = 0;
-constexpr int taken = -1;  // a signal_wake is being constructed in it
-std::array<std::atomic<int>, 64> waiting{};
-std::atomic<int> remembering{0};
-std::atomic<bool> has_come{false};
+constexpr int free_slot = 0;
+constexpr int reserved_slot = -1;  // a signal_wake is being constructed in it
+std::array<std::atomic<int>, 64> wake_slots{};
+std::atomic<int> remembering_count{0};
+std::atomic<bool> has_signal{false};
 
 struct handlers_before {
   std::mutex mutex;
@@ -27,73 +27,74 @@ struct handlers_before {
   struct sigaction interrupt {};
 };
 
-handlers_before& before() {
+handlers_before& saved_handlers() {
   // Never destroyed, because a static server may end after other static objects.
-  static auto& made = *new handlers_before;
-  return made;
+  static auto& handlers = *new handlers_before;
+  return handlers;
 }
 
-[[noreturn]] void end_by(int which) {
-  sigset_t only;
-  sigemptyset(&only);
-  sigaddset(&only, which);
-  (void)std::signal(which, SIG_DFL);
-  pthread_sigmask(SIG_UNBLOCK, &only, nullptr);
-  (void)std::raise(which);
-  ::_exit(128 + which);  // process 1 of a container outlives the line above
+[[noreturn]] void end_by(int signal_number) {
+  sigset_t mask;
+  sigemptyset(&mask);
+  sigaddset(&mask, signal_number);
+  (void)std::signal(signal_number, SIG_DFL);
+  pthread_sigmask(SIG_UNBLOCK, &mask, nullptr);
+  (void)std::raise(signal_number);
+  ::_exit(128 + signal_number);  // process 1 of a container outlives the line above
 }
 
-void on_signal(int which) {
-  if (remembering != 0 && has_come.exchange(true)) end_by(which);
+void on_signal(int signal_number) {
+  if (remembering_count != 0 && has_signal.exchange(true)) end_by(signal_number);
   const int error = errno;
-  for (const auto& one : waiting) {
-    if (const int entry = one.load(); entry > 0) wake(entry - 1);
+  for (const auto& slot : wake_slots) {
+    if (const int entry = slot.load(); entry > 0) wake(entry - 1);
   }
   errno = error;
 }
 
-void install(handlers_before& old) {
+void install(handlers_before& previous) {
   struct sigaction action {};
   action.sa_handler = on_signal;
   action.sa_flags = SA_RESTART;
   sigemptyset(&action.sa_mask);
-  sigaction(SIGTERM, &action, &old.term);
-  sigaction(SIGINT, &action, &old.interrupt);
+  sigaction(SIGTERM, &action, &previous.term);
+  sigaction(SIGINT, &action, &previous.interrupt);
 }
 
 }  // namespace
 
 void wake(int fd) noexcept {
-  const std::uint64_t one = 1;
-  [[maybe_unused]] const auto written = ::write(fd, &one, sizeof one);
+  const std::uint64_t increment = 1;
+  [[maybe_unused]] const auto written = ::write(fd, &increment, sizeof increment);
 }
 
-signal_wake::signal_wake(int fd, kind of) : kind_(of) {
-  int expected = none;
-  while (slot_ < waiting.size() && !waiting[slot_].compare_exchange_strong(expected, taken)) {
-    expected = none;
+signal_wake::signal_wake(int fd, kind mode) : kind_(mode) {
+  int expected = free_slot;
+  while (slot_ < wake_slots.size() &&
+         !wake_slots[slot_].compare_exchange_strong(expected, reserved_slot)) {
+    expected = free_slot;
     ++slot_;
   }
-  if (slot_ == waiting.size()) {
+  if (slot_ == wake_slots.size()) {
     throw std::runtime_error("gossamer: 64 servers already wait for signals");
   }
-  waiting[slot_].store(fd + 1);
-  auto& old = before();
-  const std::lock_guard lock(old.mutex);
-  if (kind_ == remembers) ++remembering;
-  if (old.users++ == 0) install(old);
-  if (has_come) wake(fd);
+  wake_slots[slot_].store(fd + 1);
+  auto& previous = saved_handlers();
+  const std::lock_guard lock(previous.mutex);
+  if (kind_ == remembers) ++remembering_count;
+  if (previous.users++ == 0) install(previous);
+  if (has_signal) wake(fd);
 }
 
 signal_wake::~signal_wake() {
-  auto& old = before();
-  const std::lock_guard lock(old.mutex);
-  if (--old.users == 0) {
-    sigaction(SIGTERM, &old.term, nullptr);
-    sigaction(SIGINT, &old.interrupt, nullptr);
+  auto& previous = saved_handlers();
+  const std::lock_guard lock(previous.mutex);
+  if (--previous.users == 0) {
+    sigaction(SIGTERM, &previous.term, nullptr);
+    sigaction(SIGINT, &previous.interrupt, nullptr);
   }
-  if (kind_ == remembers && --remembering == 0) has_come = false;
-  waiting[slot_].store(none);
+  if (kind_ == remembers && --remembering_count == 0) has_signal = false;
+  wake_slots[slot_].store(free_slot);
 }
 
 }  // namespace gossamer::detail

@@ -15,7 +15,7 @@ class signal_wake {
   /// While one `remembers`, later ones are woken by an earlier signal, and a second signal ends the
   /// process.
   enum kind : bool { forgets, remembers };
-  explicit signal_wake(int fd, kind of = forgets);
+  explicit signal_wake(int fd, kind mode = forgets);
   signal_wake(const signal_wake&) = delete;
   signal_wake& operator=(const signal_wake&) = delete;
   ~signal_wake();

@@ -25,13 +25,13 @@ constexpr std::size_t entity_types_max = 1024;
 std::vector<std::string> missing_names(const cluster_handle& members,
                                        const std::vector<node_id>& missing) {
   std::vector<std::string> names = members.status().missing;
-  const auto all = missing.empty() ? std::vector<member>() : members.members();
+  const auto known_members = missing.empty() ? std::vector<member>() : members.members();
   for (const node_id& id : missing) {
-    const auto found = std::ranges::find(all, id.text(), &member::id);
-    if (found == all.end()) {
+    const auto peer = std::ranges::find(known_members, id.text(), &member::id);
+    if (peer == known_members.end()) {
       names.push_back(id.text());
-    } else if (found->state != member_state::left && std::ranges::count(names, found->name) == 0) {
-      names.push_back(found->name);
+    } else if (peer->state != member_state::left && std::ranges::count(names, peer->name) == 0) {
+      names.push_back(peer->name);
     }
   }
   return names;
@@ -41,17 +41,20 @@ std::vector<std::string> missing_names(const cluster_handle& members,
 
 template <class Driver>
 std::vector<std::shared_ptr<Driver>> state_registry::all_of_kind() const {
-  std::vector<std::shared_ptr<Driver>> found;
-  for (const auto& one : services_) {
-    if (auto typed = std::dynamic_pointer_cast<Driver>(one)) found.push_back(std::move(typed));
+  std::vector<std::shared_ptr<Driver>> drivers;
+  for (const auto& service : services_) {
+    if (auto driver = std::dynamic_pointer_cast<Driver>(service))
+      drivers.push_back(std::move(driver));
   }
-  return found;
+  return drivers;
 }
 
 std::shared_ptr<entity_driver> state_registry::add_entities(entity_definition type) {
   const std::lock_guard lock(mutex_);
   if (ready_.is_draining()) throw std::logic_error("gossamer: server::entities: the server stops");
-  const auto has_name = [&](const auto& one) { return one->definition().name == type.name; };
+  const auto has_name = [&](const auto& service) {
+    return service->definition().name == type.name;
+  };
   if (std::ranges::any_of(all_of_kind<entity_driver>(), has_name)) {
     throw std::invalid_argument("gossamer: entities '" + type.name + "': the name is taken");
   }
@@ -60,38 +63,39 @@ std::shared_ptr<entity_driver> state_registry::add_entities(entity_definition ty
   }
   if (type.limits.uses_store) add_store_hooks(type, store_);
   blocking_pool& pool = type.limits.uses_store ? store_->entity_pool : blocking_;
-  auto made = std::make_shared<entity_driver>(
+  auto driver = std::make_shared<entity_driver>(
       std::move(type), table_.lanes(), cluster_.services(),
-      [&pool](std::function<void()> what) { return pool.run(std::move(what)); });
-  made->start();
-  services_.push_back(made);
-  return made;
+      [&pool](std::function<void()> work) { return pool.run(std::move(work)); });
+  driver->start();
+  services_.push_back(driver);
+  return driver;
 }
 
 std::shared_ptr<presence_driver> state_registry::add_presence(std::string name,
-                                                              const presence_options& how) {
+                                                              const presence_options& options) {
   constexpr std::size_t name_bytes_max = 256;
   constexpr std::size_t presences_max = 1024;
   const std::lock_guard lock(mutex_);
   if (ready_.is_draining()) throw std::logic_error("gossamer: presence: the server stops");
-  const char* wrong = nullptr;
+  const char* problem = nullptr;
   if (name.empty() || name.size() > name_bytes_max) {
-    wrong = "the name must have 1 to 256 bytes";
-  } else if (how.linger.count() < 0 || how.linger > std::chrono::hours(24)) {
-    wrong = "linger must be from 0 to 24 hours";
+    problem = "the name must have 1 to 256 bytes";
+  } else if (options.linger.count() < 0 || options.linger > std::chrono::hours(24)) {
+    problem = "linger must be from 0 to 24 hours";
   } else if (std::ranges::any_of(all_of_kind<presence_driver>(),
-                                 [&](auto& one) { return one->name() == name; })) {
-    wrong = "the name is taken";
+                                 [&](auto& service) { return service->name() == name; })) {
+    problem = "the name is taken";
   } else if (all_of_kind<presence_driver>().size() >= presences_max) {
-    wrong = "a server has at most 1024 of them";
+    problem = "a server has at most 1024 of them";
   }
-  if (wrong != nullptr) throw std::invalid_argument("gossamer: presence '" + name + "': " + wrong);
-  auto made =
-      std::make_shared<presence_driver>(std::move(name), how.linger, how.snapshot_users_max,
-                                        how.sends_updates, table_.lanes(), cluster_.services());
-  made->start();
-  services_.push_back(made);
-  return made;
+  if (problem != nullptr)
+    throw std::invalid_argument("gossamer: presence '" + name + "': " + problem);
+  auto driver =
+      std::make_shared<presence_driver>(std::move(name), options.linger, options.snapshot_users_max,
+                                        options.sends_updates, table_.lanes(), cluster_.services());
+  driver->start();
+  services_.push_back(driver);
+  return driver;
 }
 
 void state_registry::watch_clocks() {
@@ -102,13 +106,13 @@ void state_registry::watch_clocks() {
   services_.push_back(clocks_);
 }
 
-void state_registry::open_store(const options& settings, ops::metrics& shown_in,
+void state_registry::open_store(const options& settings, ops::metrics& metrics,
                                 std::function<void()> stop_server) {
   store_ = std::make_shared<store_service>(settings.store, table_.lanes(), cluster_.services(),
                                            settings.blocking_threads, log_, std::move(stop_server));
   store_->start();
   services_.push_back(store_);
-  shown_in.add(store_metrics(store_));
+  metrics.add(store_metrics(store_));
 }
 
 const char* state_registry::store_obstacle() const {
@@ -125,53 +129,56 @@ std::shared_ptr<revocation_driver> state_registry::add_revocations(
   const std::lock_guard lock(mutex_);
   if (ready_.is_draining()) throw std::logic_error("gossamer: revocations: the server stops");
   if (std::ranges::any_of(all_of_kind<revocation_driver>(),
-                          [&kind](const auto& one) { return &one->kind == &kind; }))
+                          [&kind](const auto& service) { return &service->kind == &kind; }))
     throw std::logic_error("gossamer: revocations: a server has only one list");
   if (users_max == 0 || users_max > 1'000'000)
     throw std::invalid_argument("gossamer: revocations: users_max must be 1 to 1000000");
   revocation_driver::member_source source{[members] { return members.status().lacks_members; },
                                           std::bind_front(missing_names, std::move(members))};
-  auto made = std::make_shared<revocation_driver>(kind, users_max, table_.lanes(),
-                                                  cluster_.services(), std::move(source), clocks_);
-  if (store_ != nullptr) made->set_store(store_, users_max);
+  auto driver = std::make_shared<revocation_driver>(
+      kind, users_max, table_.lanes(), cluster_.services(), std::move(source), clocks_);
+  if (store_ != nullptr) driver->set_store(store_, users_max);
   if (!state_dir.empty()) {
-    files_.push_back(std::make_shared<revocation_file>(state_dir, made, log_));
-    made->set_saved();
+    files_.push_back(std::make_shared<revocation_file>(state_dir, driver, log_));
+    driver->set_saved();
   }
-  services_.push_back(made);
-  made->start();
-  return made;
+  services_.push_back(driver);
+  driver->start();
+  return driver;
 }
 
-std::shared_ptr<history_driver> state_registry::add_history(const nsp_ref& in, history_options how,
-                                                            ops::metrics& shown_in) {
-  const nsp_use use(in);
+std::shared_ptr<history_driver> state_registry::add_history(const nsp_ref& nsp,
+                                                            history_options options,
+                                                            ops::metrics& metrics) {
+  const nsp_use pinned_nsp(nsp);
   std::unique_lock lock(mutex_);
-  if (ready_.is_draining() || !use) throw std::logic_error("gossamer: history: the server stops");
-  if (in.core->observer != nullptr)
+  if (ready_.is_draining() || !pinned_nsp)
+    throw std::logic_error("gossamer: history: the server stops");
+  if (nsp.core->observer != nullptr)
     throw std::logic_error("gossamer: history: a namespace has only one");
-  how.nsp = in.core->name();
-  std::shared_ptr<history_driver> made;
+  options.nsp = nsp.core->name();
+  std::shared_ptr<history_driver> driver;
   if (store_ != nullptr) {
-    made = std::make_shared<stored_history>(std::move(how), store_, table_.lanes(),
-                                            cluster_.services());
+    driver = std::make_shared<stored_history>(std::move(options), store_, table_.lanes(),
+                                              cluster_.services());
   } else {
-    made = std::make_shared<copied_history>(std::move(how), table_.lanes(), cluster_.services());
+    driver =
+        std::make_shared<copied_history>(std::move(options), table_.lanes(), cluster_.services());
   }
-  made->start();
-  in.core->observer = made.get();
-  services_.push_back(made);
-  observed_.push_back(in);
-  if (observed_.size() > 1) return made;
+  driver->start();
+  nsp.core->observer = driver.get();
+  services_.push_back(driver);
+  observed_.push_back(nsp);
+  if (observed_.size() > 1) return driver;
   lock.unlock();
-  shown_in.add(history_metrics([this] {
-    const std::lock_guard reading(mutex_);
-    std::vector<history_status> all;
-    all.reserve(observed_.size());
-    for (const auto& one : all_of_kind<history_driver>()) all.push_back(one->status());
-    return all;
+  metrics.add(history_metrics([this] {
+    const std::lock_guard metrics_lock(mutex_);
+    std::vector<history_status> statuses;
+    statuses.reserve(observed_.size());
+    for (const auto& service : all_of_kind<history_driver>()) statuses.push_back(service->status());
+    return statuses;
   }));
-  return made;
+  return driver;
 }
 
 std::vector<std::shared_ptr<entity_driver>> state_registry::entity_types() const {
@@ -186,7 +193,7 @@ service_list state_registry::services() const {
 
 std::size_t state_registry::awaited_count() const {
   std::size_t sum = 0;
-  for (const auto& one : services()) sum += one->awaited_count();
+  for (const auto& service : services()) sum += service->awaited_count();
   return sum;
 }
 
@@ -195,34 +202,34 @@ std::size_t state_registry::awaited_count() const {
 void state_registry::begin_handover() {
   if (table_.recovering != nullptr && table_.recovering->service() != nullptr)
     table_.recovering->service()->begin_leave();
-  for (const auto& one : services()) one->begin_leave();
+  for (const auto& service : services()) service->begin_leave();
 }
 
 // The hooks of entities and key owners may still use the other services, so those leave last. The
 // node closes the services of sessions and keys.
-state_registry::handover_report state_registry::finish_handover(milliseconds at_most) {
-  service_list all = services();
-  const auto others = std::stable_partition(all.begin(), all.end(), [](const auto& one) {
-    return dynamic_cast<entity_driver*>(one.get()) != nullptr;
-  });
-  const service_list last(others, all.end());
-  service_list first(all.begin(), others);
+state_registry::handover_report state_registry::finish_handover(milliseconds timeout) {
+  service_list all_services = services();
+  const auto entities_end = std::stable_partition(
+      all_services.begin(), all_services.end(),
+      [](const auto& service) { return dynamic_cast<entity_driver*>(service.get()) != nullptr; });
+  const service_list last(entities_end, all_services.end());
+  service_list first(all_services.begin(), entities_end);
   if (table_.recovering != nullptr && table_.recovering->service() != nullptr)
-    first.push_back(all.emplace_back(table_.recovering->service()));
+    first.push_back(all_services.emplace_back(table_.recovering->service()));
   if (cluster_.services() != nullptr && cluster_.owners().is_watched()) {
     cluster_.drain();
     first.push_back(cluster_.owners().shared_from_this());
   }
 
-  handover_wait wait(table_.lanes(), all, handover_time_, log_);
+  handover_wait wait(table_.lanes(), all_services, handover_time_, log_);
   wait.leave(first);
-  auto unsaved = save_entities(std::max(wait.deadline(), clock::now() + at_most));
+  auto unsaved = save_entities(std::max(wait.deadline(), clock::now() + timeout));
   wait.leave(last);
   // Nothing is added any more, so this needs no lock.
   for (const nsp_ref& nsp : observed_) {
-    if (const nsp_use use(nsp); use) nsp.core->observer = nullptr;
+    if (const nsp_use pinned_nsp(nsp); pinned_nsp) nsp.core->observer = nullptr;
   }
-  for (const auto& one : last) one->close();
+  for (const auto& service : last) service->close();
   files_.clear();  // The end of a file saves the last changes.
   return {std::move(unsaved), wait.lost()};
 }
@@ -230,10 +237,10 @@ state_registry::handover_report state_registry::finish_handover(milliseconds at_
 std::vector<std::string> state_registry::save_entities(time_point until) {
   const auto types = entity_types();
   std::vector<std::future<void>> saved;
-  for (const auto& one : types) {
+  for (const auto& service : types) {
     const auto done = std::make_shared<std::promise<void>>();
     saved.push_back(done->get_future());
-    one->save_all([done] { done->set_value(); });
+    service->save_all([done] { done->set_value(); });
   }
   std::vector<std::string> unsaved_types;
   for (std::size_t i = 0; i < types.size(); ++i) {
@@ -244,9 +251,9 @@ std::vector<std::string> state_registry::save_entities(time_point until) {
           "{} entities of {} are not saved, nor any that are still moving: the stop's time is over",
           types[i]->entities.load(), name);
     }
-    const std::size_t failed = types[i]->unsaved;
-    if (failed != 0) log_.error("{} entities of {} could not be saved", failed, name);
-    if (!has_closed || failed != 0) unsaved_types.push_back("entities " + name);
+    const std::size_t unsaved_count = types[i]->unsaved;
+    if (unsaved_count != 0) log_.error("{} entities of {} could not be saved", unsaved_count, name);
+    if (!has_closed || unsaved_count != 0) unsaved_types.push_back("entities " + name);
     types[i]->close();
   }
   return unsaved_types;

@@ -47,11 +47,11 @@ class state_registry {
   [[nodiscard]] std::shared_ptr<entity_driver> add_entities(entity_definition type);
   /// Errors: as `add_entities`; also std::invalid_argument for a bad `name` or `linger`.
   [[nodiscard]] std::shared_ptr<presence_driver> add_presence(std::string name,
-                                                              const presence_options& how);
+                                                              const presence_options& options);
   /// Call it once, when the server has its node, and before the other functions.
   void watch_clocks();
   /// The same, if the options have a store. See `store_service`.
-  void open_store(const options& settings, ops::metrics& shown_in,
+  void open_store(const options& settings, ops::metrics& metrics,
                   std::function<void()> stop_server);
   [[nodiscard]] const char* store_obstacle() const;
   /// How far the member that differs most is ahead of this node.
@@ -61,8 +61,9 @@ class state_registry {
       const revocation::list_kind& kind, std::size_t users_max, cluster_handle members,
       const std::string& state_dir);
   /// Errors: as the constructor of `history`. The options must be valid.
-  [[nodiscard]] std::shared_ptr<history_driver> add_history(const nsp_ref& in, history_options how,
-                                                            ops::metrics& shown_in);
+  [[nodiscard]] std::shared_ptr<history_driver> add_history(const nsp_ref& nsp,
+                                                            history_options options,
+                                                            ops::metrics& metrics);
   [[nodiscard]] std::vector<std::shared_ptr<entity_driver>> entity_types() const;
   /// See `service_driver::awaited_count`.
   [[nodiscard]] std::size_t awaited_count() const;
@@ -74,8 +75,8 @@ class state_registry {
     std::vector<std::string> lost;     // See `handover_wait`.
   };
   /// Lets all services leave, and closes them. The entities that nobody has taken get at least
-  /// `at_most` to be saved. Runs on: a thread that is not a lane.
-  [[nodiscard]] handover_report finish_handover(milliseconds at_most);
+  /// `timeout` to be saved. Runs on: a thread that is not a lane.
+  [[nodiscard]] handover_report finish_handover(milliseconds timeout);
 
  private:
   /// Call it with the mutex.

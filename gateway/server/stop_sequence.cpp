@@ -22,27 +22,28 @@ constexpr milliseconds reported_hold_min{100};
 
 // Does not wait for a lane that is late: that lane closes its connections later, at the latest when
 // it ends.
-void close_and_wait(lane_group& lanes, http::server& of, milliseconds at_most, time_point until) {
-  const auto gone = std::make_shared<std::promise<void>>();
-  of.close_connections(at_most, [gone] { gone->set_value(); });
-  if (!lanes.await(gone->get_future(), until)) of.cut_off();
+void close_and_wait(lane_group& lanes, http::server& http_server, milliseconds timeout,
+                    time_point until) {
+  const auto closed = std::make_shared<std::promise<void>>();
+  http_server.close_connections(timeout, [closed] { closed->set_value(); });
+  if (!lanes.await(closed->get_future(), until)) http_server.cut_off();
 }
 
 }  // namespace
 
 stop_report server::parts::stop_sequence::run() {
-  const bool has_retired = all_.ready.is_draining();
-  all_.assignment.withdraw();
+  const bool has_retired = parts_.ready.is_draining();
+  parts_.assignment.withdraw();
   wait_for_balancers();
   stop_listening();
-  all_.notifier.notify();
-  all_.registry.begin_handover();
+  parts_.notifier.notify();
+  parts_.registry.begin_handover();
   drain();
-  const auto until = clock::now() + at_most_;
+  const auto until = clock::now() + timeout_;
   close_sessions();
   auto [unsaved, lost] = has_retired ? detail::state_registry::handover_report()
-                                     : all_.registry.finish_handover(at_most_);
-  if (!lost.empty()) all_.notifier.notify_loss();
+                                     : parts_.registry.finish_handover(timeout_);
+  if (!lost.empty()) parts_.notifier.notify_loss();
   close_ops();
   // The server leaves after the `disconnect` handlers have run, because they may tell other nodes.
   leave_cluster(until);
@@ -54,139 +55,140 @@ stop_report server::parts::stop_sequence::run() {
 
 void server::parts::stop_sequence::retire() {
   stop_listening();
-  all_.registry.begin_handover();
+  parts_.registry.begin_handover();
   close_sessions();
-  (void)all_.registry.finish_handover(at_most_);
+  (void)parts_.registry.finish_handover(timeout_);
 }
 
 void server::parts::stop_sequence::wait_for_balancers() {
-  if (all_.settings.drain_delay.count() == 0 || !all_.ready.serves()) return;
-  all_.ready.mark_will_drain();
-  all_.notifier.notify();
-  all_.cluster->drain();
-  all_.settings.log.info("unready, and accepting clients for drain_delay={}ms",
-                         all_.settings.drain_delay.count());
-  all_.runtime->lanes().wait_until(clock::now() + all_.settings.drain_delay);
+  if (parts_.settings.drain_delay.count() == 0 || !parts_.ready.serves()) return;
+  parts_.ready.mark_will_drain();
+  parts_.notifier.notify();
+  parts_.cluster->drain();
+  parts_.settings.log.info("unready, and accepting clients for drain_delay={}ms",
+                           parts_.settings.drain_delay.count());
+  parts_.runtime->lanes().wait_until(clock::now() + parts_.settings.drain_delay);
 }
 
 void server::parts::stop_sequence::stop_listening() {
-  const std::lock_guard lock(all_.listening);
-  all_.ready.mark_draining();
-  all_.http_server->stop_listening();
+  const std::lock_guard lock(parts_.listening);
+  parts_.ready.mark_draining();
+  parts_.http_server->stop_listening();
 }
 
 // The clients go elsewhere, so this ends early if there is no other node, or no client.
 void server::parts::stop_sequence::drain() {
-  if (all_.settings.drain_time.count() == 0) return;
+  if (parts_.settings.drain_time.count() == 0) return;
   constexpr milliseconds step{50};
-  const auto until = clock::now() + all_.settings.drain_time;
-  all_.cluster->drain();
-  all_.http_server->close_after_answers();
-  for (const auto& engine : all_.engines) engine->close_over(all_.settings.drain_time);
-  for (auto now = clock::now(); now < until && all_.cluster->others_stay(); now = clock::now()) {
-    const auto relayed = all_.forwarder == nullptr ? 0 : all_.forwarder->relayed();
+  const auto until = clock::now() + parts_.settings.drain_time;
+  parts_.cluster->drain();
+  parts_.http_server->close_after_answers();
+  for (const auto& engine : parts_.engines) engine->close_over(parts_.settings.drain_time);
+  for (auto now = clock::now(); now < until && parts_.cluster->others_stay(); now = clock::now()) {
+    const auto relayed = parts_.forwarder == nullptr ? 0 : parts_.forwarder->relayed();
     // Idle connections count too, because their clients may be sending a request at any moment.
-    if (all_.http_server->connection_count() + all_.session_count() == 0) break;
+    if (parts_.http_server->connection_count() + parts_.session_count() == 0) break;
     const auto steps_left = static_cast<std::size_t>((until - now) / step + 1);
-    if (relayed != 0) all_.forwarder->close_relayed((relayed + steps_left - 1) / steps_left);
-    all_.runtime->lanes().wait_until(std::min(until, now + step));
+    if (relayed != 0) parts_.forwarder->close_relayed((relayed + steps_left - 1) / steps_left);
+    parts_.runtime->lanes().wait_until(std::min(until, now + step));
   }
 }
 
 // Sessions get half of the time, so that polling clients can fetch their close packet. Connections
 // get the rest.
 void server::parts::stop_sequence::close_sessions() {
-  const auto until = clock::now() + at_most_;
+  const auto until = clock::now() + timeout_;
   std::vector<std::future<void>> closed;
-  for (const auto& engine : all_.engines) {
+  for (const auto& engine : parts_.engines) {
     const auto done = std::make_shared<std::promise<void>>();
     closed.push_back(done->get_future());
-    engine->close(at_most_ / 2, [done] { done->set_value(); });
+    engine->close(timeout_ / 2, [done] { done->set_value(); });
   }
-  for (const auto& one : closed) (void)all_.runtime->lanes().await(one, until);
-  if (all_.forwarder != nullptr) all_.forwarder->end_clients();
-  const auto left = std::chrono::duration_cast<milliseconds>(until - clock::now());
-  close_and_wait(all_.runtime->lanes(), *all_.http_server, std::max(left, milliseconds(1)),
+  for (const auto& future : closed) (void)parts_.runtime->lanes().await(future, until);
+  if (parts_.forwarder != nullptr) parts_.forwarder->end_clients();
+  const auto time_left = std::chrono::duration_cast<milliseconds>(until - clock::now());
+  close_and_wait(parts_.runtime->lanes(), *parts_.http_server, std::max(time_left, milliseconds(1)),
                  until + milliseconds(500));
   // Clients at other nodes get the same time for their last messages.
-  while (all_.forwarder != nullptr && !all_.forwarder->is_idle() && clock::now() < until) {
-    all_.runtime->lanes().wait_until(clock::now() + milliseconds(5));
+  while (parts_.forwarder != nullptr && !parts_.forwarder->is_idle() && clock::now() < until) {
+    parts_.runtime->lanes().wait_until(clock::now() + milliseconds(5));
   }
 }
 
 // Called after the clients have gone, so that operators can see until then that the server drains.
 void server::parts::stop_sequence::close_ops() {
   {
-    const std::lock_guard lock(all_.listening);
-    all_.ops_http->stop_listening();
+    const std::lock_guard lock(parts_.listening);
+    parts_.ops_http->stop_listening();
   }
-  close_and_wait(all_.runtime->lanes(), *all_.ops_http, milliseconds(100),
+  close_and_wait(parts_.runtime->lanes(), *parts_.ops_http, milliseconds(100),
                  clock::now() + milliseconds(500));
-  if (all_.single_control) all_.single_control->close();
-  all_.traces->close();
-  if (all_.admins == nullptr) return;
-  all_.admin_reports->close();
+  if (parts_.single_control) parts_.single_control->close();
+  parts_.traces->close();
+  if (parts_.admins == nullptr) return;
+  parts_.admin_reports->close();
   // After an unclean stop, a handler may still use the server.
-  if (!all_.admins->stop({seconds(1)}).clean)
-    leave_for_ever(std::shared_ptr<server>(std::move(all_.admins)));
-  all_.admins.reset();
+  if (!parts_.admins->stop({seconds(1)}).clean)
+    leave_for_ever(std::shared_ptr<server>(std::move(parts_.admins)));
+  parts_.admins.reset();
 }
 
 void server::parts::stop_sequence::leave_cluster(time_point until) {
-  all_.cluster->leave();
-  all_.cluster->end(std::max(until, clock::now() + timeouts::goodbye()));
-  all_.core.stopped();
+  parts_.cluster->leave();
+  parts_.cluster->end(std::max(until, clock::now() + timeouts::goodbye()));
+  parts_.core.stopped();
   // Other servers may keep the node in the cluster. Clients at the wrong node then hear that their
   // sessions have ended.
-  if (all_.forwarder != nullptr) all_.forwarder->close();
-  if (all_.bridge != nullptr) all_.bridge->close(clock::now() + timeouts::redis_flush());
+  if (parts_.forwarder != nullptr) parts_.forwarder->close();
+  if (parts_.bridge != nullptr) parts_.bridge->close(clock::now() + timeouts::redis_flush());
 }
 
 stop_report server::parts::stop_sequence::end_lanes(const std::vector<std::string>& unsaved) {
-  const bool calls_ended = all_.delayed->close(clock::now() + at_most_);
-  const bool blocking_ended = all_.blocking.close(clock::now() + at_most_);
-  const bool lanes_stay = all_.runtime->lanes_stay();
-  if (lanes_stay && calls_ended && blocking_ended && leave_lanes(clock::now() + at_most_)) {
-    (void)all_.end();
+  const bool calls_ended = parts_.delayed->close(clock::now() + timeout_);
+  const bool blocking_ended = parts_.blocking.close(clock::now() + timeout_);
+  const bool lanes_stay = parts_.runtime->lanes_stay();
+  if (lanes_stay && calls_ended && blocking_ended && leave_lanes(clock::now() + timeout_)) {
+    (void)parts_.end();
     return {.clean = unsaved.empty(), .handlers = unsaved};
   }
   // `end` runs once no lane runs any more: for lanes that stay, long after this function.
-  auto left = all_.runtime->stop(at_most_, [self = owner_] { return self->end(); });
+  auto leftover = parts_.runtime->stop(timeout_, [self = owner_] { return self->end(); });
   if (lanes_stay) {
-    for (auto& one : hanging_lanes(all_.runtime->lanes(), reported_hold_min)) {
-      left.handlers.push_back(std::move(one.handler));
+    for (auto& hanging_lane : hanging_lanes(parts_.runtime->lanes(), reported_hold_min)) {
+      leftover.handlers.push_back(std::move(hanging_lane.handler));
     }
   }
-  if (!calls_ended) left.handlers.emplace_back("after");
-  if (!blocking_ended) left.handlers.emplace_back("blocking");
-  left.handlers.insert(left.handlers.end(), unsaved.begin(), unsaved.end());
-  if (lanes_stay) all_.cluster->disconnect();  // another server may take its scope
-  stop_report report{false, 0, left.deliveries, left.actors, left.handlers};
-  if (all_.gate.is_shut()) {
-    report.clean = left.clean();
+  if (!calls_ended) leftover.handlers.emplace_back("after");
+  if (!blocking_ended) leftover.handlers.emplace_back("blocking");
+  leftover.handlers.insert(leftover.handlers.end(), unsaved.begin(), unsaved.end());
+  if (lanes_stay) parts_.cluster->disconnect();  // another server may take its scope
+  stop_report report{false, 0, leftover.deliveries, leftover.actors, leftover.handlers};
+  if (parts_.gate.is_shut()) {
+    report.clean = leftover.clean();
     return report;
   }
-  report.connections = all_.http_server->stats().connections();
-  all_.core.table().retire_all();
+  report.connections = parts_.http_server->stats().connections();
+  parts_.core.table().retire_all();
   // A handler may still use these parts. Lanes that stay own them through the callback above.
   if (!lanes_stay) leave_for_ever(owner_);
-  all_.settings.log.warn("unclean stop connections={} deliveries={} actors={} handlers=[{}]",
-                         report.connections, report.deliveries, report.actors,
-                         fmt::join(report.handlers, ","));
+  parts_.settings.log.warn("unclean stop connections={} deliveries={} actors={} handlers=[{}]",
+                           report.connections, report.deliveries, report.actors,
+                           fmt::join(report.handlers, ","));
   return report;
 }
 
 // Three passes: a queued delivery may queue another one, and a namespace that ends passes through
 // the lanes twice.
 bool server::parts::stop_sequence::leave_lanes(time_point until) {
-  auto& lanes = all_.runtime->lanes();
-  all_.core.table().retire_all();
+  auto& lanes = parts_.runtime->lanes();
+  parts_.core.table().retire_all();
   for (int pass = 0; pass < 3; ++pass) {
     if (!lanes.let_pass(until)) return false;
   }
-  if (!all_.is_empty()) return false;
-  all_.gate.shut();
-  return lanes.on_each([self = owner_](lane& here) { self->clear_lane(here); }, until);
+  if (!parts_.is_empty()) return false;
+  parts_.gate.shut();
+  return lanes.on_each([self = owner_](lane& current_lane) { self->clear_lane(current_lane); },
+                       until);
 }
 
 }  // namespace gossamer

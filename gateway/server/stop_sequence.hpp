@@ -22,8 +22,8 @@ namespace gossamer {
 class server::parts::stop_sequence {
  public:
   /// `owner` owns the parts. After an unclean stop, a copy of it keeps them alive.
-  stop_sequence(const std::shared_ptr<parts>& owner, milliseconds at_most)
-      : owner_(owner), all_(*owner), at_most_(at_most) {}
+  stop_sequence(const std::shared_ptr<parts>& owner, milliseconds timeout)
+      : owner_(owner), parts_(*owner), timeout_(timeout) {}
 
   /// Call it at most once for a server.
   [[nodiscard]] stop_report run();
@@ -44,8 +44,8 @@ class server::parts::stop_sequence {
   [[nodiscard]] bool leave_lanes(time_point until);
 
   const std::shared_ptr<parts>& owner_;
-  parts& all_;
-  const milliseconds at_most_;
+  parts& parts_;
+  const milliseconds timeout_;
 };
 
 }  // namespace gossamer

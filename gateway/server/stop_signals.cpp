@@ -14,8 +14,8 @@ struct stop_signals::state {
   const detail::signal_wake wake{event.get(), detail::signal_wake::remembers};
 
   [[nodiscard]] bool is_readable(int timeout_ms) const {
-    pollfd one{event.get(), POLLIN, 0};
-    return ::poll(&one, 1, timeout_ms) == 1;
+    pollfd entry{event.get(), POLLIN, 0};
+    return ::poll(&entry, 1, timeout_ms) == 1;
   }
 };
 

@@ -20,25 +20,26 @@ supervisor_notifier::supervisor_notifier(const notify_options& settings, const s
       session_count_(std::move(session_count)) {}
 
 ops::process_state supervisor_notifier::process_state() const {
-  ops::process_state now{ready_.not_ready(), ready_.is_stopping()};
+  ops::process_state state{ready_.not_ready(), ready_.is_stopping()};
   const auto timeout = settings_.watchdog / 2;
-  now.hangs = timeout.count() != 0 && !hanging_lanes(table_.lanes(), timeout).empty();
-  now.clients = session_count_();
-  nsp_counts all;
-  (void)table_.count_namespaces(0, all);
-  now.rooms = all.rooms;
-  if (const auto view = cluster_.view()) now.members = living_members(*view);
-  now.awaits_members = ready_.awaits_members();
-  now.awaits_copies = ready_.awaits_copies();
-  now.has_lost_copies = has_lost_copies_;
-  return now;
+  state.hangs = timeout.count() != 0 && !hanging_lanes(table_.lanes(), timeout).empty();
+  state.clients = session_count_();
+  nsp_counts counts;
+  (void)table_.count_namespaces(0, counts);
+  state.rooms = counts.rooms;
+  if (const auto view = cluster_.view()) state.members = living_members(*view);
+  state.awaits_members = ready_.awaits_members();
+  state.awaits_copies = ready_.awaits_copies();
+  state.has_lost_copies = has_lost_copies_;
+  return state;
 }
 
 void supervisor_notifier::notify() {
   const std::lock_guard lock(mutex_);
   if (!has_started_) return;
-  auto afterwards = notices_;
-  if (ops::send_notice(settings_.socket, afterwards.next(process_state()))) notices_ = afterwards;
+  auto next_notices = notices_;
+  if (ops::send_notice(settings_.socket, next_notices.next(process_state())))
+    notices_ = next_notices;
 }
 
 void supervisor_notifier::start() {
@@ -52,10 +53,10 @@ void supervisor_notifier::start() {
 
 // The next notice comes from a lane, which shows the supervisor that this lane still runs.
 void supervisor_notifier::notify_again() {
-  constexpr milliseconds while_it_starts{50};
-  constexpr milliseconds usual{1000};
+  constexpr milliseconds unready_interval{50};
+  constexpr milliseconds ready_interval{1000};
   notify();
-  auto pause = ready_.not_ready().empty() ? usual : while_it_starts;
+  auto pause = ready_.not_ready().empty() ? ready_interval : unready_interval;
   const auto watchdog = settings_.watchdog;
   if (watchdog.count() != 0) pause = std::clamp(watchdog / 3, milliseconds(1), pause);
   (void)delayed_.add(table_.lanes(), pause, [this] { notify_again(); });

@@ -10,29 +10,29 @@ namespace detail {
 namespace {
 
 boost::json::value parsed(std::string_view json) {
-  boost::json::error_code failed;
-  auto found = boost::json::parse(json, failed);
-  return failed ? boost::json::value() : found;
+  boost::json::error_code error;
+  auto tree = boost::json::parse(json, error);
+  return error ? boost::json::value() : tree;
 }
 
-std::string member(const boost::json::value& of, std::string_view name) {
-  const auto* object = of.if_object();
-  const auto* found = object == nullptr ? nullptr : object->if_contains(name);
-  const auto* text = found == nullptr ? nullptr : found->if_string();
+std::string member(const boost::json::value& tree, std::string_view name) {
+  const auto* object = tree.if_object();
+  const auto* field = object == nullptr ? nullptr : object->if_contains(name);
+  const auto* text = field == nullptr ? nullptr : field->if_string();
   return text == nullptr ? std::string() : std::string(*text);
 }
 
 }  // namespace
 
 wire& client_core::connected_wire() const {
-  const auto found = wire_.lock();
-  if (found == nullptr || !connected) fail("the client is not connected to " + nsp_);
-  return *found;
+  const auto current_wire = wire_.lock();
+  if (current_wire == nullptr || !connected) fail("the client is not connected to " + nsp_);
+  return *current_wire;
 }
 
 socketio::packet_address client_core::address() const {
-  const auto found = wire_.lock();
-  return {std::string_view(nsp_), found == nullptr ? nullptr : found->parser()};
+  const auto current_wire = wire_.lock();
+  return {std::string_view(nsp_), current_wire == nullptr ? nullptr : current_wire->parser()};
 }
 
 void client_core::join() {
@@ -56,49 +56,49 @@ void client_core::on_packet(const socketio::packet& packet) {
     case packet_type::ack: break;
   }
   const auto number = packet.id ? packet.id->exact() : std::nullopt;
-  const auto found = number ? answers.find(*number) : answers.end();
-  if (found == answers.end()) return;
-  if (const auto waits = found->second.lock()) waits->arrived = packet.args.keep();
-  answers.erase(found);
+  const auto entry = number ? answers.find(*number) : answers.end();
+  if (entry == answers.end()) return;
+  if (const auto state = entry->second.lock()) state->arguments = packet.args.keep();
+  answers.erase(entry);
 }
 
 void client_core::on_connect(std::string_view payload) {
-  const auto said = parsed(payload);
-  const auto pid = member(said, "pid");
+  const auto fields = parsed(payload);
+  const auto pid = member(fields, "pid");
   recovered = !pid.empty() && pid == pid_;
   pid_ = pid;
-  id = member(said, "sid");
+  id = member(fields, "sid");
   connected = true;
-  refused.reset();
+  refusal.reset();
   disconnect_reason.reset();
 }
 
 void client_core::on_refusal(std::string_view payload) {
-  const auto said = parsed(payload);
-  const auto* object = said.if_object();
+  const auto fields = parsed(payload);
+  const auto* object = fields.if_object();
   const auto* data = object == nullptr ? nullptr : object->if_contains("data");
-  refused = connect_refusal{member(said, "message"), data == nullptr ? nullptr : *data};
+  refusal = connect_refusal{member(fields, "message"), data == nullptr ? nullptr : *data};
 }
 
 void client_core::on_event(const socketio::packet& packet) {
-  event made;
-  made.name = packet.name();
-  made.arguments = packet.args.keep();
-  made.id_ = packet.id;
-  made.from_ = weak_from_this();
-  if (!pid_.empty() && !made.arguments.empty()) {
-    const auto last = made.arguments.at(made.arguments.size() - 1);
+  event incoming;
+  incoming.name = packet.name();
+  incoming.arguments = packet.args.keep();
+  incoming.id_ = packet.id;
+  incoming.client_ = weak_from_this();
+  if (!pid_.empty() && !incoming.arguments.empty()) {
+    const auto last = incoming.arguments.at(incoming.arguments.size() - 1);
     if (last.is_string()) offset_ = std::string(last.as_string());
   }
-  const auto handler = handlers.find(made.name);
-  if (handler == handlers.end()) return events.push_back(std::move(made));
+  const auto handler = handlers.find(incoming.name);
+  if (handler == handlers.end()) return events.push_back(std::move(incoming));
   const auto call = handler->second;  // it may change the handlers
-  call(made);
+  call(incoming);
 }
 
 void client_core::on_end(const std::string& reason) {
   if (!connected) {
-    if (!refused && !disconnect_reason) refused = connect_refusal{reason, nullptr};
+    if (!refusal && !disconnect_reason) refusal = connect_refusal{reason, nullptr};
     return;
   }
   connected = false;
@@ -108,31 +108,31 @@ void client_core::on_end(const std::string& reason) {
 
 namespace {
 
-void send(client_core& who, const result<socketio::frame_set>& frames) {
+void send(client_core& core, const result<socketio::frame_set>& frames) {
   if (!frames) fail(frames.error().message());
-  auto& wire = who.connected_wire();
+  auto& wire = core.connected_wire();
   wire.send(*frames);
   wire.run();
 }
 
 }  // namespace
 
-void emit(client_core& who, std::string_view name, const args_view& items) {
-  send(who, socketio::encode_event(who.address(), {}, name, items));
+void emit(client_core& core, std::string_view name, const args_view& arguments) {
+  send(core, socketio::encode_event(core.address(), {}, name, arguments));
 }
 
-std::shared_ptr<answer_state> emit_with_ack(client_core& who, std::string_view name,
-                                            const args_view& items) {
-  const auto id = who.next_id++;
-  auto made = std::make_shared<answer_state>();
-  made->asked = name;
-  who.answers[id] = made;
-  send(who, socketio::encode_event(who.address(), id, name, items));
-  return made;
+std::shared_ptr<answer_state> emit_with_ack(client_core& core, std::string_view name,
+                                            const args_view& arguments) {
+  const auto id = core.next_id++;
+  auto state = std::make_shared<answer_state>();
+  state->event_name = name;
+  core.answers[id] = state;
+  send(core, socketio::encode_event(core.address(), id, name, arguments));
+  return state;
 }
 
-void answer(client_core& who, socketio::ack_id id, const args_view& items) {
-  send(who, socketio::encode_ack(who.address(), id, items));
+void answer(client_core& core, socketio::ack_id id, const args_view& arguments) {
+  send(core, socketio::encode_ack(core.address(), id, arguments));
 }
 
 }  // namespace detail
@@ -140,12 +140,12 @@ void answer(client_core& who, socketio::ack_id id, const args_view& items) {
 // -- answers --------------------------------------------------------------------------------------
 
 bool pending_answer::arrived() const {
-  return state_->arrived.has_value();
+  return state_->arguments.has_value();
 }
 
 args pending_answer::arguments() const {
-  if (!arrived()) detail::fail("no answer to '" + state_->asked + "' has come");
-  return *state_->arrived;
+  if (!arrived()) detail::fail("no answer to '" + state_->event_name + "' has come");
+  return *state_->arguments;
 }
 
 // -- a client -------------------------------------------------------------------------------------
@@ -160,7 +160,7 @@ std::string client::id() const {
 }
 
 std::optional<connect_refusal> client::refused() const {
-  return core_->refused;
+  return core_->refusal;
 }
 
 std::optional<std::string> client::disconnect_reason() const {
@@ -210,7 +210,7 @@ void client::on(std::string name, const plain_function<void(const event&)>& hand
 
 void client::disconnect() {
   auto& wire = core_->connected_wire();
-  core_->left = true;
+  core_->has_left = true;
   wire.send(socketio::encode_packet(socketio::packet_type::disconnect, core_->address(), {}, {}));
   core_->on_end("io client disconnect");
   wire.run();
@@ -244,44 +244,44 @@ void client::thaw() {
 namespace {
 
 /// Moves the sockets of a connection that has ended, or is ended now, to a new one.
-void connect_again(const std::shared_ptr<detail::client_core>& who,
-                   const std::shared_ptr<detail::wire>& next) {
-  const auto before = who->connection();
-  if (before == nullptr) {
-    next->add(who);  // Its server has ended, with its connection.
+void connect_again(const std::shared_ptr<detail::client_core>& core,
+                   const std::shared_ptr<detail::wire>& new_wire) {
+  const auto old_wire = core->connection();
+  if (old_wire == nullptr) {
+    new_wire->add(core);  // Its server has ended, with its connection.
   } else {
-    before->close(true, "transport close");
-    for (const auto& each : before->sockets()) {
-      if (!each->left || each == who) next->add(each);
+    old_wire->close(true, "transport close");
+    for (const auto& socket : old_wire->sockets()) {
+      if (!socket->has_left || socket == core) new_wire->add(socket);
     }
   }
-  who->left = false;
-  who->refused.reset();
-  next->open();
-  next->run();
+  core->has_left = false;
+  core->refusal.reset();
+  new_wire->open();
+  new_wire->run();
 }
 
 }  // namespace
 
 void client::reconnect() {
   if (core_->connected) detail::fail("the client is connected");
-  const auto before = core_->connection();
-  if (before == nullptr) detail::fail("the server has ended");
-  connect_again(core_, before->another());
+  const auto old_wire = core_->connection();
+  if (old_wire == nullptr) detail::fail("the server has ended");
+  connect_again(core_, old_wire->another());
 }
 
-void client::reconnect(server& to) {
+void client::reconnect(server& target) {
   if (core_->connected) detail::fail("the client is connected");
-  connect_again(core_, to.make_wire(core_->options()));
+  connect_again(core_, target.make_wire(core_->options()));
 }
 
 client client::join(std::string nsp, boost::json::value auth) {
   const auto wire = core_->connection();
-  if (wire == nullptr || !wire->open_now()) detail::fail("the client is not connected");
-  auto made = std::make_shared<detail::client_core>(std::move(nsp), std::move(auth));
-  wire->add(made);
+  if (wire == nullptr || !wire->is_open()) detail::fail("the client is not connected");
+  auto core = std::make_shared<detail::client_core>(std::move(nsp), std::move(auth));
+  wire->add(core);
   wire->run();
-  return client(std::move(made));
+  return client(std::move(core));
 }
 
 }  // namespace gossamer::testing

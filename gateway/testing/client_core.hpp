@@ -21,7 +21,7 @@ class client_core : public std::enable_shared_from_this<client_core> {
   client_core(std::string nsp, boost::json::value auth)
       : nsp_(nsp.starts_with('/') ? std::move(nsp) : "/" + nsp), auth_(std::move(auth)) {}
 
-  void put_on(const std::shared_ptr<wire>& connection) {
+  void attach_to(const std::shared_ptr<wire>& connection) {
     wire_ = connection;
     options_ = connection->options();
   }
@@ -43,9 +43,9 @@ class client_core : public std::enable_shared_from_this<client_core> {
 
   bool connected = false;
   bool recovered = false;
-  bool left = false;  // the client itself disconnected
+  bool has_left = false;  // the client itself disconnected
   std::string id;
-  std::optional<connect_refusal> refused;
+  std::optional<connect_refusal> refusal;
   std::optional<std::string> disconnect_reason;
   std::deque<event> events;
   std::map<std::string, std::function<void(const event&)>, std::less<>> handlers;

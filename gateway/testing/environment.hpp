@@ -34,7 +34,7 @@ class environment : public std::enable_shared_from_this<environment> {
   void add(std::shared_ptr<wire> connection) { wires_.push_back(std::move(connection)); }
 
   void run();
-  void advance(duration by);
+  void advance(duration interval);
 
  private:
   struct server_entry {

@@ -22,7 +22,7 @@ class memory_network final : public std::enable_shared_from_this<memory_network>
  public:
   /// The options of a node in this network: those of the test, without what concerns sockets and
   /// files, and with a name that no other node has.
-  [[nodiscard]] cluster_options adapted(cluster_options wanted);
+  [[nodiscard]] cluster_options adapted(cluster_options test_options);
   [[nodiscard]] node::network_factory factory();
 
   /// Asks each node to do its periodic work now; see `node::cluster_node::catch_up`.

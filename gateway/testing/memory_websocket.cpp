@@ -4,24 +4,24 @@
 
 namespace gossamer::testing::detail {
 
-memory_websocket::memory_websocket(connection_slot on, std::size_t message_bytes_max)
+memory_websocket::memory_websocket(connection_slot slot, std::size_t message_bytes_max)
     : websocket_stream(message_bytes_max, false),
-      home_(on.home()->shared_from_this()),
-      slot_(std::move(on)) {}
+      home_(slot.home()->shared_from_this()),
+      slot_(std::move(slot)) {}
 
-std::vector<shared_frame> memory_websocket::taken() {
+std::vector<shared_frame> memory_websocket::take_frames() {
   return std::exchange(arrived_, {});
 }
 
-void memory_websocket::set_taking(bool on) {
-  taking_ = on;
-  if (!on) return;
+void memory_websocket::set_taking(bool is_taking) {
+  is_taking_ = is_taking;
+  if (!is_taking) return;
   (void)home_->post([self = shared_from_this()] { self->flush(); });
 }
 
 void memory_websocket::receive(std::string data) {
-  if (ended_ || ending_) return;
-  if (held_) {
+  if (has_ended_ || is_ending_) return;
+  if (is_held_) {
     unread_ += data;
   } else {
     consume(data);
@@ -29,13 +29,13 @@ void memory_websocket::receive(std::string data) {
 }
 
 void memory_websocket::break_off() {
-  if (ended_) return;
+  if (has_ended_) return;
   give_up();
   lost();
 }
 
 std::size_t memory_websocket::send(const shared_frame& frame) {
-  if (ended_ || ending_) return 0;
+  if (has_ended_ || is_ending_) return 0;
   if (queue_.empty()) last_progress_ = home_->now();
   queue_.push_back(frame);
   queued_bytes_ += frame.size_bytes();
@@ -44,27 +44,27 @@ std::size_t memory_websocket::send(const shared_frame& frame) {
 }
 
 void memory_websocket::flush() {
-  if (ended_) return;
-  blocked_ = !taking_ && !queue_.empty();
-  if (blocked_) return;
-  const bool progress = !queue_.empty();
+  if (has_ended_) return;
+  is_blocked_ = !is_taking_ && !queue_.empty();
+  if (is_blocked_) return;
+  const bool has_progress = !queue_.empty();
   arrived_.insert(arrived_.end(), queue_.begin(), queue_.end());
   queue_.clear();
   queued_bytes_ = 0;
-  if (progress) last_progress_ = home_->now();
-  if (ending_) return give_up();
-  if (progress) drained();
+  if (has_progress) last_progress_ = home_->now();
+  if (is_ending_) return give_up();
+  if (has_progress) drained();
 }
 
 void memory_websocket::release() {
-  held_ = false;
+  is_held_ = false;
   (void)home_->post([self = shared_from_this()] {
-    if (!self->held_) self->receive(std::exchange(self->unread_, {}));
+    if (!self->is_held_) self->receive(std::exchange(self->unread_, {}));
   });
 }
 
 void memory_websocket::end() {
-  if (std::exchange(ending_, true)) return;
+  if (std::exchange(is_ending_, true)) return;
   home_->mark_dirty(*this);
 }
 
@@ -73,7 +73,7 @@ void memory_websocket::abort() {
 }
 
 void memory_websocket::give_up() {
-  ended_ = true;
+  has_ended_ = true;
   queue_.clear();
   queued_bytes_ = 0;
   slot_ = connection_slot();

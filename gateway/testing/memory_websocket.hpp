@@ -23,17 +23,17 @@ class memory_websocket final : public transport::websocket_stream,
                                private flushable,
                                public std::enable_shared_from_this<memory_websocket> {
  public:
-  memory_websocket(connection_slot on, std::size_t message_bytes_max);
+  memory_websocket(connection_slot slot, std::size_t message_bytes_max);
 
   [[nodiscard]] lane& home() const { return *home_; }
 
   // -- the client's end -------------------------------------------------------------------------
 
   /// Returns what has arrived since the last call.
-  [[nodiscard]] std::vector<shared_frame> taken();
+  [[nodiscard]] std::vector<shared_frame> take_frames();
   /// False: the client takes nothing more, and frames wait as for a full socket.
-  void set_taking(bool on);
-  [[nodiscard]] bool ended() const { return ended_; }
+  void set_taking(bool is_taking);
+  [[nodiscard]] bool ended() const { return has_ended_; }
   /// Bytes from the client. Runs on: the lane.
   void receive(std::string data);
   /// Breaks the connection. Runs on: the lane.
@@ -43,16 +43,16 @@ class memory_websocket final : public transport::websocket_stream,
 
   std::size_t send(const shared_frame& frame) override;
   [[nodiscard]] std::size_t queued_bytes() const override { return queued_bytes_; }
-  [[nodiscard]] bool unsent_from_earlier_turn() const override { return blocked_; }
+  [[nodiscard]] bool unsent_from_earlier_turn() const override { return is_blocked_; }
   [[nodiscard]] time_point last_progress() const override { return last_progress_; }
-  void hold() override { held_ = true; }
+  void hold() override { is_held_ = true; }
   void release() override;
   void end() override;
   void abort() override;
 
  private:
   void hold_back(std::span<char> rest) override { unread_.append(rest.data(), rest.size()); }
-  [[nodiscard]] bool held() const override { return held_; }
+  [[nodiscard]] bool held() const override { return is_held_; }
   void flush() override;
   void give_up();
 
@@ -63,11 +63,11 @@ class memory_websocket final : public transport::websocket_stream,
   std::vector<shared_frame> arrived_;  // for the client to take
   std::string unread_;                 // from the client, while held
   time_point last_progress_{};
-  bool taking_ = true;
-  bool blocked_ = false;
-  bool held_ = false;
-  bool ending_ = false;  // ends once the queue is empty
-  bool ended_ = false;
+  bool is_taking_ = true;
+  bool is_blocked_ = false;
+  bool is_held_ = false;
+  bool is_ending_ = false;  // ends once the queue is empty
+  bool has_ended_ = false;
 };
 
 }  // namespace gossamer::testing::detail

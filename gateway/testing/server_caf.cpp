@@ -19,10 +19,10 @@ void world::configure(caf::actor_system_config& config, std::size_t lanes) {
 }
 
 struct server::own_lanes {
-  own_lanes(const world& in, std::unique_ptr<gossamer::detail::runtime_side> its_side,
-            options given)
-      : side(std::move(its_side)), settings(std::move(given)) {
-    auto& network = in.environment_->network();
+  own_lanes(const world& test_world, std::unique_ptr<gossamer::detail::runtime_side> runtime,
+            options server_settings)
+      : side(std::move(runtime)), settings(std::move(server_settings)) {
+    auto& network = test_world.environment_->network();
     side->make_network = network.factory();
     settings.cluster =
         settings.cluster.listen.empty() ? cluster_options{} : network.adapted(settings.cluster);
@@ -31,26 +31,29 @@ struct server::own_lanes {
   options settings;
 };
 
-server::own_lanes server::lanes_for(const world& in, const options& settings) {
-  auto lanes = in.environment_->lanes(settings.lanes);
+server::own_lanes server::lanes_for(const world& test_world, const options& settings) {
+  auto lanes = test_world.environment_->lanes(settings.lanes);
   lanes.lane_inbox_bytes_max = settings.lane_inbox_bytes_max;
   lanes.slow_handler = settings.slow_handler;
   lanes.log = settings.log;
-  return {in, gossamer::detail::own_runtime(std::move(lanes), false, links::configure_identity),
+  return {test_world,
+          gossamer::detail::own_runtime(std::move(lanes), false, links::configure_identity),
           settings};
 }
 
 server::server(const options& settings) : server(world(), settings) {}
 
-server::server(const world& in, const options& settings)
-    : server(in, lanes_for(in, settings), settings) {}
+server::server(const world& test_world, const options& settings)
+    : server(test_world, lanes_for(test_world, settings), settings) {}
 
-server::server(const world& in, caf::actor_system& system, const options& settings)
-    : server(in, own_lanes(in, gossamer::detail::attached_runtime(system), settings), settings) {}
+server::server(const world& test_world, caf::actor_system& system, const options& settings)
+    : server(test_world,
+             own_lanes(test_world, gossamer::detail::attached_runtime(system), settings),
+             settings) {}
 
-server::server(const world& in, own_lanes&& lanes, const options& settings)
+server::server(const world& test_world, own_lanes&& lanes, const options& settings)
     : gossamer::server(std::move(lanes.side), lanes.settings),
-      world_(in),
+      world_(test_world),
       parser_(settings.parser) {
   const bool is_node = !settings.cluster.listen.empty();
   if (is_node) cluster().join().value();
@@ -74,17 +77,18 @@ server::~server() {
   world_.environment_->remove(this);
 }
 
-std::shared_ptr<detail::wire> server::make_wire(const connect_options& how) {
-  const auto in = inside();
-  auto made = std::make_shared<detail::wire>(
-      world_.environment_, detail::destination{this, in.lanes, in.engine, parser_}, how);
-  world_.environment_->add(made);
-  return made;
+std::shared_ptr<detail::wire> server::make_wire(const connect_options& options) {
+  const auto internals = inside();
+  auto new_wire = std::make_shared<detail::wire>(
+      world_.environment_, detail::destination{this, internals.lanes, internals.engine, parser_},
+      options);
+  world_.environment_->add(new_wire);
+  return new_wire;
 }
 
-client server::connect(const connect_options& how) {
-  const auto wire = make_wire(how);
-  const auto core = std::make_shared<detail::client_core>(how.nsp, how.auth);
+client server::connect(const connect_options& options) {
+  const auto wire = make_wire(options);
+  const auto core = std::make_shared<detail::client_core>(options.nsp, options.auth);
   wire->add(core);
   wire->open();
   wire->run();

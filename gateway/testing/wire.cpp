@@ -19,31 +19,31 @@ struct pending_handshake {
   std::shared_ptr<transport::engine> engine;
   std::shared_ptr<memory_websocket> websocket;
   std::shared_ptr<wire> client;
-  engineio::request asked;
+  engineio::request request;
   std::shared_ptr<const handshake_info> info;
 
-  static http::request head_of(const transport::engine& engine, const connect_options& how) {
+  static http::request head_of(const transport::engine& engine, const connect_options& options) {
     http::request head;
     head.method = http::method::get;
-    head.target = engine.path() + "?EIO=4&transport=websocket" + how.query;
+    head.target = engine.path() + "?EIO=4&transport=websocket" + options.query;
     head.headers.add("Host", "test");
-    for (const auto& [name, value] : how.headers) head.headers.add(name, value);
+    for (const auto& [name, value] : options.headers) head.headers.add(name, value);
     return head;
   }
-  static void begin(const std::shared_ptr<pending_handshake>& self, const connect_options& how,
+  static void begin(const std::shared_ptr<pending_handshake>& self, const connect_options& options,
                     std::int64_t now_ms) {
-    const auto head = head_of(*self->engine, how);
+    const auto head = head_of(*self->engine, options);
     const auto& settings = self->engine->options();
-    self->asked = engineio::parse_request(engineio::http_method::get,
-                                          engineio::request_form::upgrade, head.target);
+    self->request = engineio::parse_request(engineio::http_method::get,
+                                            engineio::request_form::upgrade, head.target);
     self->info = transport::make_handshake(head, now_ms);
     const auto origin = head.header("origin").value_or(std::string_view());
-    if (engineio::refuses(settings, self->asked, origin)) return self->refuse("Bad request");
+    if (engineio::refuses(settings, self->request, origin)) return self->refuse("Bad request");
     if (!settings.allow_request) return self->allow();
-    settings.allow_request(self->info, [self](bool allowed, const std::string& why) {
-      (void)self->websocket->home().post([self, allowed, why] {
-        if (allowed) return self->allow();
-        self->refuse(why.empty() ? "Forbidden" : why);
+    settings.allow_request(self->info, [self](bool is_allowed, const std::string& reason) {
+      (void)self->websocket->home().post([self, is_allowed, reason] {
+        if (is_allowed) return self->allow();
+        self->refuse(reason.empty() ? "Forbidden" : reason);
       });
     });
   }
@@ -51,53 +51,54 @@ struct pending_handshake {
     auto& home = websocket->home();
     const auto id = engine->new_id(home, *info);
     if (!id) return refuse("Bad request");
-    engine->sessions_of(home).open_websocket(*id, info, *websocket, {.asked = asked});
+    engine->sessions_of(home).open_websocket(*id, info, *websocket, {.asked = request});
   }
-  void refuse(std::string_view why) const {
-    client->close_reason_ = why;
+  void refuse(std::string_view reason) const {
+    client->close_reason_ = reason;
     websocket->abort();
   }
 };
 
-wire::wire(const std::shared_ptr<environment>& in, destination to, connect_options how)
-    : environment_(in), to_(std::move(to)), how_(std::move(how)) {}
+wire::wire(const std::shared_ptr<environment>& owner, destination target, connect_options options)
+    : environment_(owner), target_(std::move(target)), options_(std::move(options)) {}
 
 void wire::open() {
-  if (to_.engine == nullptr) fail("the server has stopped");
-  auto& lanes = *to_.lanes;
-  if (how_.lane && *how_.lane >= lanes.size()) {
-    fail("the server has no lane " + std::to_string(*how_.lane));
+  if (target_.engine == nullptr) fail("the server has stopped");
+  auto& lanes = *target_.lanes;
+  if (options_.lane && *options_.lane >= lanes.size()) {
+    fail("the server has no lane " + std::to_string(*options_.lane));
   }
-  auto slot = how_.lane ? connection_slot(lanes.at(*how_.lane)) : lanes.place_connection();
+  auto slot = options_.lane ? connection_slot(lanes.at(*options_.lane)) : lanes.place_connection();
   websocket_ = std::make_shared<memory_websocket>(std::move(slot),
-                                                  to_.engine->options().max_http_buffer_size);
-  const auto begun = std::make_shared<pending_handshake>();
-  begun->engine = to_.engine->shared_from_this();
-  begun->websocket = websocket_;
-  begun->client = shared_from_this();
+                                                  target_.engine->options().max_http_buffer_size);
+  const auto handshake = std::make_shared<pending_handshake>();
+  handshake->engine = target_.engine->shared_from_this();
+  handshake->websocket = websocket_;
+  handshake->client = shared_from_this();
   const auto since_start = environment_.lock()->now() - manual_clock().now();
   const auto now_ms =
       1'700'000'000'000 + std::chrono::duration_cast<milliseconds>(since_start).count();
-  (void)websocket_->home().post(
-      [begun, how = how_, now_ms] { pending_handshake::begin(begun, how, now_ms); });
+  (void)websocket_->home().post([handshake, options = options_, now_ms] {
+    pending_handshake::begin(handshake, options, now_ms);
+  });
 }
 
-void wire::add(const std::shared_ptr<client_core>& who) {
-  cores_.push_back(who);
-  who->put_on(shared_from_this());
-  if (open_now()) who->join();
+void wire::add(const std::shared_ptr<client_core>& core) {
+  cores_.push_back(core);
+  core->attach_to(shared_from_this());
+  if (is_open()) core->join();
 }
 
 void wire::run() {
-  if (const auto in = environment_.lock()) in->run();
+  if (const auto owner = environment_.lock()) owner->run();
 }
 
 std::shared_ptr<wire> wire::another() const {
-  const auto in = environment_.lock();
-  if (in == nullptr) fail("the server has stopped");
-  auto made = std::make_shared<wire>(in, to_, how_);
-  in->add(made);
-  return made;
+  const auto owner = environment_.lock();
+  if (owner == nullptr) fail("the server has stopped");
+  auto new_wire = std::make_shared<wire>(owner, target_, options_);
+  owner->add(new_wire);
+  return new_wire;
 }
 
 // -- to the server --------------------------------------------------------------------------------
@@ -115,8 +116,8 @@ void wire::send_text(std::string_view message) {
 
 void wire::send(const socketio::frame_set& frames) {
   for (const auto& frame : frames.frames()) {
-    const bool text = frame.kind() == frame_kind::text;
-    send_frame(text ? websocket::opcode::text : websocket::opcode::binary, frame.payload());
+    const bool is_text = frame.kind() == frame_kind::text;
+    send_frame(is_text ? websocket::opcode::text : websocket::opcode::binary, frame.payload());
   }
 }
 
@@ -132,16 +133,16 @@ void wire::close(bool breaks, std::string_view reason) {
   on_closed();
 }
 
-void wire::set_frozen(bool on) {
-  frozen_ = on;
-  if (!closed_) websocket_->set_taking(!on);
+void wire::set_frozen(bool is_frozen) {
+  frozen_ = is_frozen;
+  if (!closed_) websocket_->set_taking(!is_frozen);
 }
 
 // -- from the server ------------------------------------------------------------------------------
 
-bool wire::work() {
+bool wire::read_frames() {
   if (frozen_ || closed_ || websocket_ == nullptr) return false;
-  const auto frames = websocket_->taken();
+  const auto frames = websocket_->take_frames();
   for (const auto& frame : frames) {
     if (!closed_) on_frame(frame);
   }
@@ -152,7 +153,7 @@ bool wire::work() {
 }
 
 void wire::on_closed() {
-  for (const auto& each : std::vector(cores_)) each->on_end(close_reason_);
+  for (const auto& core : std::vector(cores_)) core->on_end(close_reason_);
 }
 
 void wire::on_frame(const shared_frame& frame) {
@@ -160,8 +161,8 @@ void wire::on_frame(const shared_frame& frame) {
     case frame_kind::text: return on_text(frame.payload());
     case frame_kind::binary: {
       bytes content(frame.payload());
-      if (to_.parser == nullptr) return on_packet(decoder_.on_binary(std::move(content)));
-      return on_packet(socketio::decode_binary(*to_.parser, content, memory_));
+      if (target_.parser == nullptr) return on_packet(decoder_.on_binary(std::move(content)));
+      return on_packet(socketio::decode_binary(*target_.parser, content, memory_));
     }
     case frame_kind::raw: return;  // the 101, and the close frame before the end
   }
@@ -173,29 +174,29 @@ void wire::on_text(std::string_view message) {
   switch (message.front()) {
     case '0':
       opened_ = true;
-      for (const auto& each : std::vector(cores_)) each->join();
+      for (const auto& core : std::vector(cores_)) core->join();
       return;
     case '2':
-      if (how_.answers_pings) send_text("3");
+      if (options_.answers_pings) send_text("3");
       return;
     case '4':
-      if (to_.parser == nullptr) return on_packet(decoder_.on_text(rest, decoding()));
-      return on_packet(socketio::decode_text(*to_.parser, rest, memory_));
+      if (target_.parser == nullptr) return on_packet(decoder_.on_text(rest, decoding()));
+      return on_packet(socketio::decode_text(*target_.parser, rest, memory_));
     default: return;
   }
 }
 
 socketio::decoder_options wire::decoding() const {
-  socketio::decoder_options how;
-  how.attachments_max = std::numeric_limits<std::size_t>::max();  // no limit for the server
-  return how;
+  socketio::decoder_options options;
+  options.attachments_max = std::numeric_limits<std::size_t>::max();  // no limit for the server
+  return options;
 }
 
 void wire::on_packet(result<std::optional<socketio::packet>> packet) {
   if (!packet) fail("cannot decode a packet of the server: " + packet.error().message());
   if (!*packet) return;  // attachments follow
-  for (const auto& each : std::vector(cores_)) {
-    if (each->nsp() == (*packet)->nsp) each->on_packet(**packet);
+  for (const auto& core : std::vector(cores_)) {
+    if (core->nsp() == (*packet)->nsp) core->on_packet(**packet);
   }
 }
 

@@ -30,18 +30,18 @@ struct destination {
 
 class wire : public std::enable_shared_from_this<wire> {
  public:
-  wire(const std::shared_ptr<environment>& in, destination to, connect_options how);
+  wire(const std::shared_ptr<environment>& owner, destination target, connect_options options);
 
   /// Opens the connection. Its sockets then join their namespaces.
   void open();
-  void add(const std::shared_ptr<client_core>& who);
+  void add(const std::shared_ptr<client_core>& core);
   /// Reads what has arrived. False if there was nothing.
-  bool work();
+  bool read_frames();
 
-  [[nodiscard]] bool is_of(const void* server) const { return to_.server == server; }
-  [[nodiscard]] const connect_options& options() const { return how_; }
-  [[nodiscard]] bool open_now() const { return opened_ && !closed_; }
-  [[nodiscard]] const gossamer::parser* parser() const { return to_.parser.get(); }
+  [[nodiscard]] bool leads_to(const void* server) const { return target_.server == server; }
+  [[nodiscard]] const connect_options& options() const { return options_; }
+  [[nodiscard]] bool is_open() const { return opened_ && !closed_; }
+  [[nodiscard]] const gossamer::parser* parser() const { return target_.parser.get(); }
   [[nodiscard]] const std::vector<std::shared_ptr<client_core>>& sockets() const { return cores_; }
 
   /// Sends Socket.IO frames as a client does.
@@ -49,7 +49,7 @@ class wire : public std::enable_shared_from_this<wire> {
   void send_text(std::string_view message);
   /// Sends a close frame, or just breaks the connection if `breaks` is true.
   void close(bool breaks, std::string_view reason);
-  void set_frozen(bool on);
+  void set_frozen(bool is_frozen);
   void run();
   /// A new connection to the same server.
   [[nodiscard]] std::shared_ptr<wire> another() const;
@@ -64,8 +64,8 @@ class wire : public std::enable_shared_from_this<wire> {
   [[nodiscard]] socketio::decoder_options decoding() const;
 
   const std::weak_ptr<environment> environment_;
-  const destination to_;
-  const connect_options how_;
+  const destination target_;
+  const connect_options options_;
   std::shared_ptr<memory_websocket> websocket_;
   std::vector<std::shared_ptr<client_core>> cores_;
   socketio::decoder decoder_;
@@ -77,8 +77,8 @@ class wire : public std::enable_shared_from_this<wire> {
 };
 
 struct answer_state {
-  std::string asked;
-  std::optional<args> arrived;
+  std::string event_name;
+  std::optional<args> arguments;
 };
 
 }  // namespace gossamer::testing::detail

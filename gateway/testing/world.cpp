@@ -15,7 +15,7 @@ namespace {
 constexpr std::size_t turns_max = 2'000;
 
 struct running_mark {
-  explicit running_mark(bool& which) : flag(which) { flag = true; }
+  explicit running_mark(bool& is_running) : flag(is_running) { flag = true; }
   running_mark(const running_mark&) = delete;
   running_mark& operator=(const running_mark&) = delete;
   ~running_mark() { flag = false; }
@@ -24,46 +24,49 @@ struct running_mark {
 
 }  // namespace
 
-void fail(const std::string& what) {
-  throw std::logic_error("gossamer::testing: " + what);
+void fail(const std::string& message) {
+  throw std::logic_error("gossamer::testing: " + message);
 }
 
 lane_options environment::lanes(std::size_t count) {
-  lane_options made;
-  made.lanes = std::max<std::size_t>(1, count);
-  made.drive = lane_drive::stepped;
-  made.time = clock_;
-  made.seed = last_seed_ += 1'000'003;
-  made.while_waiting = [weak = weak_from_this()](const lane_group& waiting) {
+  lane_options options;
+  options.lanes = std::max<std::size_t>(1, count);
+  options.drive = lane_drive::stepped;
+  options.time = clock_;
+  options.seed = last_seed_ += 1'000'003;
+  options.while_waiting = [weak = weak_from_this()](const lane_group& waiting) {
     const auto self = weak.lock();
     return self != nullptr && self->run_nodes_for(waiting);
   };
-  return made;
+  return options;
 }
 
 void environment::remove(const void* server) {
-  std::erase_if(servers_, [&](const server_entry& one) { return one.server == server; });
-  std::erase_if(wires_, [&](const std::shared_ptr<wire>& one) { return one->is_of(server); });
+  std::erase_if(servers_, [&](const server_entry& entry) { return entry.server == server; });
+  std::erase_if(wires_,
+                [&](const std::shared_ptr<wire>& entry) { return entry->leads_to(server); });
 }
 
 // Servers on one actor system share their lanes.
 std::vector<lane_group*> environment::groups() const {
-  std::vector<lane_group*> all;
-  for (const auto& each : servers_) {
-    auto* const lanes = each.lanes();
-    if (lanes != nullptr && std::find(all.begin(), all.end(), lanes) == all.end()) {
-      all.push_back(lanes);
+  std::vector<lane_group*> lane_groups;
+  for (const auto& entry : servers_) {
+    auto* const lanes = entry.lanes();
+    if (lanes != nullptr &&
+        std::find(lane_groups.begin(), lane_groups.end(), lanes) == lane_groups.end()) {
+      lane_groups.push_back(lanes);
     }
   }
-  return all;
+  return lane_groups;
 }
 
 // Runs one turn of all lanes and connections. False if there was nothing to do.
 bool environment::step() {
-  bool busy = false;
-  for (auto* const lanes : groups()) busy = lanes->poll(duration::zero()) || busy;
-  for (const auto& each : std::vector(wires_)) busy = each->work() || busy;
-  return busy;
+  bool is_busy = false;
+  for (auto* const lanes : groups()) is_busy = lanes->poll(duration::zero()) || is_busy;
+  for (const auto& client_wire : std::vector(wires_))
+    is_busy = client_wire->read_frames() || is_busy;
+  return is_busy;
 }
 
 // A node that stops waits for the other nodes, which the same thread must run. If they have nothing
@@ -102,8 +105,8 @@ void environment::run() {
   fail("does not come to rest: something is due again and again at the same time");
 }
 
-void environment::advance(duration by) {
-  const auto until = clock_->now() + by;
+void environment::advance(duration interval) {
+  const auto until = clock_->now() + interval;
   run();
   for (;;) {
     std::optional<time_point> next;
@@ -127,19 +130,19 @@ void world::run() {
   environment_->run();
 }
 
-void world::advance(duration by) {
-  environment_->advance(by);
+void world::advance(duration interval) {
+  environment_->advance(interval);
 }
 
 time_point world::now() const {
   return environment_->now();
 }
 
-bool world::run_until(const std::function<bool()>& holds, milliseconds at_most) {
-  const auto until = clock::now() + at_most;
+bool world::run_until(const std::function<bool()>& condition, milliseconds timeout) {
+  const auto until = clock::now() + timeout;
   for (;;) {
     run();
-    if (holds()) return true;
+    if (condition()) return true;
     if (clock::now() >= until) return false;
     std::this_thread::sleep_for(milliseconds(1));
   }

@@ -24,36 +24,36 @@ account_id address_account(std::span<const std::uint8_t> address) {
 
 account_id address_account(std::string_view address) {
   const bool is_ipv6 = address.find(':') != std::string_view::npos;
-  std::array<std::uint8_t, 16> read{};
-  if (::inet_pton(is_ipv6 ? AF_INET6 : AF_INET, std::string(address).c_str(), read.data()) != 1)
+  std::array<std::uint8_t, 16> octets{};
+  if (::inet_pton(is_ipv6 ? AF_INET6 : AF_INET, std::string(address).c_str(), octets.data()) != 1)
     return {};
-  return address_account(std::span(read).first(is_ipv6 ? 16 : 4));
+  return address_account(std::span(octets).first(is_ipv6 ? 16 : 4));
 }
 
-std::vector<std::size_t> choose_evictions(std::span<const holding> all, std::size_t total_max,
+std::vector<std::size_t> choose_evictions(std::span<const holding> holdings, std::size_t total_max,
                                           std::size_t account_min) {
-  std::vector<std::size_t> order(all.size());
+  std::vector<std::size_t> order(holdings.size());
   std::iota(order.begin(), order.end(), 0);
-  std::ranges::sort(order, {}, [all](std::size_t i) {
-    return std::tie(all[i].account, all[i].is_stalled, all[i].rank);
+  std::ranges::sort(order, {}, [holdings](std::size_t i) {
+    return std::tie(holdings[i].account, holdings[i].is_stalled, holdings[i].rank);
   });
   // Each holding is listed with the amount that its account has left when its turn comes.
   std::vector<std::tuple<std::size_t, std::uint64_t, std::size_t>> candidates;
   std::size_t total = 0;
-  for (std::size_t i = 0, of_account = 0; i < order.size(); ++i) {
-    const holding& one = all[order[i]];
-    if (i != 0 && all[order[i - 1]].account != one.account) of_account = 0;
-    of_account += one.amount;
-    total += one.amount;
-    if (of_account > account_min) candidates.emplace_back(of_account, one.rank, order[i]);
+  for (std::size_t i = 0, account_total = 0; i < order.size(); ++i) {
+    const holding& entry = holdings[order[i]];
+    if (i != 0 && holdings[order[i - 1]].account != entry.account) account_total = 0;
+    account_total += entry.amount;
+    total += entry.amount;
+    if (account_total > account_min) candidates.emplace_back(account_total, entry.rank, order[i]);
   }
-  std::vector<std::size_t> chosen;
+  std::vector<std::size_t> evictions;
   for (std::ranges::make_heap(candidates); total > total_max && !candidates.empty();
        candidates.pop_back()) {
     std::ranges::pop_heap(candidates);
-    total -= all[chosen.emplace_back(std::get<2>(candidates.back()))].amount;
+    total -= holdings[evictions.emplace_back(std::get<2>(candidates.back()))].amount;
   }
-  return chosen;
+  return evictions;
 }
 
 }  // namespace gossamer

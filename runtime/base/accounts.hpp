@@ -37,7 +37,7 @@ struct holding {
 /// The indexes of the holdings to evict, in order, so that at most `total_max` is left. Each one
 /// belongs to the account that has most at that point. Within an account, stalled holdings go
 /// first, and then those of the highest rank. An account with at most `account_min` loses nothing.
-[[nodiscard]] std::vector<std::size_t> choose_evictions(std::span<const holding> all,
+[[nodiscard]] std::vector<std::size_t> choose_evictions(std::span<const holding> holdings,
                                                         std::size_t total_max,
                                                         std::size_t account_min = 0);
 

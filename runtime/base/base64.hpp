@@ -21,7 +21,7 @@ enum class base64_alphabet {
 }
 
 /// Appends `raw` as base64 with padding.
-void append_base64(std::string& out, std::string_view raw,
+void append_base64(std::string& output, std::string_view raw,
                    base64_alphabet alphabet = base64_alphabet::standard);
 
 /// True if every character is in the standard alphabet, which does not include the padding.

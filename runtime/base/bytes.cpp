@@ -11,15 +11,15 @@ bytes::bytes(std::span<const std::byte> content) : bytes(content.data(), content
 
 bytes::bytes(const void* data, std::size_t size) {
   if (size == 0) return;
-  *this = filled(size, [&](char* out) { std::memcpy(out, data, size); });
+  *this = filled(size, [&](char* output) { std::memcpy(output, data, size); });
 }
 
 bytes bytes::uninitialized(std::size_t size) {
-  bytes made;
-  if (size == 0) return made;
-  made.rep_ = new (::operator new(sizeof(rep) + size)) rep;
-  made.rep_->size = size;
-  return made;
+  bytes buffer;
+  if (size == 0) return buffer;
+  buffer.rep_ = new (::operator new(sizeof(rep) + size)) rep;
+  buffer.rep_->size = size;
+  return buffer;
 }
 
 void bytes::release() noexcept {

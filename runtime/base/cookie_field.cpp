@@ -24,10 +24,10 @@ bool take_cookie(std::string_view& rest, std::string_view& name, std::string_vie
   return false;
 }
 
-std::optional<std::string> find_cookie(std::string_view field, std::string_view wanted) {
+std::optional<std::string> find_cookie(std::string_view field, std::string_view cookie_name) {
   std::string_view name, value;
   while (take_cookie(field, name, value)) {
-    if (name != wanted) continue;
+    if (name != cookie_name) continue;
     auto decoded = percent_decoded(value);
     return decoded && is_utf8(*decoded) ? std::move(*decoded) : std::string(value);
   }

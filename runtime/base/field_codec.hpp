@@ -59,39 +59,39 @@ class field_writer {
 
 class field_reader {
  public:
-  explicit field_reader(std::string_view input) : in_(input) {}
+  explicit field_reader(std::string_view input) : reader_(input) {}
   template <class... Ts>
   void operator()(Ts&... values) {
     (get(values), ...);
   }
-  [[nodiscard]] bool failed() const { return in_.failed(); }
-  [[nodiscard]] bool is_at_end() const { return in_.left() == 0; }
+  [[nodiscard]] bool failed() const { return reader_.failed(); }
+  [[nodiscard]] bool is_at_end() const { return reader_.left() == 0; }
 
  private:
   template <class T>
   void get(T& value) {
     if constexpr (std::is_enum_v<T>) {
-      value = static_cast<T>(in_.varint(std::numeric_limits<std::underlying_type_t<T>>::max()));
+      value = static_cast<T>(reader_.varint(std::numeric_limits<std::underlying_type_t<T>>::max()));
     } else if constexpr (std::integral<T>) {
-      value = static_cast<T>(in_.varint(std::numeric_limits<T>::max()));
+      value = static_cast<T>(reader_.varint(std::numeric_limits<T>::max()));
     } else if constexpr (std::same_as<T, std::string> || std::same_as<T, std::string_view> ||
                          std::same_as<T, bytes>) {
-      value = T(in_.text(in_.left()));
+      value = T(reader_.text(reader_.left()));
     } else if constexpr (std::derived_from<T, short_id>) {
-      const auto parsed = T::parse(in_.take(short_id::length));
-      if (!parsed) in_.fail();
+      const auto parsed = T::parse(reader_.take(short_id::length));
+      if (!parsed) reader_.fail();
       value = parsed.value_or(T());
     } else if constexpr (std::same_as<T, node_id>) {
       (*this)(value.high, value.low);
     } else if constexpr (requires { value.size(); }) {
-      for (auto left = in_.varint(in_.left()); left != 0 && !failed(); --left) {
+      for (auto left = reader_.varint(reader_.left()); left != 0 && !failed(); --left) {
         get(value.emplace_back());
       }
     } else {
       fields(*this, value);
     }
   }
-  reader in_;
+  reader reader_;
 };
 
 /// Reads or writes the last fields of a message, which an older release leaves out.
@@ -105,25 +105,25 @@ void later_fields(Io& io, Ts&... values) {
 
 template <class T>
 [[nodiscard]] bytes write_fields(const T& value) {
-  field_writer out;
-  out(value);
-  return bytes(out.text);
+  field_writer writer;
+  writer(value);
+  return bytes(writer.text);
 }
 
 /// Empty if the input is malformed.
 template <class T>
 [[nodiscard]] std::optional<T> read_fields(std::string_view input) {
-  field_reader in(input);
+  field_reader reader(input);
   T value{};
-  in(value);
-  return in.failed() ? std::nullopt : std::optional(std::move(value));
+  reader(value);
+  return reader.failed() ? std::nullopt : std::optional(std::move(value));
 }
 
 template <class... Ts>
 [[nodiscard]] bytes write_message(const std::variant<Ts...>& message) {
-  field_writer out;
-  std::visit([&](const auto& one) { out(message.index(), one); }, message);
-  return bytes(out.text);
+  field_writer writer;
+  std::visit([&](const auto& content) { writer(message.index(), content); }, message);
+  return bytes(writer.text);
 }
 
 /// Empty if the input is malformed, or of an unknown kind.
@@ -134,8 +134,8 @@ template <class Variant, std::size_t Index = 0>
   } else {
     if (!input.starts_with(static_cast<char>(Index)))
       return read_message<Variant, Index + 1>(input);
-    auto read = read_fields<std::variant_alternative_t<Index, Variant>>(input.substr(1));
-    return read ? std::optional<Variant>(std::move(*read)) : std::nullopt;
+    auto content = read_fields<std::variant_alternative_t<Index, Variant>>(input.substr(1));
+    return content ? std::optional<Variant>(std::move(*content)) : std::nullopt;
   }
 }
 

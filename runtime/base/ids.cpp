@@ -14,7 +14,7 @@ constexpr std::string_view alphabet =
 
 constexpr std::array<std::int8_t, 256> make_values() {
   std::array<std::int8_t, 256> values{};
-  for (auto& v : values) v = -1;
+  for (auto& value : values) value = -1;
   for (std::size_t i = 0; i < alphabet.size(); ++i) {
     values[static_cast<unsigned char>(alphabet[i])] = static_cast<std::int8_t>(i);
   }
@@ -23,21 +23,21 @@ constexpr std::array<std::int8_t, 256> make_values() {
 
 constexpr auto values = make_values();
 
-unsigned value_of(char c) {
-  return static_cast<unsigned>(std::max<int>(values[static_cast<unsigned char>(c)], 0));
+unsigned value_of(char character) {
+  return static_cast<unsigned>(std::max<int>(values[static_cast<unsigned char>(character)], 0));
 }
 
 constexpr std::size_t random_characters = 16;  // 96 bits
-constexpr std::size_t tag_at = 16;             // 3 characters
-constexpr std::size_t lane_at = 19;            // 1 character
+constexpr std::size_t tag_offset = 16;         // 3 characters
+constexpr std::size_t lane_offset = 19;        // 1 character
 
 }  // namespace
 
 std::string node_id::text() const {
-  char out[33];
-  std::snprintf(out, sizeof out, "%016llx%016llx", static_cast<unsigned long long>(high),
+  char output[33];
+  std::snprintf(output, sizeof output, "%016llx%016llx", static_cast<unsigned long long>(high),
                 static_cast<unsigned long long>(low));
-  return {out, 32};
+  return {output, 32};
 }
 
 short_id::short_id(random_source& random, node_tag tag, lane_index lane) {
@@ -48,9 +48,9 @@ short_id::short_id(random_source& random, node_tag tag, lane_index lane) {
     bits >>= 6;
   }
   for (std::size_t i = 0; i < 3; ++i) {
-    characters_[tag_at + i] = alphabet[(tag.value >> (12 - 6 * i)) & 63U];
+    characters_[tag_offset + i] = alphabet[(tag.value >> (12 - 6 * i)) & 63U];
   }
-  characters_[lane_at] = alphabet[static_cast<unsigned>(lane) & 63U];
+  characters_[lane_offset] = alphabet[static_cast<unsigned>(lane) & 63U];
 }
 
 short_id::short_id(std::string_view text) {
@@ -58,17 +58,17 @@ short_id::short_id(std::string_view text) {
 }
 
 node_tag short_id::tag() const {
-  return {value_of(characters_[tag_at]) << 12 | value_of(characters_[tag_at + 1]) << 6 |
-          value_of(characters_[tag_at + 2])};
+  return {value_of(characters_[tag_offset]) << 12 | value_of(characters_[tag_offset + 1]) << 6 |
+          value_of(characters_[tag_offset + 2])};
 }
 
 lane_index short_id::lane() const {
-  return lane_index(value_of(characters_[lane_at]));
+  return lane_index(value_of(characters_[lane_offset]));
 }
 
 bool short_id::looks_like(std::string_view text) {
-  return text.size() == length && std::all_of(text.begin(), text.end(), [](char c) {
-           return values[static_cast<unsigned char>(c)] >= 0;
+  return text.size() == length && std::all_of(text.begin(), text.end(), [](char character) {
+           return values[static_cast<unsigned char>(character)] >= 0;
          });
 }
 

@@ -12,23 +12,23 @@ const char* end_of_plain(std::string_view text) {
                                                              text.data() + text.size());
 }
 
-void append_unicode_escape(std::string& out, unsigned unit) {
+void append_unicode_escape(std::string& output, unsigned unit) {
   constexpr char hex[] = "0123456789abcdef";
-  out += "\\u";
+  output += "\\u";
   for (int shift = 12; shift >= 0; shift -= 4)
-    out += hex[(unit >> static_cast<unsigned>(shift)) & 15U];
+    output += hex[(unit >> static_cast<unsigned>(shift)) & 15U];
 }
 
-void append_escaped_ascii(std::string& out, char c) {
-  switch (c) {
-    case '"': out += "\\\""; return;
-    case '\\': out += "\\\\"; return;
-    case '\b': out += "\\b"; return;
-    case '\f': out += "\\f"; return;
-    case '\n': out += "\\n"; return;
-    case '\r': out += "\\r"; return;
-    case '\t': out += "\\t"; return;
-    default: append_unicode_escape(out, static_cast<unsigned char>(c)); return;
+void append_escaped_ascii(std::string& output, char character) {
+  switch (character) {
+    case '"': output += "\\\""; return;
+    case '\\': output += "\\\\"; return;
+    case '\b': output += "\\b"; return;
+    case '\f': output += "\\f"; return;
+    case '\n': output += "\\n"; return;
+    case '\r': output += "\\r"; return;
+    case '\t': output += "\\t"; return;
+    default: append_unicode_escape(output, static_cast<unsigned char>(character)); return;
   }
 }
 
@@ -61,17 +61,17 @@ std::size_t broken_length(std::string_view text) {
   return length;
 }
 
-std::size_t append_multibyte(std::string& out, std::string_view text) {
+std::size_t append_multibyte(std::string& output, std::string_view text) {
   const std::size_t length = sequence_length(text);
   if (length == 0) {
-    out += "\xef\xbf\xbd";
+    output += "\xef\xbf\xbd";
     return broken_length(text);
   }
   const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
   if (byte(0) == 0xed && byte(1) >= 0xa0) {  // a surrogate
-    append_unicode_escape(out, 0xd000U | ((byte(1) & 0x3fU) << 6U) | (byte(2) & 0x3fU));
+    append_unicode_escape(output, 0xd000U | ((byte(1) & 0x3fU) << 6U) | (byte(2) & 0x3fU));
   } else {
-    out += text.substr(0, length);
+    output += text.substr(0, length);
   }
   return length;
 }
@@ -82,22 +82,22 @@ bool is_plain_json(std::string_view text) {
   return end_of_plain(text) == text.data() + text.size();
 }
 
-void append_json_string(std::string& out, std::string_view text) {
-  out += '"';
+void append_json_string(std::string& output, std::string_view text) {
+  output += '"';
   while (!text.empty()) {
-    const auto run = static_cast<std::size_t>(end_of_plain(text) - text.data());
-    out += text.substr(0, run);
-    text.remove_prefix(run);
+    const auto plain_size = static_cast<std::size_t>(end_of_plain(text) - text.data());
+    output += text.substr(0, plain_size);
+    text.remove_prefix(plain_size);
     if (text.empty()) break;
-    std::size_t used = 1;
+    std::size_t consumed_size = 1;
     if (static_cast<unsigned char>(text[0]) < 0x80) {
-      append_escaped_ascii(out, text[0]);
+      append_escaped_ascii(output, text[0]);
     } else {
-      used = append_multibyte(out, text);
+      consumed_size = append_multibyte(output, text);
     }
-    text.remove_prefix(used);
+    text.remove_prefix(consumed_size);
   }
-  out += '"';
+  output += '"';
 }
 
 }  // namespace gossamer

@@ -10,8 +10,8 @@
 namespace gossamer {
 namespace {
 
-bool is_control(char c) {
-  return static_cast<unsigned char>(c) < 0x20 || c == 0x7f;
+bool is_control(char character) {
+  return static_cast<unsigned char>(character) < 0x20 || character == 0x7f;
 }
 
 }  // namespace
@@ -26,13 +26,15 @@ void logger::put(log_level level, fmt::string_view format, fmt::format_args args
     const std::string_view text(line.data(), line.size());
     if (std::none_of(text.begin(), text.end(), is_control)) return (*sink_)(level, text);
     std::string escaped;
-    for (const char c : text) {
-      escaped += is_control(c) ? fmt::format("\\x{:02x}", c) : std::string(1, c);
+    for (const char character : text) {
+      escaped +=
+          is_control(character) ? fmt::format("\\x{:02x}", character) : std::string(1, character);
     }
     (*sink_)(level, escaped);
   } catch (...) {
-    static std::atomic_flag told;
-    if (!told.test_and_set()) std::fputs("gossamer: a log sink threw, its line is lost\n", stderr);
+    static std::atomic_flag has_warned;
+    if (!has_warned.test_and_set())
+      std::fputs("gossamer: a log sink threw, its line is lost\n", stderr);
   }
 }
 

@@ -14,19 +14,22 @@ namespace gossamer {
 /// Takes valid JSON. Terminals also obey U+007F to U+009F, which JSON allows in its strings.
 [[nodiscard]] inline std::string without_controls(std::string json) {
   std::erase_if(json, [](char c) { return c == '\r' || c == '\n'; });
-  for (auto at = json.find('\x7f'); at != std::string::npos; at = json.find('\x7f', at))
-    json.replace(at, 1, "\\u007f");
-  for (auto at = json.find('\xc2'); at != std::string::npos; at = json.find('\xc2', at + 1)) {
-    if (const auto code = static_cast<unsigned char>(json[at + 1]); code < 0xa0)
-      json.replace(at, 2, fmt::format("\\u{:04x}", code));
+  for (auto offset = json.find('\x7f'); offset != std::string::npos;
+       offset = json.find('\x7f', offset))
+    json.replace(offset, 1, "\\u007f");
+  for (auto offset = json.find('\xc2'); offset != std::string::npos;
+       offset = json.find('\xc2', offset + 1)) {
+    if (const auto code = static_cast<unsigned char>(json[offset + 1]); code < 0xa0)
+      json.replace(offset, 2, fmt::format("\\u{:04x}", code));
   }
   return json;
 }
 
 /// The text itself if it is one word, and otherwise a JSON string without control characters.
 [[nodiscard]] inline std::string log_field(std::string_view text) {
-  const auto is_plain = [](char c) {
-    return c > ' ' && c < 0x7f && c != '"' && c != '=' && c != ',' && c != '\\';
+  const auto is_plain = [](char character) {
+    return character > ' ' && character < 0x7f && character != '"' && character != '=' &&
+           character != ',' && character != '\\';
   };
   if (!text.empty() && std::ranges::all_of(text, is_plain)) return std::string(text);
   std::string quoted;

@@ -32,20 +32,20 @@ std::optional<std::string> from_utf16(std::string_view bytes, bool is_big_endian
 std::string plain_text(std::string_view content) {
   constexpr std::string_view utf8_mark = "\xef\xbb\xbf";
   if (content.starts_with(utf8_mark)) return std::string(content.substr(utf8_mark.size()));
-  std::string from(content);
-  if (!content.starts_with("\xff\xfe") && !content.starts_with("\xfe\xff")) return from;
-  return from_utf16(content.substr(2), content.front() == '\xfe').value_or(from);
+  std::string original(content);
+  if (!content.starts_with("\xff\xfe") && !content.starts_with("\xfe\xff")) return original;
+  return from_utf16(content.substr(2), content.front() == '\xfe').value_or(original);
 }
 
 std::vector<std::string> with_other_line_ends(std::string_view text) {
-  std::vector<std::string> all(2);
+  std::vector<std::string> variants(2);
   for (std::size_t i = 0; i < text.size(); ++i) {
     if (text.substr(i).starts_with("\r\n")) continue;
-    all[0] += text[i];
-    all[1] += text[i] == '\n' ? "\r\n" : text.substr(i, 1);
+    variants[0] += text[i];
+    variants[1] += text[i] == '\n' ? "\r\n" : text.substr(i, 1);
   }
-  std::erase(all, text);
-  return all;
+  std::erase(variants, text);
+  return variants;
 }
 
 }  // namespace gossamer

@@ -9,21 +9,22 @@ namespace gossamer {
 
 std::uint64_t random_source::below(std::uint64_t bound) {
   GOSSAMER_CHECK(bound != 0);
-  const std::uint64_t rest = (0 - bound) % bound;  // draws below this would favour small numbers
+  const std::uint64_t threshold =
+      (0 - bound) % bound;  // draws below this would favour small numbers
   for (;;) {
     const std::uint64_t drawn = next();
-    if (drawn >= rest) return drawn % bound;
+    if (drawn >= threshold) return drawn % bound;
   }
 }
 
 std::uint64_t kernel_random::next() {
   if (left_ == 0) {
-    auto* out = reinterpret_cast<unsigned char*>(buffer_);
+    auto* output = reinterpret_cast<unsigned char*>(buffer_);
     std::size_t filled = 0;
     while (filled < sizeof buffer_) {
-      const ssize_t got = ::getrandom(out + filled, sizeof buffer_ - filled, 0);
-      GOSSAMER_CHECK(got >= 0 || errno == EINTR);
-      if (got > 0) filled += static_cast<std::size_t>(got);
+      const ssize_t read_size = ::getrandom(output + filled, sizeof buffer_ - filled, 0);
+      GOSSAMER_CHECK(read_size >= 0 || errno == EINTR);
+      if (read_size > 0) filled += static_cast<std::size_t>(read_size);
     }
     left_ = std::size(buffer_);
   }
@@ -32,8 +33,8 @@ std::uint64_t kernel_random::next() {
 
 namespace {
 
-std::uint64_t rotate_left(std::uint64_t x, int by) {
-  return (x << by) | (x >> (64 - by));
+std::uint64_t rotate_left(std::uint64_t word, int bits) {
+  return (word << bits) | (word >> (64 - bits));
 }
 
 }  // namespace
@@ -41,21 +42,21 @@ std::uint64_t rotate_left(std::uint64_t x, int by) {
 seeded_random::seeded_random(std::uint64_t seed) {
   for (auto& word : state_) {
     seed += 0x9e3779b97f4a7c15U;
-    std::uint64_t z = seed;
-    z = (z ^ (z >> 30)) * 0xbf58476d1ce4e5b9U;
-    z = (z ^ (z >> 27)) * 0x94d049bb133111ebU;
-    word = z ^ (z >> 31);
+    std::uint64_t mixed = seed;
+    mixed = (mixed ^ (mixed >> 30)) * 0xbf58476d1ce4e5b9U;
+    mixed = (mixed ^ (mixed >> 27)) * 0x94d049bb133111ebU;
+    word = mixed ^ (mixed >> 31);
   }
 }
 
 std::uint64_t seeded_random::next() {
   const std::uint64_t drawn = rotate_left(state_[1] * 5, 7) * 9;
-  const std::uint64_t t = state_[1] << 17;
+  const std::uint64_t shifted = state_[1] << 17;
   state_[2] ^= state_[0];
   state_[3] ^= state_[1];
   state_[1] ^= state_[2];
   state_[0] ^= state_[3];
-  state_[2] ^= t;
+  state_[2] ^= shifted;
   state_[3] = rotate_left(state_[3], 45);
   return drawn;
 }

@@ -4,8 +4,8 @@
 namespace gossamer {
 
 template <class Container>
-void release_memory(Container& of) noexcept {
-  Container().swap(of);
+void release_memory(Container& container) noexcept {
+  Container().swap(container);
 }
 
 }  // namespace gossamer

@@ -16,8 +16,9 @@ namespace gossamer {
 
 [[nodiscard]] inline bool matches_room(std::span<const std::string> patterns,
                                        std::string_view room) {
-  return std::ranges::any_of(patterns, [room](std::string_view one) {
-    return one.ends_with('*') ? room.starts_with(one.substr(0, one.size() - 1)) : room == one;
+  return std::ranges::any_of(patterns, [room](std::string_view pattern) {
+    return pattern.ends_with('*') ? room.starts_with(pattern.substr(0, pattern.size() - 1))
+                                  : room == pattern;
   });
 }
 

@@ -47,10 +47,10 @@ result<void> write_all(int fd, std::string_view content) {
 }
 
 result<void> write_new(const std::string& path, std::string_view content) {
-  const unique_fd made = open_file(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW);
-  if (!made) return last_error();
-  if (const auto written = write_all(made.get(), content); !written) return written;
-  if (::fsync(made.get()) != 0) return last_error();
+  const unique_fd file = open_file(path, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW);
+  if (!file) return last_error();
+  if (const auto written = write_all(file.get(), content); !written) return written;
+  if (::fsync(file.get()) != 0) return last_error();
   return {};
 }
 
@@ -58,10 +58,10 @@ result<void> write_new(const std::string& path, std::string_view content) {
 
 result<std::string> read_small_file(const std::string& path, std::size_t bytes_max) {
   const unique_fd file = open_file(path, O_RDONLY | O_NONBLOCK);
-  struct stat about {};
-  if (!file || ::fstat(file.get(), &about) != 0) return last_error();
-  if (!S_ISREG(about.st_mode)) return make_error_code(boost::system::errc::invalid_argument);
-  return read_to_end(file.get(), bytes_max, static_cast<std::size_t>(about.st_size));
+  struct stat status {};
+  if (!file || ::fstat(file.get(), &status) != 0) return last_error();
+  if (!S_ISREG(status.st_mode)) return make_error_code(boost::system::errc::invalid_argument);
+  return read_to_end(file.get(), bytes_max, static_cast<std::size_t>(status.st_size));
 }
 
 result<std::string> read_whole_file(const std::string& path, std::size_t bytes_max) {
@@ -78,9 +78,9 @@ std::string read_text_file(const std::string& path) {
 }
 
 result<void> replace_file(const std::string& path, std::string_view content) {
-  const std::string made = path + ".new";
-  if (const auto written = write_new(made, content); !written) return written;
-  if (::rename(made.c_str(), path.c_str()) != 0) return last_error();
+  const std::string new_path = path + ".new";
+  if (const auto written = write_new(new_path, content); !written) return written;
+  if (::rename(new_path.c_str(), path.c_str()) != 0) return last_error();
   // The new name is in the folder, which has to be written too.
   const unique_fd folder = open_file(path.substr(0, path.rfind('/') + 1), O_RDONLY | O_DIRECTORY);
   if (!folder || ::fsync(folder.get()) != 0) return last_error();
@@ -88,14 +88,14 @@ result<void> replace_file(const std::string& path, std::string_view content) {
 }
 
 std::size_t file_stamp(const std::string& path) {
-  struct stat about {};
-  if (::stat(path.c_str(), &about) != 0) return 0;
+  struct stat status {};
+  if (::stat(path.c_str(), &status) != 0) return 0;
   std::size_t stamp = 1;
   for (const auto part :
-       {static_cast<std::uint64_t>(about.st_ino), static_cast<std::uint64_t>(about.st_size),
-        static_cast<std::uint64_t>(about.st_mtim.tv_sec),
-        static_cast<std::uint64_t>(about.st_mtim.tv_nsec), std::uint64_t{about.st_mode},
-        std::uint64_t{about.st_uid}, std::uint64_t{about.st_gid}}) {
+       {static_cast<std::uint64_t>(status.st_ino), static_cast<std::uint64_t>(status.st_size),
+        static_cast<std::uint64_t>(status.st_mtim.tv_sec),
+        static_cast<std::uint64_t>(status.st_mtim.tv_nsec), std::uint64_t{status.st_mode},
+        std::uint64_t{status.st_uid}, std::uint64_t{status.st_gid}}) {
     stamp = stamp * 0x9e3779b97f4a7c15U + std::hash<std::uint64_t>()(part);
   }
   return stamp;

@@ -24,9 +24,9 @@ std::optional<std::int64_t> read_with_unit(std::string_view text,
     return std::nullopt;
   std::int64_t value = 0;
   std::int64_t divisor = 0;
-  for (const char c : digits) {
-    divisor = c == '.' ? 1 : divisor * 10;
-    if (c != '.') value = value * 10 + (c - '0');
+  for (const char character : digits) {
+    divisor = character == '.' ? 1 : divisor * 10;
+    if (character != '.') value = value * 10 + (character - '0');
   }
   divisor = std::max<std::int64_t>(divisor, 1);
   if (__builtin_mul_overflow(value, text.empty() ? 1 : unit->factor, &value) ||

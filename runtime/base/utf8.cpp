@@ -6,59 +6,60 @@
 namespace gossamer {
 namespace {
 
-bool is_ascii(const char* at, std::size_t words) {
-  std::uint64_t all = 0;
+bool is_ascii(const char* cursor, std::size_t words) {
+  std::uint64_t combined_bits = 0;
   for (std::size_t i = 0; i < words; ++i) {
     std::uint64_t word = 0;
-    std::memcpy(&word, at + i * sizeof(word), sizeof(word));
-    all |= word;
+    std::memcpy(&word, cursor + i * sizeof(word), sizeof(word));
+    combined_bits |= word;
   }
-  return (all & 0x8080808080808080U) == 0;
+  return (combined_bits & 0x8080808080808080U) == 0;
 }
 
 /// Skips ASCII, 32 and then 8 bytes at a time.
-const char* skip_ascii(const char* at, const char* end) {
-  while (end - at >= 32 && is_ascii(at, 4)) at += 32;
-  while (end - at >= 8 && is_ascii(at, 1)) at += 8;
-  while (at != end && static_cast<std::uint8_t>(*at) < 0x80) ++at;
-  return at;
+const char* skip_ascii(const char* cursor, const char* end) {
+  while (end - cursor >= 32 && is_ascii(cursor, 4)) cursor += 32;
+  while (end - cursor >= 8 && is_ascii(cursor, 1)) cursor += 8;
+  while (cursor != end && static_cast<std::uint8_t>(*cursor) < 0x80) ++cursor;
+  return cursor;
 }
 
 constexpr bool continues(std::uint8_t byte) {
   return (byte & 0xc0U) == 0x80;
 }
 
-/// Length of the code point above 0x7f at `at`, or 0 if it is invalid. At least four bytes must be
-/// readable.
-std::size_t whole_code_point(const char* at) {
-  const auto byte = [at](std::size_t i) { return static_cast<std::uint8_t>(at[i]); };
+/// Length of the code point above 0x7f at `cursor`, or 0 if it is invalid. At least four bytes must
+/// be readable.
+std::size_t whole_code_point(const char* cursor) {
+  const auto byte = [cursor](std::size_t i) { return static_cast<std::uint8_t>(cursor[i]); };
   const std::uint8_t lead = byte(0);
   const unsigned second = byte(1) & 0x3fU;
   if (!continues(byte(1))) return 0;
   if (lead < 0xe0) return lead >= 0xc2 ? 2 : 0;
   if (lead < 0xf0) {
     const unsigned top = (lead & 0x0fU) << 6U | second;  // the code point without its last 6 bits
-    const bool valid = top >= 0x20 && (top < 0x360 || top > 0x37f);  // not overlong, no surrogate
-    return valid && continues(byte(2)) ? 3 : 0;
+    const bool is_valid =
+        top >= 0x20 && (top < 0x360 || top > 0x37f);  // not overlong, no surrogate
+    return is_valid && continues(byte(2)) ? 3 : 0;
   }
   const unsigned top = (lead & 0x0fU) << 6U | second;  // without its last 12 bits
-  const bool valid = top >= 0x10 && top <= 0x10f;
-  return valid && continues(byte(2)) && continues(byte(3)) ? 4 : 0;
+  const bool is_valid = top >= 0x10 && top <= 0x10f;
+  return is_valid && continues(byte(2)) && continues(byte(3)) ? 4 : 0;
 }
 
 /// Skips valid code points that end before `end`. Stops at the first one that needs a closer look.
-const char* skip_whole(const char* at, const char* end) {
-  while (at != end) {
-    if (static_cast<std::uint8_t>(*at) < 0x80) {
-      at = skip_ascii(at, end);
+const char* skip_whole(const char* cursor, const char* end) {
+  while (cursor != end) {
+    if (static_cast<std::uint8_t>(*cursor) < 0x80) {
+      cursor = skip_ascii(cursor, end);
       continue;
     }
-    if (end - at < 4) return at;
-    const std::size_t size = whole_code_point(at);
-    if (size == 0) return at;
-    at += size;
+    if (end - cursor < 4) return cursor;
+    const std::size_t size = whole_code_point(cursor);
+    if (size == 0) return cursor;
+    cursor += size;
   }
-  return at;
+  return cursor;
 }
 
 /// What must follow the first byte of a code point above 0x7f: how many bytes, and the range of the
@@ -88,58 +89,59 @@ struct step {
 };
 
 step step_at(std::string_view text) {
-  const auto at = [text](std::size_t i) { return static_cast<std::uint8_t>(text[i]); };
-  if (at(0) < 0x80) return {1, true};
-  const follow expect = follow_of(at(0));
-  if (expect.count == 0) return {1, false};
-  if (text.size() < 2 || at(1) < expect.low || at(1) > expect.high) return {1, false};
-  for (std::size_t i = 2; i <= expect.count; ++i) {
-    if (i == text.size() || !continues(at(i))) return {i, false};
+  const auto byte = [text](std::size_t i) { return static_cast<std::uint8_t>(text[i]); };
+  if (byte(0) < 0x80) return {1, true};
+  const follow expected = follow_of(byte(0));
+  if (expected.count == 0) return {1, false};
+  if (text.size() < 2 || byte(1) < expected.low || byte(1) > expected.high) return {1, false};
+  for (std::size_t i = 2; i <= expected.count; ++i) {
+    if (i == text.size() || !continues(byte(i))) return {i, false};
   }
-  return {expect.count + std::size_t{1}, true};
+  return {expected.count + std::size_t{1}, true};
 }
 
 }  // namespace
 
 bool utf8_checker::begin_code_point(std::uint8_t first) {
-  const follow expect = follow_of(first);
-  missing_ = expect.count;
-  low_ = expect.low;
-  high_ = expect.high;
-  return expect.count != 0;
+  const follow expected = follow_of(first);
+  missing_ = expected.count;
+  low_ = expected.low;
+  high_ = expected.high;
+  return expected.count != 0;
 }
 
 bool utf8_checker::feed(std::string_view piece) {
-  const char* at = piece.data();
-  const char* const end = at + piece.size();
+  const char* cursor = piece.data();
+  const char* const end = cursor + piece.size();
   while (true) {
-    while (missing_ != 0 && at != end) {
-      const auto next = static_cast<std::uint8_t>(*at++);
+    while (missing_ != 0 && cursor != end) {
+      const auto next = static_cast<std::uint8_t>(*cursor++);
       if (next < low_ || next > high_) return false;
       low_ = 0x80;
       high_ = 0xbf;
       --missing_;
     }
-    at = skip_whole(at, end);
-    if (at == end) return true;
-    if (!begin_code_point(static_cast<std::uint8_t>(*at++))) return false;
+    cursor = skip_whole(cursor, end);
+    if (cursor == end) return true;
+    if (!begin_code_point(static_cast<std::uint8_t>(*cursor++))) return false;
   }
 }
 
 std::string repaired_utf8(std::string_view text) {
-  std::string out;
-  out.reserve(text.size());
+  std::string output;
+  output.reserve(text.size());
   while (!text.empty()) {
     const char* const begin = text.data();
-    const auto good = static_cast<std::size_t>(skip_whole(begin, begin + text.size()) - begin);
-    out += text.substr(0, good);
-    text.remove_prefix(good);
+    const auto valid_size =
+        static_cast<std::size_t>(skip_whole(begin, begin + text.size()) - begin);
+    output += text.substr(0, valid_size);
+    text.remove_prefix(valid_size);
     if (text.empty()) break;
     const step next = step_at(text);
-    out += next.valid ? text.substr(0, next.size) : "\xef\xbf\xbd";
+    output += next.valid ? text.substr(0, next.size) : "\xef\xbf\xbd";
     text.remove_prefix(next.size);
   }
-  return out;
+  return output;
 }
 
 }  // namespace gossamer

@@ -14,31 +14,32 @@
 
 namespace gossamer::wire {
 
-inline void put_u8(std::string& out, std::uint8_t value) {
-  out.push_back(static_cast<char>(value));
+inline void put_u8(std::string& output, std::uint8_t value) {
+  output.push_back(static_cast<char>(value));
 }
 
 /// Big-endian, in at most 8 bytes. The fields of cluster messages are little-endian instead.
-inline void put_fixed(std::string& out, std::uint64_t value, unsigned bytes) {
-  std::array<char, 8> all{};
-  for (unsigned i = 0; i < all.size(); ++i) all[i] = static_cast<char>(value >> (56U - 8U * i));
-  out.append(all.data() + all.size() - bytes, bytes);
+inline void put_fixed(std::string& output, std::uint64_t value, unsigned bytes) {
+  std::array<char, 8> buffer{};
+  for (unsigned i = 0; i < buffer.size(); ++i)
+    buffer[i] = static_cast<char>(value >> (56U - 8U * i));
+  output.append(buffer.data() + buffer.size() - bytes, bytes);
 }
 
-inline void put_node_id(std::string& out, const node_id& id) {
-  put_fixed(out, id.high, 8);
-  put_fixed(out, id.low, 8);
+inline void put_node_id(std::string& output, const node_id& id) {
+  put_fixed(output, id.high, 8);
+  put_fixed(output, id.low, 8);
 }
 
 /// LEB128: seven bits a byte, lowest first.
-inline void put_varint(std::string& out, std::uint64_t value) {
-  for (; value >= 0x80; value >>= 7U) put_u8(out, static_cast<std::uint8_t>(value | 0x80U));
-  put_u8(out, static_cast<std::uint8_t>(value));
+inline void put_varint(std::string& output, std::uint64_t value) {
+  for (; value >= 0x80; value >>= 7U) put_u8(output, static_cast<std::uint8_t>(value | 0x80U));
+  put_u8(output, static_cast<std::uint8_t>(value));
 }
 
-inline void put_text(std::string& out, std::string_view text) {
-  put_varint(out, text.size());
-  out += text;
+inline void put_text(std::string& output, std::string_view text) {
+  put_varint(output, text.size());
+  output += text;
 }
 
 /// Reads fields from the front of a view. After the first bad field `failed()` is true, and every
@@ -47,18 +48,18 @@ class reader {
  public:
   explicit reader(std::string_view rest) : rest_(rest) {}
 
-  [[nodiscard]] bool failed() const { return failed_; }
+  [[nodiscard]] bool failed() const { return has_failed_; }
   [[nodiscard]] std::size_t left() const { return rest_.size(); }
 
   std::string_view take(std::size_t size) {
-    if (failed_ || size > rest_.size()) return fail();
-    const std::string_view taken = rest_.substr(0, size);
+    if (has_failed_ || size > rest_.size()) return fail();
+    const std::string_view field = rest_.substr(0, size);
     rest_.remove_prefix(size);
-    return taken;
+    return field;
   }
   std::uint64_t fixed(unsigned bytes) {
     std::uint64_t value = 0;
-    for (const char c : take(bytes)) value = (value << 8U) | static_cast<std::uint8_t>(c);
+    for (const char byte : take(bytes)) value = (value << 8U) | static_cast<std::uint8_t>(byte);
     return value;
   }
   std::uint8_t u8() { return static_cast<std::uint8_t>(fixed(1)); }
@@ -71,7 +72,7 @@ class reader {
     std::uint64_t value = 0;
     for (unsigned shift = 0; shift < 70; shift += 7) {
       const std::uint8_t byte = u8();
-      if (failed_) return 0;
+      if (has_failed_) return 0;
       if (shift == 63 && byte > 1) break;
       value |= static_cast<std::uint64_t>(byte & 0x7fU) << shift;
       if ((byte & 0x80U) == 0) return value <= max ? value : (fail(), 0);
@@ -82,14 +83,14 @@ class reader {
   std::string_view text(std::size_t size_max) { return take(varint(size_max)); }
 
   std::string_view fail() {
-    failed_ = true;
+    has_failed_ = true;
     rest_ = {};
     return {};
   }
 
  private:
   std::string_view rest_;
-  bool failed_ = false;
+  bool has_failed_ = false;
 };
 
 }  // namespace gossamer::wire

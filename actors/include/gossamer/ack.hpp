@@ -17,8 +17,8 @@ namespace gossamer {
 class ack {
  public:
   ack() = default;
-  ack(const detail::socket_ref& to, socketio::ack_id id)
-      : state_(std::make_shared<state>(to, id)) {}
+  ack(const detail::socket_ref& socket_handle, socketio::ack_id id)
+      : state_(std::make_shared<state>(socket_handle, id)) {}
 
   /// True if the client waits for an answer.
   [[nodiscard]] bool wanted() const { return state_ != nullptr; }
@@ -31,15 +31,15 @@ class ack {
     return detail::answer(state_->to, state_->id, args_builder(values...).view());
   }
   /// Answers with a failure, like a handler that returns it.
-  void fail(const failure& why) const {
-    if (first_use()) detail::answer_failure(state_->to, state_->id, "ack", why);
+  void fail(const failure& error) const {
+    if (first_use()) detail::answer_failure(state_->to, state_->id, "ack", error);
   }
-  void fail(const error_code& why) const { fail(failure(why)); }
+  void fail(const error_code& error) const { fail(failure(error)); }
 
  private:
   struct state {
-    state(const detail::socket_ref& to_socket, socketio::ack_id with_id)
-        : to(to_socket), id(with_id) {}
+    state(const detail::socket_ref& socket_handle, socketio::ack_id event_id)
+        : to(socket_handle), id(event_id) {}
     detail::socket_ref to;
     socketio::ack_id id;
     std::atomic<bool> used{false};
@@ -63,7 +63,7 @@ class typed_ack : private ack {
   template <class T = Answer>
   error_code operator()(const T& answer) const {
     if constexpr (detail::is_values<T>::value) {
-      return std::apply([this](const auto&... each) { return this->send(each...); },
+      return std::apply([this](const auto&... parts) { return this->send(parts...); },
                         static_cast<const typename T::tuple&>(answer));
     } else {
       return send(answer);
@@ -94,7 +94,7 @@ class next {
 
   void operator()() const { call(admit()); }
   void operator()(admission decision) const { call(std::move(decision)); }
-  void operator()(refusal why) const { call(admission(std::move(why))); }
+  void operator()(refusal reason) const { call(admission(std::move(reason))); }
 
  private:
   struct state {

@@ -130,15 +130,15 @@ struct actor_answer {
 };
 /// `values` as a T; a T of void stands for no values.
 template <class T>
-[[nodiscard]] result<T> answer_as(actor_answer& got) {
+[[nodiscard]] result<T> answer_as(actor_answer& response) {
   // In place, because a T such as bool could be made from an error code.
-  if (got.code) return result<T>(boost::system::in_place_error, got.code);
+  if (response.code) return result<T>(boost::system::in_place_error, response.code);
   if constexpr (std::is_void_v<T>) {
-    if (got.values.empty()) return {};
+    if (response.values.empty()) return {};
   } else {
-    if (got.values.template match_elements<T>()) {
+    if (response.values.template match_elements<T>()) {
       return result<T>(boost::system::in_place_value,
-                       std::move(got.values.template get_mutable_as<T>(0)));
+                       std::move(response.values.template get_mutable_as<T>(0)));
     }
   }
   return result<T>(boost::system::in_place_error, make_error_code(errc::bad_arguments));
@@ -153,9 +153,9 @@ void ask_actor(const requester& origin, caf::strong_actor_ptr target, caf::messa
                std::chrono::milliseconds timeout, answer_handler done);
 [[nodiscard]] task<actor_answer> ask_actor(requester origin, caf::strong_actor_ptr target,
                                            caf::message message, std::chrono::milliseconds timeout);
-[[nodiscard]] inline nsp_ref nsp_of_requester(const requester& who) {
-  const auto* const socket = std::get_if<socket_ref>(&who);
-  return socket == nullptr ? std::get<nsp_ref>(who) : socket->in();
+[[nodiscard]] inline nsp_ref nsp_of_requester(const requester& origin) {
+  const auto* const socket = std::get_if<socket_ref>(&origin);
+  return socket == nullptr ? std::get<nsp_ref>(origin) : socket->in();
 }
 
 template <class F>
@@ -188,29 +188,31 @@ struct answer_parameter<R (C::*)()> : answer_parameter<R (C::*)() const> {};
 /// process; further ones get `errc::lane_full`. When the server stops, these are dropped.
 class [[nodiscard]] actor_request {
  public:
-  actor_request(const detail::requester& who, caf::strong_actor_ptr to, caf::message what,
+  actor_request(const detail::requester& origin, caf::strong_actor_ptr target, caf::message message,
                 std::chrono::milliseconds timeout)
-      : who_(who), to_(std::move(to)), what_(std::move(what)), timeout_(timeout) {}
+      : origin_(origin),
+        target_(std::move(target)),
+        message_(std::move(message)),
+        timeout_(timeout) {}
 
   /// `on_answer(result<T>)`.
   template <class F>
   void then(F on_answer) {
     using value = typename detail::answer_parameter<F>::type::value_type;
-    send([run = detail::callback(in(), "request", std::move(on_answer))](detail::actor_answer got) {
-      run(detail::answer_as<value>(got));
-    });
+    send([on_result = detail::callback(origin_nsp(), "request", std::move(on_answer))](
+             detail::actor_answer response) { on_result(detail::answer_as<value>(response)); });
   }
   /// `on_answer(T)`, or `on_answer()` for an answer without values. `on_error(const caf::error&)`
   /// gets the error of the actor or CAF, or one of category `gossamer` with the number of the errc.
   template <class F, class E>
   void then(F on_answer, E on_error) {
     using value = typename detail::answer_parameter<F>::type;
-    send([on_answer = detail::callback(in(), "request", std::move(on_answer)),
-          on_error =
-              detail::callback(in(), "request", std::move(on_error))](detail::actor_answer got) {
-      auto answer = detail::answer_as<value>(got);
+    send([on_answer = detail::callback(origin_nsp(), "request", std::move(on_answer)),
+          on_error = detail::callback(origin_nsp(), "request", std::move(on_error))](
+             detail::actor_answer response) {
+      auto answer = detail::answer_as<value>(response);
       if (!answer) {
-        on_error(got.code ? got.why : error_of(answer.error()));
+        on_error(response.code ? response.why : error_of(answer.error()));
       } else if constexpr (std::is_void_v<value>) {
         on_answer();
       } else {
@@ -221,8 +223,8 @@ class [[nodiscard]] actor_request {
   /// Gives the answer, a T, to the client's ack. An error becomes a failure.
   template <class T>
   void answer(ack reply) {
-    send([reply = std::move(reply)](detail::actor_answer got) {
-      const auto answer = detail::answer_as<T>(got);
+    send([reply = std::move(reply)](detail::actor_answer response) {
+      const auto answer = detail::answer_as<T>(response);
       if (!answer) return reply.fail(answer.error());
       if constexpr (std::is_void_v<T>) {
         (void)reply();
@@ -234,26 +236,27 @@ class [[nodiscard]] actor_request {
   /// For coroutines: `co_await gossamer::request(...).as<T>()`.
   template <class T>
   [[nodiscard]] task<result<T>> as() {
-    return convert<T>(detail::ask_actor(who_, std::move(to_), std::move(what_), timeout_));
+    return convert<T>(
+        detail::ask_actor(origin_, std::move(target_), std::move(message_), timeout_));
   }
 
   /// An errc as the error of `then`.
   [[nodiscard]] static caf::error error_of(const error_code& code);
 
  private:
-  [[nodiscard]] detail::nsp_ref in() const { return detail::nsp_of_requester(who_); }
+  [[nodiscard]] detail::nsp_ref origin_nsp() const { return detail::nsp_of_requester(origin_); }
   void send(detail::answer_handler done) {
-    detail::ask_actor(who_, std::move(to_), std::move(what_), timeout_, std::move(done));
+    detail::ask_actor(origin_, std::move(target_), std::move(message_), timeout_, std::move(done));
   }
   template <class T>
   static task<result<T>> convert(task<detail::actor_answer> answer) {
-    auto got = co_await answer;
-    co_return detail::answer_as<T>(got);
+    auto response = co_await answer;
+    co_return detail::answer_as<T>(response);
   }
 
-  detail::requester who_;
-  caf::strong_actor_ptr to_;
-  caf::message what_;
+  detail::requester origin_;
+  caf::strong_actor_ptr target_;
+  caf::message message_;
   std::chrono::milliseconds timeout_;
 };
 
@@ -278,25 +281,26 @@ class [[nodiscard]] prepared_request : public actor_request {
 };
 template <class Handle, class... Ts>
 [[nodiscard]] prepared_request<hazard_of_values<Ts...>> prepare_request(
-    const requester& who, const Handle& to, std::chrono::milliseconds timeout, Ts&&... values) {
+    const requester& origin, const Handle& target, std::chrono::milliseconds timeout,
+    Ts&&... values) {
   static_assert(sizeof...(Ts) != 0, "gossamer: a request needs at least one value");
-  return {who, caf::actor_cast<caf::strong_actor_ptr>(to),
+  return {origin, caf::actor_cast<caf::strong_actor_ptr>(target),
           caf::make_message(std::forward<Ts>(values)...), timeout};
 }
 }  // namespace detail
 
 /// Asks an actor on behalf of a socket. The actor sees the socket as the sender. Any thread.
 template <class Handle, class... Ts>
-[[nodiscard]] auto request(const socket& on_behalf_of, const Handle& to,
+[[nodiscard]] auto request(const socket& on_behalf_of, const Handle& target,
                            std::chrono::milliseconds timeout, Ts&&... values) {
-  return detail::prepare_request(on_behalf_of.ref(), to, timeout, std::forward<Ts>(values)...);
+  return detail::prepare_request(on_behalf_of.ref(), target, timeout, std::forward<Ts>(values)...);
 }
 /// The same where there is no socket: in routes, handshake middleware and functions of
 /// `server::after`. The answer comes on the lane of the caller.
 template <class Handle, class... Ts>
-[[nodiscard]] auto request(const nsp& on_behalf_of, const Handle& to,
+[[nodiscard]] auto request(const nsp& on_behalf_of, const Handle& target,
                            std::chrono::milliseconds timeout, Ts&&... values) {
-  return detail::prepare_request(on_behalf_of.ref(), to, timeout, std::forward<Ts>(values)...);
+  return detail::prepare_request(on_behalf_of.ref(), target, timeout, std::forward<Ts>(values)...);
 }
 
 }  // namespace gossamer

@@ -56,13 +56,13 @@ struct named_shape {
 using named_shapes = std::map<std::type_index, named_shape>;
 [[nodiscard]] std::string cpp_name_of(const std::type_info& type);
 
-/// Adds the structs and enums that it finds to `all`.
+/// Adds the structs and enums that it finds to `registry`.
 template <class Given>
-json_shape shape_of(named_shapes& all);
+json_shape shape_of(named_shapes& registry);
 
 template <class... Ts>
-std::vector<json_shape> shapes_of(named_shapes& all, std::type_identity<std::tuple<Ts...>>) {
-  return {shape_of<Ts>(all)...};
+std::vector<json_shape> shapes_of(named_shapes& registry, std::type_identity<std::tuple<Ts...>>) {
+  return {shape_of<Ts>(registry)...};
 }
 template <class T>
 struct parts_of {};
@@ -85,31 +85,31 @@ template <class T>
 concept is_list = requires {
   typename T::value_type;
 }
-&&!socketio::text_map<T> && (socketio::value_list<T> || requires(T all) {
+&&!socketio::text_map<T> && (socketio::value_list<T> || requires(T container) {
   std::tuple_size<T>::value;
-  all.begin();
+  container.begin();
 });
 
 template <class T>
-json_shape struct_or_enum(named_shapes& all) {
-  json_shape made{json_shape::kind::named, {}, typeid(T)};
-  const auto [at, is_new] = all.emplace(typeid(T), named_shape{cpp_name_of(typeid(T))});
-  if (!is_new) return made;  // it may contain itself
+json_shape struct_or_enum(named_shapes& registry) {
+  json_shape reference{json_shape::kind::named, {}, typeid(T)};
+  const auto [entry, is_new] = registry.emplace(typeid(T), named_shape{cpp_name_of(typeid(T))});
+  if (!is_new) return reference;  // it may contain itself
   if constexpr (std::is_enum_v<T>) {
     boost::mp11::mp_for_each<boost::describe::describe_enumerators<T>>(
-        [&](auto one) { all.at(typeid(T)).enumerators.emplace_back(one.name); });
+        [&](auto enumerator) { registry.at(typeid(T)).enumerators.emplace_back(enumerator.name); });
   } else {
-    boost::mp11::mp_for_each<socketio::members_of<T>>([&](auto one) {
-      using type = std::remove_cvref_t<decltype(std::declval<T>().*one.pointer)>;
-      auto shape = shape_of<type>(all);
-      all.at(typeid(T)).members.emplace_back(one.name, std::move(shape));
+    boost::mp11::mp_for_each<socketio::members_of<T>>([&](auto field) {
+      using type = std::remove_cvref_t<decltype(std::declval<T>().*field.pointer)>;
+      auto shape = shape_of<type>(registry);
+      registry.at(typeid(T)).members.emplace_back(field.name, std::move(shape));
     });
   }
-  return made;
+  return reference;
 }
 
 template <class Given>
-json_shape shape_of(named_shapes& all) {
+json_shape shape_of(named_shapes& registry) {
   using T = std::remove_cvref_t<Given>;
   using kind = json_shape::kind;
   if constexpr (std::is_same_v<T, bool>) {
@@ -130,17 +130,17 @@ json_shape shape_of(named_shapes& all) {
   } else if constexpr (std::is_same_v<T, boost::json::array> || std::is_same_v<T, args>) {
     return {kind::list, {{kind::any}}};
   } else if constexpr (socketio::is_optional<T>::value) {
-    return {kind::optional, {shape_of<typename T::value_type>(all)}};
+    return {kind::optional, {shape_of<typename T::value_type>(registry)}};
   } else if constexpr (is_variant<T>::value) {
-    return {kind::choice, shapes_of(all, parts_of<T>())};
+    return {kind::choice, shapes_of(registry, parts_of<T>())};
   } else if constexpr (socketio::text_map<T>) {
-    return {kind::map, {shape_of<typename T::mapped_type>(all)}};
+    return {kind::map, {shape_of<typename T::mapped_type>(registry)}};
   } else if constexpr (is_list<T>) {
-    return {kind::list, {shape_of<typename T::value_type>(all)}};
+    return {kind::list, {shape_of<typename T::value_type>(registry)}};
   } else if constexpr (requires { typename parts_of<T>::type; }) {
-    return {kind::tuple, shapes_of(all, parts_of<T>())};
+    return {kind::tuple, shapes_of(registry, parts_of<T>())};
   } else if constexpr (requires { json_codec<T>::uses_description; }) {
-    return struct_or_enum<T>(all);
+    return struct_or_enum<T>(registry);
   } else {
     return {kind::any};  // boost::json::value, or a json_codec of the program's own
   }
@@ -180,15 +180,16 @@ class contract {
 
  private:
   template <class Answer, class... Arguments>
-  detail::described_event describe(const typed_event<Answer, Arguments...>& one) {
-    detail::described_event made{std::string(one.name), {detail::shape_of<Arguments>(types_)...}};
-    made.has_answer = !std::is_void_v<Answer>;
+  detail::described_event describe(const typed_event<Answer, Arguments...>& definition) {
+    detail::described_event description{std::string(definition.name),
+                                        {detail::shape_of<Arguments>(types_)...}};
+    description.has_answer = !std::is_void_v<Answer>;
     if constexpr (detail::is_values<Answer>::value) {
-      made.answer = detail::shapes_of(types_, detail::parts_of<typename Answer::tuple>());
+      description.answer = detail::shapes_of(types_, detail::parts_of<typename Answer::tuple>());
     } else if constexpr (!std::is_void_v<Answer>) {
-      made.answer = {detail::shape_of<Answer>(types_)};
+      description.answer = {detail::shape_of<Answer>(types_)};
     }
-    return made;
+    return description;
   }
 
   std::string title_, version_, nsp_;

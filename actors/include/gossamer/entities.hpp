@@ -161,7 +161,7 @@ class entity_type {
         "and is no coroutine");
     return on(event<entity_stop>{detail::entity_stop_event},
               [handler = std::move(handler)](const State& state, const entity& self,
-                                             entity_stop why) { handler(state, self, why); });
+                                             entity_stop reason) { handler(state, self, reason); });
   }
 
   /// Calls the entity with this key, wherever it is, and starts it if necessary. The call is sent
@@ -192,18 +192,19 @@ class entity_type {
  private:
   friend class server;
   [[nodiscard]] static detail::entity_definition define(std::string name,
-                                                        entity_options<State> how) {
-    return detail::define_entity(std::move(name), std::move(how));
+                                                        entity_options<State> options) {
+    return detail::define_entity(std::move(name), std::move(options));
   }
   template <class Answer>
-  static task<result<Answer>> answer_of(task<result<args>> sent) {
+  static task<result<Answer>> answer_of(task<result<args>> pending_answer) {
     using boost::system::in_place_error;
-    const result<args> got = co_await sent;
-    if (!got) co_return result<Answer>(in_place_error, got.error());
+    const result<args> response = co_await pending_answer;
+    if (!response) co_return result<Answer>(in_place_error, response.error());
     if constexpr (std::is_void_v<Answer>) {
       co_return result<void>();
     } else {
-      auto value = detail::losslessly([&] { return detail::entity_answer<Answer>::read(*got); });
+      auto value =
+          detail::losslessly([&] { return detail::entity_answer<Answer>::read(*response); });
       if (!value) co_return result<Answer>(in_place_error, make_error_code(errc::request_failed));
       co_return result<Answer>(boost::system::in_place_value, std::move(*value));
     }

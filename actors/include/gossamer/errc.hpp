@@ -53,8 +53,8 @@ struct failure {
   std::string message;
 
   failure() = default;
-  failure(std::string its_code, std::string its_message)
-      : code(std::move(its_code)), message(std::move(its_message)) {}
+  failure(std::string failure_code, std::string failure_message)
+      : code(std::move(failure_code)), message(std::move(failure_message)) {}
   /// The code is the name of an errc, and `<category>:<value>` for other errors.
   explicit failure(const error_code& error);
   friend bool operator==(const failure&, const failure&) = default;
@@ -67,7 +67,7 @@ using outcome = boost::system::result<T, failure>;
 
 /// `outcome<T>::value()` throws this way if there is no value.
 [[noreturn]] void throw_exception_from_error(const failure& error,
-                                             const boost::source_location& where);
+                                             const boost::source_location& location);
 
 }  // namespace gossamer
 

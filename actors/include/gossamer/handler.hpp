@@ -55,7 +55,7 @@ class parameter_source {
     } else if constexpr (is_ack<T>) {
       return call_.wants_ack ? T(ack(call_.who, *call_.wants_ack)) : T();
     } else if constexpr (std::is_same_v<T, args>) {
-      return call_.arguments.from(at_).keep();
+      return call_.arguments.from(index_).keep();
     } else {
       return convert<T>();
     }
@@ -73,7 +73,7 @@ class parameter_source {
   bool read(void* output, const socketio::value_reader& type);
 
   const invocation& call_;
-  std::size_t at_ = 0;
+  std::size_t index_ = 0;
   std::optional<failure> problem_;
 };
 
@@ -94,8 +94,9 @@ struct responder {
   void operator()(const T& value) const {
     if constexpr (is_values<T>::value) {
       if (!id) return;
-      std::apply([&](const auto&... each) { (void)answer(to, *id, args_builder(each...).view()); },
-                 static_cast<const typename T::tuple&>(value));
+      std::apply(
+          [&](const auto&... parts) { (void)answer(to, *id, args_builder(parts...).view()); },
+          static_cast<const typename T::tuple&>(value));
     } else if constexpr (is_result<T>::value) {
       if (!value) return answer_failure(to, id, event, failure(value.error()));
       if constexpr (!std::is_void_v<typename T::value_type>) (*this)(*value);
@@ -103,7 +104,9 @@ struct responder {
       (void)answer(to, *id, args_builder(value).view());
     }
   }
-  void threw(const std::exception_ptr& thrown) const { answer_exception(to, id, event, thrown); }
+  void threw(const std::exception_ptr& exception) const {
+    answer_exception(to, id, event, exception);
+  }
 };
 
 /// The arguments of a call. A std::tuple of them would take most of the compile time of a handler.
@@ -196,11 +199,11 @@ class event_code {
   event_code(const event_code&) = delete;
   event_code& operator=(const event_code&) = delete;
   virtual ~event_code() = default;
-  /// Calls the function for an event, and then `after`, which may be empty. For a task that is when
-  /// it has ended; until then it keeps its arguments and `self`. The exception of a plain function
-  /// is thrown, without `after`.
+  /// Calls the function for an event, and then `on_done`, which may be empty. For a task that is
+  /// when it has ended; until then it keeps its arguments and `self`. The exception of a plain
+  /// function is thrown, without `on_done`.
   virtual void run(const std::shared_ptr<event_code>& self, const invocation& call,
-                   std::function<void()> after) = 0;
+                   std::function<void()> on_done) = 0;
 };
 /// The handler as namespaces store it. The caller answers and logs its exceptions.
 [[nodiscard]] event_handler handler_of(std::unique_ptr<event_code> code);
@@ -229,8 +232,8 @@ struct task_answer {
 struct task_failure {
   responder respond;
   std::function<void()> after;
-  void operator()(const std::exception_ptr& thrown) const {
-    respond.threw(thrown);
+  void operator()(const std::exception_ptr& exception) const {
+    respond.threw(exception);
     if (after) after();
   }
 };
@@ -265,18 +268,18 @@ constexpr void check_function(types<Ps...>) {
 /// Calls `handler`, a function of these parameters: see event_code.
 template <class F, class... Ps>
 void call_handler(F& handler, const std::shared_ptr<const void>& owner, const invocation& call,
-                  types<Ps...>, const std::function<void()>& after) {
+                  types<Ps...>, const std::function<void()>& on_done) {
   using result_type = std::invoke_result_t<F&, Ps...>;
   using values_type = arguments_of<std::index_sequence_for<Ps...>, Ps...>;
   parameter_source source(call);
   if constexpr (is_task<result_type>::value) {
     using ground_type = handler_ground<values_type>;
-    const auto ground =
+    const auto keep_alive =
         std::make_shared<ground_type>(ground_type{owner, values_type{{source.take<Ps>()}...}});
     if (!source.problem()) {
       const responder respond{call.who, call.wants_ack, std::string(call.event)};
-      return start(ground, ground->values.pass_to(handler), task_answer{respond, after},
-                   task_failure{respond, after});
+      return start(keep_alive, keep_alive->values.pass_to(handler), task_answer{respond, on_done},
+                   task_failure{respond, on_done});
     }
   } else {
     values_type values{{source.take<Ps>()}...};
@@ -287,20 +290,20 @@ void call_handler(F& handler, const std::shared_ptr<const void>& owner, const in
         const responder respond{call.who, call.wants_ack, std::string(call.event)};
         respond(values.pass_to(handler));
       }
-      if (after) after();
+      if (on_done) on_done();
       return;
     }
   }
   answer_failure(call.who, call.wants_ack, call.event, *source.problem());
-  if (after) after();
+  if (on_done) on_done();
 }
 
 template <class F>
 struct function_code final : event_code {
-  explicit function_code(F its_function) : function(std::move(its_function)) {}
+  explicit function_code(F handler) : function(std::move(handler)) {}
   void run(const std::shared_ptr<event_code>& self, const invocation& call,
-           std::function<void()> after) override {
-    call_handler(function, self, call, typename signature<F>::parameters(), after);
+           std::function<void()> on_done) override {
+    call_handler(function, self, call, typename signature<F>::parameters(), on_done);
   }
   F function;
 };
@@ -309,19 +312,20 @@ struct function_code final : event_code {
 /// constructor threw, the event is answered with a failure.
 template <class T, class Method>
 struct method_code final : event_code {
-  explicit method_code(Method its_method) : method(its_method) {}
+  explicit method_code(Method handler) : method(handler) {}
   void run(const std::shared_ptr<event_code>&, const invocation& call,
-           std::function<void()> after) override {
+           std::function<void()> on_done) override {
     const auto object = std::static_pointer_cast<T>(typed_data_of(call.who, type_key<T>()));
     if (object == nullptr) {
       answer_failure(call.who, call.wants_ack, call.event, {"internal_error", "internal error"});
-      if (after) after();
+      if (on_done) on_done();
       return;
     }
-    auto bound = [to = object.get(), run = method](auto&&... values) -> decltype(auto) {
-      return (to->*run)(std::forward<decltype(values)>(values)...);
+    auto bound_method = [target = object.get(),
+                         member_function = method](auto&&... values) -> decltype(auto) {
+      return (target->*member_function)(std::forward<decltype(values)>(values)...);
     };
-    call_handler(bound, object, call, typename signature<Method>::parameters(), after);
+    call_handler(bound_method, object, call, typename signature<Method>::parameters(), on_done);
   }
   Method method;
 };

@@ -54,8 +54,8 @@ class handshake {
   /// The same as a T. Nothing if it is absent, or no T.
   template <class T>
   [[nodiscard]] std::optional<T> auth(std::string_view key) const {
-    auto found = auth_member(key).template get<T>(0);
-    return found ? std::optional<T>(std::move(*found)) : std::nullopt;
+    auto field = auth_member(key).template get<T>(0);
+    return field ? std::optional<T>(std::move(*field)) : std::nullopt;
   }
 
  private:
@@ -74,9 +74,9 @@ struct refusal {
 /// A middleware's answer: the client passes to the next middleware, or is refused.
 class admission {
  public:
-  admission(refusal why) : refused_(std::move(why)) {}  // NOLINT: `return refuse(...)`
+  admission(refusal reason) : refusal_(std::move(reason)) {}  // NOLINT: `return refuse(...)`
   admission(std::shared_ptr<void> data, const void* type) : data_(std::move(data)), type_(type) {}
-  [[nodiscard]] const std::optional<refusal>& refused() const { return refused_; }
+  [[nodiscard]] const std::optional<refusal>& refused() const { return refusal_; }
   /// The value for `socket.data<T>()`, and the address that identifies its type. Null without one.
   [[nodiscard]] const std::shared_ptr<void>& data() const { return data_; }
   [[nodiscard]] const void* data_type() const { return type_; }
@@ -86,7 +86,7 @@ class admission {
  private:
   friend admission start_anew();
   bool starts_anew_ = false;
-  std::optional<refusal> refused_;
+  std::optional<refusal> refusal_;
   std::shared_ptr<void> data_;
   const void* type_ = nullptr;
 };

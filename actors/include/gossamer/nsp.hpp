@@ -116,10 +116,10 @@ class nsp : public detail::nsp_wide<nsp> {
   /// the first lane. So a thread of the program can change what the handlers of a single_lane
   /// namespace share. The function may be a coroutine that returns gossamer::task<>.
   template <class Function>
-  error_code post(Function what) const {
+  error_code post(Function action) const {
     static_assert(std::is_invocable_v<Function&>,
                   "gossamer: nsp.post calls a function without parameters");
-    return detail::nsp_post(ref_, detail::callback(ref_, "post", std::move(what)));
+    return detail::nsp_post(ref_, detail::callback(ref_, "post", std::move(action)));
   }
 
   /// `handler(const args&)`: another server of the cluster has called `server_side_emit`. What the
@@ -168,9 +168,9 @@ class nsp : public detail::nsp_wide<nsp> {
   template <class Handler>
   nsp& on_removal(Handler handler) {
     detail::nsp_on_removal(
-        ref_, [run = detail::callback(ref_, "removal", std::move(handler))](
-                  const socket_removal& what, const std::vector<detail::socket_ref>& selected) {
-          run(what, std::vector<socket>(selected.begin(), selected.end()));
+        ref_, [function = detail::callback(ref_, "removal", std::move(handler))](
+                  const socket_removal& removal, const std::vector<detail::socket_ref>& selected) {
+          function(removal, std::vector<socket>(selected.begin(), selected.end()));
         });
     return *this;
   }
@@ -201,8 +201,9 @@ class nsp : public detail::nsp_wide<nsp> {
   error_code server_side_emit(std::string_view name, const Ts&... values) const {
     if constexpr (std::is_invocable_v<detail::last_of_t<Ts...>, broadcast_answers>) {
       return detail::split_last(
-          [&](const args_view& items, const auto& done) {
-            return detail::emit_to_servers(ref_, name, items, detail::callback(ref_, "ack", done));
+          [&](const args_view& arguments, const auto& done) {
+            return detail::emit_to_servers(ref_, name, arguments,
+                                           detail::callback(ref_, "ack", done));
           },
           std::tuple<const Ts&...>(values...), std::make_index_sequence<sizeof...(Ts) - 1>());
     } else {
@@ -250,19 +251,19 @@ class nsp : public detail::nsp_wide<nsp> {
 
  private:
   template <bool WithId, class Handler>
-  nsp& on_room(detail::room_change what, Handler handler) {
-    detail::nsp_on_room(ref_, what,
-                        [run = detail::callback(ref_, "room", std::move(handler))](
-                            std::string_view room, const detail::socket_ref& who) {
+  nsp& on_room(detail::room_change change, Handler handler) {
+    detail::nsp_on_room(ref_, change,
+                        [function = detail::callback(ref_, "room", std::move(handler))](
+                            std::string_view room, const detail::socket_ref& socket_handle) {
                           using text = std::string_view;
                           if constexpr (!WithId) {
-                            run(room);
+                            function(room);
                           } else if constexpr (std::is_invocable_v<Handler&, text, text&>) {
-                            const std::string whole = detail::id_of(who);
-                            text id = whole;
-                            run(room, id);
+                            const std::string id_text = detail::id_of(socket_handle);
+                            text id = id_text;
+                            function(room, id);
                           } else {
-                            run(room, socket(who));
+                            function(room, socket(socket_handle));
                           }
                         });
     return *this;
@@ -274,18 +275,18 @@ class nsp : public detail::nsp_wide<nsp> {
 /// `room_handle::watch`. Any thread.
 class room_watch {
  public:
-  room_watch(const detail::nsp_ref& in, std::string room, detail::remote_count elsewhere)
-      : nsp_(in), room_(std::move(room)), elsewhere_(std::move(elsewhere)) {}
+  room_watch(const detail::nsp_ref& nsp_handle, std::string room, detail::remote_count remote_count)
+      : nsp_(nsp_handle), room_(std::move(room)), remote_count_(std::move(remote_count)) {}
 
   /// O(1). What the other nodes say is at most 300 ms old; so they are missing in the first 300 ms.
   [[nodiscard]] std::size_t size() const {
-    return detail::room_size(nsp_, room_) + (elsewhere_ == nullptr ? 0 : elsewhere_->load());
+    return detail::room_size(nsp_, room_) + (remote_count_ == nullptr ? 0 : remote_count_->load());
   }
 
  private:
   detail::nsp_ref nsp_;
   std::string room_;
-  detail::remote_count elsewhere_;
+  detail::remote_count remote_count_;
 };
 
 /// A room by its name: `io.room("/desk", "lobby")`. A cheap value; any thread. It creates nothing
@@ -293,9 +294,10 @@ class room_watch {
 /// `self->join(io.room(...))` works.
 class room_handle {
  public:
-  room_handle(const detail::nsp_ref& in, std::string name) : nsp_(in), name_(std::move(name)) {}
-  room_handle(const detail::nsp_core& in, std::string name)
-      : nsp_(detail::ref_of(in)), name_(std::move(name)) {}
+  room_handle(const detail::nsp_ref& nsp_handle, std::string name)
+      : nsp_(nsp_handle), name_(std::move(name)) {}
+  room_handle(const detail::nsp_core& nsp_handle, std::string name)
+      : nsp_(detail::ref_of(nsp_handle)), name_(std::move(name)) {}
 
   [[nodiscard]] std::string nsp() const { return detail::name_of(nsp_); }
   [[nodiscard]] const std::string& name() const { return name_; }
@@ -308,9 +310,9 @@ class room_handle {
   /// For a room whose size is needed often. Errors: too_many_watches, if this server watches 4,096
   /// rooms; server_stopped.
   [[nodiscard]] result<room_watch> watch() const {
-    auto elsewhere = detail::watch_room(nsp_, name_);
-    if (!elsewhere) return elsewhere.error();
-    return room_watch(nsp_, name_, std::move(*elsewhere));
+    auto remote_count = detail::watch_room(nsp_, name_);
+    if (!remote_count) return remote_count.error();
+    return room_watch(nsp_, name_, std::move(*remote_count));
   }
   template <class... Ts>
   error_code emit(std::string_view event, const Ts&... values) const {
@@ -329,18 +331,18 @@ class room_handle {
 };
 
 /// The namespace of a socket. In a parent namespace that is one of its children.
-[[nodiscard]] inline nsp nsp_of(const socket& who) {
-  return nsp(who.ref().in());
+[[nodiscard]] inline nsp nsp_of(const socket& client) {
+  return nsp(client.ref().in());
 }
 
 template <class Handler>
 nsp& nsp::on_connection(Handler handler) {
   static_assert(std::is_invocable_v<Handler&, socket>,
                 "gossamer: a handler of on_connection takes a gossamer::socket");
-  detail::nsp_on_connection(
-      ref_, [run = detail::user_function(std::move(handler))](const detail::socket_ref& who) {
-        run.tell(who, "connection", socket(who));
-      });
+  detail::nsp_on_connection(ref_, [function = detail::user_function(std::move(handler))](
+                                      const detail::socket_ref& socket_handle) {
+    function.tell(socket_handle, "connection", socket(socket_handle));
+  });
   return *this;
 }
 
@@ -353,8 +355,8 @@ args answer_of(const Ts&... value) {
   return args_builder(value...).build();
 }
 template <class... Ts>
-args answer_of(const values<Ts...>& several) {
-  return std::apply([](const auto&... each) { return answer_of(each...); }, several);
+args answer_of(const values<Ts...>& answer) {
+  return std::apply([](const auto&... parts) { return answer_of(parts...); }, answer);
 }
 }  // namespace detail
 
@@ -363,21 +365,24 @@ nsp& nsp::on_server_event(const typed_event<Answer, Arguments...>& contract, Han
   detail::check_handler<Handler>(contract);
   using returned = typename detail::signature<Handler>::result;
   using arguments = values<Arguments...>;
-  constexpr bool suits = std::is_invocable_v<Handler&, Arguments...>;
-  static_assert(suits,
+  constexpr bool is_suitable = std::is_invocable_v<Handler&, Arguments...>;
+  static_assert(is_suitable,
                 "gossamer: the handler of a typed server event takes all of its arguments, and no "
                 "socket or ack");
-  if constexpr (!suits) {
+  if constexpr (!is_suitable) {
     return *this;
   } else if constexpr (detail::is_task<returned>::value) {
-    return on_server_event(contract.name, [run = std::move(handler)](args got) mutable -> returned {
-      auto taken = detail::result_in<arguments>(got).value();  // lives as long as the task
-      co_return co_await std::apply(run, std::move(taken));
-    });
+    return on_server_event(
+        contract.name, [function = std::move(handler)](args incoming) mutable -> returned {
+          auto parameters =
+              detail::result_in<arguments>(incoming).value();  // lives as long as the task
+          co_return co_await std::apply(function, std::move(parameters));
+        });
   } else {
-    return on_server_event(contract.name, [run = std::move(handler)](const args& got) mutable {
-      return std::apply(run, detail::result_in<arguments>(got).value());
-    });
+    return on_server_event(
+        contract.name, [function = std::move(handler)](const args& incoming) mutable {
+          return std::apply(function, detail::result_in<arguments>(incoming).value());
+        });
   }
 }
 
@@ -386,18 +391,19 @@ nsp& nsp::on_server_event(std::string_view name, Handler handler) {
   static_assert(std::is_invocable_v<Handler&, const args&>,
                 "gossamer: a handler of on_server_event takes a const gossamer::args&");
   using answer_function = std::function<void(result<args>)>;
-  detail::nsp_on_server_event(ref_, std::string(name),
-                              [in = ref_, run = detail::user_function(std::move(handler))](
-                                  const args& values, const answer_function& answer) {
-                                const auto answered = [answer](const auto&... value) {
-                                  answer(detail::answer_of(value...));
-                                };
-                                const auto failed = [in, answer](const std::exception_ptr& thrown) {
-                                  detail::report_exception(in, "server event", thrown);
-                                  answer(make_error_code(errc::request_failed));
-                                };
-                                run.run(answered, failed, values);
-                              });
+  detail::nsp_on_server_event(
+      ref_, std::string(name),
+      [nsp_handle = ref_, function = detail::user_function(std::move(handler))](
+          const args& values, const answer_function& answer) {
+        const auto on_answer = [answer](const auto&... value) {
+          answer(detail::answer_of(value...));
+        };
+        const auto on_error = [nsp_handle, answer](const std::exception_ptr& exception) {
+          detail::report_exception(nsp_handle, "server event", exception);
+          answer(make_error_code(errc::request_failed));
+        };
+        function.run(on_answer, on_error, values);
+      });
   return *this;
 }
 
@@ -408,26 +414,27 @@ nsp& nsp::use(Handler handler) {
       asks_next || std::is_invocable_v<Handler&, handshake>,
       "gossamer: a middleware is one of admission(handshake), task<admission>(handshake), "
       "void(socket, next), task<>(socket, next)");
-  detail::nsp_use_middleware(ref_, [run = detail::user_function(std::move(handler))](
-                                       const detail::socket_ref& who, gossamer::next proceed) {
-    const auto failed = [who, proceed](const std::exception_ptr& thrown) {
-      detail::answer_exception(who, std::nullopt, "middleware", thrown);
-      proceed(refuse("internal error"));
-    };
-    if constexpr (asks_next) {
-      run.run([](const auto&...) {}, failed, socket(who), std::move(proceed));
-    } else if constexpr (std::is_invocable_v<Handler&, handshake>) {
-      const auto decided = [proceed](auto&&... decision) {
-        static_assert(
-            (std::is_convertible_v<decltype(decision), admission> && ...) &&
-                sizeof...(decision) == 1,
-            "gossamer: a middleware that takes a handshake returns a gossamer::admission: "
-            "admit(...) or refuse(...)");
-        proceed(admission(std::forward<decltype(decision)>(decision)...));
-      };
-      run.run(decided, failed, detail::handshake_of(who));
-    }
-  });
+  detail::nsp_use_middleware(
+      ref_, [function = detail::user_function(std::move(handler))](
+                const detail::socket_ref& socket_handle, gossamer::next proceed) {
+        const auto on_error = [socket_handle, proceed](const std::exception_ptr& exception) {
+          detail::answer_exception(socket_handle, std::nullopt, "middleware", exception);
+          proceed(refuse("internal error"));
+        };
+        if constexpr (asks_next) {
+          function.run([](const auto&...) {}, on_error, socket(socket_handle), std::move(proceed));
+        } else if constexpr (std::is_invocable_v<Handler&, handshake>) {
+          const auto on_decision = [proceed](auto&&... decision) {
+            static_assert(
+                (std::is_convertible_v<decltype(decision), admission> && ...) &&
+                    sizeof...(decision) == 1,
+                "gossamer: a middleware that takes a handshake returns a gossamer::admission: "
+                "admit(...) or refuse(...)");
+            proceed(admission(std::forward<decltype(decision)>(decision)...));
+          };
+          function.run(on_decision, on_error, detail::handshake_of(socket_handle));
+        }
+      });
   return *this;
 }
 
@@ -435,12 +442,12 @@ nsp& nsp::use(Handler handler) {
 template <class T>
 class attachment {
  public:
-  explicit attachment(const detail::nsp_ref& in) : in_(in) {}
+  explicit attachment(const detail::nsp_ref& nsp_handle) : nsp_(nsp_handle) {}
 
   /// `method` takes what a handler takes; in_order(&T::method) to work off events one by one.
   template <class Method>
   attachment& on(std::string_view name, Method method) {
-    detail::nsp_on(in_, std::string(name), detail::make_method_handler<T>(method));
+    detail::nsp_on(nsp_, std::string(name), detail::make_method_handler<T>(method));
     return *this;
   }
   template <class Answer, class... Arguments, class Method>
@@ -451,39 +458,41 @@ class attachment {
   /// `method(disconnect_reason)`, plain or a coroutine.
   template <class Method>
   attachment& on_disconnecting(Method method) {
-    detail::nsp_on_disconnecting(in_, with_reason(method, "disconnecting"));
+    detail::nsp_on_disconnecting(nsp_, with_reason(method, "disconnecting"));
     return *this;
   }
   template <class Method>
   attachment& on_disconnect(Method method) {
-    detail::nsp_on_disconnect(in_, with_reason(method, "disconnect"));
+    detail::nsp_on_disconnect(nsp_, with_reason(method, "disconnect"));
     return *this;
   }
 
  private:
   template <class Method>
-  static detail::disconnect_handler with_reason(Method method, const char* what) {
-    return [method, what](const detail::socket_ref& who, disconnect_reason why) {
-      const auto object = socket(who).find_data<T>();
+  static detail::disconnect_handler with_reason(Method method, const char* handler_name) {
+    return [method, handler_name](const detail::socket_ref& socket_handle,
+                                  disconnect_reason reason) {
+      const auto object = socket(socket_handle).find_data<T>();
       if (object == nullptr) return;
-      const detail::user_function run(
-          [object, method](disconnect_reason told) { return (object.get()->*method)(told); });
-      run.tell(who, what, why);
+      const detail::user_function function([object, method](disconnect_reason forwarded_reason) {
+        return (object.get()->*method)(forwarded_reason);
+      });
+      function.tell(socket_handle, handler_name, reason);
     };
   }
-  detail::nsp_ref in_;
+  detail::nsp_ref nsp_;
 };
 
 template <class T, class... Shared>
 attachment<T> nsp::attach(Shared... shared) {
   detail::set_attached(detail::type_key<T>());
-  detail::nsp_on_connection(ref_, [shared...](const detail::socket_ref& who) {
-    const socket made_for(who);
+  detail::nsp_on_connection(ref_, [shared...](const detail::socket_ref& socket_handle) {
+    const socket client(socket_handle);
     try {
-      (void)detail::set_typed_data(who, std::make_shared<T>(made_for, shared...),
+      (void)detail::set_typed_data(socket_handle, std::make_shared<T>(client, shared...),
                                    detail::type_key<T>());
     } catch (...) {
-      made_for.disconnect();
+      client.disconnect();
       throw;
     }
   });

@@ -41,10 +41,10 @@ template <class T>
 std::optional<T> answer_in(const args& answer) try {
   if constexpr (is_values<T>::value) {
     return [&]<std::size_t... I>(std::index_sequence<I...>)->std::optional<T> {
-      [[maybe_unused]] auto got =
+      [[maybe_unused]] auto parts =
           std::make_tuple(answer.template get<std::tuple_element_t<I, T>>(I)...);
-      if (!(std::get<I>(got) && ...)) return std::nullopt;
-      return T(std::move(*std::get<I>(got))...);
+      if (!(std::get<I>(parts) && ...)) return std::nullopt;
+      return T(std::move(*std::get<I>(parts))...);
     }
     (std::make_index_sequence<std::tuple_size_v<T>>());
   } else {
@@ -57,14 +57,14 @@ std::optional<T> answer_in(const args& answer) try {
 }
 
 template <class T>
-result<T> result_in(const result<args>& arrived) {
+result<T> result_in(const result<args>& raw_answer) {
   // In place, because a T such as bool could be made from an error code.
   using boost::system::in_place_error;
-  if (!arrived) return result<T>(in_place_error, arrived.error());
+  if (!raw_answer) return result<T>(in_place_error, raw_answer.error());
   if constexpr (std::is_void_v<T>) {
     return {};
   } else {
-    auto value = answer_in<T>(*arrived);
+    auto value = answer_in<T>(*raw_answer);
     if (!value) return result<T>(in_place_error, make_error_code(errc::bad_arguments));
     return result<T>(boost::system::in_place_value, std::move(*value));
   }
@@ -72,23 +72,23 @@ result<T> result_in(const result<args>& arrived) {
 
 template <class T>
 task<result<T>> as_typed(task<result<args>> answer) {
-  const auto arrived = co_await answer;
-  co_return result_in<T>(arrived);
+  const auto raw_answer = co_await answer;
+  co_return result_in<T>(raw_answer);
 }
 
 template <class T>
 task<typed_answers<T>> as_typed(task<broadcast_answers> answers) {
-  auto arrived = co_await answers;
-  typed_answers<T> all{
-      arrived.complete, {}, {}, std::move(arrived.missing), std::move(arrived.gone)};
-  for (auto& one : arrived.responses) {
-    if (auto value = answer_in<T>(one)) {
-      all.responses.push_back(std::move(*value));
+  auto raw_answers = co_await answers;
+  typed_answers<T> collected{
+      raw_answers.complete, {}, {}, std::move(raw_answers.missing), std::move(raw_answers.gone)};
+  for (auto& response : raw_answers.responses) {
+    if (auto value = answer_in<T>(response)) {
+      collected.responses.push_back(std::move(*value));
     } else {
-      all.malformed.push_back(std::move(one));
+      collected.malformed.push_back(std::move(response));
     }
   }
-  co_return all;
+  co_return collected;
 }
 
 /// Calls `use(arguments, callback)`, where the callback is the last value.
@@ -121,7 +121,7 @@ class emitter {
     return sender().emit_with_ack(std::forward<Ts>(event_and_values)...);
   }
   [[nodiscard]] auto volatile_() const { return sender().volatile_(); }
-  [[nodiscard]] auto compress(bool on) const { return sender().compress(on); }
+  [[nodiscard]] auto compress(bool is_enabled) const { return sender().compress(is_enabled); }
   [[nodiscard]] auto timeout(std::chrono::milliseconds limit) const {
     return sender().timeout(limit);
   }
@@ -178,8 +178,8 @@ class broadcast_operator;
 /// return it.
 class socket_operator : public detail::broadcaster<socket_operator> {
  public:
-  explicit socket_operator(const detail::socket_ref& to, detail::emit_flags flags = {})
-      : to_(to), flags_(std::move(flags)) {}
+  explicit socket_operator(const detail::socket_ref& target, detail::emit_flags flags = {})
+      : target_(target), flags_(std::move(flags)) {}
 
   // -- flags --------------------------------------------------------------------------------------
 
@@ -203,13 +203,13 @@ class socket_operator : public detail::broadcaster<socket_operator> {
   error_code emit(std::string_view name, const Ts&... values) const {
     if constexpr (std::is_invocable_v<detail::last_of_t<Ts...>, result<args>>) {
       return detail::split_last(
-          [&](const args_view& items, const auto& done) {
-            return detail::emit_with_ack(to_, name, items, flags_,
-                                         detail::callback(to_.in(), "ack", done));
+          [&](const args_view& arguments, const auto& done) {
+            return detail::emit_with_ack(target_, name, arguments, flags_,
+                                         detail::callback(target_.in(), "ack", done));
           },
           std::tuple<const Ts&...>(values...), std::make_index_sequence<sizeof...(Ts) - 1>());
     } else {
-      return detail::emit(to_, name, args_builder(values...).view(), flags_);
+      return detail::emit(target_, name, args_builder(values...).view(), flags_);
     }
   }
   /// For an argument in braces.
@@ -224,11 +224,13 @@ class socket_operator : public detail::broadcaster<socket_operator> {
     detail::check_emit<result<Answer>, Ts...>(contract);
     if constexpr (std::is_invocable_v<detail::last_of_t<Ts...>, result<Answer>>) {
       return detail::split_last(
-          [&](const args_view& items, const auto& done) {
-            auto typed = [run = detail::callback(to_.in(), "ack", done)](const result<args>& got) {
-              run(detail::result_in<Answer>(got));
+          [&](const args_view& arguments, const auto& done) {
+            auto on_answer = [function = detail::callback(target_.in(), "ack", done)](
+                                 const result<args>& answer) {
+              function(detail::result_in<Answer>(answer));
             };
-            return detail::emit_with_ack(to_, contract.name, items, flags_, std::move(typed));
+            return detail::emit_with_ack(target_, contract.name, arguments, flags_,
+                                         std::move(on_answer));
           },
           std::tuple<const Ts&...>(values...), std::make_index_sequence<sizeof...(Ts) - 1>());
     } else {
@@ -250,7 +252,7 @@ class socket_operator : public detail::broadcaster<socket_operator> {
   template <class... Ts>
   [[nodiscard]] detail::task_for<result<args>, Ts...> emit_with_ack(std::string_view name,
                                                                     Ts&&... values) const {
-    return detail::emit_with_ack(to_, name, args_builder(values...).view(), flags_);
+    return detail::emit_with_ack(target_, name, args_builder(values...).view(), flags_);
   }
   template <class Answer, class... Arguments, class... Ts>
   [[nodiscard]] detail::task_for<result<args>, Ts...> emit_with_ack(
@@ -280,7 +282,7 @@ class socket_operator : public detail::broadcaster<socket_operator> {
   }
 
  private:
-  detail::socket_ref to_;
+  detail::socket_ref target_;
   detail::emit_flags flags_;
 };
 
@@ -359,13 +361,13 @@ class broadcast_operator {
   error_code emit(std::string_view name, const Ts&... values) const {
     if constexpr (std::is_invocable_v<detail::last_of_t<Ts...>, broadcast_answers>) {
       return detail::split_last(
-          [&](const args_view& items, const auto& done) {
-            return detail::broadcast_with_ack(nsp_, which_, name, items,
+          [&](const args_view& arguments, const auto& done) {
+            return detail::broadcast_with_ack(nsp_, receivers_, name, arguments,
                                               detail::callback(nsp_, "ack", done));
           },
           std::tuple<const Ts&...>(values...), std::make_index_sequence<sizeof...(Ts) - 1>());
     } else {
-      return detail::broadcast(nsp_, which_, name, args_builder(values...).view());
+      return detail::broadcast(nsp_, receivers_, name, args_builder(values...).view());
     }
   }
   template <class Answer, class... Arguments, class... Ts>
@@ -376,7 +378,7 @@ class broadcast_operator {
   template <class... Ts>
   [[nodiscard]] detail::task_for<broadcast_answers, Ts...> emit_with_ack(std::string_view name,
                                                                          Ts&&... values) const {
-    return detail::broadcast_with_ack(nsp_, which_, name, args_builder(values...).view());
+    return detail::broadcast_with_ack(nsp_, receivers_, name, args_builder(values...).view());
   }
   template <class Answer, class... Arguments, class... Ts>
   [[nodiscard]] detail::task_for<broadcast_answers, Ts...> emit_with_ack(
@@ -398,16 +400,16 @@ class broadcast_operator {
   }
   /// These four return no error when every lane will do it. Errors: server_stopped.
   error_code sockets_join(room_names rooms) const {
-    return detail::sockets_join(nsp_, which_, std::move(rooms.names));
+    return detail::sockets_join(nsp_, receivers_, std::move(rooms.names));
   }
   error_code sockets_leave(room_names rooms) const {
-    return detail::sockets_leave(nsp_, which_, std::move(rooms.names));
+    return detail::sockets_leave(nsp_, receivers_, std::move(rooms.names));
   }
   error_code disconnect_sockets(bool close = false) const {
-    return detail::disconnect_sockets(nsp_, which_, close);
+    return detail::disconnect_sockets(nsp_, receivers_, close);
   }
   /// As `socket::close_connection`: the clients reconnect. It does not pass through Redis.
-  error_code close_connections() const { return detail::close_connections(nsp_, which_); }
+  error_code close_connections() const { return detail::close_connections(nsp_, receivers_); }
   /// Ends when these sockets have had the commands that the calling lane or thread has sent, on all
   /// nodes, or after 5 s. Without `to` it asks every node, and also follows `server_side_emit`.
   [[nodiscard]] task<applied_commands> when_applied() const;
@@ -431,7 +433,7 @@ class broadcast_operator {
   void fetch(std::function<void(found_sockets)> done) const;
 
   detail::nsp_ref nsp_;
-  detail::recipients which_;
+  detail::recipients receivers_;
 };
 
 }  // namespace gossamer

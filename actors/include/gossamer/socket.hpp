@@ -80,10 +80,10 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
   /// coroutine that returns gossamer::task<>. <gossamer/waiting.hpp> has `switch_to` for
   /// coroutines.
   template <class Function>
-  error_code post(Function what) const {
+  error_code post(Function action) const {
     static_assert(std::is_invocable_v<Function&>,
                   "gossamer: socket.post calls a function without parameters");
-    return detail::post(ref_, detail::callback(ref_.in(), "post", std::move(what)));
+    return detail::post(ref_, detail::callback(ref_.in(), "post", std::move(action)));
   }
 
   /// *Lane*. Elsewhere, use the return values of the operations.
@@ -115,16 +115,16 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
   /// *Lane*. The T from middleware or `set_data`, or a default T.
   template <class T>
   [[nodiscard]] T& data() const {
-    auto held = detail::typed_data_of(ref_, detail::type_key<T>());
-    if (held == nullptr) {
-      held = std::make_shared<T>();
-      if (!detail::set_typed_data(ref_, held, detail::data_key<T>())) {
+    auto object = detail::typed_data_of(ref_, detail::type_key<T>());
+    if (object == nullptr) {
+      object = std::make_shared<T>();
+      if (!detail::set_typed_data(ref_, object, detail::data_key<T>())) {
         static thread_local T unused;  // for sockets that are gone
         unused = T();
         return unused;
       }
     }
-    return *static_cast<T*>(held.get());
+    return *static_cast<T*>(object.get());
   }
   /// *Lane*.
   template <class T>
@@ -161,7 +161,7 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
     off(contract.name);
   }
   /// Removes one handler of any kind. False if there is none.
-  bool off(handler_id which) const { return detail::off(ref_, which); }  // NOLINT
+  bool off(handler_id registration) const { return detail::off(ref_, registration); }  // NOLINT
   [[nodiscard]] std::size_t listener_count(std::string_view name) const {
     return detail::listeners(ref_, name);
   }
@@ -178,7 +178,7 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
     return detail::on_any(ref_, wrap_any(std::move(handler)), detail::position::first);
   }
   void off_any() const { detail::off_any(ref_); }
-  bool off_any(handler_id which) const { return off(which); }
+  bool off_any(handler_id registration) const { return off(registration); }
   [[nodiscard]] std::size_t listeners_any() const { return detail::listeners_any(ref_); }
 
   /// `handler(socket, std::string_view event, const args_view&)` for each event to the client.
@@ -192,7 +192,7 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
                                    detail::position::first);
   }
   void off_any_outgoing() const { detail::off_any_outgoing(ref_); }
-  bool off_any_outgoing(handler_id which) const { return off(which); }
+  bool off_any_outgoing(handler_id registration) const { return off(registration); }
   [[nodiscard]] std::size_t listeners_any_outgoing() const {
     return detail::listeners_any_outgoing(ref_);
   }
@@ -213,21 +213,22 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
     static_assert(std::is_invocable_v<Handler&, socket, std::string_view, args, next>,
                   "gossamer: a socket's middleware is a function of (gossamer::socket, "
                   "std::string_view event, const gossamer::args&, gossamer::next)");
-    detail::use(ref_, [run = detail::user_function(std::move(handler))](
+    detail::use(ref_, [function = detail::user_function(std::move(handler))](
                           const detail::invocation& call, next proceed) {
-      run.run([](const auto&...) {},
-              [who = call.who, id = call.wants_ack](const std::exception_ptr& thrown) {
-                detail::answer_exception(who, id, "middleware", thrown);
-              },
-              socket(call.who), call.event, call.arguments.keep(), std::move(proceed));
+      function.run(
+          [](const auto&...) {},
+          [socket_handle = call.who, id = call.wants_ack](const std::exception_ptr& exception) {
+            detail::answer_exception(socket_handle, id, "middleware", exception);
+          },
+          socket(call.who), call.event, call.arguments.keep(), std::move(proceed));
     });
   }
   /// `handler(socket, const failure&)` when a packet middleware refused an event.
   template <class Handler>
   void on_error(Handler handler) const {
-    detail::on_error(ref_, [run = detail::user_function(std::move(handler))](
-                               const detail::socket_ref& who, const failure& why) {
-      run.tell(who, "error", socket(who), why);
+    detail::on_error(ref_, [function = detail::user_function(std::move(handler))](
+                               const detail::socket_ref& socket_handle, const failure& error) {
+      function.tell(socket_handle, "error", socket(socket_handle), error);
     });
   }
 
@@ -245,12 +246,12 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
                            std::is_invocable<Handler&, socket, std::string_view, args, ack>>,
         "gossamer: a handler of on_any takes (gossamer::socket, std::string_view event, "
         "const gossamer::args&), and perhaps a gossamer::ack");
-    return [run = detail::user_function(std::move(handler))](const detail::invocation& call) {
+    return [function = detail::user_function(std::move(handler))](const detail::invocation& call) {
       if constexpr (is_plain) {
-        run.tell(call.who, "any", socket(call.who), call.event, call.arguments.keep());
+        function.tell(call.who, "any", socket(call.who), call.event, call.arguments.keep());
       } else {
-        run.tell(call.who, "any", socket(call.who), call.event, call.arguments.keep(),
-                 call.wants_ack ? ack(call.who, *call.wants_ack) : ack());
+        function.tell(call.who, "any", socket(call.who), call.event, call.arguments.keep(),
+                      call.wants_ack ? ack(call.who, *call.wants_ack) : ack());
       }
     };
   }
@@ -259,19 +260,20 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
     static_assert(std::is_invocable_v<Handler&, socket, std::string_view, const args_view&>,
                   "gossamer: a handler of on_any_outgoing takes (gossamer::socket, "
                   "std::string_view event, const gossamer::args_view&)");
-    return [run = detail::user_function(std::move(handler))](
-               const detail::socket_ref& who, std::string_view event, const args_view& values) {
-      run.tell(who, "any outgoing", socket(who), event, values);
+    return [function = detail::user_function(std::move(handler))](
+               const detail::socket_ref& socket_handle, std::string_view event,
+               const args_view& values) {
+      function.tell(socket_handle, "any outgoing", socket(socket_handle), event, values);
     };
   }
   template <class Handler>
-  static detail::disconnect_handler wrap_reason(Handler handler, const char* what) {
+  static detail::disconnect_handler wrap_reason(Handler handler, const char* handler_name) {
     static_assert(std::is_invocable_v<Handler&, socket, disconnect_reason>,
                   "gossamer: a handler of on_disconnect and on_disconnecting takes "
                   "(gossamer::socket, gossamer::disconnect_reason)");
-    return [run = detail::user_function(std::move(handler)), what](const detail::socket_ref& who,
-                                                                   disconnect_reason why) {
-      run.tell(who, what, socket(who), why);
+    return [function = detail::user_function(std::move(handler)), handler_name](
+               const detail::socket_ref& socket_handle, disconnect_reason reason) {
+      function.tell(socket_handle, handler_name, socket(socket_handle), reason);
     };
   }
   detail::socket_ref ref_;

@@ -30,7 +30,7 @@ class task;
 namespace detail {
 
 template <class T, class Done, class Failed>
-void start(std::shared_ptr<const void> ground, task<T> work, Done done, Failed failed);
+void start(std::shared_ptr<const void> keep_alive, task<T> work, Done done, Failed on_error);
 
 #if defined(__GNUC__) && !defined(__clang__) && __GNUC__ < 13 && !defined(GOSSAMER_NO_AWAIT_CHECK)
 inline constexpr bool checks_awaits = true;
@@ -70,8 +70,8 @@ constexpr void check_await() {
 struct task_final {
   bool await_ready() const noexcept { return false; }
   template <class Promise>
-  std::coroutine_handle<> await_suspend(std::coroutine_handle<Promise> ended) const noexcept {
-    const auto next = ended.promise().continuation;
+  std::coroutine_handle<> await_suspend(std::coroutine_handle<Promise> coroutine) const noexcept {
+    const auto next = coroutine.promise().continuation;
     return next ? next : std::noop_coroutine();
   }
   void await_resume() const noexcept {}
@@ -157,11 +157,11 @@ class [[nodiscard]] task {
   T await_resume() { return coroutine_.promise().take(); }
 
   /// For libraries that find it by its argument, without including this header. Runs the task,
-  /// keeps `ground` alive until it has ended, and passes an exception to `failed`.
+  /// keeps `keep_alive` alive until it has ended, and passes an exception to `on_error`.
   template <class Failed>
-  friend void run_detached(task work, std::shared_ptr<const void> ground, Failed failed) {
+  friend void run_detached(task work, std::shared_ptr<const void> keep_alive, Failed on_error) {
     detail::start(
-        std::move(ground), std::move(work), [](const auto&...) {}, std::move(failed));
+        std::move(keep_alive), std::move(work), [](const auto&...) {}, std::move(on_error));
   }
 
  private:
@@ -199,33 +199,33 @@ struct founded_task {
 };
 
 template <class T, class Done, class Failed>
-detached_coroutine run_to_end(founded_task<T> running, Done done, Failed failed) {
+detached_coroutine run_to_end(founded_task<T> job, Done done, Failed on_error) {
   std::exception_ptr failure;
   try {
     if constexpr (std::is_void_v<T>) {
-      co_await running.work;
+      co_await job.work;
       done();
     } else {
-      T value = co_await running.work;
+      T value = co_await job.work;
       done(std::move(value));
     }
   } catch (...) {
     failure = std::current_exception();
   }
-  if (failure) failed(failure);
+  if (failure) on_error(failure);
 }
 
-/// Runs `work` until it suspends, and keeps `ground` alive until it has ended. Then calls
-/// `done(value)`, or `failed(exception)`, which also gets an exception of `done` and must not
+/// Runs `work` until it suspends, and keeps `keep_alive` alive until it has ended. Then calls
+/// `done(value)`, or `on_error(exception)`, which also gets an exception of `done` and must not
 /// throw.
 template <class T, class Done, class Failed>
-void start(std::shared_ptr<const void> ground, task<T> work, Done done, Failed failed) {
-  run_to_end(founded_task<T>{std::move(ground), std::move(work)}, std::move(done),
-             std::move(failed));
+void start(std::shared_ptr<const void> keep_alive, task<T> work, Done done, Failed on_error) {
+  run_to_end(founded_task<T>{std::move(keep_alive), std::move(work)}, std::move(done),
+             std::move(on_error));
 }
 template <class T, class Done, class Failed>
-void start(task<T> work, Done done, Failed failed) {
-  start(nullptr, std::move(work), std::move(done), std::move(failed));
+void start(task<T> work, Done done, Failed on_error) {
+  start(nullptr, std::move(work), std::move(done), std::move(on_error));
 }
 
 template <class T>

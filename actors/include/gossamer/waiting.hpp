@@ -109,9 +109,9 @@ class [[nodiscard]] completion {
     const auto shared = shared_;  // this may be destroyed in here
     const auto begin = std::move(begin_);
     {
-      const auto promised = std::make_shared<promise>(shared);
-      begin([promised](auto&&... value) {
-        promised->to->deliver(stored(std::forward<decltype(value)>(value)...));
+      const auto shared_promise = std::make_shared<promise>(shared);
+      begin([shared_promise](auto&&... value) {
+        shared_promise->to->deliver(stored(std::forward<decltype(value)>(value)...));
       });
     }
     return shared->suspend(
@@ -133,14 +133,14 @@ class [[nodiscard]] completion {
     const detail::resumption where;
 
     void deliver(stored delivered) {
-      std::shared_ptr<detail::suspended_coroutine> resumed;
+      std::shared_ptr<detail::suspended_coroutine> coroutine;
       {
         const std::lock_guard lock(mutex);
         if (value) return;
         value.emplace(std::move(delivered));
-        resumed = std::move(waiting);
+        coroutine = std::move(waiting);
       }
-      if (resumed) where.run([resumed = std::move(resumed)] { resumed->resume(); });
+      if (coroutine) where.run([coroutine = std::move(coroutine)] { coroutine->resume(); });
     }
     // False: it came at once, the coroutine goes on. May destroy it.
     bool suspend(std::shared_ptr<detail::suspended_coroutine> coroutine) {
@@ -154,23 +154,23 @@ class [[nodiscard]] completion {
       return true;
     }
     void forget() {
-      std::shared_ptr<detail::suspended_coroutine> gone;
+      std::shared_ptr<detail::suspended_coroutine> coroutine;
       {
         const std::lock_guard lock(mutex);
         forgotten = true;
         waiting = nullptr;
-        gone = resumed_later.lock();
+        coroutine = resumed_later.lock();
       }
-      if (gone) gone->forget();
+      if (coroutine) coroutine->forget();
     }
     void abandon() {
-      std::shared_ptr<detail::suspended_coroutine> destroyed;
+      std::shared_ptr<detail::suspended_coroutine> coroutine;
       {
         const std::lock_guard lock(mutex);
         abandoned = true;
-        destroyed = std::move(waiting);
+        coroutine = std::move(waiting);
       }
-      if (destroyed) where.run([last = std::move(destroyed)]() mutable { last = nullptr; });
+      if (coroutine) where.run([last = std::move(coroutine)]() mutable { last = nullptr; });
     }
   };
   // Held by all copies of the callback.
@@ -191,34 +191,34 @@ class [[nodiscard]] completion {
 /// it was.
 class [[nodiscard]] switch_to {
  public:
-  explicit switch_to(const socket& to) : who_(to.ref()) {}
+  explicit switch_to(const socket& target) : target_(target.ref()) {}
   switch_to(const switch_to&) = delete;
   switch_to& operator=(const switch_to&) = delete;
   ~switch_to() {
-    if (const auto left = travelling_.lock()) left->forget();
+    if (const auto coroutine = suspended_.lock()) coroutine->forget();
   }
 
   bool await_ready() {
-    const auto known = detail::is_visiting(who_);
-    is_there_ = std::make_shared<bool>(known.value_or(false));
-    return known.has_value();
+    const auto is_present = detail::is_visiting(target_);
+    is_there_ = std::make_shared<bool>(is_present.value_or(false));
+    return is_present.has_value();
   }
   template <class Promise>
   void await_suspend(std::coroutine_handle<Promise> waiting) {
-    auto traveller =
+    auto coroutine =
         std::make_shared<detail::suspended_coroutine>(waiting, detail::root_of(waiting));
-    travelling_ = traveller;
+    suspended_ = coroutine;
     // This may be destroyed before `visit` returns.
-    detail::visit(who_, [traveller = std::move(traveller), answer = is_there_](bool is_there) {
+    detail::visit(target_, [coroutine = std::move(coroutine), answer = is_there_](bool is_there) {
       *answer = is_there;
-      traveller->resume();
+      coroutine->resume();
     });
   }
   [[nodiscard]] bool await_resume() const { return *is_there_; }
 
  private:
-  const detail::socket_ref who_;
-  std::weak_ptr<detail::suspended_coroutine> travelling_;
+  const detail::socket_ref target_;
+  std::weak_ptr<detail::suspended_coroutine> suspended_;
   std::shared_ptr<bool> is_there_;
 };
 

@@ -39,11 +39,11 @@ class history_driver;
 class history_room {
  public:
   /// A `publish` or `forget` with the key of an earlier one returns that one's receipt.
-  [[nodiscard]] history_room key(std::string_view unique) const;
+  [[nodiscard]] history_room key(std::string_view unique_key) const;
   /// This socket does not get the entry.
-  [[nodiscard]] history_room except(const socket& who) const;
+  [[nodiscard]] history_room except(const socket& client) const;
   /// The entry gets at least this number, to continue a numbering from elsewhere.
-  [[nodiscard]] history_room number_from(std::uint64_t least) const;
+  [[nodiscard]] history_room number_from(std::uint64_t number_min) const;
   /// `publish` also erases the entry at this position. Errors: needs_store; not_found;
   /// already_replaced.
   [[nodiscard]] history_room replaces(std::string_view position) const;
@@ -83,11 +83,12 @@ class history_room {
   /// it in the callback that joins, or in `on_connection`, so that no live entry comes first. If
   /// the entries are not complete, the member gets a reset instead. After `unavailable` it gets
   /// them later. Errors: not_a_member, also in middleware.
-  [[nodiscard]] task<outcome<history_page>> replay_since(const socket& who,
+  [[nodiscard]] task<outcome<history_page>> replay_since(const socket& client,
                                                          std::string_view position) const;
-  [[nodiscard]] task<outcome<history_page>> replay_last(const socket& who, std::size_t count) const;
+  [[nodiscard]] task<outcome<history_page>> replay_last(const socket& client,
+                                                        std::size_t count) const;
   /// *Lane*. The position up to which the member has got the entries, once it has one.
-  [[nodiscard]] std::optional<std::string> position_of(const socket& who) const;
+  [[nodiscard]] std::optional<std::string> position_of(const socket& client) const;
   /// no_history, needs_store or bad_position, if a call with this position would fail so.
   [[nodiscard]] std::optional<failure> check(std::optional<std::string_view> position = {}) const;
 
@@ -96,7 +97,7 @@ class history_room {
   history_room(std::shared_ptr<detail::history_driver> driver, std::string room)
       : driver_(std::move(driver)), room_(std::move(room)) {}
   [[nodiscard]] task<outcome<history_receipt>> append(std::string_view event,
-                                                      const args_view& items) const;
+                                                      const args_view& arguments) const;
 
   std::shared_ptr<detail::history_driver> driver_;
   std::string room_;
@@ -112,7 +113,7 @@ class history {
  public:
   /// Make it before the server listens. Errors: throws std::invalid_argument for a bad option, and
   /// std::logic_error if the namespace has a history already, or the server stops.
-  history(server& io, history_options how);
+  history(server& io, history_options options);
 
   [[nodiscard]] history_room of(std::string room) const { return {driver_, std::move(room)}; }
   /// The number of other nodes that lack this history, such as those of an older release.

@@ -194,10 +194,10 @@ struct options {
   // The functions below run on the connection's lane, several at once.
   /// Adds header fields to the answer to a handshake.
   plain_function<void(const handshake_info&, const session_id&, transport_kind,
-                      http::header_fields& more)>
+                      http::header_fields& extra_fields)>
       initial_headers{};
   /// Adds header fields to the engine's answers: handshakes, polls, POSTs, the 101 of a WebSocket.
-  plain_function<void(const http::request&, http::header_fields& more)> headers{};
+  plain_function<void(const http::request&, http::header_fields& extra_fields)> headers{};
   /// Receives refused requests. Runs on the session's lane as well.
   plain_function<void(const connection_error&)> on_connection_error{};
   /// Decides about each handshake.
@@ -335,7 +335,7 @@ struct listen_options {
 /// are, so that the program also runs by itself. It also raises the process's limit of open files
 /// to the hard one. Call it before the server is made. Errors: throws std::invalid_argument, which
 /// names the variable and what is allowed.
-void launched(options& how, listen_options& where);
+void launched(options& settings, listen_options& address);
 
 /// The address that was bound; the first one if there are several.
 struct bound_address {

@@ -42,29 +42,29 @@ class presence {
   /// Nodes share the presence of the same name, which has 1 to 256 bytes. Errors: throws
   /// std::invalid_argument for a bad option or a name that is taken, and std::logic_error once the
   /// server stops.
-  presence(server& io, std::string name, const presence_options& how = {});
+  presence(server& io, std::string name, const presence_options& options = {});
 
   /// *Lane*. Counts the socket for this user, until `leave` or its disconnect. `info` is any value
   /// that converts to JSON; that of the user's first socket counts. A socket has one user in a
   /// room. Errors: disconnected, also in middleware; bad_arguments unless room and user have 1 to
   /// 1,024 bytes; message_too_large for an info over 64 KiB.
   template <class Info = boost::json::object>
-  error_code track(const socket& who, std::string_view room, std::string_view user,
+  error_code track(const socket& client, std::string_view room, std::string_view user,
                    const Info& info = {}) const {
-    return track_json(who, room, user, to_json(info));
+    return track_json(client, room, user, to_json(info));
   }
   /// *Lane*. Replaces the info of the socket's user. Errors: as `track`, and bad_arguments if the
   /// socket has no user in this room.
   template <class Info>
-  error_code update(const socket& who, std::string_view room, const Info& info) const {
-    return update_json(who, room, to_json(info));
+  error_code update(const socket& client, std::string_view room, const Info& info) const {
+    return update_json(client, room, to_json(info));
   }
   /// *Lane*. Sends the client the event `gossamer:presence` with the list, and then
   /// `gossamer:presence_diff` when users join or leave. Recovery does not store these events.
   /// Errors: as `track`.
-  error_code subscribe(const socket& who, std::string_view room) const;
+  error_code subscribe(const socket& client, std::string_view room) const;
   /// *Lane*. Ends `track` and `subscribe` for this room.
-  void leave(const socket& who, std::string_view room) const;
+  void leave(const socket& client, std::string_view room) const;
 
   /// The first users by id. Up to 50 ms old, as the changes are. Any thread.
   [[nodiscard]] presence_list list(std::string_view room, std::size_t limit = 1'000) const;
@@ -72,16 +72,16 @@ class presence {
   /// a handler. Runs on: the first lane.
   template <class Handler>
   void on_change(Handler handler) const {
-    add_handler(detail::callback(in_, "presence", std::move(handler)));
+    add_handler(detail::callback(nsp_, "presence", std::move(handler)));
   }
 
  private:
-  error_code track_json(const socket& who, std::string_view room, std::string_view user,
+  error_code track_json(const socket& client, std::string_view room, std::string_view user,
                         std::string_view info) const;
-  error_code update_json(const socket& who, std::string_view room, std::string_view info) const;
+  error_code update_json(const socket& client, std::string_view room, std::string_view info) const;
   void add_handler(std::function<void(const presence_change&)> handler) const;
 
-  detail::nsp_ref in_;
+  detail::nsp_ref nsp_;
   std::shared_ptr<detail::presence_driver> driver_;
 };
 

@@ -43,7 +43,7 @@ class redis_emitter {
   /// `key` is that of the servers. Errors: throws std::invalid_argument for a URL of another form
   /// than docs/reference/redis.md has, an unknown parser, or an unusable CA file.
   explicit redis_emitter(std::string_view url, std::string key = "socket.io",
-                         const redis_emitter_options& how = {});
+                         const redis_emitter_options& options = {});
 
   /// The namespace; `/` without it.
   [[nodiscard]] redis_emitter of(std::string_view nsp) const;
@@ -52,7 +52,7 @@ class redis_emitter {
   [[nodiscard]] redis_emitter in(const room_names& rooms) const { return to(rooms); }
   [[nodiscard]] redis_emitter except(const room_names& rooms) const;
   [[nodiscard]] redis_emitter volatile_() const;
-  [[nodiscard]] redis_emitter compress(bool on) const;
+  [[nodiscard]] redis_emitter compress(bool is_enabled) const;
 
   /// `emit("event", values...)`.
   template <class... Ts>
@@ -86,10 +86,10 @@ class redis_emitter {
  private:
   struct connection;
   struct choice;
-  redis_emitter(const redis_emitter& from, std::shared_ptr<const choice> which)
-      : connection_(from.connection_), which_(std::move(which)) {}
+  redis_emitter(const redis_emitter& original, std::shared_ptr<const choice> new_choice)
+      : connection_(original.connection_), choice_(std::move(new_choice)) {}
   std::shared_ptr<connection> connection_;
-  std::shared_ptr<const choice> which_;
+  std::shared_ptr<const choice> choice_;
 };
 
 }  // namespace gossamer

@@ -52,7 +52,7 @@ class revocations {
   /// Runs on: the first lane.
   template <class Handler>
   void on_revoke(Handler handler) const {
-    add_handler(detail::callback(in_, "revocation", std::move(handler)));
+    add_handler(detail::callback(nsp_, "revocation", std::move(handler)));
   }
 
  private:
@@ -60,7 +60,7 @@ class revocations {
                                                             wall_time until) const;
   void add_handler(std::function<void(const std::string&)> handler) const;
 
-  detail::nsp_ref in_;
+  detail::nsp_ref nsp_;
   std::shared_ptr<detail::revocation_driver> driver_;
 };
 
@@ -95,7 +95,7 @@ class room_revocations {
   /// Calls `handler(user, room)` when this node learns of a revocation. Runs on: the first lane.
   template <class Handler>
   void on_revoke(Handler handler) const {
-    add_handler(detail::callback(in_, "revocation", std::move(handler)));
+    add_handler(detail::callback(nsp_, "revocation", std::move(handler)));
   }
 
  private:
@@ -103,7 +103,7 @@ class room_revocations {
                                          revocations::wall_time until) const;
   void add_handler(std::function<void(const std::string&, const std::string&)> handler) const;
 
-  detail::nsp_ref in_;
+  detail::nsp_ref nsp_;
   std::shared_ptr<detail::revocation_driver> driver_;
 };
 

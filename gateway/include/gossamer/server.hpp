@@ -63,7 +63,7 @@ struct server_inside;
 template <class Function>
 struct blocking_call {
   using value_type = std::decay_t<std::invoke_result_t<Function&>>;
-  explicit blocking_call(Function what) : function(std::move(what)) {}
+  explicit blocking_call(Function work) : function(std::move(work)) {}
   void run() noexcept {
     try {
       if constexpr (std::is_void_v<value_type>) {
@@ -203,19 +203,20 @@ class server : public detail::nsp_wide<server> {
   /// Runs on: the lane of the calling handler, so that it never overlaps with that socket's
   /// handlers; the first lane if the caller is not a handler.
   template <class Function>
-  pending_call after(std::chrono::milliseconds delay, Function what) {
+  pending_call after(std::chrono::milliseconds delay, Function action) {
     static_assert(std::is_invocable_v<Function&>,
                   "gossamer: server.after calls a function without parameters");
-    return call_after(delay, detail::callback(sockets().ref(), "after", std::move(what)), false);
+    return call_after(delay, detail::callback(sockets().ref(), "after", std::move(action)), false);
   }
   /// The same again and again, until it is cancelled or the server stops. The interval, at least
   /// 10 ms, is that between two beginnings; what is late is not made up for. If the function is a
   /// coroutine, the next call may come while it waits.
   template <class Function>
-  pending_call every(std::chrono::milliseconds interval, Function what) {
+  pending_call every(std::chrono::milliseconds interval, Function action) {
     static_assert(std::is_invocable_v<Function&>,
                   "gossamer: server.every calls a function without parameters");
-    return call_after(interval, detail::callback(sockets().ref(), "every", std::move(what)), true);
+    return call_after(interval, detail::callback(sockets().ref(), "every", std::move(action)),
+                      true);
   }
   /// `co_await io.sleep(1s)` continues a handler after this time, as `after`.
   [[nodiscard]] task<> sleep(std::chrono::milliseconds time);
@@ -228,10 +229,10 @@ class server : public detail::nsp_wide<server> {
   /// others. Errors: throws boost::system::system_error with `errc::lane_full` if 10,000 functions
   /// wait, and with `errc::server_stopped`.
   template <class Function>
-  [[nodiscard]] auto blocking(Function&& what) {
+  [[nodiscard]] auto blocking(Function&& work) {
     using call = detail::blocking_call<std::decay_t<Function>>;
     return detail::checked_task<typename call::value_type, detail::hazard_of_function<Function>>(
-        run_blocking(std::make_shared<call>(std::forward<Function>(what))));
+        run_blocking(std::make_shared<call>(std::forward<Function>(work))));
   }
 
   /// Blocks a thread of the application until no queue of a lane or for another node is full, so
@@ -244,10 +245,10 @@ class server : public detail::nsp_wide<server> {
   /// The program's own routes and middleware. They see no requests of Socket.IO.
   [[nodiscard]] http::application& http();
   /// Adds an engine middleware after those of the options, for requests that arrive from now on.
-  void use_engine(engine_middleware one);
+  void use_engine(engine_middleware middleware);
   /// Serves plain Engine.IO at another path, with this server's Engine.IO options and middlewares,
-  /// but without CORS. Call it before `listen`. `above` must outlive this server.
-  void mount_engine(std::string path, session_acceptor& above);
+  /// but without CORS. Call it before `listen`. `acceptor` must outlive this server.
+  void mount_engine(std::string path, session_acceptor& acceptor);
   /// Serves the files of a directory under `prefix`, for requests that no route takes. Returns the
   /// number of files.
   [[nodiscard]] result<std::size_t> serve_directory(std::string_view prefix,
@@ -274,9 +275,9 @@ class server : public detail::nsp_wide<server> {
   /// Errors: throws std::invalid_argument for a bad option or a name that is taken, and
   /// std::logic_error once the server stops.
   template <class State>
-  [[nodiscard]] entity_type<State> entities(std::string name, entity_options<State> how = {}) {
+  [[nodiscard]] entity_type<State> entities(std::string name, entity_options<State> options = {}) {
     return entity_type<State>(
-        add_entities(entity_type<State>::define(std::move(name), std::move(how))));
+        add_entities(entity_type<State>::define(std::move(name), std::move(options))));
   }
 
   // -- operations ---------------------------------------------------------------------------------
@@ -284,16 +285,16 @@ class server : public detail::nsp_wide<server> {
   /// Serves `<prefix>/healthz` and `<prefix>/metrics` on the addresses for clients.
   void mount_ops(const std::string& prefix = "");
   /// Serves both on their own address, where no handler can delay them. Errors: as `listen`.
-  [[nodiscard]] result<bound_address> listen_ops(const ops_options& where = {});
+  [[nodiscard]] result<bound_address> listen_ops(const ops_options& address = {});
   /// Adds the program's own metrics to `/metrics`: a `prometheus::Registry` of prometheus-cpp.
-  void add_metrics(std::shared_ptr<prometheus::Collectable> more);
+  void add_metrics(std::shared_ptr<prometheus::Collectable> metrics);
   /// The first address that the option `ops` or `listen_ops` has bound.
   [[nodiscard]] std::optional<bound_address> ops_address() const;
   /// Serves Socket.IO's Admin UI at `/admin/` of the operators' address, or returns its own
   /// address. Call it once on each node, as `listen`. Include <gossamer/admin_ui.hpp>. Errors:
   /// throws std::invalid_argument for a bad option, boost::system::system_error if it cannot
   /// listen, and std::logic_error for a second call or once the server stops.
-  std::optional<bound_address> serve_admin_ui(const admin_ui_options& how);
+  std::optional<bound_address> serve_admin_ui(const admin_ui_options& options);
 
   // -- a loop of the program's own, see options::polled -------------------------------------------
 
@@ -312,17 +313,17 @@ class server : public detail::nsp_wide<server> {
 
   /// Binds an address and serves it. May be called again for further addresses.
   /// Errors: those of the system, e.g. address in use.
-  [[nodiscard]] result<bound_address> listen(listen_options where = {});
+  [[nodiscard]] result<bound_address> listen(listen_options address = {});
   /// Waits for SIGTERM, SIGINT, or `stop` on another thread, and stops the server. Several servers
   /// of a process may run at the same time: a signal stops all of them. After `stop`, returns its
   /// report. For signals that come before this call, see `stop_signals`.
-  stop_report run(stop_options how = {});
+  stop_report run(stop_options options = {});
   /// Refuses new clients, ends all sessions, hands them and the entities over to other nodes, and
   /// ends the actors, then the lanes. Later calls return the first report. Sockets, namespaces,
   /// operators, acks, `next`s and rooms may outlive the server: their operations return an error
   /// and do nothing. Errors: throws std::logic_error in a handler or an actor, because it would
   /// wait for itself; so do `run`, `listen` and `listen_ops`.
-  stop_report stop(stop_options how = {});
+  stop_report stop(stop_options options = {});
 
   /// The actor system; see <gossamer/actors.hpp>. Errors: throws std::logic_error once the server
   /// has stopped.
@@ -341,8 +342,8 @@ class server : public detail::nsp_wide<server> {
   friend class room_revocations;
   [[nodiscard]] broadcast_operator all() const { return sockets().all(); }
   struct parts;
-  pending_call call_after(std::chrono::milliseconds delay, std::function<void()> what,
-                          bool again_and_again);
+  pending_call call_after(std::chrono::milliseconds delay, std::function<void()> action,
+                          bool repeats);
   template <class Function>
   [[nodiscard]] task<typename detail::blocking_call<Function>::value_type> run_blocking(
       std::shared_ptr<detail::blocking_call<Function>> call) {
@@ -350,7 +351,7 @@ class server : public detail::nsp_wide<server> {
     co_await run_blocking(run);
     co_return call->result.take();
   }
-  [[nodiscard]] task<> run_blocking(std::function<void()> what);
+  [[nodiscard]] task<> run_blocking(std::function<void()> work);
   [[nodiscard]] std::shared_ptr<detail::entity_driver> add_entities(detail::entity_definition type);
   void wait_for_wake();
   std::shared_ptr<parts> parts_;

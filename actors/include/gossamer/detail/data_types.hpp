@@ -98,17 +98,18 @@ void set_attached(const void* key);
 
 template <class T>
 [[nodiscard]] data_type describe_data() {
-  data_type made{type_key<T>(), __PRETTY_FUNCTION__};
+  data_type description{type_key<T>(), __PRETTY_FUNCTION__};
   if constexpr (survives_json<T>()) {
-    made.write = [](const void* value, std::vector<bytes>& attachments) {
+    description.write = [](const void* value, std::vector<bytes>& attachments) {
       return to_json(*static_cast<const T*>(value), &attachments);
     };
-    made.read = [](std::string_view json, std::span<const bytes> more) -> std::shared_ptr<void> {
-      auto value = from_json<T>(json, more);
+    description.read = [](std::string_view json,
+                          std::span<const bytes> attachments) -> std::shared_ptr<void> {
+      auto value = from_json<T>(json, attachments);
       return value ? std::make_shared<T>(std::move(*value)) : nullptr;
     };
   }
-  return made;
+  return description;
 }
 template <class T>
 inline const bool is_data_type = add_data_type(describe_data<T>());

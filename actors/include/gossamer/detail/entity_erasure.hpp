@@ -47,9 +47,10 @@ struct entity_definition {
 struct entity_handler {
   bool changes_state = false;
   /// Empty if the arguments have other types.
-  std::function<std::optional<args>(void* state, entity& self, const args& given)> run;
+  std::function<std::optional<args>(void* state, entity& self, const args& arguments)> run;
   /// A coroutine has this instead.
-  std::function<task<std::optional<args>>(void* state, entity& self, const args& given)> start{};
+  std::function<task<std::optional<args>>(void* state, entity& self, const args& arguments)>
+      start{};
 };
 
 void add_handler(entity_driver& type, std::string_view event, entity_handler handler);
@@ -58,103 +59,108 @@ void add_handler(entity_driver& type, std::string_view event, entity_handler han
 [[nodiscard]] std::size_t entity_count(const entity_driver& type);
 
 template <class State>
-void erase_store(entity_options<State>& how, entity_definition& into) {
-  into.stores_timers = how.load_with_timers || how.save_with_timers;
-  into.mixes_hooks = into.stores_timers && (how.load || how.save);
-  if (how.load || how.load_with_timers) {
-    into.load = [plain = std::move(how.load), timed = std::move(how.load_with_timers)](
-                    const std::string& key, std::uint64_t fence, std::string& timers) {
-      auto stored = plain ? plain(key, fence) : timed(key, fence, timers);
-      return stored ? std::make_shared<State>(std::move(*stored)) : std::make_shared<State>();
+void erase_store(entity_options<State>& options, entity_definition& definition) {
+  definition.stores_timers = options.load_with_timers || options.save_with_timers;
+  definition.mixes_hooks = definition.stores_timers && (options.load || options.save);
+  if (options.load || options.load_with_timers) {
+    definition.load = [plain_hook = std::move(options.load),
+                       timers_hook = std::move(options.load_with_timers)](
+                          const std::string& key, std::uint64_t fence, std::string& timers) {
+      auto stored_state = plain_hook ? plain_hook(key, fence) : timers_hook(key, fence, timers);
+      return stored_state ? std::make_shared<State>(std::move(*stored_state))
+                          : std::make_shared<State>();
     };
   }
-  if (how.save || how.save_with_timers) {
-    into.save = [plain = std::move(how.save), timed = std::move(how.save_with_timers)](
-                    const std::string& key, const void* state, std::uint64_t fence,
-                    const stored_timers& timers) {
-      const auto& typed = *static_cast<const State*>(state);
-      return plain ? plain(key, typed, fence) : timed(key, typed, fence, timers);
+  if (options.save || options.save_with_timers) {
+    definition.save = [plain_hook = std::move(options.save),
+                       timers_hook = std::move(options.save_with_timers)](
+                          const std::string& key, const void* state, std::uint64_t fence,
+                          const stored_timers& timers) {
+      const auto& typed_state = *static_cast<const State*>(state);
+      return plain_hook ? plain_hook(key, typed_state, fence)
+                        : timers_hook(key, typed_state, fence, timers);
     };
   }
 }
 
 template <class State>
-[[nodiscard]] entity_definition define_entity(std::string name, entity_options<State> how) {
+[[nodiscard]] entity_definition define_entity(std::string name, entity_options<State> options) {
   static_assert(socketio::described_struct<State>,
                 "gossamer: the state of an entity is a struct: describe it with "
                 "BOOST_DESCRIBE_STRUCT");
-  entity_definition made{
+  entity_definition definition{
       std::move(name),
       {{},
        {},
-       how.saves_before_answer,
-       how.idle_after,
-       how.timeout,
-       how.calls_max,
-       how.call_bytes_max,
-       how.entities_max,
-       how.copies,
-       how.move_timeout,
+       options.saves_before_answer,
+       options.idle_after,
+       options.timeout,
+       options.calls_max,
+       options.call_bytes_max,
+       options.entities_max,
+       options.copies,
+       options.move_timeout,
        {},
        {},
-       std::move(how.due_keys),
-       std::move(how.erase),
-       how.needs_quorum,
-       how.uses_store},
+       std::move(options.due_keys),
+       std::move(options.erase),
+       options.needs_quorum,
+       options.uses_store},
       []() -> std::shared_ptr<void> { return std::make_shared<State>(); },
       [](const void* state, std::vector<bytes>& attachments) {
         return to_json(*static_cast<const State*>(state), &attachments);
       },
-      [](std::string_view json, std::span<const bytes> more) -> converted<std::shared_ptr<void>> {
-        auto state = from_json<State>(json, more);
+      [](std::string_view json,
+         std::span<const bytes> attachments) -> converted<std::shared_ptr<void>> {
+        auto state = from_json<State>(json, attachments);
         if (!state) return state.error();
         return std::shared_ptr<void>(std::make_shared<State>(std::move(*state)));
       }};
-  erase_store(how, made);
-  return made;
+  erase_store(options, definition);
+  return definition;
 }
 
 /// An answer between nodes: one value, or for an outcome whether it has one and then its parts.
 template <class Answer>
 struct entity_answer {
-  static args write(const Answer& given) { return make_args(given); }
-  static std::optional<Answer> read(const args& got, std::size_t at = 0) {
-    auto value = got.get<Answer>(at);
+  static args write(const Answer& answer) { return make_args(answer); }
+  static std::optional<Answer> read(const args& arguments, std::size_t index = 0) {
+    auto value = arguments.get<Answer>(index);
     return value ? std::optional<Answer>(std::in_place, std::move(*value)) : std::nullopt;
   }
 };
 template <class... Ts>
 struct entity_answer<values<Ts...>> {
-  static args write(const std::tuple<Ts...>& given) { return make_args(given); }
-  static std::optional<values<Ts...>> read(const args& got, std::size_t at = 0) {
-    auto all = entity_answer<std::tuple<Ts...>>::read(got, at);
-    if (!all) return std::nullopt;
-    return std::make_from_tuple<values<Ts...>>(std::move(*all));
+  static args write(const std::tuple<Ts...>& answer) { return make_args(answer); }
+  static std::optional<values<Ts...>> read(const args& arguments, std::size_t index = 0) {
+    auto parts = entity_answer<std::tuple<Ts...>>::read(arguments, index);
+    if (!parts) return std::nullopt;
+    return std::make_from_tuple<values<Ts...>>(std::move(*parts));
   }
 };
 template <class T>
 struct entity_answer<outcome<T>> {
-  static args write(const outcome<T>& given) {
-    if (!given) return make_args(false, given.error().code, given.error().message);
+  static args write(const outcome<T>& answer) {
+    if (!answer) return make_args(false, answer.error().code, answer.error().message);
     if constexpr (std::is_void_v<T>) {
       return make_args(true);
     } else {
-      return make_args(true, entity_answer<T>::write(*given));
+      return make_args(true, entity_answer<T>::write(*answer));
     }
   }
-  static std::optional<outcome<T>> read(const args& got) {
-    const auto has_value = got.get<bool>(0);
+  static std::optional<outcome<T>> read(const args& arguments) {
+    const auto has_value = arguments.get<bool>(0);
     if (has_value && *has_value) {
       if constexpr (std::is_void_v<T>) {
         return outcome<T>();
       } else {
-        auto value = entity_answer<T>::read(got, 1);
+        auto value = entity_answer<T>::read(arguments, 1);
         if (!value) return std::nullopt;
         return outcome<T>(boost::system::in_place_value, std::move(*value));
       }
     }
-    const auto code = got.get<std::string>(1);
-    const auto message = got.get<std::string>(2);
+    const auto code = arguments.get<std::string>(1);
+    const auto message = arguments.get<std::string>(2);
     if (!code || !message) return std::nullopt;
     return outcome<T>(boost::system::in_place_error, *code, *message);
   }
@@ -167,33 +173,33 @@ auto losslessly(const Convert& convert) {
   return convert();
 }
 
-/// Calls a handler with the arguments in `given`. Empty if they have other types.
+/// Calls a handler with the arguments in `arguments`. Empty if they have other types.
 template <class Answer, class... Arguments, class Call, std::size_t... I>
-std::optional<args> apply_call(const Call& call, const args& given, std::index_sequence<I...>) {
-  [[maybe_unused]] auto read =
-      losslessly([&] { return std::tuple<converted<Arguments>...>{given.get<Arguments>(I)...}; });
-  if (!(std::get<I>(read).has_value() && ...)) return std::nullopt;
+std::optional<args> apply_call(const Call& call, const args& arguments, std::index_sequence<I...>) {
+  [[maybe_unused]] auto parameters = losslessly(
+      [&] { return std::tuple<converted<Arguments>...>{arguments.get<Arguments>(I)...}; });
+  if (!(std::get<I>(parameters).has_value() && ...)) return std::nullopt;
   if constexpr (std::is_void_v<Answer>) {
-    call(std::move(*std::get<I>(read))...);
+    call(std::move(*std::get<I>(parameters))...);
     return args();
   } else {
-    const Answer answer = call(std::move(*std::get<I>(read))...);
+    const Answer answer = call(std::move(*std::get<I>(parameters))...);
     return losslessly([&] { return entity_answer<Answer>::write(answer); });
   }
 }
 
-/// The same for a coroutine. The converted arguments live until it ends, and `given` must too.
+/// The same for a coroutine. The converted arguments live until it ends, and `arguments` must too.
 template <class Answer, class... Arguments, class Call, std::size_t... I>
-task<std::optional<args>> await_call(Call call, const args& given, std::index_sequence<I...>) {
-  [[maybe_unused]] auto read =
-      losslessly([&] { return std::tuple<converted<Arguments>...>{given.get<Arguments>(I)...}; });
-  if (!(std::get<I>(read).has_value() && ...)) co_return std::nullopt;
-  auto running = call(std::move(*std::get<I>(read))...);
+task<std::optional<args>> await_call(Call call, const args& arguments, std::index_sequence<I...>) {
+  [[maybe_unused]] auto parameters = losslessly(
+      [&] { return std::tuple<converted<Arguments>...>{arguments.get<Arguments>(I)...}; });
+  if (!(std::get<I>(parameters).has_value() && ...)) co_return std::nullopt;
+  auto work = call(std::move(*std::get<I>(parameters))...);
   if constexpr (std::is_void_v<Answer>) {
-    co_await running;
+    co_await work;
     co_return args();
   } else {
-    const Answer answer = co_await running;
+    const Answer answer = co_await work;
     co_return losslessly([&] { return entity_answer<Answer>::write(answer); });
   }
 }
@@ -224,25 +230,29 @@ template <class State, class Answer, class... Arguments, class Handler>
 [[nodiscard]] entity_handler make_entity_handler(Handler handler) {
   constexpr bool only_reads =
       std::is_const_v<std::remove_reference_t<decltype(first_parameter(handler))>>;
-  auto erased = [handler = std::move(handler)](void* state, entity& self, const args& given) {
-    const auto call = [&handler, state, own = &self](Arguments&&... each) -> decltype(auto) {
+  auto erased_handler = [handler = std::move(handler)](void* state, entity& self,
+                                                       const args& arguments) {
+    const auto call = [&handler, state,
+                       instance = &self](Arguments&&... parameters) -> decltype(auto) {
       if constexpr (std::is_invocable_v<const Handler&, State&, entity&, Arguments...>) {
-        return handler(*static_cast<State*>(state), *own, std::move(each)...);
+        return handler(*static_cast<State*>(state), *instance, std::move(parameters)...);
       } else {
-        (void)own;
-        return handler(*static_cast<State*>(state), std::move(each)...);
+        (void)instance;
+        return handler(*static_cast<State*>(state), std::move(parameters)...);
       }
     };
     if constexpr (awaiting_handler<Handler>) {
-      return await_call<Answer, Arguments...>(call, given, std::index_sequence_for<Arguments...>());
+      return await_call<Answer, Arguments...>(call, arguments,
+                                              std::index_sequence_for<Arguments...>());
     } else {
-      return apply_call<Answer, Arguments...>(call, given, std::index_sequence_for<Arguments...>());
+      return apply_call<Answer, Arguments...>(call, arguments,
+                                              std::index_sequence_for<Arguments...>());
     }
   };
   if constexpr (awaiting_handler<Handler>) {
-    return {!only_reads, nullptr, std::move(erased)};
+    return {!only_reads, nullptr, std::move(erased_handler)};
   } else {
-    return {!only_reads, std::move(erased)};
+    return {!only_reads, std::move(erased_handler)};
   }
 }
 

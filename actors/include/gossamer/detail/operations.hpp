@@ -166,8 +166,8 @@ using outgoing_handler =
 using admission_handler = std::function<void(const socket_ref&, next)>;
 using packet_handler = std::function<void(const invocation&, next)>;
 using error_handler = std::function<void(const socket_ref&, const failure&)>;
-/// `who` has caused the change.
-using room_handler = std::function<void(std::string_view room, const socket_ref& who)>;
+/// `socket_handle` has caused the change.
+using room_handler = std::function<void(std::string_view room, const socket_ref& socket_handle)>;
 enum class room_change : std::uint8_t { created, deleted, joined, left };
 using removal_handler = std::function<void(const socket_removal&, const std::vector<socket_ref>&)>;
 using fetch_handler = std::function<void(fetched_sockets)>;
@@ -347,12 +347,12 @@ struct lasting {
   static_assert(!std::is_same_v<T, args_view>,
                 "gossamer: this function cannot be a coroutine: its arguments are gone when it "
                 "returns");
-  explicit lasting(T given) : value(std::move(given)) {}
+  explicit lasting(T original) : value(std::move(original)) {}
   T value;
 };
 template <>
 struct lasting<std::string_view> {
-  explicit lasting(std::string_view given) : text(given), value(text) {}
+  explicit lasting(std::string_view original) : text(original), value(text) {}
   lasting(const lasting&) = delete;
   lasting& operator=(const lasting&) = delete;
   const std::string text;
@@ -362,8 +362,8 @@ struct lasting<std::string_view> {
 /// A function object and the arguments of one call.
 template <class F, class... Args>
 struct founded_call {
-  founded_call(std::shared_ptr<F> what, Args&&... given)
-      : function(std::move(what)), values(std::forward<Args>(given)...) {}
+  founded_call(std::shared_ptr<F> callable, Args&&... arguments)
+      : function(std::move(callable)), values(std::forward<Args>(arguments)...) {}
   std::shared_ptr<F> function;
   std::tuple<lasting<std::decay_t<Args>>...> values;
 
@@ -380,19 +380,19 @@ struct founded_call {
 template <class F>
 class user_function {
  public:
-  explicit user_function(F what) : function_(std::make_shared<F>(std::move(what))) {}
+  explicit user_function(F callable) : function_(std::make_shared<F>(std::move(callable))) {}
 
-  /// Calls it, and then `done(value)` with its result; for a coroutine, when it has ended. `failed`
-  /// gets the exception of a coroutine. A plain function throws to the caller.
+  /// Calls it, and then `done(value)` with its result; for a coroutine, when it has ended.
+  /// `on_error` gets the exception of a coroutine. A plain function throws to the caller.
   template <class Done, class Failed, class... Args>
-  void run(Done done, Failed failed, Args&&... values) const {
+  void run(Done done, Failed on_error, Args&&... values) const {
     using answer = std::invoke_result_t<F&, Args...>;
     static_assert(is_task<answer>::value || !coroutine_result<answer, Args...>,
                   "gossamer: a coroutine that gossamer calls returns a gossamer::task");
     if constexpr (is_task<answer>::value) {
       const auto call =
           std::make_shared<founded_call<F, Args...>>(function_, std::forward<Args>(values)...);
-      start(call, call->begin(), std::move(done), std::move(failed));
+      start(call, call->begin(), std::move(done), std::move(on_error));
     } else if constexpr (std::is_void_v<answer>) {
       (*function_)(std::forward<Args>(values)...);
       done();
@@ -401,12 +401,12 @@ class user_function {
     }
   }
 
-  /// For handlers without an answer. `what` names the handler in the log.
+  /// For handlers without an answer. `handler_name` names the handler in the log.
   template <class... Args>
-  void tell(const socket_ref& who, const char* what, Args&&... values) const {
+  void tell(const socket_ref& socket_handle, const char* handler_name, Args&&... values) const {
     run([](const auto&...) {},
-        [who, what](const std::exception_ptr& thrown) {
-          answer_exception(who, std::nullopt, what, thrown);
+        [socket_handle, handler_name](const std::exception_ptr& exception) {
+          answer_exception(socket_handle, std::nullopt, handler_name, exception);
         },
         std::forward<Args>(values)...);
   }
@@ -420,24 +420,25 @@ class user_function {
 template <class F>
 class callback {
  public:
-  callback(const nsp_ref& in, const char* where, F what)
-      : in_(in), where_(where), function_(std::move(what)) {}
+  callback(const nsp_ref& nsp, const char* operation, F callable)
+      : nsp_(nsp), operation_(operation), function_(std::move(callable)) {}
 
   template <class... Args>
   void operator()(Args&&... values) const noexcept {
-    const auto failed = [in = in_, where = where_](const std::exception_ptr& thrown) {
-      report_exception(in, where, thrown);
+    const auto on_error = [nsp = nsp_,
+                           operation = operation_](const std::exception_ptr& exception) {
+      report_exception(nsp, operation, exception);
     };
     try {
-      function_.run([](const auto&...) {}, failed, std::forward<Args>(values)...);
+      function_.run([](const auto&...) {}, on_error, std::forward<Args>(values)...);
     } catch (...) {
-      failed(std::current_exception());
+      on_error(std::current_exception());
     }
   }
 
  private:
-  nsp_ref in_;
-  const char* where_;
+  nsp_ref nsp_;
+  const char* operation_;
   user_function<F> function_;
 };
 

@@ -31,8 +31,8 @@ enum class json_kind : std::uint8_t { none, null, boolean, number, string, array
 /// Why a JSON value cannot become the C++ value that a handler wants, and where.
 struct conversion_error {
   conversion_error() = default;
-  conversion_error(std::string where, std::string what)
-      : path(std::move(where)), problem(std::move(what)) {}
+  conversion_error(std::string value_path, std::string description)
+      : path(std::move(value_path)), problem(std::move(description)) {}
 
   std::string path;     // from the argument list on: `[0].quantity`; empty for the value itself
   std::string problem;  // `expected integer, got string`; contains no part of the value
@@ -80,7 +80,7 @@ class ack_id {
   /// The id as an integer. Empty below 0 and above 2^53, because none of ours is there.
   [[nodiscard]] std::optional<std::uint64_t> exact() const;
   /// Appends the id as JavaScript prints it.
-  void append_to(std::string& out) const;
+  void append_to(std::string& output) const;
   [[nodiscard]] std::string text() const;
 
   friend constexpr bool operator==(ack_id, ack_id) = default;
@@ -144,14 +144,14 @@ class args_view {
   /// function. A missing item is an error unless T is std::optional.
   template <class T>
   [[nodiscard]] converted<T> get(std::size_t index) const;
-  /// The same for a type that is known by its reader. `out` is a value of that type.
-  [[nodiscard]] std::optional<conversion_error> read(std::size_t index, void* out,
+  /// The same for a type that is known by its reader. `output` is a value of that type.
+  [[nodiscard]] std::optional<conversion_error> read(std::size_t index, void* output,
                                                      const socketio::value_reader& type) const;
   /// Calls `visit(raw)` for each item in order, with one scan for all of them.
   template <class F>
   void each(F&& visit) const {
-    const char* at = items_.data();
-    for (std::size_t left = count_; left > 0; --left) visit(take_item(at));
+    const char* cursor = items_.data();
+    for (std::size_t left = count_; left > 0; --left) visit(take_item(cursor));
   }
   /// Without the first `count` items, but with the same text and attachments.
   [[nodiscard]] args_view from(std::size_t count) const;
@@ -159,7 +159,7 @@ class args_view {
   [[nodiscard]] args keep() const;
 
  private:
-  std::string_view take_item(const char*& at) const;
+  std::string_view take_item(const char*& cursor) const;
 
   std::string_view items_;
   std::size_t count_ = 0;

@@ -51,7 +51,7 @@ class json_reader {
  public:
   /// `text` must be valid (see is_json). Empty text has no values.
   explicit json_reader(std::string_view text, std::span<const bytes> attachments = {})
-      : at_(text.data()), end_(text.data() + text.size()), attachments_(attachments) {}
+      : cursor_(text.data()), end_(text.data() + text.size()), attachments_(attachments) {}
 
   /// The kind of the next value; `none` at the end.
   json_kind next();
@@ -60,29 +60,29 @@ class json_reader {
 
   /// Any type with a codec.
   template <class T>
-  bool value(T& out) {
-    return json_codec<T>::read(*this, out);
+  bool value(T& output) {
+    return json_codec<T>::read(*this, output);
   }
-  bool boolean(bool& out);
+  bool boolean(bool& output);
   /// The text of a number.
   bool number(std::string_view& raw, std::string_view expected = "number");
-  bool number(double& out);
-  bool string(std::string& out, std::string_view expected = "string");
-  bool binary(bytes& out);
-  bool json(boost::json::value& out);
-  /// Calls `read(index)` for each item. It must take the item or return false.
+  bool number(double& output);
+  bool string(std::string& output, std::string_view expected = "string");
+  bool binary(bytes& output);
+  bool json(boost::json::value& output);
+  /// Calls `visit(index)` for each item. It must take the item or return false.
   template <class F>
-  bool each_item(F&& read, std::string_view expected = "array");
-  /// Calls `read(key)` for each member. It must take the value or return false.
+  bool each_item(F&& visit, std::string_view expected = "array");
+  /// Calls `visit(key)` for each member. It must take the value or return false.
   template <class F>
-  bool each_member(F&& read, std::string_view expected = "object");
+  bool each_member(F&& visit, std::string_view expected = "object");
 
   /// Notes `expected X, got Y` and returns false. Y is the kind of the next value.
-  bool expected(std::string_view what);
+  bool expected(std::string_view expected_type);
   /// Notes any other problem and returns false.
   bool fail(std::string problem);
   /// Notes an error again that `take_error` has returned, and returns false.
-  bool fail(conversion_error earlier);
+  bool fail(conversion_error error);
   /// Notes that the failed read was of this item or member, and returns false.
   bool inside_item(std::size_t index);
   bool inside_member(std::string_view name);
@@ -90,9 +90,9 @@ class json_reader {
 
   /// For codecs that try one type after the other.
   using mark = const char*;
-  [[nodiscard]] mark position() const { return at_; }
+  [[nodiscard]] mark position() const { return cursor_; }
   void rewind(mark position) {
-    at_ = position;
+    cursor_ = position;
     error_ = {};
   }
   [[nodiscard]] std::span<const bytes> attachments() const { return attachments_; }
@@ -104,12 +104,12 @@ class json_reader {
  private:
   /// In a lossless_scope, takes NaN or an infinity. `null`, which is plain JSON's form of them, is
   /// NaN. False without an error for any other value.
-  bool non_finite(double& out);
+  bool non_finite(double& output);
   bool open(char bracket);
   bool more(char closing);
   bool take_key(std::string& key);
 
-  const char* at_;
+  const char* cursor_;
   const char* end_;
   std::span<const bytes> attachments_;
   conversion_error error_;
@@ -117,23 +117,23 @@ class json_reader {
 };
 
 template <class F>
-bool json_reader::each_item(F&& read, std::string_view what) {
-  if (next() != json_kind::array) return expected(what);
+bool json_reader::each_item(F&& visit, std::string_view expected_type) {
+  if (next() != json_kind::array) return expected(expected_type);
   open('[');
   for (std::size_t index = 0; more(']'); ++index) {
-    if (!read(index)) return inside_item(index);
+    if (!visit(index)) return inside_item(index);
   }
   return true;
 }
 
 template <class F>
-bool json_reader::each_member(F&& read, std::string_view what) {
-  if (next() != json_kind::object) return expected(what);
+bool json_reader::each_member(F&& visit, std::string_view expected_type) {
+  if (next() != json_kind::object) return expected(expected_type);
   open('{');
   std::string key;
   while (more('}')) {
     if (!take_key(key)) return false;
-    if (!read(std::string_view(key))) return inside_member(key);
+    if (!visit(std::string_view(key))) return inside_member(key);
   }
   return true;
 }
@@ -153,23 +153,23 @@ class json_writer {
 
   /// Any type with a codec.
   template <class T>
-  void value(const T& given) {
-    json_codec<T>::write(*this, given);
+  void value(const T& input) {
+    json_codec<T>::write(*this, input);
   }
 
   void null() { scalar("null"); }
-  void boolean(bool given) { scalar(given ? "true" : "false"); }
-  void integer(std::int64_t given);
-  void unsigned_integer(std::uint64_t given);
-  void number(double given);
-  void number(float given);
-  void string(std::string_view given);
-  void binary(const bytes& given);
+  void boolean(bool input) { scalar(input ? "true" : "false"); }
+  void integer(std::int64_t input);
+  void unsigned_integer(std::uint64_t input);
+  void number(double input);
+  void number(float input);
+  void string(std::string_view input);
+  void binary(const bytes& attachment);
   /// Valid JSON text that names no attachments.
   void raw(std::string_view json);
-  void json(const boost::json::value& given);
-  /// The items of `given`. Their placeholders get the numbers of this writer's attachments.
-  void splice(const args_view& given);
+  void json(const boost::json::value& input);
+  /// The items of `arguments`. Their placeholders get the numbers of this writer's attachments.
+  void splice(const args_view& arguments);
 
   void begin_array() { open('['); }
   void end_array() { close(']'); }
@@ -184,9 +184,9 @@ class json_writer {
   void close(char bracket);
   void placeholder(std::size_t number);
   /// Returns the number of the new attachment.
-  std::size_t attach(const bytes& given);
+  std::size_t attach(const bytes& attachment);
   void append_data(std::string_view json);
-  void non_finite(double given);
+  void non_finite(double input);
 
   std::string& text_;
   std::vector<bytes>& attachments_;
@@ -223,12 +223,12 @@ class args_builder {
   args_builder& operator=(const args_builder&) = delete;
 
   template <class T>
-  args_builder& add(const T& given) {
+  args_builder& add(const T& input) {
     if constexpr (std::is_same_v<T, args> || std::is_same_v<T, args_view>) {
-      writer_.splice(given);
-      count_ += given.size();
+      writer_.splice(input);
+      count_ += input.size();
     } else {
-      writer_.value(given);
+      writer_.value(input);
       ++count_;
     }
     return *this;

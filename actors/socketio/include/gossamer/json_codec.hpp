@@ -51,14 +51,14 @@ template <class T>
 struct is_optional<std::optional<T>> : std::true_type {};
 
 /// A JSON number as an integer. `3`, `3.0` and `3e0` are integers; false for others.
-[[nodiscard]] bool parse_signed(std::string_view raw, std::int64_t& out);
-[[nodiscard]] bool parse_unsigned(std::string_view raw, std::uint64_t& out);
+[[nodiscard]] bool parse_signed(std::string_view raw, std::int64_t& output);
+[[nodiscard]] bool parse_unsigned(std::string_view raw, std::uint64_t& output);
 [[nodiscard]] bool is_integral(std::string_view raw);
 /// False unless it is an integer, apart from rounding errors, and fits.
-[[nodiscard]] bool whole_number(double given, std::int64_t& out);
+[[nodiscard]] bool whole_number(double number, std::int64_t& output);
 
-/// Notes that `what` is missing.
-bool missing(json_reader& in, std::string_view what);
+/// Notes that `expected_type` is missing.
+bool missing(json_reader& reader, std::string_view expected_type);
 
 template <class T>
 concept function_like = std::is_function_v<std::remove_pointer_t<T>> || requires {
@@ -90,8 +90,8 @@ struct json_codec {
                 "gossamer: this type has no JSON form: describe it with BOOST_DESCRIBE_STRUCT or "
                 "BOOST_DESCRIBE_ENUM, or specialise gossamer::json_codec for it");
   static std::string expects();
-  static bool read(json_reader& in, T& out);
-  static void write(json_writer& out, const T& given);
+  static bool read(json_reader& reader, T& output);
+  static void write(json_writer& writer, const T& input);
 };
 
 /// Reads one value from any text. Text that is not exactly one JSON value is an error.
@@ -105,17 +105,17 @@ template <class T>
 template <>
 struct json_codec<bool> {
   static std::string expects() { return "boolean"; }
-  static bool read(json_reader& in, bool& out) { return in.boolean(out); }
-  static void write(json_writer& out, bool given) { out.boolean(given); }
+  static bool read(json_reader& reader, bool& output) { return reader.boolean(output); }
+  static void write(json_writer& writer, bool input) { writer.boolean(input); }
 };
 
 template <socketio::json_integer T>
 struct json_codec<T> {
   static std::string expects() { return "integer"; }
-  static bool read(json_reader& in, T& out) {
+  static bool read(json_reader& reader, T& output) {
     std::string_view raw;
-    if (!in.number(raw, "integer")) return false;
-    if (!socketio::is_integral(raw)) return in.fail("expected integer, got fraction");
+    if (!reader.number(raw, "integer")) return false;
+    if (!socketio::is_integral(raw)) return reader.fail("expected integer, got fraction");
     std::conditional_t<std::signed_integral<T>, std::int64_t, std::uint64_t> wide = 0;
     bool fits = false;
     if constexpr (std::signed_integral<T>) {
@@ -123,15 +123,15 @@ struct json_codec<T> {
     } else {
       fits = socketio::parse_unsigned(raw, wide);
     }
-    if (!fits || !std::in_range<T>(wide)) return in.fail(range_problem());
-    out = static_cast<T>(wide);
+    if (!fits || !std::in_range<T>(wide)) return reader.fail(range_problem());
+    output = static_cast<T>(wide);
     return true;
   }
-  static void write(json_writer& out, T given) {
+  static void write(json_writer& writer, T input) {
     if constexpr (std::signed_integral<T>) {
-      out.integer(given);
+      writer.integer(input);
     } else {
-      out.unsigned_integer(given);
+      writer.unsigned_integer(input);
     }
   }
 
@@ -146,24 +146,24 @@ struct json_codec<T> {
 template <std::floating_point T>
 struct json_codec<T> {
   static std::string expects() { return "number"; }
-  static bool read(json_reader& in, T& out) {
+  static bool read(json_reader& reader, T& output) {
     double wide = 0;
-    [[maybe_unused]] const bool is_decimal = in.next() == json_kind::number;
-    if (!in.number(wide)) return false;
+    [[maybe_unused]] const bool is_decimal = reader.next() == json_kind::number;
+    if (!reader.number(wide)) return false;
     if constexpr (std::same_as<T, float>) {
       constexpr double too_large = 0x1.ffffffp127;  // from here on it rounds to infinity
       if (is_decimal && (wide >= too_large || wide <= -too_large)) {
-        return in.fail("expected a number that fits a float, got a larger one");
+        return reader.fail("expected a number that fits a float, got a larger one");
       }
     }
-    out = static_cast<T>(wide);
+    output = static_cast<T>(wide);
     return true;
   }
-  static void write(json_writer& out, T given) {
+  static void write(json_writer& writer, T input) {
     if constexpr (std::same_as<T, float>) {
-      out.number(given);
+      writer.number(input);
     } else {
-      out.number(static_cast<double>(given));
+      writer.number(static_cast<double>(input));
     }
   }
 };
@@ -171,13 +171,13 @@ struct json_codec<T> {
 template <>
 struct json_codec<std::string> {
   static std::string expects() { return "string"; }
-  static bool read(json_reader& in, std::string& out) { return in.string(out); }
-  static void write(json_writer& out, const std::string& given) { out.string(given); }
+  static bool read(json_reader& reader, std::string& output) { return reader.string(output); }
+  static void write(json_writer& writer, const std::string& input) { writer.string(input); }
 };
 
 template <>
 struct json_codec<std::string_view> : socketio::only_written {
-  static void write(json_writer& out, std::string_view given) { out.string(given); }
+  static void write(json_writer& writer, std::string_view input) { writer.string(input); }
 };
 template <>
 struct json_codec<const char*> : json_codec<std::string_view> {};
@@ -189,86 +189,86 @@ struct json_codec<char[N]> : json_codec<std::string_view> {};
 template <>
 struct json_codec<bytes> {
   static std::string expects() { return "binary"; }
-  static bool read(json_reader& in, bytes& out) { return in.binary(out); }
-  static void write(json_writer& out, const bytes& given) { out.binary(given); }
+  static bool read(json_reader& reader, bytes& output) { return reader.binary(output); }
+  static void write(json_writer& writer, const bytes& input) { writer.binary(input); }
 };
 
 template <>
 struct json_codec<boost::json::value> {
   static std::string expects() { return "value"; }
-  static bool read(json_reader& in, boost::json::value& out) { return in.json(out); }
-  static void write(json_writer& out, const boost::json::value& given) { out.json(given); }
+  static bool read(json_reader& reader, boost::json::value& output) { return reader.json(output); }
+  static void write(json_writer& writer, const boost::json::value& input) { writer.json(input); }
 };
 template <>
 struct json_codec<boost::json::object> {
   static std::string expects() { return "object"; }
-  static bool read(json_reader& in, boost::json::object& out);
-  static void write(json_writer& out, const boost::json::object& given) {
-    out.json(boost::json::value(given));
+  static bool read(json_reader& reader, boost::json::object& output);
+  static void write(json_writer& writer, const boost::json::object& input) {
+    writer.json(boost::json::value(input));
   }
 };
 template <>
 struct json_codec<boost::json::array> {
   static std::string expects() { return "array"; }
-  static bool read(json_reader& in, boost::json::array& out);
-  static void write(json_writer& out, const boost::json::array& given) {
-    out.json(boost::json::value(given));
+  static bool read(json_reader& reader, boost::json::array& output);
+  static void write(json_writer& writer, const boost::json::array& input) {
+    writer.json(boost::json::value(input));
   }
 };
 
 /// Inside a value, `args` is an array. In an argument list, its items are added to the list.
 template <>
 struct json_codec<args_view> : socketio::only_written {
-  static void write(json_writer& out, const args_view& given) {
-    out.begin_array();
-    out.splice(given);
-    out.end_array();
+  static void write(json_writer& writer, const args_view& input) {
+    writer.begin_array();
+    writer.splice(input);
+    writer.end_array();
   }
 };
 template <>
 struct json_codec<args> {
   static std::string expects() { return "array"; }
-  static bool read(json_reader& in, args& out);
-  static void write(json_writer& out, const args& given) {
-    json_codec<args_view>::write(out, given.view());
+  static bool read(json_reader& reader, args& output);
+  static void write(json_writer& writer, const args& input) {
+    json_codec<args_view>::write(writer, input.view());
   }
 };
 
 template <>
 struct json_codec<std::nullptr_t> {
   static std::string expects() { return "null"; }
-  static bool read(json_reader& in, std::nullptr_t& out);
-  static void write(json_writer& out, std::nullptr_t) { out.null(); }
+  static bool read(json_reader& reader, std::nullptr_t& output);
+  static void write(json_writer& writer, std::nullptr_t) { writer.null(); }
 };
 template <>
 struct json_codec<std::nullopt_t> : socketio::only_written {
-  static void write(json_writer& out, std::nullopt_t) { out.null(); }
+  static void write(json_writer& writer, std::nullopt_t) { writer.null(); }
 };
 template <>
 struct json_codec<std::monostate> {
   static std::string expects() { return "null"; }
-  static bool read(json_reader& in, std::monostate&) {
+  static bool read(json_reader& reader, std::monostate&) {
     std::nullptr_t none = nullptr;
-    return json_codec<std::nullptr_t>::read(in, none);
+    return json_codec<std::nullptr_t>::read(reader, none);
   }
-  static void write(json_writer& out, std::monostate) { out.null(); }
+  static void write(json_writer& writer, std::monostate) { writer.null(); }
 };
 
 template <class T>
 struct json_codec<std::optional<T>> {
   static std::string expects() { return json_codec<T>::expects() + " or null"; }
-  static bool read(json_reader& in, std::optional<T>& out) {
-    out.reset();
-    if (in.next() == json_kind::none) return true;
-    if (in.next() == json_kind::null) {
-      in.take();
+  static bool read(json_reader& reader, std::optional<T>& output) {
+    output.reset();
+    if (reader.next() == json_kind::none) return true;
+    if (reader.next() == json_kind::null) {
+      reader.take();
       return true;
     }
-    return in.value(out.emplace());
+    return reader.value(output.emplace());
   }
-  static void write(json_writer& out, const std::optional<T>& given) {
-    if (!given) return out.null();
-    out.value(*given);
+  static void write(json_writer& writer, const std::optional<T>& input) {
+    if (!input) return writer.null();
+    writer.value(*input);
   }
 };
 
@@ -281,18 +281,18 @@ namespace gossamer {
 template <class T>
 converted<T> from_json(std::string_view text, std::span<const bytes> attachments) {
   if (!is_json(text)) return conversion_error({}, "expected JSON, got something else");
-  json_reader in(text, attachments);
-  T out{};
-  if (!in.value(out)) return in.take_error();
-  return out;
+  json_reader reader(text, attachments);
+  T output{};
+  if (!reader.value(output)) return reader.take_error();
+  return output;
 }
 
 template <class T>
 std::string to_json(const T& value, std::vector<bytes>* attachments) {
   std::string text;
   std::vector<bytes> unused;
-  json_writer out(text, attachments != nullptr ? *attachments : unused);
-  out.value(value);
+  json_writer writer(text, attachments != nullptr ? *attachments : unused);
+  writer.value(value);
   return text;
 }
 

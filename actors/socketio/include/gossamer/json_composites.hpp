@@ -24,8 +24,8 @@ namespace socketio {
 /// std::map, std::unordered_map and the like, with strings as keys.
 template <class T>
 concept text_map = std::same_as<typename T::key_type, std::string> &&
-    requires(T& all, typename T::mapped_type value) {
-  all.insert_or_assign(std::string(), std::move(value));
+    requires(T& container, typename T::mapped_type value) {
+  container.insert_or_assign(std::string(), std::move(value));
 };
 
 template <class T>
@@ -35,22 +35,22 @@ concept any_map = requires {
 
 /// std::vector, deque, list, set, unordered_set and the like.
 template <class T>
-concept value_list = !any_map<T> && requires(T & all, typename T::value_type item) {
-  all.clear();
-  all.insert(all.end(), std::move(item));
+concept value_list = !any_map<T> && requires(T & container, typename T::value_type item) {
+  container.clear();
+  container.insert(container.end(), std::move(item));
 };
 
 template <class T>
 concept byte_like = std::same_as<T, std::byte> || std::same_as<T, std::uint8_t>;
 
 template <class List>
-void write_list(json_writer& out, const List& given) {
-  out.begin_array();
-  for (const auto& item : given) {
-    out.value(
+void write_list(json_writer& writer, const List& input) {
+  writer.begin_array();
+  for (const auto& item : input) {
+    writer.value(
         static_cast<const typename List::value_type&>(item));  // std::vector<bool> has proxies
   }
-  out.end_array();
+  writer.end_array();
 }
 
 }  // namespace socketio
@@ -58,41 +58,41 @@ void write_list(json_writer& out, const List& given) {
 template <socketio::value_list T>
 struct json_codec<T> {
   static std::string expects() { return "array"; }
-  static bool read(json_reader& in, T& out) {
-    out.clear();
-    return in.each_item([&](std::size_t) {
+  static bool read(json_reader& reader, T& output) {
+    output.clear();
+    return reader.each_item([&](std::size_t) {
       typename T::value_type item{};
-      if (!in.value(item)) return false;
-      out.insert(out.end(), std::move(item));
+      if (!reader.value(item)) return false;
+      output.insert(output.end(), std::move(item));
       return true;
     });
   }
-  static void write(json_writer& out, const T& given) { socketio::write_list(out, given); }
+  static void write(json_writer& writer, const T& input) { socketio::write_list(writer, input); }
 };
 
 /// Bytes are an attachment, like gossamer::bytes.
 template <socketio::byte_like T>
 struct json_codec<std::vector<T>> {
   static std::string expects() { return "binary"; }
-  static bool read(json_reader& in, std::vector<T>& out) {
-    bytes found;
-    if (!in.binary(found)) return false;
-    const auto* const begin = reinterpret_cast<const T*>(found.data());
-    out.assign(begin, begin + found.size());
+  static bool read(json_reader& reader, std::vector<T>& output) {
+    bytes attachment;
+    if (!reader.binary(attachment)) return false;
+    const auto* const begin = reinterpret_cast<const T*>(attachment.data());
+    output.assign(begin, begin + attachment.size());
     return true;
   }
-  static void write(json_writer& out, const std::vector<T>& given) {
-    out.binary(bytes(given.data(), given.size()));
+  static void write(json_writer& writer, const std::vector<T>& input) {
+    writer.binary(bytes(input.data(), input.size()));
   }
 };
 
 template <class T, std::size_t Extent>
 struct json_codec<std::span<T, Extent>> : socketio::only_written {
-  static void write(json_writer& out, const std::span<T, Extent>& given) {
+  static void write(json_writer& writer, const std::span<T, Extent>& input) {
     if constexpr (socketio::byte_like<std::remove_const_t<T>>) {
-      out.binary(bytes(given.data(), given.size()));
+      writer.binary(bytes(input.data(), input.size()));
     } else {
-      socketio::write_list(out, given);
+      socketio::write_list(writer, input);
     }
   }
 };
@@ -103,27 +103,28 @@ struct json_codec<std::chrono::duration<Rep, Period>> {
   using type = std::chrono::duration<Rep, Period>;
   using exact_milliseconds = std::chrono::duration<double, std::milli>;
   static std::string expects() { return "milliseconds"; }
-  static bool read(json_reader& in, type& out) {
-    double given = 0;
-    if (!in.number(given)) return false;
-    const double ticks = std::chrono::duration<double, Period>(exact_milliseconds(given)).count();
+  static bool read(json_reader& reader, type& output) {
+    double count_ms = 0;
+    if (!reader.number(count_ms)) return false;
+    const double ticks =
+        std::chrono::duration<double, Period>(exact_milliseconds(count_ms)).count();
     if constexpr (std::floating_point<Rep>) {
-      out = type(static_cast<Rep>(ticks));
+      output = type(static_cast<Rep>(ticks));
     } else {
-      std::int64_t whole = 0;
-      if (!socketio::whole_number(ticks, whole) || !std::in_range<Rep>(whole)) {
+      std::int64_t whole_ticks = 0;
+      if (!socketio::whole_number(ticks, whole_ticks) || !std::in_range<Rep>(whole_ticks)) {
         const bool is_in_range = ticks > static_cast<double>(type::min().count()) &&
                                  ticks < static_cast<double>(type::max().count());
-        if (!is_in_range) return in.fail("expected milliseconds, got a number out of range");
-        return in.fail("expected a multiple of " + to_json(type(1)) +
-                       " milliseconds, got another number");
+        if (!is_in_range) return reader.fail("expected milliseconds, got a number out of range");
+        return reader.fail("expected a multiple of " + to_json(type(1)) +
+                           " milliseconds, got another number");
       }
-      out = type(static_cast<Rep>(whole));
+      output = type(static_cast<Rep>(whole_ticks));
     }
     return true;
   }
-  static void write(json_writer& out, const type& given) {
-    out.number(exact_milliseconds(given).count());
+  static void write(json_writer& writer, const type& input) {
+    writer.number(exact_milliseconds(input).count());
   }
 };
 
@@ -134,39 +135,42 @@ template <class Tuple>
 struct tuple_codec {
   static constexpr std::size_t size = std::tuple_size_v<Tuple>;
   static std::string expects() { return "array of " + std::to_string(size) + " items"; }
-  static bool read(json_reader& in, Tuple& out) {
+  static bool read(json_reader& reader, Tuple& output) {
     std::size_t count = 0;
     const auto read_item = [&](std::size_t index) {
-      if (index >= size) return in.fail("expected " + std::to_string(size) + " items, got more");
+      if (index >= size)
+        return reader.fail("expected " + std::to_string(size) + " items, got more");
       count = index + 1;
-      return read_at(in, out, index, std::make_index_sequence<size>());
+      return read_at(reader, output, index, std::make_index_sequence<size>());
     };
-    if (!in.each_item(read_item, expects())) return false;
-    return rest_may_be_missing(in, count, std::make_index_sequence<size>());
+    if (!reader.each_item(read_item, expects())) return false;
+    return rest_may_be_missing(reader, count, std::make_index_sequence<size>());
   }
-  static void write(json_writer& out, const Tuple& given) {
-    out.begin_array();
-    std::apply([&](const auto&... item) { (out.value(item), ...); }, given);
-    out.end_array();
+  static void write(json_writer& writer, const Tuple& input) {
+    writer.begin_array();
+    std::apply([&](const auto&... item) { (writer.value(item), ...); }, input);
+    writer.end_array();
   }
 
  private:
   template <std::size_t... I>
-  static bool read_at(json_reader& in, Tuple& out, std::size_t index, std::index_sequence<I...>) {
-    bool read = false;
-    static_cast<void>(((I == index && (read = in.value(std::get<I>(out)), true)) || ...));
-    return read;
+  static bool read_at(json_reader& reader, Tuple& output, std::size_t index,
+                      std::index_sequence<I...>) {
+    bool is_read = false;
+    static_cast<void>(((I == index && (is_read = reader.value(std::get<I>(output)), true)) || ...));
+    return is_read;
   }
   template <std::size_t... I>
-  static bool rest_may_be_missing(json_reader& in, std::size_t count, std::index_sequence<I...>) {
-    return (here_or_optional<I>(in, count) && ...);
+  static bool rest_may_be_missing(json_reader& reader, std::size_t count,
+                                  std::index_sequence<I...>) {
+    return (here_or_optional<I>(reader, count) && ...);
   }
   template <std::size_t I>
-  static bool here_or_optional(json_reader& in, std::size_t count) {
+  static bool here_or_optional(json_reader& reader, std::size_t count) {
     using item = std::tuple_element_t<I, Tuple>;
     if (I < count || is_optional<item>::value) return true;
-    missing(in, json_codec<item>::expects());
-    return in.inside_item(I);
+    missing(reader, json_codec<item>::expects());
+    return reader.inside_item(I);
   }
 };
 
@@ -174,20 +178,20 @@ struct tuple_codec {
 template <class Map>
 struct map_codec {
   static std::string expects() { return "object"; }
-  static bool read(json_reader& in, Map& out) {
-    out.clear();
-    return in.each_member([&](std::string_view key) {
-      return in.value(
-          out.insert_or_assign(std::string(key), typename Map::mapped_type{}).first->second);
+  static bool read(json_reader& reader, Map& output) {
+    output.clear();
+    return reader.each_member([&](std::string_view key) {
+      return reader.value(
+          output.insert_or_assign(std::string(key), typename Map::mapped_type{}).first->second);
     });
   }
-  static void write(json_writer& out, const Map& given) {
-    out.begin_object();
-    for (const auto& [key, value] : given) {
-      out.key(key);
-      out.value(value);
+  static void write(json_writer& writer, const Map& input) {
+    writer.begin_object();
+    for (const auto& [key, value] : input) {
+      writer.key(key);
+      writer.value(value);
     }
-    out.end_object();
+    writer.end_object();
   }
 };
 
@@ -206,26 +210,27 @@ struct json_codec<T> : socketio::map_codec<T> {};
 template <class... Ts>
 struct json_codec<std::variant<Ts...>> {
   static std::string expects() {
-    std::string all;
-    ((all += (all.empty() ? "" : " or ") + json_codec<Ts>::expects()), ...);
-    return all;
+    std::string text;
+    ((text += (text.empty() ? "" : " or ") + json_codec<Ts>::expects()), ...);
+    return text;
   }
-  static bool read(json_reader& in, std::variant<Ts...>& out) {
-    in.next();
-    const auto start = in.position();
+  static bool read(json_reader& reader, std::variant<Ts...>& output) {
+    reader.next();
+    const auto start = reader.position();
     attempt furthest{start, {}};
     // In a lossless_scope a number would take `null` from the alternative that has written it.
-    if (in.next() == json_kind::null &&
-        ((!std::is_floating_point_v<Ts> && fits<Ts>(in, start, out, furthest)) || ...)) {
+    if (reader.next() == json_kind::null &&
+        ((!std::is_floating_point_v<Ts> && fits<Ts>(reader, start, output, furthest)) || ...)) {
       return true;
     }
-    if ((fits<Ts>(in, start, out, furthest) || ...)) return true;
+    if ((fits<Ts>(reader, start, output, furthest) || ...)) return true;
     // The sender has probably meant the alternative that could read the most.
-    in.rewind(furthest.end);
-    return furthest.end == start ? in.expected(expects()) : in.fail(std::move(furthest.error));
+    reader.rewind(furthest.end);
+    return furthest.end == start ? reader.expected(expects())
+                                 : reader.fail(std::move(furthest.error));
   }
-  static void write(json_writer& out, const std::variant<Ts...>& given) {
-    std::visit([&](const auto& held) { out.value(held); }, given);
+  static void write(json_writer& writer, const std::variant<Ts...>& input) {
+    std::visit([&](const auto& alternative) { writer.value(alternative); }, input);
   }
 
  private:
@@ -234,15 +239,15 @@ struct json_codec<std::variant<Ts...>> {
     conversion_error error;
   };
   template <class T>
-  static bool fits(json_reader& in, json_reader::mark start, std::variant<Ts...>& out,
+  static bool fits(json_reader& reader, json_reader::mark start, std::variant<Ts...>& output,
                    attempt& furthest) {
-    in.rewind(start);
+    reader.rewind(start);
     T value{};
-    if (!in.value(value)) {
-      if (in.position() > furthest.end) furthest = {in.position(), in.take_error()};
+    if (!reader.value(value)) {
+      if (reader.position() > furthest.end) furthest = {reader.position(), reader.take_error()};
       return false;
     }
-    out = std::move(value);
+    output = std::move(value);
     return true;
   }
 };
@@ -260,29 +265,30 @@ concept described_enum = std::is_enum_v<T> && boost::describe::has_describe_enum
 
 /// How a value of a type is read. There is one for each type.
 struct value_reader {
-  bool (*read)(json_reader& in, void* out);
+  bool (*read)(json_reader& reader, void* output);
   std::string (*expects)();
   bool may_be_missing;
 };
 template <class T>
 inline constexpr value_reader reader_of{
-    [](json_reader& in, void* out) { return in.value(*static_cast<T*>(out)); },
+    [](json_reader& reader, void* output) { return reader.value(*static_cast<T*>(output)); },
     &json_codec<T>::expects, is_optional<T>::value};
 
 /// How it is written. Some types can only be written, so the two are apart.
 struct value_writer {
-  void (*write)(json_writer& out, const void* given);
-  bool (*has_value)(const void* given);  // null: it is no std::optional
+  void (*write)(json_writer& writer, const void* input);
+  bool (*has_value)(const void* input);  // null: it is no std::optional
 };
 template <class T>
 inline constexpr value_writer writer_of{
-    [](json_writer& out, const void* given) { out.value(*static_cast<const T*>(given)); }, nullptr};
+    [](json_writer& writer, const void* input) { writer.value(*static_cast<const T*>(input)); },
+    nullptr};
 template <class T>
 inline constexpr value_writer writer_of<std::optional<T>>{
-    [](json_writer& out, const void* given) {
-      out.value(*static_cast<const std::optional<T>*>(given));
+    [](json_writer& writer, const void* input) {
+      writer.value(*static_cast<const std::optional<T>*>(input));
     },
-    [](const void* given) { return static_cast<const std::optional<T>*>(given)->has_value(); }};
+    [](const void* input) { return static_cast<const std::optional<T>*>(input)->has_value(); }};
 
 template <class Type>
 struct described_member {
@@ -290,9 +296,9 @@ struct described_member {
   const Type* type;
 };
 /// Reads an object into the members at these places.
-bool read_members(json_reader& in, std::span<const described_member<value_reader>> members,
+bool read_members(json_reader& reader, std::span<const described_member<value_reader>> members,
                   void* const* places);
-void write_members(json_writer& out, std::span<const described_member<value_writer>> members,
+void write_members(json_writer& writer, std::span<const described_member<value_writer>> members,
                    const void* const* places);
 
 template <class T, class Members>
@@ -303,18 +309,18 @@ struct struct_codec<T, List<Members...>> {
   template <class Member>
   using type_of = std::remove_cvref_t<decltype(std::declval<T&>().*Member::pointer)>;
 
-  static bool read(json_reader& in, T& out) {
+  static bool read(json_reader& reader, T& output) {
     static constexpr std::array<described_member<value_reader>, count> members{
         {{Members::name, &reader_of<type_of<Members>>}...}};
-    const std::array<void*, count + 1> places{std::addressof(out.*Members::pointer)..., nullptr};
-    return read_members(in, members, places.data());
+    const std::array<void*, count + 1> places{std::addressof(output.*Members::pointer)..., nullptr};
+    return read_members(reader, members, places.data());
   }
-  static void write(json_writer& out, const T& given) {
+  static void write(json_writer& writer, const T& input) {
     static constexpr std::array<described_member<value_writer>, count> members{
         {{Members::name, &writer_of<type_of<Members>>}...}};
-    const std::array<const void*, count + 1> places{std::addressof(given.*Members::pointer)...,
+    const std::array<const void*, count + 1> places{std::addressof(input.*Members::pointer)...,
                                                     nullptr};
-    write_members(out, members, places.data());
+    write_members(writer, members, places.data());
   }
 };
 
@@ -325,8 +331,8 @@ template <socketio::described_struct T>
 struct json_codec<T> {
   static constexpr bool uses_description = true;
   static std::string expects() { return "object"; }
-  static bool read(json_reader& in, T& out) { return codec::read(in, out); }
-  static void write(json_writer& out, const T& given) { codec::write(out, given); }
+  static bool read(json_reader& reader, T& output) { return codec::read(reader, output); }
+  static void write(json_writer& writer, const T& input) { codec::write(writer, input); }
 
  private:
   using codec = socketio::struct_codec<T, socketio::members_of<T>>;
@@ -336,39 +342,39 @@ template <socketio::described_enum T>
 struct json_codec<T> {
   static constexpr bool uses_description = true;
   static std::string expects() {
-    std::string all;
+    std::string text;
     boost::mp11::mp_for_each<enumerators>([&](auto enumerator) {
-      all += all.empty() ? "one of " : ", ";
-      all += enumerator.name;
+      text += text.empty() ? "one of " : ", ";
+      text += enumerator.name;
     });
-    return all;
+    return text;
   }
-  static bool read(json_reader& in, T& out) {
-    if (in.next() == json_kind::number && socketio::lossless_scope::is_active()) {
+  static bool read(json_reader& reader, T& output) {
+    if (reader.next() == json_kind::number && socketio::lossless_scope::is_active()) {
       std::int64_t number = 0;
-      if (!in.value(number)) return false;
-      out = static_cast<T>(number);
+      if (!reader.value(number)) return false;
+      output = static_cast<T>(number);
       return true;
     }
-    if (in.next() != json_kind::string) return in.expected(expects());
+    if (reader.next() != json_kind::string) return reader.expected(expects());
     std::string name;
-    in.string(name);
-    bool found = false;
+    reader.string(name);
+    bool is_known = false;
     boost::mp11::mp_for_each<enumerators>([&](auto enumerator) {
-      if (found || name != enumerator.name) return;
-      out = enumerator.value;
-      found = true;
+      if (is_known || name != enumerator.name) return;
+      output = enumerator.value;
+      is_known = true;
     });
-    return found || in.fail("expected " + expects() + ", got another string");
+    return is_known || reader.fail("expected " + expects() + ", got another string");
   }
   /// A value without a name is written as its number.
-  static void write(json_writer& out, T given) {
+  static void write(json_writer& writer, T input) {
     const char* name = nullptr;
     boost::mp11::mp_for_each<enumerators>([&](auto enumerator) {
-      if (given == enumerator.value) name = enumerator.name;
+      if (input == enumerator.value) name = enumerator.name;
     });
-    if (name != nullptr) return out.string(name);
-    out.integer(static_cast<std::int64_t>(given));
+    if (name != nullptr) return writer.string(name);
+    writer.integer(static_cast<std::int64_t>(input));
   }
 
  private:
@@ -377,9 +383,9 @@ struct json_codec<T> {
 
 template <class T>
 converted<T> args_view::get(std::size_t index) const {
-  T out{};
-  if (auto wrong = read(index, &out, socketio::reader_of<T>)) return std::move(*wrong);
-  return out;
+  T output{};
+  if (auto error = read(index, &output, socketio::reader_of<T>)) return std::move(*error);
+  return output;
 }
 
 }  // namespace gossamer

@@ -35,11 +35,11 @@ inline void clear(std::span<char> json) {
   std::replace(json.begin(), json.end(), '\t', ' ');
 }
 
-/// How many tabs follow `at`.
-[[nodiscard]] inline std::size_t tabs_at(const char* at, const char* end) {
-  const char* begin = at;
-  while (at != end && *at == '\t') ++at;
-  return static_cast<std::size_t>(at - begin);
+/// How many tabs follow `cursor`.
+[[nodiscard]] inline std::size_t tabs_at(const char* cursor, const char* end) {
+  const char* begin = cursor;
+  while (cursor != end && *cursor == '\t') ++cursor;
+  return static_cast<std::size_t>(cursor - begin);
 }
 
 }  // namespace gossamer::socketio::marks

@@ -108,8 +108,8 @@ class parser {
  public:
   virtual ~parser() = default;
 
-  /// Encodes a packet once for all receivers. Gives `out` at least one message.
-  virtual void encode(const outgoing_packet& packet, message_list& out) const = 0;
+  /// Encodes a packet once for all receivers. Gives `output` at least one message.
+  virtual void encode(const outgoing_packet& packet, message_list& output) const = 0;
 
   /// Takes a message of one connection. Returns a packet, nothing if more messages are needed, or
   /// an error. `memory` belongs to the connection and is empty at first.

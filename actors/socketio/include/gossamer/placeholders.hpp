@@ -30,6 +30,6 @@ struct placeholder {
 
 /// Appends `text` with marks on whatever would count as a placeholder. It may be any part of a
 /// JSON text that begins and ends outside of strings.
-void append_without_placeholders(std::string& out, std::string_view text);
+void append_without_placeholders(std::string& output, std::string_view text);
 
 }  // namespace gossamer::socketio

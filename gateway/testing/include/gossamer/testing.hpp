@@ -70,12 +70,12 @@ class world {
   /// Errors: std::logic_error if it does not come to rest, e.g. a handler that posts itself again.
   void run();
   /// Lets time pass, and what is due on the way happen.
-  void advance(std::chrono::nanoseconds by);
+  void advance(std::chrono::nanoseconds interval);
   [[nodiscard]] std::chrono::steady_clock::time_point now() const;
-  /// Runs until `holds()` is true: for a test with threads or detached actors of its own. False if
-  /// it has not come true after this much of the real time.
-  [[nodiscard]] bool run_until(const std::function<bool()>& holds,
-                               std::chrono::milliseconds at_most = std::chrono::seconds(10));
+  /// Runs until `condition()` is true: for a test with threads or detached actors of its own. False
+  /// if it has not come true after this much of the real time.
+  [[nodiscard]] bool run_until(const std::function<bool()>& condition,
+                               std::chrono::milliseconds timeout = std::chrono::seconds(10));
 
   /// For an actor system of the program's own, in this world; instead of gossamer::configure.
   void configure(caf::actor_system_config& config, std::size_t lanes = 1);
@@ -125,33 +125,33 @@ class server : public gossamer::server {
   /// one cluster, which runs the same code as in production over a network in memory. They share
   /// rooms, server events, named actors, entities, presence and recoverable sessions. A node that
   /// stops hands its entities and sessions over; time passes while it waits for one of its timers.
-  explicit server(const world& in, const options& settings = {});
+  explicit server(const world& test_world, const options& settings = {});
   /// On the program's own actor system, configured by `world::configure`, which must outlive it.
-  server(const world& in, caf::actor_system& system, const options& settings = {});
+  server(const world& test_world, caf::actor_system& system, const options& settings = {});
   ~server();
 
   /// A client that has connected, or was refused: see `connected` and `refused`.
-  [[nodiscard]] client connect(const connect_options& how = {});
+  [[nodiscard]] client connect(const connect_options& options = {});
 
   /// Calls the routes of `http()`, as a request such as `GET`, `/users/7?full=1` would. It waits up
   /// to 10 s of real time for files and `blocking`. A handler that was given to `mount` answers
   /// 501. Errors: std::logic_error if there is no answer by then.
   http::response request(std::string_view method, std::string_view target,
-                         const request_options& how = {});
+                         const request_options& options = {});
   /// The same without waiting.
   [[nodiscard]] pending_response start_request(std::string_view method, std::string_view target,
-                                               const request_options& how = {});
+                                               const request_options& options = {});
 
   [[nodiscard]] world& time() { return world_; }
   void run() { world_.run(); }
-  void advance(std::chrono::nanoseconds by) { world_.advance(by); }
+  void advance(std::chrono::nanoseconds interval) { world_.advance(interval); }
 
  private:
   friend class client;
   struct own_lanes;
-  [[nodiscard]] std::shared_ptr<detail::wire> make_wire(const connect_options& how);
-  server(const world& in, own_lanes&& lanes, const options& settings);
-  [[nodiscard]] static own_lanes lanes_for(const world& in, const options& settings);
+  [[nodiscard]] std::shared_ptr<detail::wire> make_wire(const connect_options& options);
+  server(const world& test_world, own_lanes&& lanes, const options& settings);
+  [[nodiscard]] static own_lanes lanes_for(const world& test_world, const options& settings);
   world world_;
   std::shared_ptr<const parser> parser_;
 };
@@ -175,7 +175,7 @@ class event {
  private:
   friend class detail::client_core;
   std::optional<socketio::ack_id> id_;
-  std::weak_ptr<detail::client_core> from_;
+  std::weak_ptr<detail::client_core> client_;
 };
 
 /// An answer that a client waits for.
@@ -266,7 +266,7 @@ class client {
   /// them. Errors: std::logic_error if it is connected.
   void reconnect();
   /// The same, to another server of the same world, as a load balancer may choose one.
-  void reconnect(server& to);
+  void reconnect(server& target);
   /// Another namespace on the same connection.
   [[nodiscard]] client join(std::string nsp, boost::json::value auth = nullptr);
 
@@ -280,17 +280,17 @@ class client {
 
 namespace detail {
 
-[[noreturn]] void fail(const std::string& what);
-void emit(client_core& who, std::string_view name, const args_view& items);
-[[nodiscard]] std::shared_ptr<answer_state> emit_with_ack(client_core& who, std::string_view name,
-                                                          const args_view& items);
-void answer(client_core& who, socketio::ack_id id, const args_view& items);
+[[noreturn]] void fail(const std::string& message);
+void emit(client_core& core, std::string_view name, const args_view& arguments);
+[[nodiscard]] std::shared_ptr<answer_state> emit_with_ack(client_core& core, std::string_view name,
+                                                          const args_view& arguments);
+void answer(client_core& core, socketio::ack_id id, const args_view& arguments);
 
 template <class T>
-[[nodiscard]] T value_of(const args& all, std::size_t index, std::string_view name) {
-  auto found = all.get<T>(index);
-  if (!found) fail(std::move(found.error()).under(name).message());
-  return std::move(*found);
+[[nodiscard]] T value_of(const args& arguments, std::size_t index, std::string_view name) {
+  auto argument = arguments.get<T>(index);
+  if (!argument) fail(std::move(argument.error()).under(name).message());
+  return std::move(*argument);
 }
 
 }  // namespace detail
@@ -302,9 +302,9 @@ T event::get(std::size_t index) const {
 
 template <class... Ts>
 void event::answer(const Ts&... values) const {
-  const auto to = from_.lock();
-  if (to == nullptr || !id_) detail::fail("nobody waits for an answer to '" + name + "'");
-  detail::answer(*to, *id_, args_builder(values...).view());
+  const auto core = client_.lock();
+  if (core == nullptr || !id_) detail::fail("nobody waits for an answer to '" + name + "'");
+  detail::answer(*core, *id_, args_builder(values...).view());
 }
 
 template <class T>
@@ -319,9 +319,9 @@ void client::emit(std::string_view name, const Ts&... values) {
 
 template <class... Ts>
 pending_answer client::emit_with_ack(std::string_view name, const Ts&... values) {
-  pending_answer made;
-  made.state_ = detail::emit_with_ack(*core_, name, args_builder(values...).view());
-  return made;
+  pending_answer pending;
+  pending.state_ = detail::emit_with_ack(*core_, name, args_builder(values...).view());
+  return pending;
 }
 
 }  // namespace gossamer::testing

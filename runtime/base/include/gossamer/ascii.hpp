@@ -7,28 +7,29 @@
 
 namespace gossamer {
 
-[[nodiscard]] constexpr bool is_digit(char c) {
-  return c >= '0' && c <= '9';
+[[nodiscard]] constexpr bool is_digit(char character) {
+  return character >= '0' && character <= '9';
 }
 
-[[nodiscard]] constexpr char lower_case(char c) {
-  return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+[[nodiscard]] constexpr char lower_case(char character) {
+  return character >= 'A' && character <= 'Z' ? static_cast<char>(character - 'A' + 'a')
+                                              : character;
 }
 
 [[nodiscard]] inline std::string lower_case(std::string_view text) {
-  std::string out(text);
-  for (char& c : out) c = lower_case(c);
-  return out;
+  std::string output(text);
+  for (char& character : output) character = lower_case(character);
+  return output;
 }
 
-[[nodiscard]] constexpr bool is_alphanumeric(char c) {
-  return is_digit(c) || (lower_case(c) >= 'a' && lower_case(c) <= 'z');
+[[nodiscard]] constexpr bool is_alphanumeric(char character) {
+  return is_digit(character) || (lower_case(character) >= 'a' && lower_case(character) <= 'z');
 }
 
 /// May it stand in a token of HTTP (RFC 9110, 5.6.2)?
-[[nodiscard]] constexpr bool is_token_char(char c) {
-  return is_alphanumeric(c) ||
-         std::string_view("!#$%&'*+-.^_`|~").find(c) != std::string_view::npos;
+[[nodiscard]] constexpr bool is_token_char(char character) {
+  return is_alphanumeric(character) ||
+         std::string_view("!#$%&'*+-.^_`|~").find(character) != std::string_view::npos;
 }
 
 /// Are both equal but for the case of letters?

@@ -28,9 +28,9 @@ class bytes {
   /// `size` bytes that `fill(char*)` writes once, before the value is returned.
   template <class Fill>
   [[nodiscard]] static bytes filled(std::size_t size, Fill&& fill) {
-    bytes made = uninitialized(size);
-    if (size != 0) std::forward<Fill>(fill)(made.rep_->data());
-    return made;
+    bytes buffer = uninitialized(size);
+    if (size != 0) std::forward<Fill>(fill)(buffer.rep_->data());
+    return buffer;
   }
 
   [[nodiscard]] std::size_t size() const { return rep_ == nullptr ? 0 : rep_->size; }

@@ -10,7 +10,7 @@ namespace gossamer {
 
 /// Appends `text` in quotes, escaped like JSON.stringify. Invalid UTF-8 becomes U+FFFD, so that we
 /// always send valid text messages.
-void append_json_string(std::string& out, std::string_view text);
+void append_json_string(std::string& output, std::string_view text);
 /// True if `text` needs no escapes in a JSON string: it is printable ASCII without quotes or
 /// backslashes.
 [[nodiscard]] bool is_plain_json(std::string_view text);

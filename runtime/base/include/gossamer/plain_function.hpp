@@ -32,8 +32,8 @@ class plain_function<R(Args...)> {
   template <class F>
   requires(!std::is_same_v<F, plain_function> &&
            std::is_constructible_v<function, F>)  // NOLINTNEXTLINE(google-explicit-constructor)
-      plain_function(F what)
-      : function_(std::move(what)) {
+      plain_function(F callable)
+      : function_(std::move(callable)) {
     static_assert(!coroutine_result<std::invoke_result_t<F&, Args...>, Args...>,
                   "gossamer: this function cannot be a coroutine, because it would never run: "
                   "start one inside it with server.after(0ms, ...)");

@@ -62,8 +62,8 @@ class shared_frame {
   template <class Make>
   [[nodiscard]] shared_frame smaller(Make&& make) const {
     if (rep_->stage.load(std::memory_order_acquire) < made && begin_smaller()) {
-      filling filled(*rep_);
-      filled.with(std::forward<Make>(make)(*this));
+      filling guard(*rep_);
+      guard.with(std::forward<Make>(make)(*this));
     }
     return rep_->second == nullptr ? *this : shared_frame(*rep_->second, adds_reference{});
   }
@@ -94,21 +94,21 @@ class shared_frame {
   // tries again.
   class filling {
    public:
-    explicit filling(rep& of) : of_(of) {}
+    explicit filling(rep& frame) : frame_(frame) {}
     filling(const filling&) = delete;
     filling& operator=(const filling&) = delete;
     ~filling();
-    void with(shared_frame&& second) noexcept {
-      of_.second = std::exchange(second.rep_, nullptr);
+    void with(shared_frame&& compressed) noexcept {
+      frame_.second = std::exchange(compressed.rep_, nullptr);
       filled_ = true;
     }
 
    private:
-    rep& of_;
+    rep& frame_;
     bool filled_ = false;
   };
 
-  shared_frame(rep& of, adds_reference) noexcept : rep_(&of) {
+  shared_frame(rep& frame, adds_reference) noexcept : rep_(&frame) {
     rep_->references.fetch_add(1, std::memory_order_relaxed);
   }
   /// True if the caller must make the compressed form, false if it exists already.
