@@ -14,15 +14,15 @@ std::string_view without_padding(std::string_view text) {
   return text;
 }
 
-bool is_blank(char c) {
-  return c == '\r' || c == '\n' || c == ' ' || c == '\t';
+bool is_blank(char character) {
+  return character == '\r' || character == '\n' || character == ' ' || character == '\t';
 }
 
 std::string without_blanks(std::string_view text) {
-  std::string out;
-  out.reserve(text.size());
-  std::remove_copy_if(text.begin(), text.end(), std::back_inserter(out), is_blank);
-  return out;
+  std::string output;
+  output.reserve(text.size());
+  std::remove_copy_if(text.begin(), text.end(), std::back_inserter(output), is_blank);
+  return output;
 }
 
 // Decodes text without blanks.

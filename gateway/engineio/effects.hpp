@@ -39,16 +39,18 @@ class effects {
 
   effects() = default;
   effects(std::initializer_list<effect> list) {
-    for (const effect e : list) add(e);
+    for (const effect action : list) add(action);
   }
-  void add(effect e) {
+  void add(effect action) {
     GOSSAMER_CHECK(count_ < capacity);
-    list_[count_++] = e;
+    list_[count_++] = action;
   }
   [[nodiscard]] const effect* begin() const { return list_.data(); }
   [[nodiscard]] const effect* end() const { return list_.data() + count_; }
   [[nodiscard]] bool empty() const { return count_ == 0; }
-  [[nodiscard]] bool contains(effect e) const { return std::find(begin(), end(), e) != end(); }
+  [[nodiscard]] bool contains(effect action) const {
+    return std::find(begin(), end(), action) != end();
+  }
   friend bool operator==(const effects& a, const effects& b) {
     return std::equal(a.begin(), a.end(), b.begin(), b.end());
   }

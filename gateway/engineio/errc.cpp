@@ -49,29 +49,30 @@ error_code make_error_code(errc error) noexcept {
 }
 
 std::string json_string(std::string_view text) {
-  std::string out;
-  out.reserve(text.size() + 2);
-  append_json_string(out, repaired_utf8(text));  // append_json_string alone accepts surrogates
-  return out;
+  std::string output;
+  output.reserve(text.size() + 2);
+  append_json_string(output, repaired_utf8(text));  // append_json_string alone accepts surrogates
+  return output;
 }
 
 refusal refuse(errc error, request_form form, std::string_view message) {
-  const row& about = row_of(error);
-  const bool own_text = error == errc::forbidden && !message.empty();
-  const std::string_view text = own_text ? message : about.message;
-  refusal made;
-  made.code = about.code;
-  made.message = about.message;
-  made.context = about.context;
+  const row& error_row = row_of(error);
+  const bool has_own_text = error == errc::forbidden && !message.empty();
+  const std::string_view text = has_own_text ? message : error_row.message;
+  refusal answer;
+  answer.code = error_row.code;
+  answer.message = error_row.message;
+  answer.context = error_row.context;
   if (form == request_form::upgrade) {
-    made.content_type = "text/html";
-    made.body = repaired_utf8(text);
-    return made;
+    answer.content_type = "text/html";
+    answer.body = repaired_utf8(text);
+    return answer;
   }
-  made.status = about.code == 4 ? 403 : 400;
-  made.content_type = "application/json";
-  made.body = "{\"code\":" + std::to_string(about.code) + ",\"message\":" + json_string(text) + "}";
-  return made;
+  answer.status = error_row.code == 4 ? 403 : 400;
+  answer.content_type = "application/json";
+  answer.body =
+      "{\"code\":" + std::to_string(error_row.code) + ",\"message\":" + json_string(text) + "}";
+  return answer;
 }
 
 }  // namespace gossamer::engineio

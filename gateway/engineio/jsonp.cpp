@@ -12,39 +12,40 @@ namespace gossamer::engineio {
 namespace {
 
 // Appends a JSON string, with U+2028 and U+2029 escaped: they end a line in script, not in JSON.
-void append_script_string(std::string& out, std::string_view text) {
+void append_script_string(std::string& output, std::string_view text) {
   const std::string quoted = json_string(text);
   std::string_view rest = quoted;
   constexpr std::string_view separators = "\xe2\x80";
-  for (auto at = rest.find(separators); at != std::string_view::npos; at = rest.find(separators)) {
-    out += rest.substr(0, at);
-    const char last = at + 2 < rest.size() ? rest[at + 2] : '\0';
+  for (auto offset = rest.find(separators); offset != std::string_view::npos;
+       offset = rest.find(separators)) {
+    output += rest.substr(0, offset);
+    const char last = offset + 2 < rest.size() ? rest[offset + 2] : '\0';
     if (last == '\xa8' || last == '\xa9') {
-      out += last == '\xa8' ? "\\u2028" : "\\u2029";
-      rest.remove_prefix(at + 3);
+      output += last == '\xa8' ? "\\u2028" : "\\u2029";
+      rest.remove_prefix(offset + 3);
     } else {
-      out += separators;
-      rest.remove_prefix(at + 2);
+      output += separators;
+      rest.remove_prefix(offset + 2);
     }
   }
-  out += rest;
+  output += rest;
 }
 
 // `\n` becomes a line feed. Of several backslashes before an n, one is removed.
 std::string unescaped(std::string_view text) {
-  std::string out;
-  out.reserve(text.size());
+  std::string output;
+  output.reserve(text.size());
   std::size_t backslashes = 0;
-  for (const char c : text) {
-    if (c == 'n' && backslashes > 0) {
-      out.pop_back();
-      out += backslashes == 1 ? '\n' : 'n';
+  for (const char character : text) {
+    if (character == 'n' && backslashes > 0) {
+      output.pop_back();
+      output += backslashes == 1 ? '\n' : 'n';
     } else {
-      out += c;
+      output += character;
     }
-    backslashes = c == '\\' ? backslashes + 1 : 0;
+    backslashes = character == '\\' ? backslashes + 1 : 0;
   }
-  return out;
+  return output;
 }
 
 }  // namespace
@@ -59,15 +60,15 @@ std::string jsonp_answer(std::string_view index, std::string_view payload) {
 }
 
 std::optional<std::string> jsonp_body(std::string_view form) {
-  std::optional<std::string_view> found;
+  std::optional<std::string_view> raw_payload;
   query_reader reader(form);
   while (const auto field = reader.next()) {
     if (!component_is(field->name, "d")) continue;
-    if (found) return std::nullopt;
-    found = field->value;
+    if (raw_payload) return std::nullopt;
+    raw_payload = field->value;
   }
-  if (!found) return std::nullopt;
-  return unescaped(decode_component(*found));
+  if (!raw_payload) return std::nullopt;
+  return unescaped(decode_component(*raw_payload));
 }
 
 }  // namespace gossamer::engineio

@@ -26,7 +26,7 @@ struct packet {
     binary,  // a WebSocket binary frame: `data` is the message
   };
   packet_type type = packet_type::noop;
-  form as = form::text;
+  form encoding = form::text;
   std::string_view data;
   bool operator==(const packet&) const = default;
 };

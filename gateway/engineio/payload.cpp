@@ -12,9 +12,9 @@ namespace {
 constexpr std::size_t length_digits_max = 10;
 
 std::string_view take(std::string_view& rest, std::size_t size) {
-  const std::string_view taken = rest.substr(0, size);
-  rest.remove_prefix(taken.size());
-  return taken;
+  const std::string_view prefix = rest.substr(0, size);
+  rest.remove_prefix(prefix.size());
+  return prefix;
 }
 
 }  // namespace
@@ -52,9 +52,9 @@ bool payload_reader::take_length(char end, char zero, std::size_t& length) {
   length = 0;
   std::size_t digits = 0;
   while (digits < rest_.size() && rest_[digits] != end) {
-    const int value = rest_[digits] - zero;
-    if (value < 0 || value > 9 || ++digits > length_digits_max) return false;
-    length = length * 10 + static_cast<std::size_t>(value);
+    const int digit = rest_[digits] - zero;
+    if (digit < 0 || digit > 9 || ++digits > length_digits_max) return false;
+    length = length * 10 + static_cast<std::size_t>(digit);
   }
   if (digits == 0 || digits == rest_.size()) return false;
   rest_.remove_prefix(digits + 1);
@@ -131,16 +131,17 @@ void payload_writer::add_bytes(std::string_view data) {
   text_ += data;
 }
 
-void payload_writer::add_length(std::size_t length, bool binary) {
-  text_ += static_cast<char>(binary ? 1 : 0);
+void payload_writer::add_length(std::size_t length, bool is_binary) {
+  text_ += static_cast<char>(is_binary ? 1 : 0);
   for (const char digit : std::to_string(length)) text_ += static_cast<char>(digit - '0');
   text_ += '\xff';
 }
 
 std::size_t payload_size(const shared_frame& frame) {
   constexpr std::size_t overhead_max = length_digits_max + 2;
-  const std::size_t raw = frame.payload().size();
-  return overhead_max + (frame.kind() == frame_kind::binary ? base64_size(raw) + 2 : raw);
+  const std::size_t raw_bytes = frame.payload().size();
+  return overhead_max +
+         (frame.kind() == frame_kind::binary ? base64_size(raw_bytes) + 2 : raw_bytes);
 }
 
 }  // namespace gossamer::engineio

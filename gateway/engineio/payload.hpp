@@ -71,7 +71,7 @@ class payload_writer {
  private:
   void add_text(std::string_view type, std::string_view data);
   void add_bytes(std::string_view data);
-  void add_length(std::size_t length, bool binary);
+  void add_length(std::size_t length, bool is_binary);
 
   std::string text_;
   payload_form form_;

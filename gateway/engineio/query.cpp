@@ -46,15 +46,15 @@ bool component_is(std::string_view raw, std::string_view expected) {
 
 std::optional<std::string> find_parameter(std::string_view query, std::string_view name,
                                           occurrence choice) {
-  std::optional<std::string_view> found;
+  std::optional<std::string_view> raw_value;
   query_reader reader(query);
   while (const auto parameter = reader.next()) {
     if (!component_is(parameter->name, name)) continue;
-    found = parameter->value;
+    raw_value = parameter->value;
     if (choice == occurrence::first) break;
   }
-  if (!found) return std::nullopt;
-  return decode_component(*found);
+  if (!raw_value) return std::nullopt;
+  return decode_component(*raw_value);
 }
 
 }  // namespace gossamer::engineio

@@ -39,11 +39,12 @@ struct request {
 
 /// The front's checks for every request; empty if it passes. For a handshake the application's
 /// `allow_request` follows, then `refuses_revision`.
-[[nodiscard]] std::optional<errc> refuses(const options& settings, const request& asked,
+[[nodiscard]] std::optional<errc> refuses(const options& settings, const request& parameters,
                                           std::string_view origin);
 
 /// The last check of a handshake, after `allow_request`.
-[[nodiscard]] std::optional<errc> refuses_revision(const request& asked, bool allow_eio3 = false);
+[[nodiscard]] std::optional<errc> refuses_revision(const request& parameters,
+                                                   bool allow_eio3 = false);
 
 /// True if a handshake is that of python-engineio over polling. It fails on more than
 /// `python_packets_max` packets in one answer, and does not reconnect after a close packet. Its

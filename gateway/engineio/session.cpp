@@ -21,10 +21,10 @@ session::session(const options& settings, transport_name transport, duration fir
   if (revision_3_) heartbeat_at_ = now + settings.ping_interval + settings.ping_timeout;
 }
 
-std::optional<errc> session::refuses(const request& asked) const {
+std::optional<errc> session::refuses(const request& parameters) const {
   if (closed()) return errc::unknown_sid;
-  if (!asked.upgrade() && asked.transport != transport_) return errc::transport_mismatch;
-  if (asked.revision != revision()) return errc::protocol_mismatch;
+  if (!parameters.upgrade() && parameters.transport != transport_) return errc::transport_mismatch;
+  if (parameters.revision != revision()) return errc::protocol_mismatch;
   return std::nullopt;
 }
 
@@ -34,18 +34,18 @@ effects session::poll_arrived(bool outbox_empty, time_point now) {
   if (closed() || transport_ == transport_name::websocket) return {effect::refuse_request};
   if (poll_waiting_) return abort_refusing(close_cause::poll_overlap);
   poll_waiting_ = true;
-  effects out;
+  effects actions;
   if (!outbox_empty) {
     // Even while closing, the messages go first and alone: clients act on a close packet before
     // they act on messages of the same payload.
-    answer_poll(out, effect::answer_poll);
+    answer_poll(actions, effect::answer_poll);
   } else if (phase_ == phase::closing) {
-    answer_poll(out, effect::answer_late_close);
-    finish(out, cause_);
+    answer_poll(actions, effect::answer_late_close);
+    finish(actions, cause_);
   } else if (upgrade_ == upgrade::probed && now >= noop_at_) {
-    tick_upgrade(out, now);
+    tick_upgrade(actions, now);
   }
-  return out;
+  return actions;
 }
 
 effects session::poll_aborted() {
@@ -78,39 +78,40 @@ effects session::post_aborted() {
 }
 
 effects session::outbox_filled() {
-  effects out;
+  effects actions;
   if (transport_ == transport_name::polling && poll_waiting_) {
-    answer_poll(out, effect::answer_poll);
+    answer_poll(actions, effect::answer_poll);
   }
-  return out;
+  return actions;
 }
 
-void session::answer_poll(effects& out, effect how) {
+void session::answer_poll(effects& actions, effect answer) {
   if (!poll_waiting_) return;
   poll_waiting_ = false;
-  out.add(how);
+  actions.add(answer);
 }
 
 // ---- packets ----
 
-effects session::receive(channel from, const packet& in, time_point now) {
+effects session::receive(channel source, const packet& incoming, time_point now) {
   if (closed()) return {};
-  return from == channel::probe ? receive_on_probe(in, now) : receive_on_transport(in, now);
+  return source == channel::probe ? receive_on_probe(incoming, now)
+                                  : receive_on_transport(incoming, now);
 }
 
-effects session::receive_garbage(channel from) {
+effects session::receive_garbage(channel source) {
   if (closed()) return {};
-  if (from == channel::transport)
+  if (source == channel::transport)
     return open() ? abort_by_packet(close_cause::bad_packet) : effects{};
-  effects out;
-  drop_probe(out);
-  return out;
+  effects actions;
+  drop_probe(actions);
+  return actions;
 }
 
-effects session::receive_on_transport(const packet& in, time_point now) {
+effects session::receive_on_transport(const packet& incoming, time_point now) {
   if (!open()) return {};
-  heard(now);
-  switch (in.type) {
+  bytes_arrived(now);
+  switch (incoming.type) {
     case packet_type::message: return {effect::deliver};
     case packet_type::ping: return ping_received(now);
     case packet_type::pong: return pong_received(now);
@@ -120,11 +121,11 @@ effects session::receive_on_transport(const packet& in, time_point now) {
 }
 
 effects session::client_closed() {
-  effects out;
-  answer_poll(out, effect::answer_poll_noop);
-  if (transport_ == transport_name::websocket) out.add(effect::close_websocket);
-  finish(out, close_cause::client_closed);
-  return out;
+  effects actions;
+  answer_poll(actions, effect::answer_poll_noop);
+  if (transport_ == transport_name::websocket) actions.add(effect::close_websocket);
+  finish(actions, close_cause::client_closed);
+  return actions;
 }
 
 // ---- heartbeat ----
@@ -143,28 +144,28 @@ effects session::pong_received(time_point now) {
   return {};
 }
 
-void session::heard(time_point now) {
+void session::bytes_arrived(time_point now) {
   if (awaits_client()) heartbeat_at_ = std::max(heartbeat_at_, now + settings_->ping_timeout);
 }
 
 void session::not_reading(time_point now) {
-  heard(now);
+  bytes_arrived(now);
   if (!awaiting_pong_) return;
   static_cast<void>(pong_received(now));
   pongs_may_be_late_ = true;
 }
 
-void session::tick_heartbeat(effects& out, time_point now) {
+void session::tick_heartbeat(effects& actions, time_point now) {
   if (!open() || now < heartbeat_at_) return;
   if (awaits_client()) {
     // A client whose POST is being read is not silent. HTTP limits how long the POST may take.
-    if (post_active_) return heard(now);
-    return abort(out, close_cause::ping_timeout);
+    if (post_active_) return bytes_arrived(now);
+    return abort(actions, close_cause::ping_timeout);
   }
   awaiting_pong_ = true;
-  const bool in_time = now - heartbeat_at_ < ping_lateness;
-  heartbeat_at_ = (in_time ? heartbeat_at_ : now) + settings_->ping_timeout;
-  out.add(effect::send_ping);
+  const bool is_in_time = now - heartbeat_at_ < ping_lateness;
+  heartbeat_at_ = (is_in_time ? heartbeat_at_ : now) + settings_->ping_timeout;
+  actions.add(effect::send_ping);
 }
 
 // ---- upgrade ----
@@ -178,74 +179,74 @@ effects session::websocket_arrived(time_point now) {
   return {effect::accept_probe};
 }
 
-effects session::receive_on_probe(const packet& in, time_point now) {
+effects session::receive_on_probe(const packet& incoming, time_point now) {
   if (!upgrading()) return {};
-  effects out;
-  if (in.type == packet_type::ping && in.data == "probe") {
+  effects actions;
+  if (incoming.type == packet_type::ping && incoming.data == "probe") {
     upgrade_ = upgrade::probed;
     noop_at_ = now;
-    out.add(effect::send_probe_pong);
-    tick_upgrade(out, now);
-  } else if (in.type == packet_type::upgrade) {
-    out = adopt_probe();
+    actions.add(effect::send_probe_pong);
+    tick_upgrade(actions, now);
+  } else if (incoming.type == packet_type::upgrade) {
+    actions = adopt_probe();
   } else {
-    drop_probe(out);
+    drop_probe(actions);
   }
-  return out;
+  return actions;
 }
 
 effects session::adopt_probe() {
-  effects out;
+  effects actions;
   upgrade_ = upgrade::none;
-  answer_poll(out, effect::answer_poll_noop);
+  answer_poll(actions, effect::answer_poll_noop);
   transport_ = transport_name::websocket;
-  out.add(effect::adopt_probe);
+  actions.add(effect::adopt_probe);
   if (phase_ == phase::closing) {
-    out.add(effect::close_websocket);
-    finish(out, cause_);
+    actions.add(effect::close_websocket);
+    finish(actions, cause_);
   } else if (post_active_) {
     post_holds_websocket_ = true;
-    out.add(effect::hold_websocket);
+    actions.add(effect::hold_websocket);
   }
-  return out;
+  return actions;
 }
 
-void session::drop_probe(effects& out) {
+void session::drop_probe(effects& actions) {
   if (!upgrading()) return;
   upgrade_ = upgrade::none;
-  out.add(effect::close_probe);
+  actions.add(effect::close_probe);
 }
 
-effects session::websocket_lost(channel from, close_cause cause) {
+effects session::websocket_lost(channel source, close_cause cause) {
   if (closed()) return {};
-  effects out;
-  if (from == channel::probe) {
+  effects actions;
+  if (source == channel::probe) {
     upgrade_ = upgrade::none;
   } else if (transport_ == transport_name::websocket) {
-    finish(out, cause);
+    finish(actions, cause);
   }
-  return out;
+  return actions;
 }
 
-void session::tick_upgrade(effects& out, time_point now) {
-  if (upgrading() && now >= upgrade_until_) drop_probe(out);
+void session::tick_upgrade(effects& actions, time_point now) {
+  if (upgrading() && now >= upgrade_until_) drop_probe(actions);
   if (upgrade_ != upgrade::probed || !poll_waiting_ || now < noop_at_) return;
-  answer_poll(out, effect::answer_poll_noop);
+  answer_poll(actions, effect::answer_poll_noop);
   noop_at_ = now + milliseconds(limits::upgrade_noop_ms);
 }
 
 // ---- time ----
 
 effects session::tick(time_point now) {
-  effects out;
-  if (closed()) return out;
-  tick_upgrade(out, now);
+  effects actions;
+  if (closed()) return actions;
+  tick_upgrade(actions, now);
   if (phase_ == phase::closing && now >= close_until_) {
-    finish(out, cause_);
+    finish(actions, cause_);
   } else {
-    tick_heartbeat(out, now);
+    tick_heartbeat(actions, now);
   }
-  return out;
+  return actions;
 }
 
 time_point session::deadline() const {
@@ -274,15 +275,15 @@ effects session::close(close_cause cause, time_point now) {
 }
 
 effects session::abort(close_cause cause) {
-  effects out;
-  if (!closed()) abort(out, cause);
-  return out;
+  effects actions;
+  if (!closed()) abort(actions, cause);
+  return actions;
 }
 
 effects session::abort_refusing(close_cause cause) {
-  effects out{effect::refuse_request};
-  abort(out, cause);
-  return out;
+  effects actions{effect::refuse_request};
+  abort(actions, cause);
+  return actions;
 }
 
 // If a POST brought the packet, it is refused too.
@@ -290,17 +291,17 @@ effects session::abort_by_packet(close_cause cause) {
   return post_active_ ? abort_refusing(cause) : abort(cause);
 }
 
-void session::abort(effects& out, close_cause cause) {
-  answer_poll(out, effect::answer_poll_close);
-  if (transport_ == transport_name::websocket) out.add(effect::close_websocket);
-  finish(out, cause);
+void session::abort(effects& actions, close_cause cause) {
+  answer_poll(actions, effect::answer_poll_close);
+  if (transport_ == transport_name::websocket) actions.add(effect::close_websocket);
+  finish(actions, cause);
 }
 
-void session::finish(effects& out, close_cause cause) {
-  drop_probe(out);
+void session::finish(effects& actions, close_cause cause) {
+  drop_probe(actions);
   phase_ = phase::closed;
   cause_ = cause;
-  out.add(effect::closed);
+  actions.add(effect::closed);
 }
 
 }  // namespace gossamer::engineio

@@ -59,7 +59,7 @@ class session {
   [[nodiscard]] close_cause cause() const { return cause_; }
 
   /// The checks of a request that need the session. Empty if it passes.
-  [[nodiscard]] std::optional<errc> refuses(const request& asked) const;
+  [[nodiscard]] std::optional<errc> refuses(const request& parameters) const;
 
   /// A GET has arrived.
   [[nodiscard]] effects poll_arrived(bool outbox_empty, time_point now);
@@ -73,16 +73,16 @@ class session {
   /// A WebSocket with this sid has opened.
   [[nodiscard]] effects websocket_arrived(time_point now);
   /// A WebSocket has ended. If it was the transport, the session ends with `cause`.
-  [[nodiscard]] effects websocket_lost(channel from, close_cause cause);
+  [[nodiscard]] effects websocket_lost(channel source, close_cause cause);
 
   /// A packet of the current POST, or of a WebSocket.
-  [[nodiscard]] effects receive(channel from, const packet& in, time_point now);
+  [[nodiscard]] effects receive(channel source, const packet& incoming, time_point now);
   /// The client has sent data that is not a packet. After `refuse_request` the caller may still
   /// pass the rest of a POST; it has no effect.
-  [[nodiscard]] effects receive_garbage(channel from);
+  [[nodiscard]] effects receive_garbage(channel source);
 
   /// Bytes have arrived, but no whole packet.
-  void heard(time_point now);
+  void bytes_arrived(time_point now);
   /// The caller holds back the client's packets, so a pong may be among them. The pings go on: they
   /// keep the client's own timer from expiring, and find a connection that has gone.
   void not_reading(time_point now);
@@ -108,21 +108,21 @@ class session {
   enum class phase : std::uint8_t { open, closing, closed };
   enum class upgrade : std::uint8_t { none, probing, probed };
 
-  effects receive_on_transport(const packet& in, time_point now);
-  effects receive_on_probe(const packet& in, time_point now);
+  effects receive_on_transport(const packet& incoming, time_point now);
+  effects receive_on_probe(const packet& incoming, time_point now);
   effects client_closed();
   effects adopt_probe();
   effects abort_refusing(close_cause cause);
   effects abort_by_packet(close_cause cause);
-  void abort(effects& out, close_cause cause);
+  void abort(effects& actions, close_cause cause);
   effects ping_received(time_point now);
   effects pong_received(time_point now);
   [[nodiscard]] bool awaits_client() const { return awaiting_pong_ || revision_3_; }
-  void drop_probe(effects& out);
-  void tick_upgrade(effects& out, time_point now);
-  void tick_heartbeat(effects& out, time_point now);
-  void finish(effects& out, close_cause cause);
-  void answer_poll(effects& out, effect how);
+  void drop_probe(effects& actions);
+  void tick_upgrade(effects& actions, time_point now);
+  void tick_heartbeat(effects& actions, time_point now);
+  void finish(effects& actions, close_cause cause);
+  void answer_poll(effects& actions, effect answer);
 
   const options* settings_;
   time_point heartbeat_at_;   // the next ping, or the client's deadline while awaits_client()

@@ -10,8 +10,8 @@ namespace {
 constexpr std::uint64_t high_bits = 0x8080808080808080U;
 
 // The code units that a byte adds: 0 for a continuation byte, 2 for the lead of four bytes, else 1.
-std::size_t units_of(char c) {
-  const auto byte = static_cast<unsigned char>(c);
+std::size_t units_of(char character) {
+  const auto byte = static_cast<unsigned char>(character);
   if (byte >= 0xf0) return 2;
   return (byte & 0xc0U) == 0x80 ? 0 : 1;
 }
@@ -26,9 +26,9 @@ std::size_t count_units(std::uint64_t word) {
          static_cast<std::size_t>(std::popcount(leads));
 }
 
-std::uint64_t word_at(std::string_view text, std::size_t at) {
+std::uint64_t word_at(std::string_view text, std::size_t offset) {
   std::uint64_t word = 0;
-  std::memcpy(&word, text.data() + at, sizeof word);
+  std::memcpy(&word, text.data() + offset, sizeof word);
   return word;
 }
 
@@ -36,27 +36,27 @@ std::uint64_t word_at(std::string_view text, std::size_t at) {
 
 std::size_t utf16_size(std::string_view text) {
   std::size_t units = 0;
-  std::size_t at = 0;
-  for (; at + 8 <= text.size(); at += 8) units += count_units(word_at(text, at));
-  for (; at < text.size(); ++at) units += units_of(text[at]);
+  std::size_t offset = 0;
+  for (; offset + 8 <= text.size(); offset += 8) units += count_units(word_at(text, offset));
+  for (; offset < text.size(); ++offset) units += units_of(text[offset]);
   return units;
 }
 
 std::optional<std::size_t> utf16_prefix(std::string_view text, std::size_t units) {
-  std::size_t at = 0;
+  std::size_t offset = 0;
   // Eight bytes never have more than 16 units.
-  while (units > 16 && at + 8 <= text.size()) {
-    units -= count_units(word_at(text, at));
-    at += 8;
+  while (units > 16 && offset + 8 <= text.size()) {
+    units -= count_units(word_at(text, offset));
+    offset += 8;
   }
-  while (at < text.size()) {
-    const std::size_t next = units_of(text[at]);
-    if (next > units || (units == 0 && next == 1)) break;
-    units -= next;
-    ++at;
+  while (offset < text.size()) {
+    const std::size_t byte_units = units_of(text[offset]);
+    if (byte_units > units || (units == 0 && byte_units == 1)) break;
+    units -= byte_units;
+    ++offset;
   }
   if (units != 0) return std::nullopt;
-  return at;
+  return offset;
 }
 
 }  // namespace gossamer::engineio

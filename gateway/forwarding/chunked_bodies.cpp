@@ -12,192 +12,196 @@ using cluster::forward_data;
 using cluster::forward_request;
 using cluster::message;
 
-bytes part_of(const bytes& whole, std::size_t from, std::size_t size) {
-  return bytes(whole.view().substr(from, size));
+bytes part_of(const bytes& body, std::size_t offset, std::size_t size) {
+  return bytes(body.view().substr(offset, size));
 }
 
 }  // namespace
 
 // -- at the sender --------------------------------------------------------------------------------
 
-std::vector<message> chunked_bodies::send(const node_id& to, message what) {
-  messages now;
-  add(to, std::move(what), now);
-  begin_bodies(to, now);
-  return now;
+std::vector<message> chunked_bodies::send(const node_id& target, message outgoing) {
+  messages ready;
+  add(target, std::move(outgoing), ready);
+  begin_bodies(target, ready);
+  return ready;
 }
 
-void chunked_bodies::add(const node_id& to, message what, messages& now) {
-  direction where{to};
-  outgoing_body rest;
-  const auto separate = [&](auto& whole) {
-    where.stream = whole.stream;
-    rest.body = std::exchange(whole.body, {});
+void chunked_bodies::add(const node_id& target, message outgoing, messages& ready) {
+  direction key{target};
+  outgoing_body transfer;
+  const auto take_body = [&](auto& content) {
+    key.stream = content.stream;
+    transfer.body = std::exchange(content.body, {});
   };
-  if (auto* const asked = std::get_if<forward_request>(&what)) {
-    where.to_session = true;
-    separate(*asked);
+  if (auto* const request = std::get_if<forward_request>(&outgoing)) {
+    key.to_session = true;
+    take_body(*request);
   } else {
-    separate(std::get<forward_answer>(what));
+    take_body(std::get<forward_answer>(outgoing));
   }
-  rest.last = std::move(what);
-  remove(where, now);  // a node that errs may use a stream twice
-  if (leaving_.emplace(where, std::move(rest)).second) turns_[to].waiting.push_back(where);
+  transfer.last_message = std::move(outgoing);
+  remove(key, ready);  // a node that errs may use a stream twice
+  if (leaving_.emplace(key, std::move(transfer)).second) turns_[target].waiting.push_back(key);
 }
 
-void chunked_bodies::begin_bodies(const node_id& to, messages& now) {
-  turns& all = turns_[to];
-  while (!all.waiting.empty()) {
-    const direction next = all.waiting.front();
-    outgoing_body& rest = leaving_.at(next);
-    if (all.begun_bytes != 0 && all.begun_bytes + rest.body.size() > begun_max) return;
-    all.waiting.pop_front();
-    all.begun_bytes += rest.body.size();
-    rest.begun = true;
-    next_parts(next, now);
+void chunked_bodies::begin_bodies(const node_id& target, messages& ready) {
+  turns& queue = turns_[target];
+  while (!queue.waiting.empty()) {
+    const direction next = queue.waiting.front();
+    outgoing_body& transfer = leaving_.at(next);
+    if (queue.begun_bytes != 0 && queue.begun_bytes + transfer.body.size() > begun_max) return;
+    queue.waiting.pop_front();
+    queue.begun_bytes += transfer.body.size();
+    transfer.has_begun = true;
+    next_parts(next, ready);
   }
-  if (all.begun_bytes == 0) turns_.erase(to);
+  if (queue.begun_bytes == 0) turns_.erase(target);
 }
 
-void chunked_bodies::next_parts(const direction& to, messages& now) {
-  outgoing_body& rest = leaving_.at(to);
-  const auto follows = [&](auto& last) {
-    while (rest.body.size() - rest.window.sent() > part_max) {
-      if (!rest.window.may_send()) return false;
-      now.emplace_back(forward_data{to.stream, last.engine, to.to_session,
-                                    part_of(rest.body, rest.window.sent(), part_max)});
-      rest.window.add(part_max);
-      ++credits_owed_[to.peer];
+void chunked_bodies::next_parts(const direction& key, messages& ready) {
+  outgoing_body& transfer = leaving_.at(key);
+  const auto add_parts = [&](auto& last) {
+    while (transfer.body.size() - transfer.window.sent() > part_max) {
+      if (!transfer.window.may_send()) return false;
+      ready.emplace_back(forward_data{key.stream, last.engine, key.to_session,
+                                      part_of(transfer.body, transfer.window.sent(), part_max)});
+      transfer.window.add(part_max);
+      ++credits_owed_[key.peer];
     }
-    last.body = part_of(rest.body, rest.window.sent(), part_max);
+    last.body = part_of(transfer.body, transfer.window.sent(), part_max);
     return true;
   };
-  auto* const asked = std::get_if<forward_request>(&rest.last);
-  if (asked != nullptr ? follows(*asked) : follows(std::get<forward_answer>(rest.last))) {
-    now.push_back(std::move(rest.last));
-    remove(to, now);
+  auto* const request = std::get_if<forward_request>(&transfer.last_message);
+  if (request != nullptr ? add_parts(*request)
+                         : add_parts(std::get<forward_answer>(transfer.last_message))) {
+    ready.push_back(std::move(transfer.last_message));
+    remove(key, ready);
   }
 }
 
-bool chunked_bodies::follow(const node_id& to, forward_request& what) {
-  for (auto& [where, rest] : leaving_) {
-    if (where.peer != to || !where.to_session || where.stream == what.stream) continue;
-    const auto& earlier = std::get<forward_request>(rest.last);
-    if (earlier.session != what.session || earlier.engine != what.engine) continue;
-    rest.later.push_back(std::move(what));
+bool chunked_bodies::queue_behind_body(const node_id& target, forward_request& request) {
+  for (auto& [key, transfer] : leaving_) {
+    if (key.peer != target || !key.to_session || key.stream == request.stream) continue;
+    const auto& earlier = std::get<forward_request>(transfer.last_message);
+    if (earlier.session != request.session || earlier.engine != request.engine) continue;
+    transfer.later_requests.push_back(std::move(request));
     return true;
   }
   return false;
 }
 
-void chunked_bodies::remove(const direction& to, messages& now) {
-  auto ended = leaving_.extract(to);
-  if (ended.empty()) return;
-  if (ended.mapped().begun) {
-    turns_[to.peer].begun_bytes -= ended.mapped().body.size();
+void chunked_bodies::remove(const direction& key, messages& ready) {
+  auto entry = leaving_.extract(key);
+  if (entry.empty()) return;
+  if (entry.mapped().has_begun) {
+    turns_[key.peer].begun_bytes -= entry.mapped().body.size();
   } else {
-    std::erase(turns_[to.peer].waiting, to);
+    std::erase(turns_[key.peer].waiting, key);
   }
-  for (auto& each : ended.mapped().later) {
-    if (follow(to.peer, each)) continue;
-    if (is_large(each.body.size())) {
-      add(to.peer, std::move(each), now);
+  for (auto& request : entry.mapped().later_requests) {
+    if (queue_behind_body(key.peer, request)) continue;
+    if (is_large(request.body.size())) {
+      add(key.peer, std::move(request), ready);
     } else {
-      now.emplace_back(std::move(each));
+      ready.emplace_back(std::move(request));
     }
   }
 }
 
-std::vector<message> chunked_bodies::credited(const node_id& from, const forward_credit& what) {
-  const auto owed = credits_owed_.find(from);
-  if (owed != credits_owed_.end() && --owed->second == 0) credits_owed_.erase(owed);
-  const direction to{from, what.stream, !what.to_session};
-  const auto found = leaving_.find(to);
-  if (found == leaving_.end() || !found->second.begun) return {};
+std::vector<message> chunked_bodies::on_credit(const node_id& sender,
+                                               const forward_credit& credit) {
+  const auto owed_entry = credits_owed_.find(sender);
+  if (owed_entry != credits_owed_.end() && --owed_entry->second == 0)
+    credits_owed_.erase(owed_entry);
+  const direction key{sender, credit.stream, !credit.to_session};
+  const auto entry = leaving_.find(key);
+  if (entry == leaving_.end() || !entry->second.has_begun) return {};
   // A peer cannot have got more than was sent.
-  const auto total = std::min<std::uint64_t>(what.total_bytes, found->second.window.sent());
-  found->second.window.credit(total);
-  messages now;
-  next_parts(to, now);
-  begin_bodies(from, now);
-  return now;
+  const auto total = std::min<std::uint64_t>(credit.total_bytes, entry->second.window.sent());
+  entry->second.window.credit(total);
+  messages ready;
+  next_parts(key, ready);
+  begin_bodies(sender, ready);
+  return ready;
 }
 
-bool chunked_bodies::is_due(const node_id& from, const forward_credit& what) const {
-  const auto found = leaving_.find({from, what.stream, !what.to_session});
-  if (found == leaving_.end()) return credits_owed_.contains(from);  // for its last parts
-  return what.total_bytes <= found->second.window.sent() || what.total_bytes == all_credit;
+bool chunked_bodies::is_due(const node_id& sender, const forward_credit& credit) const {
+  const auto entry = leaving_.find({sender, credit.stream, !credit.to_session});
+  if (entry == leaving_.end()) return credits_owed_.contains(sender);  // for its last parts
+  return credit.total_bytes <= entry->second.window.sent() || credit.total_bytes == all_credit;
 }
 
 // -- at the receiver ------------------------------------------------------------------------------
 
-forward_credit chunked_bodies::received(const node_id& from, const forward_data& what) {
-  incoming_body& rest = arriving_[{from, what.stream, what.to_session}];
-  const std::size_t size = what.payload.size();
-  std::size_t& held = held_[from];
-  rest.window.add(size);
-  if (rest.too_large || held + size > held_max) {
-    held -= std::exchange(rest.body, {}).size();
-    rest.too_large = true;
+forward_credit chunked_bodies::on_part(const node_id& sender, const forward_data& part) {
+  incoming_body& transfer = arriving_[{sender, part.stream, part.to_session}];
+  const std::size_t size = part.payload.size();
+  std::size_t& held_bytes = held_bytes_[sender];
+  transfer.window.add(size);
+  if (transfer.too_large || held_bytes + size > held_max) {
+    held_bytes -= std::exchange(transfer.body, {}).size();
+    transfer.too_large = true;
   } else {
-    held += size;
-    rest.body += what.payload.view();
+    held_bytes += size;
+    transfer.body += part.payload.view();
   }
-  return {what.stream, what.engine, !what.to_session, rest.window.report(0, 0).value_or(0)};
+  return {part.stream, part.engine, !part.to_session, transfer.window.report(0, 0).value_or(0)};
 }
 
-std::optional<std::string> chunked_bodies::complete(const node_id& from,
+std::optional<std::string> chunked_bodies::complete(const node_id& sender,
                                                     const forward_request& last) {
-  return take({from, last.stream, true}, last.body);
+  return take({sender, last.stream, true}, last.body);
 }
 
-std::optional<std::string> chunked_bodies::complete(const node_id& from,
+std::optional<std::string> chunked_bodies::complete(const node_id& sender,
                                                     const forward_answer& last) {
-  return take({from, last.stream, false}, last.body);
+  return take({sender, last.stream, false}, last.body);
 }
 
-std::optional<std::string> chunked_bodies::take(const direction& from, const bytes& last) {
-  auto found = arriving_.extract(from);
-  if (found.empty()) return std::string(last.view());
-  incoming_body& rest = found.mapped();
-  release(from.peer, rest.body.size());
-  if (rest.too_large) return std::nullopt;
-  return std::move(rest.body) += last.view();
+std::optional<std::string> chunked_bodies::take(const direction& key, const bytes& last) {
+  auto entry = arriving_.extract(key);
+  if (entry.empty()) return std::string(last.view());
+  incoming_body& transfer = entry.mapped();
+  release(key.peer, transfer.body.size());
+  if (transfer.too_large) return std::nullopt;
+  return std::move(transfer.body) += last.view();
 }
 
-void chunked_bodies::release(const node_id& from, std::size_t size) {
-  const auto held = held_.find(from);
-  if (held == held_.end()) return;
-  held->second -= size;
-  if (held->second == 0) held_.erase(held);
+void chunked_bodies::release(const node_id& sender, std::size_t size) {
+  const auto entry = held_bytes_.find(sender);
+  if (entry == held_bytes_.end()) return;
+  entry->second -= size;
+  if (entry->second == 0) held_bytes_.erase(entry);
 }
 
-std::vector<message> chunked_bodies::forget_asked(const node_id& peer, std::uint64_t stream) {
-  for (auto& [where, rest] : leaving_) {
-    if (where.peer != peer) continue;
-    std::erase_if(rest.later, [&](const auto& each) { return each.stream == stream; });
+std::vector<message> chunked_bodies::forget_sent(const node_id& peer, std::uint64_t stream) {
+  for (auto& [key, transfer] : leaving_) {
+    if (key.peer != peer) continue;
+    std::erase_if(transfer.later_requests,
+                  [&](const auto& request) { return request.stream == stream; });
   }
   (void)take({peer, stream, false}, {});
-  std::vector<message> now;
-  remove({peer, stream, true}, now);
-  begin_bodies(peer, now);
-  return now;
+  std::vector<message> ready;
+  remove({peer, stream, true}, ready);
+  begin_bodies(peer, ready);
+  return ready;
 }
 
 std::vector<message> chunked_bodies::forget_served(const node_id& peer, std::uint64_t stream) {
   (void)take({peer, stream, true}, {});
-  std::vector<message> now;
-  if (!leaving_.contains({peer, stream, false})) return now;
-  remove({peer, stream, false}, now);
-  begin_bodies(peer, now);
-  return now;
+  std::vector<message> ready;
+  if (!leaving_.contains({peer, stream, false})) return ready;
+  remove({peer, stream, false}, ready);
+  begin_bodies(peer, ready);
+  return ready;
 }
 
 void chunked_bodies::lose(const node_id& peer) {
-  const auto is_lost = [&](const auto& each) { return each.first.peer == peer; };
+  const auto is_lost = [&](const auto& entry) { return entry.first.peer == peer; };
   std::erase_if(leaving_, is_lost);
   std::erase_if(arriving_, is_lost);
-  held_.erase(peer);
+  held_bytes_.erase(peer);
   turns_.erase(peer);
   credits_owed_.erase(peer);
 }

@@ -37,34 +37,35 @@ class chunked_bodies {
 
   /// What to send of a forward_request or forward_answer now, in this order. The rest follows with
   /// the receiver's credit.
-  [[nodiscard]] std::vector<cluster::message> send(const node_id& to, cluster::message what);
-  [[nodiscard]] std::vector<cluster::message> credited(const node_id& from,
-                                                       const cluster::forward_credit& what);
+  [[nodiscard]] std::vector<cluster::message> send(const node_id& target,
+                                                   cluster::message outgoing);
+  [[nodiscard]] std::vector<cluster::message> on_credit(const node_id& sender,
+                                                        const cluster::forward_credit& credit);
   /// Credit for a body that its receiver no longer wants: the sender need not wait.
   static constexpr std::uint64_t all_credit = ~std::uint64_t{0};
   /// False if the node owes no credit, or claims more bytes than were sent. A node owes one credit
   /// for each part.
-  [[nodiscard]] bool is_due(const node_id& from, const cluster::forward_credit& what) const;
+  [[nodiscard]] bool is_due(const node_id& sender, const cluster::forward_credit& credit) const;
   [[nodiscard]] bool is_sending() const { return !leaving_.empty(); }
-  /// True if an earlier body for the same session is on its way. Then `what` is kept, and sent
+  /// True if an earlier body for the same session is on its way. Then `request` is kept, and sent
   /// after it.
-  [[nodiscard]] bool follow(const node_id& to, cluster::forward_request& what);
+  [[nodiscard]] bool queue_behind_body(const node_id& target, cluster::forward_request& request);
 
   // -- at the receiver ----------------------------------------------------------------------------
 
   /// Keeps a part, and returns what its sender must get.
-  [[nodiscard]] cluster::forward_credit received(const node_id& from,
-                                                 const cluster::forward_data& what);
+  [[nodiscard]] cluster::forward_credit on_part(const node_id& sender,
+                                                const cluster::forward_data& part);
   /// The whole body of this message. Nothing if the sender has sent more than `held_max`.
-  [[nodiscard]] std::optional<std::string> complete(const node_id& from,
+  [[nodiscard]] std::optional<std::string> complete(const node_id& sender,
                                                     const cluster::forward_request& last);
-  [[nodiscard]] std::optional<std::string> complete(const node_id& from,
+  [[nodiscard]] std::optional<std::string> complete(const node_id& sender,
                                                     const cluster::forward_answer& last);
 
   /// This node's request at `peer` has ended early. Returns what waited for its body, to be sent
   /// now.
-  [[nodiscard]] std::vector<cluster::message> forget_asked(const node_id& peer,
-                                                           std::uint64_t stream);
+  [[nodiscard]] std::vector<cluster::message> forget_sent(const node_id& peer,
+                                                          std::uint64_t stream);
   /// A request of `peer` has ended early. Both nodes may use the same numbers for their streams.
   [[nodiscard]] std::vector<cluster::message> forget_served(const node_id& peer,
                                                             std::uint64_t stream);
@@ -80,11 +81,11 @@ class chunked_bodies {
     auto operator<=>(const direction&) const = default;
   };
   struct outgoing_body {
-    cluster::message last;  // without its body
+    cluster::message last_message;  // without its body
     bytes body;
     transport::credit_sender window;
-    std::vector<cluster::forward_request> later{};  // for the same session
-    bool begun = false;
+    std::vector<cluster::forward_request> later_requests{};  // for the same session
+    bool has_begun = false;
   };
   /// The bodies that wait for their turn to go to one node.
   struct turns {
@@ -98,19 +99,19 @@ class chunked_bodies {
   };
   // These functions append the messages that must be sent to `now`.
   using messages = std::vector<cluster::message>;
-  void add(const node_id& to, cluster::message what, messages& now);
-  void begin_bodies(const node_id& to, messages& now);
-  void next_parts(const direction& to, messages& now);
-  void remove(const direction& to, messages& now);
+  void add(const node_id& target, cluster::message outgoing, messages& ready);
+  void begin_bodies(const node_id& target, messages& ready);
+  void next_parts(const direction& key, messages& ready);
+  void remove(const direction& key, messages& ready);
 
-  [[nodiscard]] std::optional<std::string> take(const direction& from, const bytes& last);
-  void release(const node_id& from, std::size_t size);
+  [[nodiscard]] std::optional<std::string> take(const direction& key, const bytes& last);
+  void release(const node_id& sender, std::size_t size);
 
   std::map<direction, outgoing_body> leaving_;
   std::map<node_id, turns> turns_;
   std::map<node_id, std::size_t> credits_owed_;
   std::map<direction, incoming_body> arriving_;
-  std::map<node_id, std::size_t> held_;  // bytes in arriving_, by sender
+  std::map<node_id, std::size_t> held_bytes_;  // bytes in arriving_, by sender
 };
 
 }  // namespace gossamer::forwarding

@@ -20,25 +20,26 @@ constexpr std::size_t confirms = count;
 constexpr char separator = '\0';
 
 template <class Request>
-auto fields_of(Request& r) {
-  return std::array{&r.key, &r.protocol, &r.more_fields, &r.extensions};
+auto fields_of(Request& request) {
+  return std::array{&request.key, &request.protocol, &request.more_fields, &request.extensions};
 }
 
 }  // namespace
 
-bytes parameters_of(const session_request& r, std::string_view entrance) {
-  std::array<char, count + 1> all{};
-  all[what] = static_cast<char>(r.what);
-  all[octets] = static_cast<char>(r.octet_stream);
-  all[method] = static_cast<char>(r.asked.method);
-  all[form] = static_cast<char>(r.asked.form);
-  all[name] = static_cast<char>(r.asked.transport ? 1 + static_cast<int>(*r.asked.transport) : 0);
-  all[revision] = static_cast<char>(r.asked.revision);
-  all[base64] = static_cast<char>(r.asked.base64);
-  all[jsonp] = static_cast<char>(r.asked.jsonp);
-  all[confirms] = static_cast<char>(r.is_confirmed_later);
-  const std::string_view fixed(all.data(), all.size());
-  return entrance.empty() ? bytes(fixed) : bytes(std::string(fixed).append(entrance));
+bytes parameters_of(const session_request& request, std::string_view entrance) {
+  std::array<char, count + 1> encoded{};
+  encoded[what] = static_cast<char>(request.type);
+  encoded[octets] = static_cast<char>(request.octet_stream);
+  encoded[method] = static_cast<char>(request.parameters.method);
+  encoded[form] = static_cast<char>(request.parameters.form);
+  encoded[name] = static_cast<char>(
+      request.parameters.transport ? 1 + static_cast<int>(*request.parameters.transport) : 0);
+  encoded[revision] = static_cast<char>(request.parameters.revision);
+  encoded[base64] = static_cast<char>(request.parameters.base64);
+  encoded[jsonp] = static_cast<char>(request.parameters.jsonp);
+  encoded[confirms] = static_cast<char>(request.is_confirmed_later);
+  const std::string_view fixed_part(encoded.data(), encoded.size());
+  return entrance.empty() ? bytes(fixed_part) : bytes(std::string(fixed_part).append(entrance));
 }
 
 std::string_view entrance_in(std::string_view parameters) {
@@ -59,30 +60,30 @@ std::optional<session_request> request_with(std::string_view parameters) {
   for (std::size_t i = 0; i < count; ++i) {
     if (static_cast<unsigned char>(parameters[i]) > largest[i]) return std::nullopt;
   }
-  session_request r;
-  r.what = static_cast<session_request::kind>(parameters[what]);
-  r.octet_stream = parameters[octets] != 0;
-  r.asked.method = static_cast<engineio::http_method>(parameters[method]);
-  r.asked.form = static_cast<engineio::request_form>(parameters[form]);
+  session_request request;
+  request.type = static_cast<session_request::kind>(parameters[what]);
+  request.octet_stream = parameters[octets] != 0;
+  request.parameters.method = static_cast<engineio::http_method>(parameters[method]);
+  request.parameters.form = static_cast<engineio::request_form>(parameters[form]);
   if (parameters[name] != 0) {
-    r.asked.transport = static_cast<engineio::transport_name>(parameters[name] - 1);
+    request.parameters.transport = static_cast<engineio::transport_name>(parameters[name] - 1);
   }
-  r.asked.revision = static_cast<unsigned char>(parameters[revision]);
-  r.asked.base64 = parameters[base64] != 0;
-  r.asked.jsonp = parameters[jsonp] != 0;
-  r.asked.has_sid = true;
-  r.is_confirmed_later = parameters.size() > confirms && parameters[confirms] != 0;
-  return r;
+  request.parameters.revision = static_cast<unsigned char>(parameters[revision]);
+  request.parameters.base64 = parameters[base64] != 0;
+  request.parameters.jsonp = parameters[jsonp] != 0;
+  request.parameters.has_sid = true;
+  request.is_confirmed_later = parameters.size() > confirms && parameters[confirms] != 0;
+  return request;
 }
 
-bytes upgrade_fields_of(const websocket_request& r) {
-  std::string all;
-  for (const std::string* field : fields_of(r)) (all += *field) += separator;
-  return bytes(all);
+bytes upgrade_fields_of(const websocket_request& request) {
+  std::string text;
+  for (const std::string* field : fields_of(request)) (text += *field) += separator;
+  return bytes(text);
 }
 
-bool read_upgrade_fields(std::string_view text, websocket_request& into) {
-  for (std::string* field : fields_of(into)) {
+bool read_upgrade_fields(std::string_view text, websocket_request& request) {
+  for (std::string* field : fields_of(request)) {
     const auto end = text.find(separator);
     if (end == std::string_view::npos) return false;
     *field = text.substr(0, end);
@@ -92,14 +93,14 @@ bool read_upgrade_fields(std::string_view text, websocket_request& into) {
 }
 
 http::header_fields fields_in(std::string_view text) {
-  http::header_fields all;
+  http::header_fields fields;
   while (!text.empty()) {
     const auto line = text.substr(0, text.find("\r\n"));
     const auto colon = line.find(": ");
-    if (colon != std::string_view::npos) all.add(line.substr(0, colon), line.substr(colon + 2));
+    if (colon != std::string_view::npos) fields.add(line.substr(0, colon), line.substr(colon + 2));
     text.remove_prefix(std::min(text.size(), line.size() + 2));
   }
-  return all;
+  return fields;
 }
 
 }  // namespace gossamer::forwarding

@@ -38,20 +38,20 @@ struct forward_usage {
     std::atomic<std::size_t> requests{0};
     std::atomic<std::size_t> body_bytes{0};
   };
-  amounts all;
+  amounts total;
   std::array<amounts, 1021>
       by_account;  // Several accounts share a place, so that no lock is needed.
 
-  [[nodiscard]] amounts& of(account_id account) {
+  [[nodiscard]] amounts& of_account(account_id account) {
     return by_account[static_cast<std::uint64_t>(account) % by_account.size()];
   }
 };
 
 class forwarded_requests {
  public:
-  explicit forwarded_requests(forward_limits at_most, std::shared_ptr<forward_usage> used =
-                                                          std::make_shared<forward_usage>())
-      : at_most_(at_most), used_(std::move(used)) {}
+  explicit forwarded_requests(forward_limits bounds, std::shared_ptr<forward_usage> usage =
+                                                         std::make_shared<forward_usage>())
+      : bounds_(bounds), usage_(std::move(usage)) {}
 
   /// A request that this node has sent to another node.
   struct sent_request {
@@ -61,13 +61,13 @@ class forwarded_requests {
     std::size_t body_bytes = 0;
     bool is_posted = false;  // it is a POST whose whole body has come
     time_point until = time_point::max();
-    std::optional<node_id> at{};  // empty while the session is looked for
+    std::optional<node_id> owner{};  // empty while the session is looked for
     bool is_poll = false;
     account_id account{};
   };
   /// A request from another node. `stream` is the number by which that node knows it.
   struct served_request {
-    node_id from;
+    node_id sender;
     std::uint64_t stream = 0;
     std::string engine;
     session_id session;
@@ -79,28 +79,29 @@ class forwarded_requests {
   [[nodiscard]] static transport::request_key key_of(std::uint64_t stream);
 
   /// Records that a request, or its body, is sent to another node. False if a limit is reached.
-  [[nodiscard]] bool ask(std::uint64_t stream, sent_request what);
+  [[nodiscard]] bool add_sent(std::uint64_t stream, sent_request request);
   /// True for a POST whose whole body has come.
   [[nodiscard]] bool is_posted(std::uint64_t stream) const;
   /// True if parts of this body are still needed. The body belongs to a request from that node, or
   /// to that node's answer.
-  [[nodiscard]] bool expects(const node_id& from, std::uint64_t stream, bool to_session) const;
+  [[nodiscard]] bool expects(const node_id& sender, std::uint64_t stream, bool to_session) const;
   /// Records the node to which the request goes. False if the request has ended.
-  [[nodiscard]] bool place(std::uint64_t stream, const node_id& at);
-  /// Removes and returns a request that `from` has answered. Empty if that node was not asked.
-  [[nodiscard]] std::optional<sent_request> answered(std::uint64_t stream, const node_id& from);
+  [[nodiscard]] bool set_owner(std::uint64_t stream, const node_id& owner);
+  /// Removes and returns a request that `sender` has answered. Empty if that node was not asked.
+  [[nodiscard]] std::optional<sent_request> take_answered(std::uint64_t stream,
+                                                          const node_id& sender);
   /// Removes and returns a request whose client has gone. Empty if it was answered already.
   [[nodiscard]] std::optional<sent_request> abort(std::uint64_t stream);
   using ended = std::vector<std::pair<std::uint64_t, sent_request>>;  // by stream
   /// Ends the sent requests that have waited for too long.
-  [[nodiscard]] ended overdue(time_point now);
+  [[nodiscard]] ended abort_overdue(time_point now);
   [[nodiscard]] ended abort_polls();
-  [[nodiscard]] bool none_asked() const { return asked_.empty(); }
+  [[nodiscard]] bool has_no_sent() const { return sent_.empty(); }
 
   /// Records that a request, or its body, has arrived. Returns the request's number on this node.
-  [[nodiscard]] std::uint64_t serve(served_request what);
+  [[nodiscard]] std::uint64_t serve(served_request request);
   /// The number of another node's request on this node, or 0 if there is no such request.
-  [[nodiscard]] std::uint64_t number_of(const node_id& from, std::uint64_t stream) const;
+  [[nodiscard]] std::uint64_t number_of(const node_id& sender, std::uint64_t stream) const;
   /// The session has answered. That finishes the request, unless its node confirms the answer
   /// later.
   [[nodiscard]] std::optional<served_request> answer(std::uint64_t number);
@@ -112,19 +113,19 @@ class forwarded_requests {
   [[nodiscard]] std::vector<served_request> finish_all();
 
   struct lost_requests {
-    ended at_it;
-    std::vector<std::pair<std::uint64_t, served_request>> from_it;  // by number
+    ended sent;
+    std::vector<std::pair<std::uint64_t, served_request>> served;  // by number
   };
-  /// Removes and returns all requests that were sent to `who` or received from it.
-  [[nodiscard]] lost_requests lose(const node_id& who);
+  /// Removes and returns all requests that were sent to `peer_id` or received from it.
+  [[nodiscard]] lost_requests lose(const node_id& peer_id);
 
  private:
   template <class Test>
-  [[nodiscard]] ended abort_if(Test test);
+  [[nodiscard]] ended abort_if(Test matches);
 
-  const forward_limits at_most_;
-  const std::shared_ptr<forward_usage> used_;
-  std::unordered_map<std::uint64_t, sent_request> asked_;
+  const forward_limits bounds_;
+  const std::shared_ptr<forward_usage> usage_;
+  std::unordered_map<std::uint64_t, sent_request> sent_;
   std::unordered_map<std::uint64_t, served_request> served_;
   std::map<std::pair<node_id, std::uint64_t>, std::uint64_t> numbers_;  // by sender and stream
   std::uint64_t last_number_ = 0;

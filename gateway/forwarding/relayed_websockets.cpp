@@ -18,7 +18,7 @@ bool relay_end::has_backlog() const {
 
 void channel_to_other_node::begin() {
   begun_ = true;
-  if (!early_.empty()) received(std::exchange(early_, {}));
+  if (!early_data_.empty()) received(std::exchange(early_data_, {}));
   if (closed_) closed();
 }
 void channel_to_other_node::give_to_client(const std::vector<shared_frame>& frames) {
@@ -28,15 +28,15 @@ void channel_to_other_node::give_to_client(const std::vector<shared_frame>& fram
 }
 void channel_to_other_node::received(std::string data) {
   if (begun_) return send_data(true, bytes(data));
-  early_ += data;
+  early_data_ += data;
 }
 void channel_to_other_node::sent(std::uint64_t total) {
   if (!begun_) return;
   // The credit is sent in the next turn, so that the credit of all relays of a lane shares one
   // batch.
   (void)home.post(
-      [port = port, to = peer, credit = cluster::forward_credit{stream, engine, true, total}] {
-        port->send_to(to, credit);
+      [port = port, target = peer, credit = cluster::forward_credit{stream, engine, true, total}] {
+        port->send_to(target, credit);
       });
 }
 void channel_to_other_node::closed() {
@@ -46,35 +46,35 @@ void channel_to_other_node::closed() {
 
 // -- at the session -------------------------------------------------------------------------------
 
-void frames_for_node::add(const relay_end& from, std::vector<shared_frame> frames) {
-  of_lane& mine = lanes_[static_cast<std::size_t>(from.home.index())];
-  mine.batch.add(from.stream, std::move(frames));
-  if (mine.batch.is_full()) return flush(from);
-  if (std::exchange(mine.will_flush, true)) return;
+void frames_for_node::add(const relay_end& source, std::vector<shared_frame> frames) {
+  of_lane& lane_state = lanes_[static_cast<std::size_t>(source.home.index())];
+  lane_state.batch.add(source.stream, std::move(frames));
+  if (lane_state.batch.is_full()) return flush(source);
+  if (std::exchange(lane_state.will_flush, true)) return;
   // Relays send at the end of a turn, and this runs at the start of the next.
-  (void)from.home.post([self = shared_from_this(), &mine, from] {
-    mine.will_flush = false;
-    self->flush(from);
+  (void)source.home.post([self = shared_from_this(), &lane_state, source] {
+    lane_state.will_flush = false;
+    self->flush(source);
   });
 }
 
-void frames_for_node::flush(const relay_end& from) {
-  relay_batch& batch = lanes_[static_cast<std::size_t>(from.home.index())].batch;
+void frames_for_node::flush(const relay_end& source) {
+  relay_batch& batch = lanes_[static_cast<std::size_t>(source.home.index())].batch;
   if (batch.empty()) return;
   const std::lock_guard lock(mutex_);
-  cluster::forward_frames taken = batch.take(known_);
-  taken.engine = from.engine;
-  for (const auto& frame : taken.frames) from.counters->bytes += frame.content.size();
-  from.port->send_to(from.peer, std::move(taken));
+  cluster::forward_frames message = batch.take(sent_frames_);
+  message.engine = source.engine;
+  for (const auto& frame : message.frames) source.counters->bytes += frame.content.size();
+  source.port->send_to(source.peer, std::move(message));
 }
 
 void channel_to_front_node::consumed(std::uint64_t total) {
   port->send_to(peer, cluster::forward_credit{stream, engine, false, total});
 }
 void channel_to_front_node::send(std::vector<shared_frame> frames) {
-  if (shared_ != nullptr && relay_batch::takes(frames))
-    return shared_->add(*this, std::move(frames));
-  if (shared_ != nullptr) shared_->flush(*this);
+  if (batcher_ != nullptr && relay_batch::takes(frames))
+    return batcher_->add(*this, std::move(frames));
+  if (batcher_ != nullptr) batcher_->flush(*this);
   // Frames of a turn travel together, but not more than a link takes in one message.
   constexpr std::size_t part_max = 256U << 10U;
   std::string part;
@@ -89,65 +89,65 @@ void channel_to_front_node::send(std::vector<shared_frame> frames) {
   if (!part.empty()) send_data(false, bytes(part));
 }
 void channel_to_front_node::end(bool at_once) {
-  if (shared_ != nullptr) shared_->flush(*this);
+  if (batcher_ != nullptr) batcher_->flush(*this);
   port->send_to(peer, cluster::forward_close{stream, engine, false, at_once});
 }
 
 // -- messages -------------------------------------------------------------------------------------
 
 template <class Message, class AtFront, class AtSession>
-bool relayed_websockets::post(const node_id& from, const Message& what, std::size_t size_bytes,
+bool relayed_websockets::post(const node_id& sender, const Message& message, std::size_t size_bytes,
                               AtFront at_front, AtSession at_session) {
-  if (what.to_session) {
-    const auto channel = websockets_.find(from, what.stream);
+  if (message.to_session) {
+    const auto channel = websockets_.find(sender, message.stream);
     if (channel != nullptr)
       post_to_websocket(channel->home, channel, size_bytes, std::move(at_session));
     return channel != nullptr;
   }
-  const auto channel = fronts_.find(from, what.stream);
+  const auto channel = fronts_.find(sender, message.stream);
   if (channel != nullptr) post_to_front(channel->home, channel, size_bytes, std::move(at_front));
   return channel != nullptr;
 }
 
-bool relayed_websockets::receive(const node_id& from, const cluster::forward_data& what) {
-  const auto& data = what.payload;
+bool relayed_websockets::receive(const node_id& sender, const cluster::forward_data& message) {
+  const auto& data = message.payload;
   return post(
-      from, what, data.size(),
-      [data](channel_to_other_node& to) {
-        to.give_to_client({shared_frame::make(frame_kind::raw, {data.view()})});
+      sender, message, data.size(),
+      [data](channel_to_other_node& channel) {
+        channel.give_to_client({shared_frame::make(frame_kind::raw, {data.view()})});
       },
-      [data](channel_to_front_node& to) {
-        if (to.websocket->received(std::string(data.view()))) return;
-        to.counters->count(forward_refusal::too_large);
+      [data](channel_to_front_node& channel) {
+        if (channel.websocket->received(std::string(data.view()))) return;
+        channel.counters->count(forward_refusal::too_large);
       });
 }
 
-bool relayed_websockets::receive(const node_id& from, const cluster::forward_credit& what) {
-  const auto total = what.total_bytes;
+bool relayed_websockets::receive(const node_id& sender, const cluster::forward_credit& message) {
+  const auto total = message.total_bytes;
   return post(
-      from, what, 0,
-      [total](channel_to_other_node& to) {
-        if (!to.front->consumed(total)) to.counters->count(forward_refusal::malformed);
+      sender, message, 0,
+      [total](channel_to_other_node& channel) {
+        if (!channel.front->consumed(total)) channel.counters->count(forward_refusal::malformed);
       },
-      [total](channel_to_front_node& to) {
-        if (!to.websocket->sent(total)) to.counters->count(forward_refusal::malformed);
+      [total](channel_to_front_node& channel) {
+        if (!channel.websocket->sent(total)) channel.counters->count(forward_refusal::malformed);
       });
 }
 
-bool relayed_websockets::receive(const node_id& from, const cluster::forward_close& what) {
+bool relayed_websockets::receive(const node_id& sender, const cluster::forward_close& message) {
   return post(
-      from, what, 0,
-      [at_once = what.at_once](channel_to_other_node& to) { to.front->end(at_once); },
-      [](channel_to_front_node& to) { to.websocket->closed(); });
+      sender, message, 0,
+      [at_once = message.at_once](channel_to_other_node& channel) { channel.front->end(at_once); },
+      [](channel_to_front_node& channel) { channel.websocket->closed(); });
 }
 
-void relayed_websockets::receive(const node_id& from, const cluster::forward_frames& what) {
+void relayed_websockets::receive(const node_id& sender, const cluster::forward_frames& message) {
   using frame_lists = std::vector<received_frames::frame_list>;
-  const auto lists = std::make_shared<const frame_lists>(received_[from].receive(what));
+  const auto lists = std::make_shared<const frame_lists>(received_[sender].receive(message));
   using receivers = std::vector<std::pair<std::shared_ptr<channel_to_other_node>, std::size_t>>;
   std::map<lane*, receivers> by_lane;
-  for (std::size_t i = 0; i < what.groups.size(); ++i) {
-    fronts_.find_each(from, what.groups[i].streams,
+  for (std::size_t i = 0; i < message.groups.size(); ++i) {
+    fronts_.find_each(sender, message.groups[i].streams,
                       [&](std::shared_ptr<channel_to_other_node> channel) {
                         if (channel != nullptr)
                           by_lane[&channel->home].emplace_back(std::move(channel), i);
@@ -156,8 +156,8 @@ void relayed_websockets::receive(const node_id& from, const cluster::forward_fra
   for (auto& [home, channels] : by_lane) {
     const std::size_t cost = transport::relay_message_cost * channels.size();
     (void)home->post(
-        [lists, all = std::move(channels)] {
-          for (const auto& [channel, group] : all) {
+        [lists, lane_channels = std::move(channels)] {
+          for (const auto& [channel, group] : lane_channels) {
             if (channel->front == nullptr) continue;
             const auto& frames = (*lists)[group];
             frames ? channel->give_to_client(*frames) : channel->front->end(true);
@@ -169,33 +169,33 @@ void relayed_websockets::receive(const node_id& from, const cluster::forward_fra
 
 std::shared_ptr<frames_for_node> relayed_websockets::frames_for(const node_id& front,
                                                                 std::size_t lanes) {
-  auto& shared = sent_[front];
+  auto& batcher = sent_[front];
   // Nanoseconds grow faster than ids, so they are above those of an earlier object.
   const auto first_id = static_cast<std::uint64_t>(clock::now().time_since_epoch().count());
-  if (shared == nullptr) shared = std::make_shared<frames_for_node>(lanes, first_id);
-  return shared;
+  if (batcher == nullptr) batcher = std::make_shared<frames_for_node>(lanes, first_id);
+  return batcher;
 }
 
 void relayed_websockets::close_connections(std::size_t count) {
-  for (const auto& channel : fronts_.some(count)) {
+  for (const auto& channel : fronts_.live_channels(count)) {
     post_to_front(channel->home, channel, 0,
-                  [](channel_to_other_node& to) { to.front->end(false); });
+                  [](channel_to_other_node& live_channel) { live_channel.front->end(false); });
   }
 }
 
-void relayed_websockets::lose(const node_id& who) {
-  sent_.erase(who);
-  received_.erase(who);
-  for (const auto stream : fronts_.streams_of(who)) {
-    receive(who,
+void relayed_websockets::lose(const node_id& peer_id) {
+  sent_.erase(peer_id);
+  received_.erase(peer_id);
+  for (const auto stream : fronts_.streams_of(peer_id)) {
+    receive(peer_id,
             cluster::forward_close{stream, {}, false, false});  // what has come is for the client
   }
-  for (const auto stream : websockets_.streams_of(who)) {
+  for (const auto stream : websockets_.streams_of(peer_id)) {
     // The node may live, and only messages are lost.
-    if (const auto channel = websockets_.find(who, stream)) {
-      channel->port->send_to(who, cluster::forward_close{stream, channel->engine, false, true});
+    if (const auto channel = websockets_.find(peer_id, stream)) {
+      channel->port->send_to(peer_id, cluster::forward_close{stream, channel->engine, false, true});
     }
-    receive(who, cluster::forward_close{stream, {}, true, true});
+    receive(peer_id, cluster::forward_close{stream, {}, true, true});
   }
 }
 

@@ -40,12 +40,13 @@ inline constexpr std::uint64_t shared_frames_bit = std::uint64_t{1} << 61U;
 /// its turn.
 class frames_for_node final : public std::enable_shared_from_this<frames_for_node> {
  public:
-  frames_for_node(std::size_t lanes, std::uint64_t first_id) : lanes_(lanes), known_(first_id) {}
+  frames_for_node(std::size_t lanes, std::uint64_t first_id)
+      : lanes_(lanes), sent_frames_(first_id) {}
 
-  /// `add` and `flush` run on the lane of `from`. Call `flush` before you send any other message of
-  /// that end's stream.
-  void add(const relay_end& from, std::vector<shared_frame> frames);
-  void flush(const relay_end& from);
+  /// `add` and `flush` run on the lane of `source`. Call `flush` before you send any other message
+  /// of that end's stream.
+  void add(const relay_end& source, std::vector<shared_frame> frames);
+  void flush(const relay_end& source);
 
  private:
   struct alignas(64) of_lane {
@@ -54,7 +55,7 @@ class frames_for_node final : public std::enable_shared_from_this<frames_for_nod
   };
   std::vector<of_lane> lanes_;
   std::mutex mutex_;  // messages reach the port in the order in which they use `known_`
-  sent_frames known_;
+  sent_frames sent_frames_;
 };
 
 /// One end of a relay between nodes, and the channel to the other end.
@@ -91,7 +92,7 @@ class channel_to_other_node final : public transport::channel_to_session, public
 
  private:
   const std::size_t queued_max_;
-  std::string early_;  // data that came before `begin`
+  std::string early_data_;  // data that came before `begin`
   bool begun_ = false;
   bool closed_ = false;  // before `begin`
 };
@@ -99,16 +100,16 @@ class channel_to_other_node final : public transport::channel_to_session, public
 /// The end of a relay on the node that has the session.
 class channel_to_front_node final : public transport::channel_to_front, public relay_end {
  public:
-  /// `shared` is null if the front does not take `forward_frames`.
-  channel_to_front_node(relay_end end, std::shared_ptr<frames_for_node> shared)
-      : relay_end(std::move(end)), shared_(std::move(shared)) {}
+  /// `batcher` is null if the front does not take `forward_frames`.
+  channel_to_front_node(relay_end end, std::shared_ptr<frames_for_node> batcher)
+      : relay_end(std::move(end)), batcher_(std::move(batcher)) {}
   void consumed(std::uint64_t total) override;
   void send(std::vector<shared_frame> frames) override;
   void end(bool at_once) override;
   [[nodiscard]] bool is_congested() const override { return has_backlog(); }
 
  private:
-  const std::shared_ptr<frames_for_node> shared_;
+  const std::shared_ptr<frames_for_node> batcher_;
 };
 
 /// The ends of one kind, by the node at the other end and the stream.
@@ -117,47 +118,49 @@ class relay_ends {
  public:
   void add(const std::shared_ptr<Channel>& channel) {
     const std::lock_guard lock(mutex_);
-    if (all_.size() >= forget_at_) {
-      std::erase_if(all_, [](const auto& one) { return one.second.expired(); });
-      forget_at_ = std::max(forget_at_min, 2 * all_.size());
+    if (channels_.size() >= forget_at_) {
+      std::erase_if(channels_, [](const auto& entry) { return entry.second.expired(); });
+      forget_at_ = std::max(forget_at_min, 2 * channels_.size());
     }
-    all_[{channel->peer, channel->stream}] = channel;
+    channels_[{channel->peer, channel->stream}] = channel;
   }
   /// The end with this peer and stream, or null.
   [[nodiscard]] std::shared_ptr<Channel> find(const node_id& peer, std::uint64_t stream) {
     const std::lock_guard lock(mutex_);
-    const auto found = all_.find({peer, stream});
-    return found == all_.end() ? nullptr : found->second.lock();
+    const auto entry = channels_.find({peer, stream});
+    return entry == channels_.end() ? nullptr : entry->second.lock();
   }
   /// Calls `visit(channel)` for each of the streams, with null if there is none.
   template <class Visit>
   void find_each(const node_id& peer, const std::vector<std::uint64_t>& streams, Visit visit) {
     const std::lock_guard lock(mutex_);
     for (const std::uint64_t stream : streams) {
-      const auto found = all_.find({peer, stream});
-      visit(found == all_.end() ? nullptr : found->second.lock());
+      const auto entry = channels_.find({peer, stream});
+      visit(entry == channels_.end() ? nullptr : entry->second.lock());
     }
   }
 
-  /// Returns up to `at_most` ends that still exist.
-  [[nodiscard]] std::vector<std::shared_ptr<Channel>> some(std::size_t at_most) {
+  /// Returns up to `count_max` ends that still exist.
+  [[nodiscard]] std::vector<std::shared_ptr<Channel>> live_channels(std::size_t count_max) {
     const std::lock_guard lock(mutex_);
-    std::vector<std::shared_ptr<Channel>> found;
-    for (auto at = all_.begin(); at != all_.end() && found.size() < at_most; ++at) {
-      if (auto channel = at->second.lock()) found.push_back(std::move(channel));
+    std::vector<std::shared_ptr<Channel>> channels;
+    for (auto entry = channels_.begin(); entry != channels_.end() && channels.size() < count_max;
+         ++entry) {
+      if (auto channel = entry->second.lock()) channels.push_back(std::move(channel));
     }
-    return found;
+    return channels;
   }
   [[nodiscard]] std::size_t count() {
     const std::lock_guard lock(mutex_);
-    std::erase_if(all_, [](const auto& one) { return one.second.expired(); });
-    return all_.size();
+    std::erase_if(channels_, [](const auto& entry) { return entry.second.expired(); });
+    return channels_.size();
   }
   [[nodiscard]] std::vector<std::uint64_t> streams_of(const node_id& peer) {
     const std::lock_guard lock(mutex_);
     std::vector<std::uint64_t> streams;
-    for (auto at = all_.lower_bound({peer, 0}); at != all_.end() && at->first.first == peer; ++at) {
-      streams.push_back(at->first.second);
+    for (auto entry = channels_.lower_bound({peer, 0});
+         entry != channels_.end() && entry->first.first == peer; ++entry) {
+      streams.push_back(entry->first.second);
     }
     return streams;
   }
@@ -165,7 +168,7 @@ class relay_ends {
  private:
   static constexpr std::size_t forget_at_min = 1024;
   std::mutex mutex_;
-  std::map<std::pair<node_id, std::uint64_t>, std::weak_ptr<Channel>> all_;
+  std::map<std::pair<node_id, std::uint64_t>, std::weak_ptr<Channel>> channels_;
   std::size_t forget_at_ = forget_at_min;
 };
 
@@ -175,11 +178,11 @@ class relayed_websockets {
   void add(const std::shared_ptr<channel_to_front_node>& websocket) { websockets_.add(websocket); }
   /// Passes a message of the other end to its relay. False if there is no such relay with that
   /// node.
-  bool receive(const node_id& from, const cluster::forward_data& what);
-  bool receive(const node_id& from, const cluster::forward_credit& what);
-  bool receive(const node_id& from, const cluster::forward_close& what);
+  bool receive(const node_id& sender, const cluster::forward_data& message);
+  bool receive(const node_id& sender, const cluster::forward_credit& message);
+  bool receive(const node_id& sender, const cluster::forward_close& message);
   /// Runs on: the service lane.
-  void receive(const node_id& from, const cluster::forward_frames& what);
+  void receive(const node_id& sender, const cluster::forward_frames& message);
   /// The batcher of frames for the relays whose fronts are on node `front`.
   /// Runs on: the service lane.
   [[nodiscard]] std::shared_ptr<frames_for_node> frames_for(const node_id& front,
@@ -191,12 +194,12 @@ class relayed_websockets {
   /// Closes `count` of the connections whose sessions are on other nodes.
   void close_connections(std::size_t count);
   /// Ends all relays with this node, as if the connections had broken. Runs on: the service lane.
-  void lose(const node_id& who);
+  void lose(const node_id& peer_id);
 
  private:
   /// Calls one of the functions on the lane of the end that the message is for.
   template <class Message, class AtFront, class AtSession>
-  bool post(const node_id& from, const Message& what, std::size_t size_bytes, AtFront at_front,
+  bool post(const node_id& sender, const Message& message, std::size_t size_bytes, AtFront at_front,
             AtSession at_session);
 
   relay_ends<channel_to_other_node> fronts_;

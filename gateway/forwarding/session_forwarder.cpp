@@ -23,32 +23,37 @@ namespace {
 
 constexpr milliseconds check_interval{1000};
 
-const bytes* body_of(const cluster::message& m) {
-  if (const auto* const asked = std::get_if<cluster::forward_request>(&m)) return &asked->body;
-  if (const auto* const given = std::get_if<cluster::forward_answer>(&m)) return &given->body;
+const bytes* body_of(const cluster::message& message) {
+  if (const auto* const request = std::get_if<cluster::forward_request>(&message))
+    return &request->body;
+  if (const auto* const response = std::get_if<cluster::forward_answer>(&message))
+    return &response->body;
   return nullptr;
 }
 
 cluster::forward_request message_about(std::uint64_t stream,
-                                       const forwarded_requests::sent_request& of, kind what) {
-  return {stream, of.engine, of.session, parameters_of(notice(of.session, what)), {}};
+                                       const forwarded_requests::sent_request& request, kind type) {
+  return {
+      stream, request.engine, request.session, parameters_of(notice(request.session, type)), {}};
 }
 
-/// Calls `what` when the lane has worked off its present queue, and has written the results: that
-/// happens at the end of a turn.
+/// Calls `callback` when the lane has worked off its present queue, and has written the results:
+/// that happens at the end of a turn.
 template <class Call>
-void after_writes(lane& on, Call what) {
-  (void)on.post([what = std::move(what)](lane& here) mutable { (void)here.post(std::move(what)); });
+void after_writes(lane& target_lane, Call callback) {
+  (void)target_lane.post([callback = std::move(callback)](lane& current_lane) mutable {
+    (void)current_lane.post(std::move(callback));
+  });
 }
 
 }  // namespace
 
 session_forwarder::session_forwarder(lane_group& lanes,
                                      std::shared_ptr<cluster::session_channel> port,
-                                     forward_limits at_most, later call_later)
+                                     forward_limits bounds, later call_later)
     : lanes_(lanes), port_(std::move(port)), call_later_(std::move(call_later)) {
-  const auto used = std::make_shared<forward_usage>();
-  for (std::size_t i = 0; i < shard_count; ++i) shards_.emplace_back(i, at_most, used);
+  const auto usage = std::make_shared<forward_usage>();
+  for (std::size_t i = 0; i < shard_count; ++i) shards_.emplace_back(i, bounds, usage);
   port_->set_sessions(this);
 }
 
@@ -56,33 +61,34 @@ void session_forwarder::close() {
   port_->set_sessions(nullptr);
   // Sessions that end leave some requests without an answer. A client that is here sees its
   // connection close.
-  for (shard& in : shards_) {
-    const std::lock_guard lock(in.mutex);
-    for (const auto& one : in.requests.finish_all()) {
-      port_->send_to(one.from, cluster::forward_close{one.stream, one.engine, false, false});
+  for (shard& each_shard : shards_) {
+    const std::lock_guard lock(each_shard.mutex);
+    for (const auto& request : each_shard.requests.finish_all()) {
+      port_->send_to(request.sender,
+                     cluster::forward_close{request.stream, request.engine, false, false});
     }
   }
 }
 
 void session_forwarder::end_clients() {
   relays_.close_connections(std::numeric_limits<std::size_t>::max());
-  for (shard& in : shards_) {
-    const std::lock_guard lock(in.mutex);
-    for (const auto& [stream, what] : in.requests.abort_polls()) {
-      abort_there(stream, what);
-      answer_client(stream, what.engine, unknown_session(what.form));
+  for (shard& each_shard : shards_) {
+    const std::lock_guard lock(each_shard.mutex);
+    for (const auto& [stream, request] : each_shard.requests.abort_polls()) {
+      abort_at_owner(stream, request);
+      answer_client(stream, request.engine, unknown_session(request.form));
     }
   }
 }
 
 bool session_forwarder::is_idle() {
-  const auto is_sending = [](shard& in) {
-    const std::lock_guard lock(in.mutex);
-    return in.bodies.is_sending();
+  const auto is_sending = [](shard& each_shard) {
+    const std::lock_guard lock(each_shard.mutex);
+    return each_shard.bodies.is_sending();
   };
-  const auto waits = [this](const auto& peer) { return port_->backlog_for(peer.first) != 0; };
+  const auto has_backlog = [this](const auto& peer) { return port_->backlog_for(peer.first) != 0; };
   return relays_.websocket_count() == 0 && std::ranges::none_of(shards_, is_sending) &&
-         std::ranges::none_of(sent(), waits);
+         std::ranges::none_of(sent(), has_backlog);
 }
 
 void session_forwarder::add(const engine_ptr& engine) {
@@ -90,10 +96,10 @@ void session_forwarder::add(const engine_ptr& engine) {
   engines_.push_back(engine);
 }
 
-session_forwarder::engine_ptr session_forwarder::find(std::string_view path) const {
+session_forwarder::engine_ptr session_forwarder::find_engine(std::string_view path) const {
   const std::shared_lock lock(tables_mutex_);
-  for (const auto& one : engines_) {
-    auto engine = one.lock();
+  for (const auto& weak_engine : engines_) {
+    auto engine = weak_engine.lock();
     if (engine != nullptr && engine->path() == path) return engine;
   }
   return nullptr;
@@ -101,170 +107,174 @@ session_forwarder::engine_ptr session_forwarder::find(std::string_view path) con
 
 session_forwarder::counts session_forwarder::sent() const {
   const std::shared_lock lock(tables_mutex_);
-  return {sent_.begin(), sent_.end()};
+  return {counters_.begin(), counters_.end()};
 }
 
 std::shared_ptr<forward_counters> session_forwarder::counters_of(const node_id& peer) {
   constexpr std::size_t peers_max = 1024;
   {
     const std::shared_lock lock(tables_mutex_);
-    if (const auto known = sent_.find(peer); known != sent_.end()) return known->second;
+    if (const auto entry = counters_.find(peer); entry != counters_.end()) return entry->second;
   }
   const std::lock_guard lock(tables_mutex_);
-  auto& counters = sent_[peer];
+  auto& counters = counters_[peer];
   if (counters == nullptr) counters = std::make_shared<forward_counters>();
-  auto found = counters;
-  if (sent_.size() > peers_max) sent_.erase(sent_.begin());
-  return found;
+  auto kept_counters = counters;
+  if (counters_.size() > peers_max) counters_.erase(counters_.begin());
+  return kept_counters;
 }
 
-void session_forwarder::count(const node_id& peer, forward_refusal why) {
-  counters_of(peer)->count(why);
+void session_forwarder::count_refusal(const node_id& peer, forward_refusal reason) {
+  counters_of(peer)->count(reason);
 }
 
 // -- requests of this node's clients --------------------------------------------------------------
 
 forward_result session_forwarder::forward(const std::string& path, session_request&& request) {
-  shard& in = shard_of(*request.asked.sid);
-  const auto stream = forwarded_requests::stream_of(request.from) | in.mark;
-  const auto engine = find(path);
+  shard& own_shard = shard_of(*request.parameters.sid);
+  const auto stream = forwarded_requests::stream_of(request.key) | own_shard.mark;
+  const auto engine = find_engine(path);
   if (engine == nullptr) return forward_result::no_owner;
-  const std::lock_guard lock(in.mutex);
-  if (request.what == kind::aborted) {
+  const std::lock_guard lock(own_shard.mutex);
+  if (request.type == kind::aborted) {
     // Clients send a last message and close the connection.
-    if (in.requests.is_posted(stream)) return forward_result::sent;
-    const auto asked = in.requests.abort(stream);
-    if (asked) abort_there(stream, *asked);
+    if (own_shard.requests.is_posted(stream)) return forward_result::sent;
+    const auto aborted_request = own_shard.requests.abort(stream);
+    if (aborted_request) abort_at_owner(stream, *aborted_request);
     return forward_result::sent;
   }
   // A poll may wait for the next ping, and the ping for a body that the client is sending.
-  const auto& how = engine->options();
-  duration timeout = how.ping_timeout;
-  const bool is_poll = request.what == kind::poll;
+  const auto& options = engine->options();
+  duration timeout = options.ping_timeout;
+  const bool is_poll = request.type == kind::poll;
   request.is_confirmed_later = is_poll;
-  if (is_poll) timeout += how.ping_interval;
-  const bool is_posted = request.what == kind::post || request.what == kind::post_body;
+  if (is_poll) timeout += options.ping_interval;
+  const bool is_posted = request.type == kind::post || request.type == kind::post_body;
   if (!is_posted) timeout += milliseconds(limits::http_body_ms_max);
-  const auto owner = owner_of(*engine, *request.asked.sid);
+  const auto owner = owner_of(*engine, *request.parameters.sid);
   if ((owner && is_stuck(*owner)) ||
-      !in.requests.ask(
-          stream, {path, request.asked.form, *request.asked.sid, request.body.size(), is_posted,
-                   lane::current()->now() + timeout, std::nullopt, is_poll, request.account})) {
+      !own_shard.requests.add_sent(
+          stream,
+          {path, request.parameters.form, *request.parameters.sid, request.body.size(), is_posted,
+           lane::current()->now() + timeout, std::nullopt, is_poll, request.account})) {
     counters_of(owner.value_or(port_->tags()->self))->count(forward_refusal::full);
     return forward_result::busy;
   }
-  check_time_later();
+  check_timeouts_later();
   // The session learns of a POST before a WebSocket can overtake its body.
-  if (request.what == kind::post && chunked_bodies::is_large(request.body.size())) {
-    to_owner(*engine, owner, stream, without_body(request, kind::post_begins));
-    request.what = kind::post_body;
+  if (request.type == kind::post && chunked_bodies::is_large(request.body.size())) {
+    send_to_owner(*engine, owner, stream, without_body(request, kind::post_begins));
+    request.type = kind::post_body;
   }
-  to_owner(*engine, owner, stream, request);
+  send_to_owner(*engine, owner, stream, request);
   return forward_result::sent;
 }
 
 /// The session cannot go on with a request that has lost its client, or its answer.
-void session_forwarder::abort_there(std::uint64_t stream,
-                                    const forwarded_requests::sent_request& what) {
-  if (!what.at) return;
-  port_->send_to(*what.at, message_about(stream, what, kind::aborted));
-  send_all(*what.at, shard_of(stream).bodies.forget_asked(*what.at, stream));
+void session_forwarder::abort_at_owner(std::uint64_t stream,
+                                       const forwarded_requests::sent_request& request) {
+  if (!request.owner) return;
+  port_->send_to(*request.owner, message_about(stream, request, kind::aborted));
+  send_all(*request.owner, shard_of(stream).bodies.forget_sent(*request.owner, stream));
 }
 
-void session_forwarder::to_owner(const transport::engine& engine, std::optional<node_id> owner,
-                                 std::uint64_t stream, const session_request& request) {
-  const session_id id = *request.asked.sid;
-  auto pass =
-      [this, stream, is_poll = request.what == kind::poll,
-       what = cluster::forward_request{stream, engine.path(), id, parameters_of(request, entrance_),
-                                       bytes(request.body)}](std::optional<node_id> at) mutable {
-        shard& in = shard_of(stream);
-        if (!at) {
-          if (!in.requests.abort(stream)) return;
-          answer_client(what.engine, {forwarded_requests::key_of(unmarked(stream)), {}, true});
-        } else if (in.requests.place(stream, *at)) {
-          ++counters_of(*at)->requests;
-          send(in, *at, std::move(what), is_poll);
-        }
-      };
-  if (owner) return pass(owner);
-  with_owner(engine, id, std::move(pass));
+void session_forwarder::send_to_owner(const transport::engine& engine, std::optional<node_id> owner,
+                                      std::uint64_t stream, const session_request& request) {
+  const session_id id = *request.parameters.sid;
+  auto send_request = [this, stream, is_poll = request.type == kind::poll,
+                       message = cluster::forward_request{
+                           stream, engine.path(), id, parameters_of(request, entrance_),
+                           bytes(request.body)}](std::optional<node_id> target) mutable {
+    shard& own_shard = shard_of(stream);
+    if (!target) {
+      if (!own_shard.requests.abort(stream)) return;
+      answer_client(message.engine, {forwarded_requests::key_of(unmarked(stream)), {}, true});
+    } else if (own_shard.requests.set_owner(stream, *target)) {
+      ++counters_of(*target)->requests;
+      send(own_shard, *target, std::move(message), is_poll);
+    }
+  };
+  if (owner) return send_request(owner);
+  with_owner(engine, id, std::move(send_request));
 }
 
-void session_forwarder::send(shard& in, const node_id& to, cluster::message what,
+void session_forwarder::send(shard& own_shard, const node_id& target, cluster::message message,
                              bool may_overtake) {
-  const std::size_t size = body_of(what)->size();
-  if (size != 0) counters_of(to)->bytes += size;
+  const std::size_t size = body_of(message)->size();
+  if (size != 0) counters_of(target)->bytes += size;
   // A client may send its next POST before the parts of the last one have arrived.
-  auto* const asked = std::get_if<cluster::forward_request>(&what);
-  if (!may_overtake && asked != nullptr && in.bodies.follow(to, *asked)) return;
-  if (!chunked_bodies::is_large(size)) return port_->send_to(to, std::move(what));
-  send_all(to, in.bodies.send(to, std::move(what)));
+  auto* const request = std::get_if<cluster::forward_request>(&message);
+  if (!may_overtake && request != nullptr && own_shard.bodies.queue_behind_body(target, *request))
+    return;
+  if (!chunked_bodies::is_large(size)) return port_->send_to(target, std::move(message));
+  send_all(target, own_shard.bodies.send(target, std::move(message)));
 }
 
-void session_forwarder::send_all(const node_id& to, std::vector<cluster::message> ready) {
-  for (auto& each : ready) port_->send_to(to, std::move(each));
+void session_forwarder::send_all(const node_id& target, std::vector<cluster::message> ready) {
+  for (auto& message : ready) port_->send_to(target, std::move(message));
 }
 
-void session_forwarder::give_to_client(const node_id& from, const cluster::forward_answer& what) {
-  shard& in = shard_of(what.stream);
-  std::unique_lock lock(in.mutex);
-  if ((what.stream & lookup_bit) != 0) {
-    return execute(in, in.lookup.answered(unmarked(what.stream), from, what.status == 200));
+void session_forwarder::give_to_client(const node_id& sender,
+                                       const cluster::forward_answer& message) {
+  shard& own_shard = shard_of(message.stream);
+  std::unique_lock lock(own_shard.mutex);
+  if ((message.stream & lookup_bit) != 0) {
+    return execute(own_shard, own_shard.lookup.on_answer(unmarked(message.stream), sender,
+                                                         message.status == 200));
   }
-  auto body = in.bodies.complete(from, what);
-  const auto asked = in.requests.answered(what.stream, from);
-  if (asked && asked->body_bytes != 0) {  // a refusal may come before the body has left
-    send_all(from, in.bodies.forget_asked(from, what.stream));
+  auto body = own_shard.bodies.complete(sender, message);
+  const auto request = own_shard.requests.take_answered(message.stream, sender);
+  if (request && request->body_bytes != 0) {  // a refusal may come before the body has left
+    send_all(sender, own_shard.bodies.forget_sent(sender, message.stream));
   }
   lock.unlock();
-  if (!asked) return count(from, forward_refusal::unknown_stream);
-  if (!body || what.status < 200 || what.status > 599) {
-    count(from, body ? forward_refusal::malformed : forward_refusal::too_large);
-    port_->send_to(from, message_about(what.stream, *asked, kind::aborted));
-    return answer_client(what.stream, asked->engine, transport::empty_answer(502));
+  if (!request) return count_refusal(sender, forward_refusal::unknown_stream);
+  if (!body || message.status < 200 || message.status > 599) {
+    count_refusal(sender, body ? forward_refusal::malformed : forward_refusal::too_large);
+    port_->send_to(sender, message_about(message.stream, *request, kind::aborted));
+    return answer_client(message.stream, request->engine, transport::empty_answer(502));
   }
   http::response content;
-  content.status = what.status;
-  content.compressible = what.compressible;
-  content.headers = fields_in(what.head.view());
+  content.status = message.status;
+  content.compressible = message.compressible;
+  content.headers = fields_in(message.head.view());
   content.body = std::move(*body);
-  answer_client(what.stream, asked->engine, std::move(content));
-  if (asked->is_poll) confirm(from, what.stream, *asked);
+  answer_client(message.stream, request->engine, std::move(content));
+  if (request->is_poll) confirm(sender, message.stream, *request);
 }
 
 /// One message confirms all answers that a lane writes together.
-void session_forwarder::confirm(const node_id& to, std::uint64_t stream,
+void session_forwarder::confirm(const node_id& target, std::uint64_t stream,
                                 const forwarded_requests::sent_request& poll) {
-  const auto key = std::pair(forwarded_requests::key_of(unmarked(stream)).front, to);
-  shard& in = shards_[static_cast<std::size_t>(key.first) % shard_count];
-  const std::lock_guard lock(in.mutex);
-  const auto [streams, is_first] = in.to_confirm.try_emplace(key);
+  const auto key = std::pair(forwarded_requests::key_of(unmarked(stream)).front, target);
+  shard& own_shard = shards_[static_cast<std::size_t>(key.first) % shard_count];
+  const std::lock_guard lock(own_shard.mutex);
+  const auto [streams, is_first] = own_shard.to_confirm.try_emplace(key);
   wire::put_varint(streams->second, stream);
   if (!is_first) return;
   (void)lanes_.at(key.first).post(
-      [self = shared_from_this(), &in, key,
-       what = message_about(stream, poll, kind::passed_on)](lane& front) mutable {
-        const std::lock_guard again(in.mutex);
-        what.body = bytes(in.to_confirm.extract(key).mapped());
+      [self = shared_from_this(), &own_shard, key,
+       message = message_about(stream, poll, kind::passed_on)](lane& front) mutable {
+        const std::lock_guard shard_lock(own_shard.mutex);
+        message.body = bytes(own_shard.to_confirm.extract(key).mapped());
         // Their answers are in the lane's queue by now.
-        after_writes(front, [port = self->port_, node = key.second, what = std::move(what)] {
-          port->send_to(node, what);
+        after_writes(front, [port = self->port_, node = key.second, message = std::move(message)] {
+          port->send_to(node, message);
         });
       });
 }
 
 /// The session's server has stopped, and others on that node have not.
-void session_forwarder::no_server_at(const node_id& node, std::uint64_t stream) {
-  shard& in = shard_of(stream);
-  std::unique_lock lock(in.mutex);
+void session_forwarder::on_server_stopped(const node_id& node, std::uint64_t stream) {
+  shard& own_shard = shard_of(stream);
+  std::unique_lock lock(own_shard.mutex);
   if ((stream & lookup_bit) != 0)
-    return execute(in, in.lookup.answered(unmarked(stream), node, false));
-  send_all(node, in.bodies.forget_asked(node, stream));
-  const auto asked = in.requests.answered(stream, node);
+    return execute(own_shard, own_shard.lookup.on_answer(unmarked(stream), node, false));
+  send_all(node, own_shard.bodies.forget_sent(node, stream));
+  const auto request = own_shard.requests.take_answered(stream, node);
   lock.unlock();
-  if (!asked) return count(node, forward_refusal::unknown_stream);
-  answer_client(stream, asked->engine, unknown_session(asked->form));
+  if (!request) return count_refusal(node, forward_refusal::unknown_stream);
+  answer_client(stream, request->engine, unknown_session(request->form));
 }
 
 void session_forwarder::answer_client(std::uint64_t stream, const std::string& path,
@@ -272,150 +282,158 @@ void session_forwarder::answer_client(std::uint64_t stream, const std::string& p
   answer_client(path, {forwarded_requests::key_of(unmarked(stream)), std::move(content)});
 }
 
-void session_forwarder::answer_client(const std::string& path, transport::session_answer&& with) {
-  const auto engine = find(path);
+void session_forwarder::answer_client(const std::string& path,
+                                      transport::session_answer&& response) {
+  const auto engine = find_engine(path);
   if (engine == nullptr) return;
   transport::engine_base& base = *engine;
-  base.answer(lanes_.service(), std::move(with));
+  base.answer(lanes_.service(), std::move(response));
 }
 
-void session_forwarder::check_time_later() {
-  if (will_check_time_ || will_check_time_.exchange(true)) return;
+void session_forwarder::check_timeouts_later() {
+  if (will_check_timeouts_ || will_check_timeouts_.exchange(true)) return;
   call_later_(check_interval, [weak = weak_from_this()] {
-    if (const auto self = weak.lock()) self->check_time();
+    if (const auto self = weak.lock()) self->check_timeouts();
   });
 }
 
-void session_forwarder::check_time() {
+void session_forwarder::check_timeouts() {
   const time_point now = lane::current()->now();
-  will_check_time_ = false;
-  for (shard& in : shards_) {
-    const std::lock_guard lock(in.mutex);
-    for (const auto& [stream, what] : in.requests.overdue(now)) {
-      if (what.at) counters_of(*what.at)->count(forward_refusal::no_answer);
-      abort_there(stream, what);
-      answer_client(stream, what.engine, transport::empty_answer(504));
+  will_check_timeouts_ = false;
+  for (shard& each_shard : shards_) {
+    const std::lock_guard lock(each_shard.mutex);
+    for (const auto& [stream, request] : each_shard.requests.abort_overdue(now)) {
+      if (request.owner) counters_of(*request.owner)->count(forward_refusal::no_answer);
+      abort_at_owner(stream, request);
+      answer_client(stream, request.engine, transport::empty_answer(504));
     }
-    for (const auto& one : in.lookup.expire(now)) execute(in, one);
-    if (!in.requests.none_asked() || !in.lookup.empty()) check_time_later();
+    for (const auto& outcome : each_shard.lookup.expire(now)) execute(each_shard, outcome);
+    if (!each_shard.requests.has_no_sent() || !each_shard.lookup.empty()) check_timeouts_later();
   }
 }
 
 // -- WebSockets of this node's clients ------------------------------------------------------------
 
-void session_forwarder::join(const std::string& path, lane& home, http::connection& on,
+void session_forwarder::join(const std::string& path, lane& home, http::connection& connection,
                              transport::websocket_request&& request) {
-  const session_id id = *request.asked.sid;
-  const auto engine = find(path);
-  if (engine == nullptr) return on.abort();
-  const auto& how = engine->options();
+  const session_id id = *request.parameters.sid;
+  const auto engine = find_engine(path);
+  if (engine == nullptr) return connection.abort();
+  const auto& options = engine->options();
   // More than the session's node lets wait, also with what is not reported to it yet.
-  const std::size_t queued_max = 2 * how.send_cap_bytes + transport::stream_window_bytes;
+  const std::size_t queued_max = 2 * options.send_cap_bytes + transport::stream_window_bytes;
   const auto channel = std::make_shared<channel_to_other_node>(
       relay_end{home, port_, ++last_relay_ | relay_bit | shared_frames_bit, path}, queued_max);
-  on.become(std::make_unique<transport::relay_front>(on, channel, home.now() + how.ping_timeout));
-  session_request asked;
-  asked.asked = request.asked;
-  const cluster::forward_request what{channel->stream, path, id, parameters_of(asked, entrance_),
-                                      upgrade_fields_of(request)};
+  connection.become(std::make_unique<transport::relay_front>(connection, channel,
+                                                             home.now() + options.ping_timeout));
+  session_request upgrade;
+  upgrade.parameters = request.parameters;
+  const cluster::forward_request message{
+      channel->stream, path, id, parameters_of(upgrade, entrance_), upgrade_fields_of(request)};
   const std::lock_guard lock(shard_of(id).mutex);
-  with_owner(*engine, id, [self = shared_from_this(), channel, what](std::optional<node_id> at) {
-    transport::post_to_front(
-        channel->home, channel, 0, [self, channel, what, at](channel_to_other_node& to) {
-          if (at) return self->begin_relay(channel, *at, what);
-          const auto refused =
-              engineio::refuse(engineio::errc::unknown_sid, engineio::request_form::upgrade);
-          if (const auto refusing = self->find(what.engine)) {
-            refusing->tell_refused(channel->home, {.why = refused, .sid = what.session.text()});
-          }
-          to.front->send({transport::raw_refusal(refused)});
-          to.front->end(false);
-        });
-  });
+  with_owner(
+      *engine, id, [self = shared_from_this(), channel, message](std::optional<node_id> owner) {
+        transport::post_to_front(
+            channel->home, channel, 0,
+            [self, channel, message, owner](channel_to_other_node& front_channel) {
+              if (owner) return self->begin_relay(channel, *owner, message);
+              const auto refusal =
+                  engineio::refuse(engineio::errc::unknown_sid, engineio::request_form::upgrade);
+              if (const auto refusing_engine = self->find_engine(message.engine)) {
+                refusing_engine->report_refusal(
+                    channel->home, {.refusal = refusal, .sid = message.session.text()});
+              }
+              front_channel.front->send({transport::raw_refusal(refusal)});
+              front_channel.front->end(false);
+            });
+      });
 }
 
 // Runs on the connection's lane.
 void session_forwarder::begin_relay(const std::shared_ptr<channel_to_other_node>& channel,
-                                    const node_id& at, const cluster::forward_request& what) {
-  channel->peer = at;
+                                    const node_id& owner, const cluster::forward_request& message) {
+  channel->peer = owner;
   relays_.add(channel);
-  const auto engine = find(what.engine);
-  const std::lock_guard lock(shard_of(what.session).mutex);
-  channel->counters = counters_of(at);
+  const auto engine = find_engine(message.engine);
+  const std::lock_guard lock(shard_of(message.session).mutex);
+  channel->counters = counters_of(owner);
   // The node may have been lost before the relay was there to be ended.
-  if (engine == nullptr || owner_of(*engine, what.session) != at || is_stuck(at))
+  if (engine == nullptr || owner_of(*engine, message.session) != owner || is_stuck(owner))
     return channel->front->end(true);
   ++channel->counters->websockets;
-  port_->send_to(at, what);
+  port_->send_to(owner, message);
   channel->begin();
 }
 
 // -- messages of other nodes ----------------------------------------------------------------------
 
-void session_forwarder::receive(const node_id& from, cluster::message what) {
-  if (is_stuck(from)) {
-    count(from, forward_refusal::full);
-    return lost(from);
+void session_forwarder::receive(const node_id& sender, cluster::message message) {
+  if (is_stuck(sender)) {
+    count_refusal(sender, forward_refusal::full);
+    return lost(sender);
   }
-  if (auto* const asked = std::get_if<cluster::forward_request>(&what)) {
-    serve(from, std::move(*asked));
-  } else if (const auto* const given = std::get_if<cluster::forward_answer>(&what)) {
-    give_to_client(from, *given);
-  } else if (const auto* const data = std::get_if<cluster::forward_data>(&what)) {
-    take(from, *data);
-  } else if (const auto* const frames = std::get_if<cluster::forward_frames>(&what)) {
-    relays_.receive(from, *frames);
-  } else if (const auto* const credit = std::get_if<cluster::forward_credit>(&what)) {
-    take(from, *credit);
-  } else if (const auto* const close = std::get_if<cluster::forward_close>(&what)) {
-    if ((close->stream & relay_bit) == 0) return no_server_at(from, close->stream);
-    relays_.receive(from, *close);  // both ends say it, so the second one finds no relay
+  if (auto* const request = std::get_if<cluster::forward_request>(&message)) {
+    serve(sender, std::move(*request));
+  } else if (const auto* const response = std::get_if<cluster::forward_answer>(&message)) {
+    give_to_client(sender, *response);
+  } else if (const auto* const data = std::get_if<cluster::forward_data>(&message)) {
+    receive_on_stream(sender, *data);
+  } else if (const auto* const frames = std::get_if<cluster::forward_frames>(&message)) {
+    relays_.receive(sender, *frames);
+  } else if (const auto* const credit = std::get_if<cluster::forward_credit>(&message)) {
+    receive_on_stream(sender, *credit);
+  } else if (const auto* const close = std::get_if<cluster::forward_close>(&message)) {
+    if ((close->stream & relay_bit) == 0) return on_server_stopped(sender, close->stream);
+    relays_.receive(sender, *close);  // both ends say it, so the second one finds no relay
   }
 }
 
-void session_forwarder::take(const node_id& from, const cluster::forward_data& what) {
-  if ((what.stream & relay_bit) != 0) {
-    if (!relays_.receive(from, what)) count(from, forward_refusal::unknown_stream);
+void session_forwarder::receive_on_stream(const node_id& sender,
+                                          const cluster::forward_data& message) {
+  if ((message.stream & relay_bit) != 0) {
+    if (!relays_.receive(sender, message)) count_refusal(sender, forward_refusal::unknown_stream);
     return;
   }
-  shard& in = shard_of(what.stream);
-  const std::lock_guard lock(in.mutex);
-  if (in.requests.expects(from, what.stream, what.to_session)) {
-    return port_->send_to(from, in.bodies.received(from, what));
+  shard& own_shard = shard_of(message.stream);
+  const std::lock_guard lock(own_shard.mutex);
+  if (own_shard.requests.expects(sender, message.stream, message.to_session)) {
+    return port_->send_to(sender, own_shard.bodies.on_part(sender, message));
   }
-  counters_of(from)->count(forward_refusal::unknown_stream);
-  port_->send_to(from, cluster::forward_credit{what.stream, what.engine, !what.to_session,
-                                               chunked_bodies::all_credit});
+  counters_of(sender)->count(forward_refusal::unknown_stream);
+  port_->send_to(sender, cluster::forward_credit{message.stream, message.engine,
+                                                 !message.to_session, chunked_bodies::all_credit});
 }
 
-void session_forwarder::take(const node_id& from, const cluster::forward_credit& what) {
-  if ((what.stream & relay_bit) != 0) {
-    if (!relays_.receive(from, what)) count(from, forward_refusal::unknown_stream);
+void session_forwarder::receive_on_stream(const node_id& sender,
+                                          const cluster::forward_credit& message) {
+  if ((message.stream & relay_bit) != 0) {
+    if (!relays_.receive(sender, message)) count_refusal(sender, forward_refusal::unknown_stream);
     return;
   }
-  shard& in = shard_of(what.stream);
-  const std::lock_guard lock(in.mutex);
-  if (!in.bodies.is_due(from, what)) return counters_of(from)->count(forward_refusal::malformed);
-  send_all(from, in.bodies.credited(from, what));
+  shard& own_shard = shard_of(message.stream);
+  const std::lock_guard lock(own_shard.mutex);
+  if (!own_shard.bodies.is_due(sender, message))
+    return counters_of(sender)->count(forward_refusal::malformed);
+  send_all(sender, own_shard.bodies.on_credit(sender, message));
 }
 
-void session_forwarder::lost(const node_id& who) {
-  relays_.lose(who);
-  for (shard& in : shards_) {
-    std::unique_lock lock(in.mutex);
-    in.bodies.lose(who);
-    const auto all = in.requests.lose(who);
+void session_forwarder::lost(const node_id& peer_id) {
+  relays_.lose(peer_id);
+  for (shard& each_shard : shards_) {
+    std::unique_lock lock(each_shard.mutex);
+    each_shard.bodies.lose(peer_id);
+    const auto requests = each_shard.requests.lose(peer_id);
     // If only messages were lost, and not the node.
-    for (const auto& [stream, what] : all.at_it) abort_there(stream, what);
-    for (const auto& one : in.lookup.lose(who)) execute(in, one);
+    for (const auto& [stream, request] : requests.sent) abort_at_owner(stream, request);
+    for (const auto& outcome : each_shard.lookup.lose(peer_id)) execute(each_shard, outcome);
     lock.unlock();
-    for (const auto& [stream, what] : all.at_it) {
-      answer_client(stream, what.engine, unknown_session(what.form));
+    for (const auto& [stream, request] : requests.sent) {
+      answer_client(stream, request.engine, unknown_session(request.form));
     }
-    for (const auto& [number, what] : all.from_it) {
-      auto gone = notice(what.session, kind::aborted);
-      gone.from = {number | in.mark, transport::other_node};
-      to_session(what.engine, std::move(gone));
+    for (const auto& [number, request] : requests.served) {
+      auto abort_notice = notice(request.session, kind::aborted);
+      abort_notice.key = {number | each_shard.mark, transport::other_node};
+      post_to_session(request.engine, std::move(abort_notice));
     }
   }
 }
@@ -453,184 +471,190 @@ void session_forwarder::generated_id_changed(const std::string& engine, const se
 std::optional<node_id> session_forwarder::owner_of(const transport::engine& engine,
                                                    const session_id& id) {
   const session_lookup& lookup = shard_of(id).lookup;
-  if (engine.options().generate_id) return lookup.known(id);
+  if (engine.options().generate_id) return lookup.known_owner(id);
   const auto tags = port_->tags();
   const auto tag = id.tag().value;
-  const auto found = tags->others.find(tag);
-  if (found == tags->others.end()) return std::nullopt;  // its node has gone just now
-  if (found->second.size() == 1 && !tags->own.contains(tag)) return found->second.front();
-  return lookup.known(id);
+  const auto entry = tags->others.find(tag);
+  if (entry == tags->others.end()) return std::nullopt;  // its node has gone just now
+  if (entry->second.size() == 1 && !tags->own.contains(tag)) return entry->second.front();
+  return lookup.known_owner(id);
 }
 
 void session_forwarder::with_owner(const transport::engine& engine, const session_id& id,
-                                   const session_lookup::found_handler& then) {
-  if (const auto known = owner_of(engine, id)) return then(known);
+                                   const session_lookup::found_handler& on_found) {
+  if (const auto owner = owner_of(engine, id)) return on_found(owner);
   // An unknown tag may belong to a new node, so the lookup is then repeated for longer.
   const bool is_unknown =
       !engine.options().generate_id && !port_->tags()->others.contains(id.tag().value);
-  shard& in = shard_of(id);
-  const auto number = in.lookup.seek(engine.path(), id, then, lane::current()->now(),
-                                     is_unknown ? spread_time / ask_again_after : 2);
-  if (!number) return then(std::nullopt);
-  check_time_later();
-  if (*number != 0) look_up(in, *number);
+  shard& own_shard = shard_of(id);
+  const auto number = own_shard.lookup.seek(engine.path(), id, on_found, lane::current()->now(),
+                                            is_unknown ? spread_time / ask_again_after : 2);
+  if (!number) return on_found(std::nullopt);
+  check_timeouts_later();
+  if (*number != 0) look_up(own_shard, *number);
 }
 
-void session_forwarder::look_up(shard& in, std::uint64_t number) {
-  const auto* const sought = in.lookup.find(number);
-  const auto engine = sought == nullptr ? nullptr : find(sought->engine);
+void session_forwarder::look_up(shard& own_shard, std::uint64_t number) {
+  const auto* const lookup = own_shard.lookup.find(number);
+  const auto engine = lookup == nullptr ? nullptr : find_engine(lookup->engine);
   if (engine == nullptr) return;
   if (engine->options().generate_id) {
-    return port_->seek(sessions_of(sought->engine), sought->id.text(), number | in.mark);
+    return port_->seek(sessions_of(lookup->engine), lookup->id.text(), number | own_shard.mark);
   }
   const auto tags = port_->tags();
-  const auto tag = sought->id.tag().value;
-  const auto others = tags->others.find(tag);
+  const auto tag = lookup->id.tag().value;
+  const auto entry = tags->others.find(tag);
   std::vector<node_id> nodes;
-  if (others != tags->others.end()) nodes = others->second;
+  if (entry != tags->others.end()) nodes = entry->second;
   if (tags->own.contains(tag)) nodes.push_back(tags->self);
-  look_up(in, number, std::move(nodes));
+  look_up(own_shard, number, std::move(nodes));
 }
 
 void session_forwarder::found(std::uint64_t number, std::vector<node_id> nodes) {
-  shard& in = shard_of(number);
-  const std::lock_guard lock(in.mutex);
-  look_up(in, unmarked(number), std::move(nodes));
+  shard& own_shard = shard_of(number);
+  const std::lock_guard lock(own_shard.mutex);
+  look_up(own_shard, unmarked(number), std::move(nodes));
 }
 
-void session_forwarder::look_up(shard& in, std::uint64_t number, std::vector<node_id> nodes) {
-  const auto* const sought = in.lookup.find(number);
-  if (sought == nullptr) return;
-  transport::session_request find;
-  find.what = transport::session_request::kind::find;
-  const cluster::forward_request what{
-      number | in.mark | lookup_bit, sought->engine, sought->id, parameters_of(find), {}};
-  for (const node_id& one : nodes) port_->send_to(one, what);
-  execute(in, in.lookup.asked(number, std::move(nodes)));
+void session_forwarder::look_up(shard& own_shard, std::uint64_t number,
+                                std::vector<node_id> nodes) {
+  const auto* const lookup = own_shard.lookup.find(number);
+  if (lookup == nullptr) return;
+  transport::session_request query;
+  query.type = transport::session_request::kind::find;
+  const cluster::forward_request message{
+      number | own_shard.mark | lookup_bit, lookup->engine, lookup->id, parameters_of(query), {}};
+  for (const node_id& target : nodes) port_->send_to(target, message);
+  execute(own_shard, own_shard.lookup.on_asked(number, std::move(nodes)));
 }
 
-void session_forwarder::execute(shard& in, const session_lookup::outcome& what) {
-  if (what.ask_again != 0) {
-    call_later_(ask_again_after, [weak = weak_from_this(), &in, number = what.ask_again] {
+void session_forwarder::execute(shard& own_shard, const session_lookup::outcome& outcome) {
+  if (outcome.ask_again != 0) {
+    call_later_(ask_again_after, [weak = weak_from_this(), &own_shard, number = outcome.ask_again] {
       const auto self = weak.lock();
       if (self == nullptr) return;
-      const std::lock_guard lock(in.mutex);
-      self->look_up(in, number);
+      const std::lock_guard lock(own_shard.mutex);
+      self->look_up(own_shard, number);
     });
   }
-  for (const auto& then : what.waiting) then(what.at);
+  for (const auto& on_found : outcome.waiting) on_found(outcome.owner);
 }
 
 // -- serving --------------------------------------------------------------------------------------
 
 // The session's side of forwarding: requests and WebSockets that have arrived at other nodes.
 
-void session_forwarder::serve(const node_id& from, cluster::forward_request&& what) {
-  auto request = request_with(what.head.view());
-  if (!request) return count(from, forward_refusal::malformed);
-  if (request->what == kind::passed_on) return serve_confirmations(from, what.body.view());
-  if (const auto entrance = entrance_in(what.head.view());
+void session_forwarder::serve(const node_id& sender, cluster::forward_request&& message) {
+  auto request = request_with(message.head.view());
+  if (!request) return count_refusal(sender, forward_refusal::malformed);
+  if (request->type == kind::passed_on) return serve_confirmations(sender, message.body.view());
+  if (const auto entrance = entrance_in(message.head.view());
       !entrance.empty() && entrance != entrance_)
-    what.session = {};  // No session has this id.
-  request->asked.sid = what.session;
-  if (request->asked.upgrade()) return serve_websocket(from, what, *request);
+    message.session = {};  // No session has this id.
+  request->parameters.sid = message.session;
+  if (request->parameters.upgrade()) return serve_websocket(sender, message, *request);
   std::optional<std::string> body;
   {
-    shard& in = shard_of(what.stream);
-    const std::lock_guard lock(in.mutex);
-    body = in.bodies.complete(from, what);
-    const auto number = in.requests.serve(
-        {from, what.stream, what.engine, what.session, request->is_confirmed_later});
-    request->from = {number | in.mark, transport::other_node};
-    if (request->what == kind::aborted) {
-      send_all(from, in.bodies.forget_served(from, what.stream));
-      (void)in.requests.finish(number);
+    shard& own_shard = shard_of(message.stream);
+    const std::lock_guard lock(own_shard.mutex);
+    body = own_shard.bodies.complete(sender, message);
+    const auto number = own_shard.requests.serve(
+        {sender, message.stream, message.engine, message.session, request->is_confirmed_later});
+    request->key = {number | own_shard.mark, transport::other_node};
+    if (request->type == kind::aborted) {
+      send_all(sender, own_shard.bodies.forget_served(sender, message.stream));
+      (void)own_shard.requests.finish(number);
     }
   }
-  const auto engine = find(what.engine);
+  const auto engine = find_engine(message.engine);
   if (!body || (engine != nullptr && body->size() > engine->options().max_http_buffer_size)) {
-    count(from, forward_refusal::too_large);
-    return refuse(what.engine, std::move(*request), 413);
+    count_refusal(sender, forward_refusal::too_large);
+    return refuse(message.engine, std::move(*request), 413);
   }
   request->body = std::move(*body);
-  to_session(what.engine, std::move(*request));
+  post_to_session(message.engine, std::move(*request));
 }
 
-void session_forwarder::serve_confirmations(const node_id& from, std::string_view streams) {
+void session_forwarder::serve_confirmations(const node_id& sender, std::string_view streams) {
   std::map<std::pair<lane*, engine_ptr>, std::vector<session_request>> by_lane;
-  for (wire::reader rest(streams); rest.left() != 0 && !rest.failed();) {
-    const std::uint64_t stream = rest.varint(~std::uint64_t{0});
-    shard& in = shard_of(stream);
-    const std::lock_guard lock(in.mutex);
-    const auto number = in.requests.number_of(from, stream);
-    const auto poll = in.requests.finish(number);
-    if (!poll) counters_of(from)->count(forward_refusal::unknown_stream);
-    const auto engine = poll ? find(poll->engine) : nullptr;
+  for (wire::reader reader(streams); reader.left() != 0 && !reader.failed();) {
+    const std::uint64_t stream = reader.varint(~std::uint64_t{0});
+    shard& own_shard = shard_of(stream);
+    const std::lock_guard lock(own_shard.mutex);
+    const auto number = own_shard.requests.number_of(sender, stream);
+    const auto poll = own_shard.requests.finish(number);
+    if (!poll) counters_of(sender)->count(forward_refusal::unknown_stream);
+    const auto engine = poll ? find_engine(poll->engine) : nullptr;
     if (engine == nullptr) continue;
-    auto& all = by_lane[{&home_of(lanes_, *engine, poll->session), engine}];
-    all.emplace_back(notice(poll->session, kind::passed_on)).from = {number | in.mark,
-                                                                     transport::other_node};
+    auto& notices = by_lane[{&home_of(lanes_, *engine, poll->session), engine}];
+    notices.emplace_back(notice(poll->session, kind::passed_on)).key = {number | own_shard.mark,
+                                                                        transport::other_node};
   }
-  for (auto& one : by_lane) {
-    (void)one.first.first->post(
-        [engine = one.first.second, all = std::move(one.second)](lane& here) mutable {
-          for (auto& each : all) engine->sessions_of(here).handle(std::move(each));
-        });
+  for (auto& entry : by_lane) {
+    (void)entry.first.first->post([engine = entry.first.second,
+                                   notices = std::move(entry.second)](lane& current_lane) mutable {
+      for (auto& confirmation : notices)
+        engine->sessions_of(current_lane).handle(std::move(confirmation));
+    });
   }
 }
 
-void session_forwarder::serve_websocket(const node_id& from, const cluster::forward_request& what,
-                                        const session_request& asked) {
+void session_forwarder::serve_websocket(const node_id& sender,
+                                        const cluster::forward_request& message,
+                                        const session_request& upgrade) {
   transport::websocket_request request;
-  request.asked = asked.asked;
-  if (!read_upgrade_fields(what.body.view(), request))
-    return count(from, forward_refusal::malformed);
-  const auto engine = find(what.engine);
+  request.parameters = upgrade.parameters;
+  if (!read_upgrade_fields(message.body.view(), request))
+    return count_refusal(sender, forward_refusal::malformed);
+  const auto engine = find_engine(message.engine);
   if (engine == nullptr) {
-    return port_->send_to(from, cluster::forward_close{what.stream, what.engine, false, true});
+    return port_->send_to(sender,
+                          cluster::forward_close{message.stream, message.engine, false, true});
   }
-  lane& home = home_of(lanes_, *engine, what.session);
-  const bool shares = (what.stream & shared_frames_bit) != 0;
+  lane& home = home_of(lanes_, *engine, message.session);
+  const bool shares_frames = (message.stream & shared_frames_bit) != 0;
   const auto channel = std::make_shared<channel_to_front_node>(
-      relay_end{home, port_, what.stream, what.engine, from, counters_of(from)},
-      shares ? relays_.frames_for(from, lanes_.size()) : nullptr);
+      relay_end{home, port_, message.stream, message.engine, sender, counters_of(sender)},
+      shares_frames ? relays_.frames_for(sender, lanes_.size()) : nullptr);
   relays_.add(channel);
-  (void)home.post([engine, channel, request = std::move(request)](lane& here) {
-    engine->sessions_of(here).join_relayed(channel, request);
+  (void)home.post([engine, channel, request = std::move(request)](lane& current_lane) {
+    engine->sessions_of(current_lane).join_relayed(channel, request);
   });
 }
 
 /// An id that names no lane is refused by the first one.
-lane& session_forwarder::home_of(lane_group& lanes, transport::engine& in, const session_id& id) {
-  lane* const known = in.lane_of(id);
-  return known == nullptr ? lanes.at(std::size_t{0}) : *known;
+lane& session_forwarder::home_of(lane_group& lanes, transport::engine& engine,
+                                 const session_id& id) {
+  lane* const home = engine.lane_of(id);
+  return home == nullptr ? lanes.at(std::size_t{0}) : *home;
 }
 
-void session_forwarder::to_session(const std::string& path, session_request&& request) {
-  const auto engine = find(path);
+void session_forwarder::post_to_session(const std::string& path, session_request&& request) {
+  const auto engine = find_engine(path);
   if (engine == nullptr) {
-    return answer(path, request.from.number, unknown_session(request.asked.form));
+    return answer(path, request.key.number, unknown_session(request.parameters.form));
   }
-  lane& owner = home_of(lanes_, *engine, *request.asked.sid);
+  lane& owner = home_of(lanes_, *engine, *request.parameters.sid);
   const std::size_t cost = 256 + request.body.size();
-  const auto how = request.body.empty() ? post_kind::control : post_kind::data;
-  auto head = without_body(request, request.what);
-  const auto posted =
-      owner.post([engine, request = std::move(request)](
-                     lane& here) mutable { engine->sessions_of(here).handle(std::move(request)); },
-                 cost, how);
-  if (posted != post_result::accepted) refuse(path, std::move(head), 503);
+  const auto queue_kind = request.body.empty() ? post_kind::control : post_kind::data;
+  auto head = without_body(request, request.type);
+  const auto outcome = owner.post(
+      [engine, request = std::move(request)](lane& current_lane) mutable {
+        engine->sessions_of(current_lane).handle(std::move(request));
+      },
+      cost, queue_kind);
+  if (outcome != post_result::accepted) refuse(path, std::move(head), 503);
 }
 
 /// A session cannot continue without this body. It ends as if the client had aborted the POST.
 void session_forwarder::refuse(const std::string& path, session_request&& request,
                                unsigned status) {
-  const auto number = request.from.number;
-  if (const auto engine = find(path)) {
-    lane& home = home_of(lanes_, *engine, *request.asked.sid);
-    (void)home.post([engine, request = std::move(request)](lane& here) {
-      auto& sessions = engine->sessions_of(here);
-      if (request.what == kind::post) sessions.handle(without_body(request, kind::post_begins));
+  const auto number = request.key.number;
+  if (const auto engine = find_engine(path)) {
+    lane& home = home_of(lanes_, *engine, *request.parameters.sid);
+    (void)home.post([engine, request = std::move(request)](lane& current_lane) {
+      auto& sessions = engine->sessions_of(current_lane);
+      if (request.type == kind::post) sessions.handle(without_body(request, kind::post_begins));
       sessions.handle(without_body(request, kind::aborted));
     });
   }
@@ -639,13 +663,13 @@ void session_forwarder::refuse(const std::string& path, session_request&& reques
 
 void session_forwarder::answer(const std::string& engine, std::uint64_t number,
                                http::response&& content) {
-  shard& in = shard_of(number);
-  const std::lock_guard lock(in.mutex);
-  const auto asked = in.requests.answer(unmarked(number));
-  if (!asked) return;
+  shard& own_shard = shard_of(number);
+  const std::lock_guard lock(own_shard.mutex);
+  const auto request = own_shard.requests.answer(unmarked(number));
+  if (!request) return;
   const auto body = content.shared ? content.shared.payload() : std::string_view(content.body);
-  send(in, asked->from,
-       cluster::forward_answer{asked->stream, engine, static_cast<std::uint16_t>(content.status),
+  send(own_shard, request->sender,
+       cluster::forward_answer{request->stream, engine, static_cast<std::uint16_t>(content.status),
                                content.compressible, bytes(content.headers.text()), bytes(body)});
 }
 

@@ -52,7 +52,7 @@ class session_forwarder final : public transport::session_nodes,
   using later = std::function<void(milliseconds, std::function<void()>)>;
 
   session_forwarder(lane_group& lanes, std::shared_ptr<cluster::session_channel> port,
-                    forward_limits at_most, later call_later);
+                    forward_limits bounds, later call_later);
   /// Call it when the server's sessions have ended, on a thread that is no lane. Then nothing
   /// arrives any more, and other nodes hear that the sessions are unknown.
   void close();
@@ -82,7 +82,7 @@ class session_forwarder final : public transport::session_nodes,
   void generated_id_changed(const std::string& engine, const session_id& id, bool opened) override;
   [[nodiscard]] transport::forward_result forward(const std::string& engine,
                                                   transport::session_request&& request) override;
-  void join(const std::string& engine, lane& home, http::connection& on,
+  void join(const std::string& engine, lane& home, http::connection& connection,
             transport::websocket_request&& request) override;
   void answer(const std::string& engine, std::uint64_t number, http::response&& content) override;
 
@@ -98,8 +98,8 @@ class session_forwarder final : public transport::session_nodes,
 
   /// Messages pass to the port while the shard's mutex is held, so they keep their order.
   struct shard {
-    shard(std::size_t index, forward_limits at_most, std::shared_ptr<forward_usage> used)
-        : mark(std::uint64_t{index} << shard_shift), requests(at_most, std::move(used)) {}
+    shard(std::size_t index, forward_limits bounds, std::shared_ptr<forward_usage> usage)
+        : mark(std::uint64_t{index} << shard_shift), requests(bounds, std::move(usage)) {}
 
     const std::uint64_t mark;
     std::mutex mutex;
@@ -118,59 +118,60 @@ class session_forwarder final : public transport::session_nodes,
     return stream & ((std::uint64_t{1} << shard_shift) - 1);
   }
 
-  void receive(const node_id& from, cluster::message what) override;
-  void lost(const node_id& who) override;
+  void receive(const node_id& sender, cluster::message message) override;
+  void lost(const node_id& peer_id) override;
   void found(std::uint64_t number, std::vector<node_id> nodes) override;
 
   // These functions find a session's node. Hold the mutex of the session's shard.
-  /// Calls `then` with the session's node now or later, or with nothing.
+  /// Calls `on_found` with the session's node now or later, or with nothing.
   void with_owner(const transport::engine& engine, const session_id& id,
-                  const session_lookup::found_handler& then);
+                  const session_lookup::found_handler& on_found);
   [[nodiscard]] std::optional<node_id> owner_of(const transport::engine& engine,
                                                 const session_id& id);
-  void look_up(shard& in, std::uint64_t number);
-  void look_up(shard& in, std::uint64_t number, std::vector<node_id> nodes);
-  void execute(shard& in, const session_lookup::outcome& what);
+  void look_up(shard& own_shard, std::uint64_t number);
+  void look_up(shard& own_shard, std::uint64_t number, std::vector<node_id> nodes);
+  void execute(shard& own_shard, const session_lookup::outcome& outcome);
 
   // Requests of this node's clients. Hold the mutex of their shard.
-  void to_owner(const transport::engine& engine, std::optional<node_id> owner, std::uint64_t stream,
-                const transport::session_request& request);
+  void send_to_owner(const transport::engine& engine, std::optional<node_id> owner,
+                     std::uint64_t stream, const transport::session_request& request);
   /// Requests of a session keep their order, unless they may overtake large bodies.
-  void send(shard& in, const node_id& to, cluster::message what, bool may_overtake = false);
+  void send(shard& own_shard, const node_id& target, cluster::message message,
+            bool may_overtake = false);
   /// Sends what `chunked_bodies` has released.
-  void send_all(const node_id& to, std::vector<cluster::message> ready);
-  void abort_there(std::uint64_t stream, const forwarded_requests::sent_request& what);
+  void send_all(const node_id& target, std::vector<cluster::message> ready);
+  void abort_at_owner(std::uint64_t stream, const forwarded_requests::sent_request& request);
   [[nodiscard]] std::shared_ptr<forward_counters> counters_of(const node_id& peer);
-  void check_time_later();
+  void check_timeouts_later();
 
   [[nodiscard]] bool is_stuck(const node_id& peer) const {
     return port_->backlog_for(peer) >= backlog_max;
   }
-  void check_time();
-  void count(const node_id& peer, forward_refusal why);
-  void begin_relay(const std::shared_ptr<channel_to_other_node>& channel, const node_id& at,
-                   const cluster::forward_request& what);
-  void give_to_client(const node_id& from, const cluster::forward_answer& what);
-  void confirm(const node_id& to, std::uint64_t stream,
+  void check_timeouts();
+  void count_refusal(const node_id& peer, forward_refusal reason);
+  void begin_relay(const std::shared_ptr<channel_to_other_node>& channel, const node_id& owner,
+                   const cluster::forward_request& message);
+  void give_to_client(const node_id& sender, const cluster::forward_answer& message);
+  void confirm(const node_id& target, std::uint64_t stream,
                const forwarded_requests::sent_request& poll);
-  void no_server_at(const node_id& node, std::uint64_t stream);
+  void on_server_stopped(const node_id& node, std::uint64_t stream);
   void answer_client(std::uint64_t stream, const std::string& engine, http::response&& content);
-  void answer_client(const std::string& path, transport::session_answer&& with);
+  void answer_client(const std::string& path, transport::session_answer&& response);
 
-  void take(const node_id& from, const cluster::forward_data& what);
-  void take(const node_id& from, const cluster::forward_credit& what);
+  void receive_on_stream(const node_id& sender, const cluster::forward_data& message);
+  void receive_on_stream(const node_id& sender, const cluster::forward_credit& message);
 
   // Requests from other nodes.
-  void serve(const node_id& from, cluster::forward_request&& what);
-  void serve_confirmations(const node_id& from, std::string_view streams);
-  void serve_websocket(const node_id& from, const cluster::forward_request& what,
-                       const transport::session_request& asked);
-  void to_session(const std::string& engine, transport::session_request&& request);
+  void serve(const node_id& sender, cluster::forward_request&& message);
+  void serve_confirmations(const node_id& sender, std::string_view streams);
+  void serve_websocket(const node_id& sender, const cluster::forward_request& message,
+                       const transport::session_request& upgrade);
+  void post_to_session(const std::string& engine, transport::session_request&& request);
   void refuse(const std::string& engine, transport::session_request&& request, unsigned status);
 
-  [[nodiscard]] static lane& home_of(lane_group& lanes, transport::engine& in,
+  [[nodiscard]] static lane& home_of(lane_group& lanes, transport::engine& engine,
                                      const session_id& id);
-  [[nodiscard]] engine_ptr find(std::string_view path) const;
+  [[nodiscard]] engine_ptr find_engine(std::string_view path) const;
 
   lane_group& lanes_;
   const std::shared_ptr<cluster::session_channel> port_;
@@ -178,10 +179,10 @@ class session_forwarder final : public transport::session_nodes,
   std::string entrance_;
   mutable std::shared_mutex tables_mutex_;  // for the next two, which rarely change
   std::vector<std::weak_ptr<transport::engine>> engines_;
-  std::map<node_id, std::shared_ptr<forward_counters>> sent_;
+  std::map<node_id, std::shared_ptr<forward_counters>> counters_;
 
   std::deque<shard> shards_;
-  std::atomic<bool> will_check_time_{false};
+  std::atomic<bool> will_check_timeouts_{false};
 
   relayed_websockets relays_;
   std::atomic<std::uint64_t> last_relay_{0};

@@ -5,91 +5,93 @@
 
 namespace gossamer::forwarding {
 
-std::optional<node_id> session_lookup::known(const session_id& id) const {
-  const auto found = known_.find(id);
-  if (found == known_.end()) return std::nullopt;
-  return found->second;
+std::optional<node_id> session_lookup::known_owner(const session_id& id) const {
+  const auto entry = owners_.find(id);
+  if (entry == owners_.end()) return std::nullopt;
+  return entry->second;
 }
 
 const session_lookup::open_lookup* session_lookup::find(std::uint64_t request_number) const {
-  const auto found = sought_.find(request_number);
-  return found == sought_.end() ? nullptr : &found->second;
+  const auto entry = lookups_.find(request_number);
+  return entry == lookups_.end() ? nullptr : &entry->second;
 }
 
 std::optional<std::uint64_t> session_lookup::seek(const std::string& engine, const session_id& id,
-                                                  found_handler then, time_point now, int times) {
-  const auto known = requests_.find(id);
-  if (known != requests_.end()) {
-    sought_.at(known->second).waiting.push_back(std::move(then));
+                                                  found_handler on_found, time_point now,
+                                                  int attempts) {
+  const auto entry = requests_.find(id);
+  if (entry != requests_.end()) {
+    lookups_.at(entry->second).waiting.push_back(std::move(on_found));
     return 0;
   }
-  if (sought_.size() >= sought_max) return std::nullopt;
+  if (lookups_.size() >= sought_max) return std::nullopt;
   const std::uint64_t request_number = ++last_request_;
   requests_.emplace(id, request_number);
-  open_lookup& made = sought_[request_number];
-  made.engine = engine;
-  made.id = id;
-  made.waiting.push_back(std::move(then));
-  made.since = now;
-  made.times_left = times;
+  open_lookup& lookup = lookups_[request_number];
+  lookup.engine = engine;
+  lookup.id = id;
+  lookup.waiting.push_back(std::move(on_found));
+  lookup.since = now;
+  lookup.attempts_left = attempts;
   return request_number;
 }
 
-session_lookup::outcome session_lookup::asked(std::uint64_t request_number,
-                                              std::vector<node_id> whom) {
-  const auto which = sought_.find(request_number);
-  if (which == sought_.end()) return {};
-  which->second.asked = std::move(whom);
-  return which->second.asked.empty() ? nobody(which) : outcome{};
+session_lookup::outcome session_lookup::on_asked(std::uint64_t request_number,
+                                                 std::vector<node_id> nodes) {
+  const auto entry = lookups_.find(request_number);
+  if (entry == lookups_.end()) return {};
+  entry->second.awaited_nodes = std::move(nodes);
+  return entry->second.awaited_nodes.empty() ? retry_or_end(entry) : outcome{};
 }
 
-session_lookup::outcome session_lookup::answered(std::uint64_t request_number, const node_id& from,
-                                                 bool has_it) {
-  const auto which = sought_.find(request_number);
-  if (which == sought_.end()) return {};
-  auto& open = which->second.asked;
-  if (std::erase(open, from) == 0) return {};
-  if (has_it) return end(which, from);
-  return open.empty() ? nobody(which) : outcome{};
+session_lookup::outcome session_lookup::on_answer(std::uint64_t request_number,
+                                                  const node_id& sender, bool has_session) {
+  const auto entry = lookups_.find(request_number);
+  if (entry == lookups_.end()) return {};
+  auto& awaited_nodes = entry->second.awaited_nodes;
+  if (std::erase(awaited_nodes, sender) == 0) return {};
+  if (has_session) return end(entry, sender);
+  return awaited_nodes.empty() ? retry_or_end(entry) : outcome{};
 }
 
-std::vector<session_lookup::outcome> session_lookup::lose(const node_id& who) {
-  std::erase_if(known_, [&](const auto& each) { return each.second == who; });
-  std::vector<std::uint64_t> all;
-  all.reserve(sought_.size());
-  for (const auto& [request_number, each] : sought_) all.push_back(request_number);
+std::vector<session_lookup::outcome> session_lookup::lose(const node_id& peer_id) {
+  std::erase_if(owners_, [&](const auto& entry) { return entry.second == peer_id; });
+  std::vector<std::uint64_t> request_numbers;
+  request_numbers.reserve(lookups_.size());
+  for (const auto& [request_number, lookup] : lookups_) request_numbers.push_back(request_number);
   std::vector<outcome> outcomes;
-  outcomes.reserve(all.size());
-  for (const auto request_number : all) outcomes.push_back(answered(request_number, who, false));
+  outcomes.reserve(request_numbers.size());
+  for (const auto request_number : request_numbers)
+    outcomes.push_back(on_answer(request_number, peer_id, false));
   return outcomes;
 }
 
 std::vector<session_lookup::outcome> session_lookup::expire(time_point now) {
   std::vector<outcome> outcomes;
-  while (!sought_.empty() && sought_.begin()->second.since + timeout <= now) {
-    outcomes.push_back(end(sought_.begin(), std::nullopt));
+  while (!lookups_.empty() && lookups_.begin()->second.since + timeout <= now) {
+    outcomes.push_back(end(lookups_.begin(), std::nullopt));
   }
   return outcomes;
 }
 
-session_lookup::outcome session_lookup::nobody(place which) {
-  if (--which->second.times_left > 0) return {.ask_again = which->first};
-  return end(which, std::nullopt);
+session_lookup::outcome session_lookup::retry_or_end(place entry) {
+  if (--entry->second.attempts_left > 0) return {.ask_again = entry->first};
+  return end(entry, std::nullopt);
 }
 
-session_lookup::outcome session_lookup::end(place which, std::optional<node_id> at) {
-  const session_id id = which->second.id;
-  if (at && known_.insert_or_assign(id, *at).second) {
-    known_order_.push_back(id);
-    if (known_order_.size() > known_max) {
-      known_.erase(known_order_.front());
-      known_order_.pop_front();
+session_lookup::outcome session_lookup::end(place entry, std::optional<node_id> owner) {
+  const session_id id = entry->second.id;
+  if (owner && owners_.insert_or_assign(id, *owner).second) {
+    owners_order_.push_back(id);
+    if (owners_order_.size() > known_max) {
+      owners_.erase(owners_order_.front());
+      owners_order_.pop_front();
     }
   }
-  outcome over{.waiting = std::move(which->second.waiting), .at = at};
+  outcome finding{.waiting = std::move(entry->second.waiting), .owner = owner};
   requests_.erase(id);
-  sought_.erase(which);
-  return over;
+  lookups_.erase(entry);
+  return finding;
 }
 
 }  // namespace gossamer::forwarding

@@ -31,52 +31,53 @@ class session_lookup {
   using found_handler = std::function<void(std::optional<node_id>)>;
 
   /// The node that had the session when it was last looked up.
-  [[nodiscard]] std::optional<node_id> known(const session_id& id) const;
+  [[nodiscard]] std::optional<node_id> known_owner(const session_id& id) const;
 
-  /// Adds `then` to the handlers that wait for the session. If no node has the session, the lookup
-  /// is repeated, up to `times` attempts in all, because the session or its node may be new.
-  /// Returns the number of the request that the caller must send now, or 0 if a lookup is already
-  /// under way. Empty if `sought_max` is reached.
+  /// Adds `on_found` to the handlers that wait for the session. If no node has the session, the
+  /// lookup is repeated, up to `attempts` attempts in all, because the session or its node may be
+  /// new. Returns the number of the request that the caller must send now, or 0 if a lookup is
+  /// already under way. Empty if `sought_max` is reached.
   [[nodiscard]] std::optional<std::uint64_t> seek(const std::string& engine, const session_id& id,
-                                                  found_handler then, time_point now,
-                                                  int times = 2);
+                                                  found_handler on_found, time_point now,
+                                                  int attempts = 2);
 
   /// What the caller must do after an answer.
   struct outcome {
     std::uint64_t ask_again = 0;           // this request, soon
     std::vector<found_handler> waiting{};  // call them in this order
-    std::optional<node_id> at{};
+    std::optional<node_id> owner{};
   };
   /// Records which nodes may have the session, and so are asked.
-  [[nodiscard]] outcome asked(std::uint64_t request_number, std::vector<node_id> whom);
-  [[nodiscard]] outcome answered(std::uint64_t request_number, const node_id& from, bool has_it);
+  [[nodiscard]] outcome on_asked(std::uint64_t request_number, std::vector<node_id> nodes);
+  [[nodiscard]] outcome on_answer(std::uint64_t request_number, const node_id& sender,
+                                  bool has_session);
   /// Stops waiting for the answers of a node that has gone.
-  [[nodiscard]] std::vector<outcome> lose(const node_id& who);
+  [[nodiscard]] std::vector<outcome> lose(const node_id& peer_id);
   /// Ends the lookups that have taken longer than `timeout`.
   [[nodiscard]] std::vector<outcome> expire(time_point now);
 
   struct open_lookup {
     std::string engine;
     session_id id;
-    std::vector<node_id> asked;  // and did not answer yet
+    std::vector<node_id> awaited_nodes;  // and did not answer yet
     std::vector<found_handler> waiting;
     time_point since;
-    int times_left = 0;
+    int attempts_left = 0;
   };
   /// The lookup with this request number, or null if it has ended.
   [[nodiscard]] const open_lookup* find(std::uint64_t request_number) const;
-  [[nodiscard]] bool empty() const { return sought_.empty(); }
+  [[nodiscard]] bool empty() const { return lookups_.empty(); }
 
  private:
   using place = std::map<std::uint64_t, open_lookup>::iterator;
-  [[nodiscard]] outcome end(place which, std::optional<node_id> at);
-  [[nodiscard]] outcome nobody(place which);
+  [[nodiscard]] outcome end(place entry, std::optional<node_id> owner);
+  [[nodiscard]] outcome retry_or_end(place entry);
 
-  std::map<std::uint64_t, open_lookup> sought_;  // by request, so the oldest comes first
+  std::map<std::uint64_t, open_lookup> lookups_;  // by request, so the oldest comes first
   std::unordered_map<session_id, std::uint64_t, short_id_hash> requests_;
   std::uint64_t last_request_ = 0;
-  std::unordered_map<session_id, node_id, short_id_hash> known_;
-  std::deque<session_id> known_order_;  // the oldest first
+  std::unordered_map<session_id, node_id, short_id_hash> owners_;
+  std::deque<session_id> owners_order_;  // the oldest first
 };
 
 }  // namespace gossamer::forwarding

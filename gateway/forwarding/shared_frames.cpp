@@ -24,15 +24,15 @@ bool is_too_much(std::size_t count, std::size_t size_bytes) {
 cluster::relayed_frame sent_frames::send(const shared_frame& frame) {
   const std::string_view content = frame.wire();
   if (content.size() < frame_bytes_min) return {0, bytes(content)};
-  const auto [known, is_new] = ids_.try_emplace(content.data(), oldest_id_ + kept_.size());
-  const std::uint64_t id = known->second;
+  const auto [entry, is_new] = ids_.try_emplace(content.data(), oldest_id_ + kept_frames_.size());
+  const std::uint64_t id = entry->second;
   if (!is_new) return {id, {}};
-  kept_.push_back(frame);
+  kept_frames_.push_back(frame);
   kept_bytes_ += content.size();
-  for (; is_too_much(kept_.size(), kept_bytes_); ++oldest_id_) {
-    ids_.erase(kept_.front().wire().data());
-    kept_bytes_ -= kept_.front().size_bytes();
-    kept_.pop_front();
+  for (; is_too_much(kept_frames_.size(), kept_bytes_); ++oldest_id_) {
+    ids_.erase(kept_frames_.front().wire().data());
+    kept_bytes_ -= kept_frames_.front().size_bytes();
+    kept_frames_.pop_front();
   }
   return {id, bytes(content)};
 }
@@ -56,48 +56,49 @@ bool relay_batch::is_full() const {
   return items_ >= batch_items_max || bytes_ >= batch_bytes_max;
 }
 
-cluster::forward_frames relay_batch::take(sent_frames& known) {
-  cluster::forward_frames made;
+cluster::forward_frames relay_batch::take(sent_frames& sent_before) {
+  cluster::forward_frames message;
   std::unordered_map<const char*, std::uint32_t> indexes;
-  for (group& one : groups_) {
-    cluster::relay_group& named = made.groups.emplace_back();
-    named.streams = std::move(one.streams);
-    for (const shared_frame& frame : one.frames) {
-      const auto [index, is_new] =
-          indexes.try_emplace(frame.wire().data(), static_cast<std::uint32_t>(made.frames.size()));
-      if (is_new) made.frames.push_back(known.send(frame));
-      named.frames.push_back(index->second);
+  for (group& batch_group : groups_) {
+    cluster::relay_group& wire_group = message.groups.emplace_back();
+    wire_group.streams = std::move(batch_group.streams);
+    for (const shared_frame& frame : batch_group.frames) {
+      const auto [index, is_new] = indexes.try_emplace(
+          frame.wire().data(), static_cast<std::uint32_t>(message.frames.size()));
+      if (is_new) message.frames.push_back(sent_before.send(frame));
+      wire_group.frames.push_back(index->second);
     }
   }
-  made.oldest_id = known.oldest_id();
+  message.oldest_id = sent_before.oldest_id();
   groups_.clear();
   items_ = bytes_ = 0;
-  return made;
+  return message;
 }
 
 shared_frame received_frames::resolve(const cluster::relayed_frame& frame) {
   if (frame.id != 0 && frame.content.empty()) {
-    const auto found = kept_.find(frame.id);
-    return found == kept_.end() ? shared_frame() : found->second;
+    const auto entry = kept_frames_.find(frame.id);
+    return entry == kept_frames_.end() ? shared_frame() : entry->second;
   }
-  shared_frame made = shared_frame::make(frame_kind::raw, {frame.content.view()});
-  if (frame.id != 0 && kept_.emplace(frame.id, made).second) kept_bytes_ += made.size_bytes();
-  return made;
+  shared_frame copy = shared_frame::make(frame_kind::raw, {frame.content.view()});
+  if (frame.id != 0 && kept_frames_.emplace(frame.id, copy).second)
+    kept_bytes_ += copy.size_bytes();
+  return copy;
 }
 
 std::vector<received_frames::frame_list> received_frames::receive(
-    const cluster::forward_frames& what) {
+    const cluster::forward_frames& message) {
   std::vector<shared_frame> frames;
-  frames.reserve(what.frames.size());
-  for (const auto& one : what.frames) frames.push_back(resolve(one));
-  while (!kept_.empty() &&
-         (kept_.begin()->first < what.oldest_id || is_too_much(kept_.size(), kept_bytes_))) {
-    kept_bytes_ -= kept_.begin()->second.size_bytes();
-    kept_.erase(kept_.begin());
+  frames.reserve(message.frames.size());
+  for (const auto& frame : message.frames) frames.push_back(resolve(frame));
+  while (!kept_frames_.empty() && (kept_frames_.begin()->first < message.oldest_id ||
+                                   is_too_much(kept_frames_.size(), kept_bytes_))) {
+    kept_bytes_ -= kept_frames_.begin()->second.size_bytes();
+    kept_frames_.erase(kept_frames_.begin());
   }
   std::vector<frame_list> lists;
-  lists.reserve(what.groups.size());
-  for (const cluster::relay_group& group : what.groups) {
+  lists.reserve(message.groups.size());
+  for (const cluster::relay_group& group : message.groups) {
     std::vector<shared_frame> list;
     list.reserve(group.frames.size());
     for (const std::uint32_t index : group.frames) {

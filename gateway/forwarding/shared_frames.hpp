@@ -39,7 +39,7 @@ class sent_frames {
 
  private:
   std::uint64_t oldest_id_;
-  std::deque<shared_frame> kept_;                       // by id
+  std::deque<shared_frame> kept_frames_;                // by id
   std::unordered_map<const char*, std::uint64_t> ids_;  // by the address of their bytes
   std::size_t kept_bytes_ = 0;
 };
@@ -56,7 +56,7 @@ class relay_batch {
   [[nodiscard]] bool is_full() const;
   /// Empties the batch into a message, whose `engine` the caller sets. Send the messages in the
   /// order of these calls.
-  [[nodiscard]] cluster::forward_frames take(sent_frames& known);
+  [[nodiscard]] cluster::forward_frames take(sent_frames& sent_before);
 
  private:
   struct group {
@@ -75,13 +75,13 @@ class received_frames {
   using frame_list = std::optional<std::vector<shared_frame>>;
 
   /// Returns one list of frames for each group of the message.
-  [[nodiscard]] std::vector<frame_list> receive(const cluster::forward_frames& what);
+  [[nodiscard]] std::vector<frame_list> receive(const cluster::forward_frames& message);
   [[nodiscard]] std::size_t kept_bytes() const { return kept_bytes_; }
 
  private:
   [[nodiscard]] shared_frame resolve(const cluster::relayed_frame& frame);
 
-  std::map<std::uint64_t, shared_frame> kept_;
+  std::map<std::uint64_t, shared_frame> kept_frames_;
   std::size_t kept_bytes_ = 0;
 };
 

@@ -10,10 +10,10 @@ constexpr seconds retry_when_full{5};
 
 }  // namespace
 
-address_limits::address_limits(const settings& how)
-    : sessions_max_(how.sessions_max),
-      handshakes_(how.handshakes_per_second_max),
-      seed_(how.seed),
+address_limits::address_limits(const settings& config)
+    : sessions_max_(config.sessions_max),
+      handshakes_(config.handshakes_per_second_max),
+      seed_(config.seed),
       rates_(handshakes_.is_on() ? rates_max / 4 : 0) {}
 
 // SplitMix64's mixing is a bijection, so different prefixes have different keys.
@@ -28,68 +28,68 @@ std::uint64_t address_limits::key_of(const peer_address& address) const {
   return key ^ key >> 31U;
 }
 
-bool address_limits::open_connection(const peer_address& from, bool is_new) {
-  if (sessions_max_ == 0 || from.bytes().empty()) return true;
+bool address_limits::open_connection(const peer_address& address, bool is_new) {
+  if (sessions_max_ == 0 || address.bytes().empty()) return true;
   const std::lock_guard lock(mutex_);
-  if (++open_[key_of(from)].connections <= connections_max() || !is_new) return true;
-  ++refused_.connections_refused;
+  if (++open_[key_of(address)].connections <= connections_max() || !is_new) return true;
+  ++refusal_counts_.connections_refused;
   return false;
 }
 
-void address_limits::close_connection(const peer_address& from) {
-  subtract(from, &counts::connections);
+void address_limits::close_connection(const peer_address& address) {
+  subtract(address, &counts::connections);
 }
 
-std::optional<seconds> address_limits::open_session(const peer_address& from, time_point now) {
-  if (from.bytes().empty()) return std::nullopt;
-  const auto key = key_of(from);
+std::optional<seconds> address_limits::open_session(const peer_address& address, time_point now) {
+  if (address.bytes().empty()) return std::nullopt;
+  const auto key = key_of(address);
   const std::lock_guard lock(mutex_);
-  const auto found = open_.find(key);
-  if (found != open_.end() && found->second.sessions >= sessions_max_) {
-    ++refused_.sessions_refused;
+  const auto entry = open_.find(key);
+  if (entry != open_.end() && entry->second.sessions >= sessions_max_) {
+    ++refusal_counts_.sessions_refused;
     return retry_when_full;
   }
   if (handshakes_.is_on() && !spends_handshake(key, now)) {
-    ++refused_.handshakes_refused;
+    ++refusal_counts_.handshakes_refused;
     return seconds(1);
   }
   if (sessions_max_ != 0) ++open_[key].sessions;
   return std::nullopt;
 }
 
-void address_limits::close_session(const peer_address& from) {
-  subtract(from, &counts::sessions);
+void address_limits::close_session(const peer_address& address) {
+  subtract(address, &counts::sessions);
 }
 
 bool address_limits::spends_handshake(std::uint64_t key, time_point now) {
   auto& row = rates_[key % rates_.size()];
-  auto own =
-      std::find_if(row.begin(), row.end(), [key](const rate& one) { return one.key == key; });
-  if (own == row.end()) {
-    own = std::min_element(row.begin(), row.end(),
-                           [](const rate& a, const rate& b) { return a.state < b.state; });
-    *own = {key, now};
+  auto entry = std::find_if(row.begin(), row.end(),
+                            [key](const rate& candidate) { return candidate.key == key; });
+  if (entry == row.end()) {
+    entry = std::min_element(row.begin(), row.end(),
+                             [](const rate& a, const rate& b) { return a.state < b.state; });
+    *entry = {key, now};
   }
-  if (now < handshakes_.allows_at(own->state)) return false;
-  own->state = handshakes_.spend(own->state, now);
+  if (now < handshakes_.allows_at(entry->state)) return false;
+  entry->state = handshakes_.spend(entry->state, now);
   return true;
 }
 
-void address_limits::subtract(const peer_address& from, std::uint32_t counts::*what) {
-  if (sessions_max_ == 0 || from.bytes().empty()) return;
+void address_limits::subtract(const peer_address& address, std::uint32_t counts::*counter) {
+  if (sessions_max_ == 0 || address.bytes().empty()) return;
   const std::lock_guard lock(mutex_);
-  const auto found = open_.find(key_of(from));
-  if (found == open_.end()) return;
-  --(found->second.*what);
-  if (found->second.connections == 0 && found->second.sessions == 0) open_.erase(found);
+  const auto entry = open_.find(key_of(address));
+  if (entry == open_.end()) return;
+  --(entry->second.*counter);
+  if (entry->second.connections == 0 && entry->second.sessions == 0) open_.erase(entry);
 }
 
-address_limits::stats address_limits::now() const {
+address_limits::stats address_limits::current_stats() const {
   const std::lock_guard lock(mutex_);
-  auto all = refused_;
-  all.addresses = open_.size();
-  all.rates = rates_.size() * 4;
-  return all;
+  auto snapshot = refusal_counts_;
+  snapshot.addresses = open_.size();
+  snapshot.rates = rates_.size() * 4;
+  return snapshot;
 }
 
 }  // namespace gossamer::http

@@ -34,19 +34,19 @@ class address_limits {
     std::size_t addresses = 0;  // with a connection or a session
     std::size_t rates = 0;      // places for rates, used or not
   };
-  explicit address_limits(const settings& how);
+  explicit address_limits(const settings& config);
 
   /// A client that upgrades has three TCP connections, and a browser opens six for a page.
   [[nodiscard]] std::size_t connections_max() const { return 3 * sessions_max_ + 6; }
   /// Counts a TCP connection in any case. False if it is a new one over the limit.
-  [[nodiscard]] bool open_connection(const peer_address& from, bool is_new);
-  void close_connection(const peer_address& from);
+  [[nodiscard]] bool open_connection(const peer_address& address, bool is_new);
+  void close_connection(const peer_address& address);
 
   /// Counts a session, or returns how long its client should wait.
-  [[nodiscard]] std::optional<seconds> open_session(const peer_address& from, time_point now);
-  void close_session(const peer_address& from);
+  [[nodiscard]] std::optional<seconds> open_session(const peer_address& address, time_point now);
+  void close_session(const peer_address& address);
 
-  [[nodiscard]] stats now() const;
+  [[nodiscard]] stats current_stats() const;
 
  private:
   struct counts {
@@ -58,7 +58,7 @@ class address_limits {
   };
   [[nodiscard]] std::uint64_t key_of(const peer_address& address) const;
   [[nodiscard]] bool spends_handshake(std::uint64_t key, time_point now);
-  void subtract(const peer_address& from, std::uint32_t counts::*what);
+  void subtract(const peer_address& address, std::uint32_t counts::*counter);
 
   const std::size_t sessions_max_;
   const rate_limit handshakes_;
@@ -66,7 +66,7 @@ class address_limits {
   mutable std::mutex mutex_;
   std::unordered_map<std::uint64_t, counts> open_;
   std::vector<std::array<rate, 4>> rates_;  // a key may be at any place of its row
-  stats refused_;
+  stats refusal_counts_;
 };
 
 }  // namespace gossamer::http

@@ -9,33 +9,33 @@ namespace gossamer::http {
 void buffer_audit::flush() {
   const time_point now = home_.read_clock();
   growth_bytes_ = 0;
-  std::vector<holding> held;
-  for (auto at = holders_.begin(); at != holders_.end();) {
-    auto& [holder, one] = *at;
-    const buffer_usage used = one.measure(holder);
-    if (used.size_bytes() == 0) {
-      at = holders_.erase(at);
+  std::vector<holding> holdings;
+  for (auto position = holders_.begin(); position != holders_.end();) {
+    auto& [holder, record] = *position;
+    const buffer_usage usage = record.measure(holder);
+    if (usage.size_bytes() == 0) {
+      position = holders_.erase(position);
       continue;
     }
-    if (std::exchange(one.input_bytes, used.input_bytes) != used.input_bytes ||
-        used.input_bytes == 0)
-      one.input_changed_at = now;
-    const bool is_stalled = used.is_output_stalled ||
-                            now - one.input_changed_at >= milliseconds(limits::buffer_stall_ms);
-    held.push_back({used.account, used.size_bytes(), used.size_bytes(), is_stalled, holder});
-    ++at;
+    if (std::exchange(record.input_bytes, usage.input_bytes) != usage.input_bytes ||
+        usage.input_bytes == 0)
+      record.input_changed_at = now;
+    const bool is_stalled = usage.is_output_stalled ||
+                            now - record.input_changed_at >= milliseconds(limits::buffer_stall_ms);
+    holdings.push_back({usage.account, usage.size_bytes(), usage.size_bytes(), is_stalled, holder});
+    ++position;
   }
-  const auto evicted = pool_->ledger.report(home_.index(), std::move(held), pool_->bounds);
+  const auto victims = pool_->ledger.report(home_.index(), std::move(holdings), pool_->bounds);
   // The timer's audits take at most a twentieth of the lane's time, unless they take very long.
   if (!holders_.empty())
     home_.arm(*this, std::clamp<duration>(20 * (home_.read_clock() - now), interval, seconds(1)));
-  if (!evicted.empty() && pool_->limiter.allows("buffers", now)) {
+  if (!victims.empty() && pool_->limiter.allows("buffers", now)) {
     pool_->log.warn(
         "buffers are full: closing connections of the clients that hold most count={} "
         "buffer_bytes_max={}",
-        evicted.size(), pool_->bounds.hard);
+        victims.size(), pool_->bounds.hard);
   }
-  for (void* const holder : evicted) {
+  for (void* const holder : victims) {
     // The end of one holder may have ended another.
     if (const auto found = holders_.find(holder); found != holders_.end())
       found->second.evict(holder);

@@ -46,8 +46,9 @@ class buffer_audit final : private timer, private flushable {
   /// idle client would pay for it.
   template <class Holder>
   void add(Holder& holder) {
-    holders_[&holder] = {[](void* it) { return static_cast<Holder*>(it)->measure_buffers(); },
-                         [](void* it) { static_cast<Holder*>(it)->evict(); }};
+    holders_[&holder] = {
+        [](void* object) { return static_cast<Holder*>(object)->measure_buffers(); },
+        [](void* object) { static_cast<Holder*>(object)->evict(); }};
     if (!armed()) home_.arm(*this, interval);
   }
   void remove(void* holder) { holders_.erase(holder); }

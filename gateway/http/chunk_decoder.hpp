@@ -20,9 +20,10 @@ class chunk_decoder {
  public:
   enum class outcome : std::uint8_t { more, complete, bad, too_large };
 
-  /// Appends the decoded bytes to `body`, and removes the bytes it reads from `data`. After
+  /// Appends the decoded bytes to `body`, and removes the bytes it reads from `input`. After
   /// `complete` the rest is the next request. `body` never exceeds `body_bytes_max`.
-  [[nodiscard]] outcome read(std::string_view& data, std::string& body, std::size_t body_bytes_max);
+  [[nodiscard]] outcome read(std::string_view& input, std::string& body,
+                             std::size_t body_bytes_max);
 
  private:
   enum class state : std::uint8_t {
@@ -38,14 +39,14 @@ class chunk_decoder {
     trailer_lf,
     end_lf,  // CR of the empty line seen
   };
-  [[nodiscard]] outcome step(char c, std::size_t body_bytes_left);
-  [[nodiscard]] outcome size_digit(char c, std::size_t body_bytes_left);
-  [[nodiscard]] outcome end_of_size_line(char c);
-  [[nodiscard]] outcome in_trailer(char c);
+  [[nodiscard]] outcome step(char character, std::size_t body_bytes_left);
+  [[nodiscard]] outcome size_digit(char character, std::size_t body_bytes_left);
+  [[nodiscard]] outcome end_of_size_line(char character);
+  [[nodiscard]] outcome in_trailer(char character);
 
   state state_ = state::size_first;
   std::uint16_t line_bytes_ = 0;
-  std::uint64_t left_ = 0;  // of the current chunk
+  std::uint64_t chunk_bytes_left_ = 0;  // of the current chunk
 };
 
 }  // namespace gossamer::http

@@ -29,7 +29,7 @@ using codings = std::uint8_t;
 
 /// The whole content in one piece; `level` 1 (fast) to 9 (small). Nothing if the library fails.
 /// `deflate` is the zlib format, as RFC 9110 says.
-[[nodiscard]] std::optional<std::string> compressed(coding how, std::string_view content,
+[[nodiscard]] std::optional<std::string> compressed(coding encoding, std::string_view content,
                                                     int level = 6);
 
 /// True for text and other formats that are not compressed already.
@@ -40,6 +40,6 @@ using codings = std::uint8_t;
 
 /// Compresses the body in place and says so in Content-Encoding, if the answer is `compressible`,
 /// as long as the threshold, and smaller that way.
-void compress(response& answer, coding how, const compression_options& options);
+void compress(response& answer, coding encoding, const compression_options& options);
 
 }  // namespace gossamer::http

@@ -20,19 +20,20 @@ std::optional<std::int64_t> date_in(std::optional<std::string_view> field) {
   // RFC 9110, 5.6.7. The last character shows that all of the text was read.
   for (const char* form :
        {"%a, %d %b %Y %H:%M:%S GMT;", "%A, %d-%b-%y %H:%M:%S GMT;", "%a %b %e %H:%M:%S %Y;"}) {
-    std::istringstream in{std::string(*field) + ';'};
-    in.imbue(std::locale::classic());
+    std::istringstream input{std::string(*field) + ';'};
+    input.imbue(std::locale::classic());
     std::tm parts{};
-    if (in >> std::get_time(&parts, form)) return ::timegm(&parts);
+    if (input >> std::get_time(&parts, form)) return ::timegm(&parts);
   }
   return std::nullopt;
 }
 
 std::optional<std::size_t> position_in(std::string_view digits) {
-  std::size_t value = std::numeric_limits<std::size_t>::max();  // It stays for a larger number.
+  std::size_t position = std::numeric_limits<std::size_t>::max();  // It stays for a larger number.
   const char* const end = digits.data() + digits.size();
-  if (digits.empty() || std::from_chars(digits.data(), end, value).ptr != end) return std::nullopt;
-  return value;
+  if (digits.empty() || std::from_chars(digits.data(), end, position).ptr != end)
+    return std::nullopt;
+  return position;
 }
 
 /// Nothing if the field must be ignored, and an empty range if it is outside the file.
@@ -50,43 +51,45 @@ std::optional<byte_range> range_in(std::string_view field, std::size_t size) {
   return byte_range{*first, std::min(last.value_or(size), size - 1) - *first + 1};
 }
 
-unsigned status_for(const request& wanted, const file_version& file) {
-  if (const auto tags = wanted.headers.joined("If-Match")) {
+unsigned status_for(const request& incoming, const file_version& file) {
+  if (const auto tags = incoming.headers.joined("If-Match")) {
     bool is_named = false;
     each_list_item(*tags,
-                   [&](std::string_view one) { is_named |= one == "*" || one == file.etag; });
+                   [&](std::string_view tag) { is_named |= tag == "*" || tag == file.etag; });
     if (!is_named) return 412;
-  } else if (const auto date = date_in(wanted.header("If-Unmodified-Since"))) {
+  } else if (const auto date = date_in(incoming.header("If-Unmodified-Since"))) {
     if (file.modified > date) return 412;
   }
-  if (const auto tags = wanted.headers.joined("If-None-Match"))
+  if (const auto tags = incoming.headers.joined("If-None-Match"))
     return etag_matches(*tags, file.etag) ? 304 : 200;
-  return file.modified && file.modified <= date_in(wanted.header("If-Modified-Since")) ? 304 : 200;
+  return file.modified && file.modified <= date_in(incoming.header("If-Modified-Since")) ? 304
+                                                                                         : 200;
 }
 
 }  // namespace
 
 bool etag_matches(std::string_view if_none_match, std::string_view etag) {
   if (trimmed(if_none_match) == "*") return true;
-  bool found = false;
-  each_list_item(if_none_match, [&](std::string_view item) {
-    found = found || strong_part(item) == strong_part(etag);
+  bool is_named = false;
+  each_list_item(if_none_match, [&](std::string_view tag) {
+    is_named = is_named || strong_part(tag) == strong_part(etag);
   });
-  return found;
+  return is_named;
 }
 
-std::optional<byte_range> apply_conditions(const request& wanted, const file_version& file,
+std::optional<byte_range> apply_conditions(const request& incoming, const file_version& file,
                                            response& answer) {
   answer.headers.set("ETag", file.etag);
   if (file.modified) answer.headers.set("Last-Modified", http_date(*file.modified));
-  answer.status = status_for(wanted, file);
+  answer.status = status_for(incoming, file);
   if (answer.status != 200) return std::nullopt;
   answer.headers.set("Accept-Ranges", "bytes");
-  const auto version = wanted.header("If-Range");
+  const auto version = incoming.header("If-Range");
   const bool is_current =
       !version || version == file.etag || (file.modified && file.modified == date_in(version));
-  const auto range = range_in(wanted.header("Range").value_or(""), file.size_bytes);
-  if (!range || !is_current || wanted.method != method::get) return byte_range{0, file.size_bytes};
+  const auto range = range_in(incoming.header("Range").value_or(""), file.size_bytes);
+  if (!range || !is_current || incoming.method != method::get)
+    return byte_range{0, file.size_bytes};
   if (range->count == 0) {
     answer.status = 416;
     answer.headers.set("Content-Range", fmt::format("bytes */{}", file.size_bytes));

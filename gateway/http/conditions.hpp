@@ -24,7 +24,7 @@ struct byte_range {
 
 /// Sets the status of `answer`, and the fields that name the version and the range. Returns the
 /// bytes to send, or nothing for 304, 412 and 416. A request for several ranges gets the whole.
-[[nodiscard]] std::optional<byte_range> apply_conditions(const request& wanted,
+[[nodiscard]] std::optional<byte_range> apply_conditions(const request& incoming,
                                                          const file_version& file,
                                                          response& answer);
 

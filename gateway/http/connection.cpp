@@ -27,7 +27,7 @@ constexpr milliseconds linger_time{2'000};
 constexpr seconds linger_time_max{60};  // for a slow reader
 constexpr milliseconds stall_time{limits::send_stall_ms};
 
-bool try_again(int error) {
+bool is_transient_error(int error) {
   return error == EAGAIN || error == EWOULDBLOCK || error == EINTR;
 }
 
@@ -95,40 +95,40 @@ void connection::note_buffered(std::size_t size_bytes) {
 
 buffer_usage connection::measure_buffers() {
   constexpr milliseconds limit{limits::buffer_stall_ms};
-  const buffer_usage used{account_, protocol_ == nullptr ? 0 : protocol_->buffered_bytes(),
-                          queue_.share_bytes() + tls_backlog_bytes(),
-                          blocked_ && home().now() - last_progress_ >= limit &&
-                              owner_->buffers()->is_under_pressure() && !has_delivered(limit)};
-  is_audited_ = used.size_bytes() != 0;
-  return used;
+  const buffer_usage usage{account_, protocol_ == nullptr ? 0 : protocol_->buffered_bytes(),
+                           queue_.share_bytes() + tls_backlog_bytes(),
+                           blocked_ && home().now() - last_progress_ >= limit &&
+                               owner_->buffers()->is_under_pressure() && !has_delivered(limit)};
+  is_audited_ = usage.size_bytes() != 0;
+  return usage;
 }
 
 void connection::evict() {
   if (state_ == state::closed) return;
-  const linger at_once{1, 0};
-  static_cast<void>(::setsockopt(fd_, SOL_SOCKET, SO_LINGER, &at_once, sizeof at_once));
+  const linger no_linger{1, 0};
+  static_cast<void>(::setsockopt(fd_, SOL_SOCKET, SO_LINGER, &no_linger, sizeof no_linger));
   finish(errc::aborted);
 }
 
-void connection::close_after_flush(milliseconds at_most, errc why) {
+void connection::close_after_flush(milliseconds timeout, errc reason) {
   if (state_ != state::open) return;
   state_ = state::flushing;
-  end_reason_ = why;
+  end_reason_ = reason;
   reading_ = false;
   if (has_unread_) static_cast<void>(owner_->take_unread(*this));
   // The timer fires every `stall_time`, so that a client that takes nothing is noticed early.
-  rounds_ = static_cast<std::uint8_t>(std::min<std::int64_t>(at_most / stall_time, 255));
-  home().arm(*this, home().now() + at_most - rounds_ * stall_time);
+  rounds_ = static_cast<std::uint8_t>(std::min<std::int64_t>(timeout / stall_time, 255));
+  home().arm(*this, home().now() + timeout - rounds_ * stall_time);
   // The flush mostly sends all, and then the connection reads again. That saves two system calls.
   blocked_ ? update_interest() : home().mark_dirty(*this);
 }
 
-bool connection::has_delivered(milliseconds within) const {
-  return is_delivering(fd_, within);
+bool connection::has_delivered(milliseconds period) const {
+  return is_delivering(fd_, period);
 }
 
-void connection::abort(error_code why) {
-  if (state_ != state::closed) finish(why);
+void connection::abort(error_code reason) {
+  if (state_ != state::closed) finish(reason);
 }
 
 void connection::stopping() {
@@ -148,8 +148,8 @@ void connection::resume_reading() {
   update_interest();
 }
 
-void connection::wake_at(time_point when) {
-  if (state_ == state::open) home().arm(*this, when);
+void connection::wake_at(time_point time) {
+  if (state_ == state::open) home().arm(*this, time);
 }
 
 void connection::cancel_wake() {
@@ -157,16 +157,16 @@ void connection::cancel_wake() {
 }
 
 detached_connection connection::detach() {
-  detached_connection out;
-  if (state_ != state::open || tls_ != nullptr || !queue_.empty()) return out;
+  detached_connection detached;
+  if (state_ != state::open || tls_ != nullptr || !queue_.empty()) return detached;
   home().forget(fd_, *this);
-  out.peer = peer_;
-  out.has_moved = true;
-  if (has_unread_) out.unread = owner_->take_unread(*this);
-  out.fd = unique_fd(std::exchange(fd_, -1));
+  detached.peer = peer_;
+  detached.has_moved = true;
+  if (has_unread_) detached.unread = owner_->take_unread(*this);
+  detached.fd = unique_fd(std::exchange(fd_, -1));
   finish(errc::closed_by_us, false);
   owner_->ended(*this, {}, false);
-  return out;
+  return detached;
 }
 
 void connection::on_ready(std::uint32_t events) {
@@ -176,7 +176,7 @@ void connection::on_ready(std::uint32_t events) {
   if (state_ == state::lingering) return drain_some();
   if ((events & EPOLLIN) != 0 && reading_) return read_some();
   // epoll reports these events even while reading is paused.
-  if ((events & (EPOLLHUP | EPOLLERR)) != 0) peer_gone(errc::closed_by_peer);
+  if ((events & (EPOLLHUP | EPOLLERR)) != 0) on_peer_gone(errc::closed_by_peer);
 }
 
 void connection::on_failed() noexcept {
@@ -206,9 +206,9 @@ void connection::on_timer(time_point now) {
 
 // A client that takes nothing does not get the whole time if much is queued.
 void connection::check_flush(time_point now) {
-  const bool stalled =
+  const bool is_stalled =
       queued_bytes() > limits::send_hard_bytes && now - last_progress_ >= stall_time;
-  if ((rounds_ == 0 || stalled) && (protocol_ == nullptr || !protocol_->keeps_flushing(now)))
+  if ((rounds_ == 0 || is_stalled) && (protocol_ == nullptr || !protocol_->keeps_flushing(now)))
     return finish(errc::close_timeout);
   if (rounds_ != 0) --rounds_;
   home().arm(*this, now + stall_time);
@@ -222,7 +222,7 @@ void connection::read_some() {
   const auto size = ::recv(fd_, buffer.data(), buffer.size(), 0);
   if (size == 0) return end_of_stream();
   if (size < 0) {
-    if (!try_again(errno)) finish(last_error());
+    if (!is_transient_error(errno)) finish(last_error());
     return;
   }
   const auto data = buffer.first(static_cast<std::size_t>(size));
@@ -232,18 +232,18 @@ void connection::read_some() {
 }
 
 // The lane's buffer holds the ciphertext, so the plaintext needs its own buffer, for one record.
-void connection::read_tls(std::span<char> sealed) {
-  static thread_local std::array<char, 16U << 10U> plain;
-  tls_->feed(sealed);
+void connection::read_tls(std::span<char> ciphertext) {
+  static thread_local std::array<char, 16U << 10U> plaintext;
+  tls_->feed(ciphertext);
   while (state_ == state::open) {
-    const auto [size, what] = tls_->read(plain);
-    if (what == tls_filter::outcome::data) {
-      deliver(std::span(plain).first(size));
+    const auto [size, status] = tls_->read(plaintext);
+    if (status == tls_filter::outcome::data) {
+      deliver(std::span(plaintext).first(size));
       continue;
     }
     if ((!tls_->backlog().empty() || !queue_.empty()) && !blocked_) home().mark_dirty(*this);
-    if (what == tls_filter::outcome::more) return;
-    if (what == tls_filter::outcome::closed) return end_of_stream();
+    if (status == tls_filter::outcome::more) return;
+    if (status == tls_filter::outcome::closed) return end_of_stream();
     // The queue cannot be encrypted any more, but the alert in the backlog is still sent.
     queue_.clear(owner_->chunks_);
     owner_->counters_.tls_failures.fetch_add(1, std::memory_order_relaxed);
@@ -254,7 +254,7 @@ void connection::read_tls(std::span<char> sealed) {
 void connection::drain_some() {
   const auto buffer = home().read_buffer();
   const auto size = ::recv(fd_, buffer.data(), buffer.size(), 0);
-  if (size < 0 && try_again(errno)) return;
+  if (size < 0 && is_transient_error(errno)) return;
   if (size <= 0 || ++rounds_ > linger_reads_max) finish(end_reason_);
 }
 
@@ -276,12 +276,12 @@ void connection::end_of_stream() {
 }
 
 void connection::write_some() {
-  if (was_reset_) return peer_gone(errc::closed_by_peer);
-  const bool still_there = tls_ == nullptr ? write_plain() : write_tls();
-  if (!still_there) return;
+  if (was_reset_) return on_peer_gone(errc::closed_by_peer);
+  const bool is_alive = tls_ == nullptr ? write_plain() : write_tls();
+  if (!is_alive) return;
   if (blocked_ && !is_audited_) note_buffered(queue_.share_bytes() + tls_backlog_bytes());
   if (queue_.empty() && tls_backlog_bytes() == 0) {
-    all_sent();
+    on_all_sent();
   } else if (!blocked_ && (tls_ == nullptr || !tls_->handshaking())) {
     home().mark_dirty(*this);  // the kernel would take more, but other connections wait
   }
@@ -289,23 +289,23 @@ void connection::write_some() {
 
 bool connection::write_plain() {
   std::array<iovec, vectors_max> vectors;
-  bool full = false;
-  for (std::size_t round = 0; round < writes_per_turn && !queue_.empty() && !full; ++round) {
+  bool is_full = false;
+  for (std::size_t round = 0; round < writes_per_turn && !queue_.empty() && !is_full; ++round) {
     const std::span frames(vectors.data(), queue_.gather(vectors.data(), vectors.size()));
-    std::size_t wanted = 0;
-    for (const iovec& each : frames) wanted += each.iov_len;
-    const auto sent = send_frames(fd_, frames, wanted);
-    if (sent < 0 && !try_again(errno)) {
-      peer_gone(last_error());
+    std::size_t offered_bytes = 0;
+    for (const iovec& frame : frames) offered_bytes += frame.iov_len;
+    const auto sent_bytes = send_frames(fd_, frames, offered_bytes);
+    if (sent_bytes < 0 && !is_transient_error(errno)) {
+      on_peer_gone(last_error());
       return false;
     }
-    const std::size_t taken = sent < 0 ? 0 : static_cast<std::size_t>(sent);
-    queue_.consume(taken, owner_->chunks_);
-    progressed(taken);
-    full = taken != wanted;
+    const std::size_t taken_bytes = sent_bytes < 0 ? 0 : static_cast<std::size_t>(sent_bytes);
+    queue_.consume(taken_bytes, owner_->chunks_);
+    note_progress(taken_bytes);
+    is_full = taken_bytes != offered_bytes;
   }
   // After a partial write the socket's buffer is full, so the rest waits for EPOLLOUT.
-  set_blocked(full);
+  set_blocked(is_full);
   return true;
 }
 
@@ -315,16 +315,16 @@ bool connection::write_tls() {
   for (std::size_t round = 0; round < writes_per_turn; ++round) {
     if (!push_backlog()) return false;
     if (blocked_ || tls_->handshaking() || queue_.empty()) return true;
-    std::size_t sealed = 0;
-    while (!queue_.empty() && sealed < sealed_at_once) {
+    std::size_t encrypted_bytes = 0;
+    while (!queue_.empty() && encrypted_bytes < sealed_at_once) {
       const std::span frames(vectors.data(), queue_.gather(vectors.data(), vectors.size()));
-      const auto plain = joined_front(frames).substr(0, sealed_at_once);
-      if (!tls_->write(plain)) {
+      const auto plaintext = joined_front(frames).substr(0, sealed_at_once);
+      if (!tls_->write(plaintext)) {
         finish(errc::tls_failed);
         return false;
       }
-      sealed += plain.size();
-      queue_.consume(plain.size(), owner_->chunks_);
+      encrypted_bytes += plaintext.size();
+      queue_.consume(plaintext.size(), owner_->chunks_);
     }
   }
   return push_backlog();
@@ -333,27 +333,27 @@ bool connection::write_tls() {
 bool connection::push_backlog() {
   const auto backlog = tls_->backlog();
   if (backlog.empty()) return true;
-  const auto sent = ::send(fd_, backlog.data(), backlog.size(), MSG_NOSIGNAL);
-  if (sent < 0 && !try_again(errno)) {
-    peer_gone(last_error());
+  const auto sent_bytes = ::send(fd_, backlog.data(), backlog.size(), MSG_NOSIGNAL);
+  if (sent_bytes < 0 && !is_transient_error(errno)) {
+    on_peer_gone(last_error());
     return false;
   }
-  const std::size_t taken = sent < 0 ? 0 : static_cast<std::size_t>(sent);
-  const bool all = taken == backlog.size();
-  tls_->consume_backlog(taken);
-  progressed(taken);
-  if (!all) set_blocked(true);
+  const std::size_t taken_bytes = sent_bytes < 0 ? 0 : static_cast<std::size_t>(sent_bytes);
+  const bool is_all_taken = taken_bytes == backlog.size();
+  tls_->consume_backlog(taken_bytes);
+  note_progress(taken_bytes);
+  if (!is_all_taken) set_blocked(true);
   return true;
 }
 
-void connection::progressed(std::size_t taken) {
-  if (taken == 0) return;
+void connection::note_progress(std::size_t taken_bytes) {
+  if (taken_bytes == 0) return;
   last_progress_ = home().now();
-  owner_->counters_.bytes_out.fetch_add(taken, std::memory_order_relaxed);
+  owner_->counters_.bytes_out.fetch_add(taken_bytes, std::memory_order_relaxed);
   owner_->counters_.writes.fetch_add(1, std::memory_order_relaxed);
 }
 
-void connection::all_sent() {
+void connection::on_all_sent() {
   if (state_ == state::flushing) return begin_linger();
   if (state_ != state::open || !drain_wanted_) return;
   drain_wanted_ = false;
@@ -386,28 +386,28 @@ void connection::update_interest() {
   if (wants_in != watches_in_) {
     watches_in_ = wants_in;
     // Without EPOLLONESHOT, a reset would be reported in each turn of a pause.
-    const auto changed = home().modify(fd_, *this, wants_in ? EPOLLIN : EPOLLONESHOT);
-    if (!changed) return finish(changed.error());
+    const auto outcome = home().modify(fd_, *this, wants_in ? EPOLLIN : EPOLLONESHOT);
+    if (!outcome) return finish(outcome.error());
   }
   if (blocked_ == watches_out_) return;
   watches_out_ = blocked_;
-  const auto changed = watch_writable(home(), fd_, *this, blocked_);
-  if (!changed) finish(changed.error());
+  const auto outcome = watch_writable(home(), fd_, *this, blocked_);
+  if (!outcome) finish(outcome.error());
 }
 
-void connection::peer_gone(error_code why) {
+void connection::on_peer_gone(error_code reason) {
   int received_bytes = 0;
   const bool has_rest =
       open() && protocol_ != nullptr && protocol_->takes_rest() &&
       (has_unread_ || (::ioctl(fd_, FIONREAD, &received_bytes) == 0 && received_bytes > 0));
-  if (!has_rest) return finish(why);
+  if (!has_rest) return finish(reason);
   was_reset_ = true;
   queue_.clear(owner_->chunks_);
   if (tls_ != nullptr) tls_->consume_backlog(tls_backlog_bytes());
   set_blocked(false);
 }
 
-void connection::finish(error_code why, bool notify) {
+void connection::finish(error_code reason, bool notify) {
   state_ = state::closed;
   reading_ = blocked_ = false;
   timer::cancel();
@@ -422,7 +422,7 @@ void connection::finish(error_code why, bool notify) {
     home().forget(fd_, *this);
     ::close(std::exchange(fd_, -1));
   }
-  if (notify) owner_->ended(*this, why, true);
+  if (notify) owner_->ended(*this, reason, true);
 }
 
 std::size_t connection::tls_backlog_bytes() const {

@@ -89,15 +89,15 @@ class connection final : public pollable, private timer, public flushable {
   /// When the kernel last took a byte, or when something was last queued on an empty queue.
   [[nodiscard]] time_point last_progress() const { return last_progress_; }
   /// True if the client has taken bytes from the kernel's buffer within this time.
-  [[nodiscard]] bool has_delivered(milliseconds within) const;
+  [[nodiscard]] bool has_delivered(milliseconds period) const;
 
   /// Sends what is queued, then ends the stream. To avoid a reset, it first reads and discards what
   /// the client still sends: for 2 s, or up to 60 s while the client takes bytes. on_bytes is not
-  /// called any more. Aborts after `at_most`, or earlier if more than send_hard_bytes wait and the
+  /// called any more. Aborts after `timeout`, or earlier if more than send_hard_bytes wait and the
   /// client takes none for send_stall_ms. protocol::keeps_flushing can postpone both.
-  void close_after_flush(milliseconds at_most, errc why = errc::closed_by_us);
+  void close_after_flush(milliseconds timeout, errc reason = errc::closed_by_us);
   /// Closes the fd now and drops what is queued. on_closed follows at the end of the turn.
-  void abort(error_code why = errc::aborted);
+  void abort(error_code reason = errc::aborted);
 
   /// Calls protocol::on_stopping.
   void stopping();
@@ -108,7 +108,7 @@ class connection final : public pollable, private timer, public flushable {
   [[nodiscard]] bool reading() const { return reading_; }
 
   /// Calls protocol::on_timer once at that time; a later call replaces an earlier one.
-  void wake_at(time_point when);
+  void wake_at(time_point time);
   void cancel_wake();
 
   /// Takes the connection off this lane. Its protocol gets no more calls and is destroyed at the
@@ -133,7 +133,7 @@ class connection final : public pollable, private timer, public flushable {
   void on_timer(time_point now) override;
   void count_address(bool is_new);
   void read_some();
-  void read_tls(std::span<char> sealed);
+  void read_tls(std::span<char> ciphertext);
   void drain_some();
   void deliver(std::span<char> data);
   void deliver_unread();
@@ -142,14 +142,14 @@ class connection final : public pollable, private timer, public flushable {
   [[nodiscard]] bool write_plain();
   [[nodiscard]] bool write_tls();
   [[nodiscard]] bool push_backlog();
-  void progressed(std::size_t taken);
-  void all_sent();
+  void note_progress(std::size_t taken_bytes);
+  void on_all_sent();
   void begin_linger();
   void check_flush(time_point now);
   void set_blocked(bool blocked);
   void update_interest();
-  void peer_gone(error_code why);
-  void finish(error_code why, bool notify = true);
+  void on_peer_gone(error_code reason);
+  void finish(error_code reason, bool notify = true);
   [[nodiscard]] std::size_t tls_backlog_bytes() const;
 
   int fd_;

@@ -11,34 +11,34 @@ namespace gossamer::http {
 void connection_audit::request() {
   constexpr int rounds = 10;
   if (rounds_left_.exchange(rounds) != 0) return;
-  (void)connections_.home().post([this](lane& here) { on_timer(here.now()); });
+  (void)connections_.home().post([this](lane& current_lane) { on_timer(current_lane.now()); });
 }
 
 void connection_audit::on_timer(time_point) {
   lane& home = connections_.home();
-  const time_point began = home.read_clock();
+  const time_point began_at = home.read_clock();
   const std::size_t capacity = pool_.capacity;
-  const resource_ledger::bounds within{capacity, capacity, std::max<std::size_t>(capacity / 8, 64)};
-  if (--rounds_left_ == 0) return (void)pool_.ledger.report(home.index(), {}, within);
+  const resource_ledger::bounds bounds{capacity, capacity, std::max<std::size_t>(capacity / 8, 64)};
+  if (--rounds_left_ == 0) return (void)pool_.ledger.report(home.index(), {}, bounds);
 
-  std::vector<holding> held;
-  connections_.each([&held](connection& one) {
-    if (one.has_ended()) return;
-    held.push_back({one.account(), 1,
-                    static_cast<std::uint64_t>(one.opened_at().time_since_epoch().count()),
-                    !one.open(), &one});
+  std::vector<holding> holdings;
+  connections_.each([&holdings](connection& client) {
+    if (client.has_ended()) return;
+    holdings.push_back({client.account(), 1,
+                        static_cast<std::uint64_t>(client.opened_at().time_since_epoch().count()),
+                        !client.open(), &client});
   });
-  const auto evicted = pool_.ledger.report(home.index(), std::move(held), within);
+  const auto victims = pool_.ledger.report(home.index(), std::move(holdings), bounds);
   if (pool_.ledger.total() >= capacity - spare_share(capacity))
-    pool_.largest = pool_.ledger.largest(within.account_min).value_or(connection_pool::nobody);
+    pool_.largest = pool_.ledger.largest(bounds.account_min).value_or(connection_pool::nobody);
   home.arm(*this,
-           std::clamp<duration>(20 * (home.read_clock() - began), milliseconds(50), seconds(1)));
-  if (!evicted.empty() && pool_.limiter.allows("connections", began)) {
+           std::clamp<duration>(20 * (home.read_clock() - began_at), milliseconds(50), seconds(1)));
+  if (!victims.empty() && pool_.limiter.allows("connections", began_at)) {
     log_.warn(
         "connections are used up: closing those of the clients that hold most count={} capacity={}",
-        evicted.size(), capacity);
+        victims.size(), capacity);
   }
-  for (void* const one : evicted) static_cast<connection*>(one)->evict();
+  for (void* const victim : victims) static_cast<connection*>(victim)->evict();
 }
 
 }  // namespace gossamer::http

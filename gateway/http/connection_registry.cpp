@@ -19,59 +19,59 @@ connection_registry::~connection_registry() {
 }
 
 void connection_registry::hang_up() noexcept {
-  for (auto& left : std::exchange(all_, {})) {
-    left->finish(errc::server_stopping, false);
+  for (auto& client : std::exchange(connections_, {})) {
+    client->finish(errc::server_stopping, false);
     home_.remove_connection();
   }
 }
 
-connection& connection_registry::adopt(detached_connection&& from,
+connection& connection_registry::adopt(detached_connection&& detached,
                                        std::unique_ptr<tls_filter> tls) {
   home_.check();
-  const int fd = from.fd.release();
-  all_.push_back(std::make_unique<connection>(*this, fd, from.peer, std::move(tls)));
-  connection& made = *all_.back();
-  made.index_ = static_cast<std::uint32_t>(all_.size() - 1);
+  const int fd = detached.fd.release();
+  connections_.push_back(std::make_unique<connection>(*this, fd, detached.peer, std::move(tls)));
+  connection& client = *connections_.back();
+  client.index_ = static_cast<std::uint32_t>(connections_.size() - 1);
   home_.add_connection();
   counters_.opened.fetch_add(1, std::memory_order_relaxed);
-  const auto watched = home_.watch(fd, made, EPOLLIN);
-  if (!watched) {
-    made.finish(watched.error());
-    return made;
+  const auto outcome = home_.watch(fd, client, EPOLLIN);
+  if (!outcome) {
+    client.finish(outcome.error());
+    return client;
   }
-  made.watches_in_ = true;
-  made.count_address(!from.has_moved);
-  if (!from.unread.empty()) made.unread(from.unread);
-  return made;
+  client.watches_in_ = true;
+  client.count_address(!detached.has_moved);
+  if (!detached.unread.empty()) client.unread(detached.unread);
+  return client;
 }
 
 void connection_registry::flush() {
-  const auto old = std::exchange(retired_, {});
+  const auto old_protocols = std::exchange(retired_, {});
   deliver_unread();
   report_ended();
 }
 
-void connection_registry::retire(std::unique_ptr<protocol> old) {
-  if (old == nullptr) return;
-  retired_.push_back(std::move(old));
+void connection_registry::retire(std::unique_ptr<protocol> old_protocol) {
+  if (old_protocol == nullptr) return;
+  retired_.push_back(std::move(old_protocol));
   wake();
 }
 
-void connection_registry::keep_unread(connection& of, std::span<const char> data) {
-  of.has_unread_ = true;
+void connection_registry::keep_unread(connection& client, std::span<const char> data) {
+  client.has_unread_ = true;
   wake();
   for (auto& entry : unread_) {
-    if (entry.of != &of) continue;
+    if (entry.client != &client) continue;
     entry.data.append(data.data(), data.size());
     return;
   }
-  unread_.push_back({&of, std::string(data.data(), data.size())});
+  unread_.push_back({&client, std::string(data.data(), data.size())});
 }
 
-std::string connection_registry::take_unread(connection& of) {
-  of.has_unread_ = false;
+std::string connection_registry::take_unread(connection& client) {
+  client.has_unread_ = false;
   for (auto& entry : unread_) {
-    if (entry.of != &of) continue;
+    if (entry.client != &client) continue;
     std::string data = std::move(entry.data);
     entry = std::move(unread_.back());
     unread_.pop_back();
@@ -82,47 +82,47 @@ std::string connection_registry::take_unread(connection& of) {
 
 // A delivery may change the list. So this collects the connections and then looks each one up.
 void connection_registry::deliver_unread() {
-  std::vector<connection*> due;
+  std::vector<connection*> due_clients;
   for (const auto& entry : unread_) {
-    if (entry.of->open() && entry.of->reading_) due.push_back(entry.of);
+    if (entry.client->open() && entry.client->reading_) due_clients.push_back(entry.client);
   }
-  for (connection* which : due) {
+  for (connection* client : due_clients) {
     try {
-      which->deliver_unread();
+      client->deliver_unread();
     } catch (...) {
       home_.report_exception();
-      which->on_failed();
+      client->on_failed();
     }
   }
 }
 
-void connection_registry::ended(connection& which, error_code why, bool notify) {
-  ended_.push_back({&which, why, notify});
+void connection_registry::ended(connection& client, error_code reason, bool notify) {
+  ended_.push_back({&client, reason, notify});
   counters_.closed.fetch_add(1, std::memory_order_relaxed);
   wake();
 }
 
 void connection_registry::report_ended() {
   for (const auto& report : std::exchange(ended_, {})) {
-    const auto owned = take_out(*report.which);
-    if (!report.notify || owned->protocol_ == nullptr) continue;
+    const auto owned_client = take_out(*report.client);
+    if (!report.notify || owned_client->protocol_ == nullptr) continue;
     try {
-      owned->protocol_->on_closed(report.why);
+      owned_client->protocol_->on_closed(report.reason);
     } catch (...) {
       home_.report_exception();
     }
   }
 }
 
-std::unique_ptr<connection> connection_registry::take_out(connection& which) {
-  const std::size_t index = which.index_;
-  GOSSAMER_CHECK(index < all_.size() && all_[index].get() == &which);
-  auto owned = std::move(all_[index]);
-  all_[index] = std::move(all_.back());
-  all_.pop_back();
-  if (index < all_.size()) all_[index]->index_ = static_cast<std::uint32_t>(index);
+std::unique_ptr<connection> connection_registry::take_out(connection& client) {
+  const std::size_t index = client.index_;
+  GOSSAMER_CHECK(index < connections_.size() && connections_[index].get() == &client);
+  auto owned_client = std::move(connections_[index]);
+  connections_[index] = std::move(connections_.back());
+  connections_.pop_back();
+  if (index < connections_.size()) connections_[index]->index_ = static_cast<std::uint32_t>(index);
   home_.remove_connection();
-  return owned;
+  return owned_client;
 }
 
 }  // namespace gossamer::http

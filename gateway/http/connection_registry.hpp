@@ -41,7 +41,7 @@ class connection_registry final : private flushable {
   ~connection_registry();  // on the lane, or after it has ended; calls no protocol
 
   [[nodiscard]] lane& home() const { return home_; }
-  [[nodiscard]] std::size_t count() const { return all_.size(); }
+  [[nodiscard]] std::size_t count() const { return connections_.size(); }
   /// The sessions of the lane use it too.
   [[nodiscard]] const std::shared_ptr<buffer_audit>& buffers() const { return buffers_; }
   [[nodiscard]] const connection_counters& counters() const { return counters_; }
@@ -51,7 +51,7 @@ class connection_registry final : private flushable {
   /// Takes over a non-blocking fd and watches it. Call become() on the result in the same turn.
   /// `tls` is ready for a server's handshake; null: no TLS.
   /// The result is closed already if its address has too many.
-  connection& adopt(detached_connection&& from, std::unique_ptr<tls_filter> tls = nullptr);
+  connection& adopt(detached_connection&& detached, std::unique_ptr<tls_filter> tls = nullptr);
 
   /// Closes all fds and destroys the connections without a call to their protocols. For a lane that
   /// ends: the connections must not be used afterwards.
@@ -60,28 +60,28 @@ class connection_registry final : private flushable {
   /// Calls `visit(connection&)` for each connection. It may close connections, but not open any.
   template <class Visit>
   void each(Visit&& visit) {
-    for (std::size_t i = 0; i < all_.size(); ++i) visit(*all_[i]);
+    for (std::size_t i = 0; i < connections_.size(); ++i) visit(*connections_[i]);
   }
 
  private:
   friend class connection;
   void flush() override;  // at the end of a turn
   void wake() { home_.mark_dirty(*this); }
-  void retire(std::unique_ptr<protocol> old);
-  void keep_unread(connection& of, std::span<const char> data);
-  [[nodiscard]] std::string take_unread(connection& of);
-  void ended(connection& which, error_code why, bool notify);
+  void retire(std::unique_ptr<protocol> old_protocol);
+  void keep_unread(connection& client, std::span<const char> data);
+  [[nodiscard]] std::string take_unread(connection& client);
+  void ended(connection& client, error_code reason, bool notify);
   void deliver_unread();
   void report_ended();
-  [[nodiscard]] std::unique_ptr<connection> take_out(connection& which);
+  [[nodiscard]] std::unique_ptr<connection> take_out(connection& client);
 
   struct end_report {
-    connection* which;
-    error_code why;
+    connection* client;
+    error_code reason;
     bool notify;
   };
   struct leftover {
-    connection* of;
+    connection* client;
     std::string data;
   };
 
@@ -89,7 +89,7 @@ class connection_registry final : private flushable {
   const server_options& options_;
   const std::shared_ptr<buffer_audit> buffers_;
   chunk_pool chunks_;
-  std::vector<std::unique_ptr<connection>> all_;
+  std::vector<std::unique_ptr<connection>> connections_;
   std::vector<std::unique_ptr<protocol>> retired_;
   std::vector<leftover> unread_;
   std::vector<end_report> ended_;

@@ -31,10 +31,11 @@ constexpr std::string_view name_of(cookie_priority value) {
 }
 
 // An attribute ends at a semicolon; control characters end the field.
-void add_attribute(std::string& out, std::string_view name, std::string_view value) {
-  out.append("; ").append(name).append("=");
-  for (const char c : value) {
-    if (static_cast<unsigned char>(c) >= 0x20 && c != ';' && c != 0x7f) out += c;
+void add_attribute(std::string& output, std::string_view name, std::string_view value) {
+  output.append("; ").append(name).append("=");
+  for (const char character : value) {
+    if (static_cast<unsigned char>(character) >= 0x20 && character != ';' && character != 0x7f)
+      output += character;
   }
 }
 
@@ -42,26 +43,26 @@ void add_attribute(std::string& out, std::string_view name, std::string_view val
 
 bool is_cookie_name(std::string_view name) {
   constexpr std::string_view separators = "()<>@,;:\\\"/[]?={} \t";
-  return !name.empty() && std::all_of(name.begin(), name.end(), [&](char c) {
-    const auto byte = static_cast<unsigned char>(c);
-    return byte > 0x20 && byte < 0x7f && separators.find(c) == std::string_view::npos;
+  return !name.empty() && std::all_of(name.begin(), name.end(), [&](char character) {
+    const auto byte = static_cast<unsigned char>(character);
+    return byte > 0x20 && byte < 0x7f && separators.find(character) == std::string_view::npos;
   });
 }
 
 std::string set_cookie(const cookie_options& options, std::string_view value) {
-  std::string out = options.name + '=' + percent_encoded(value);
-  if (options.max_age) add_attribute(out, "Max-Age", std::to_string(*options.max_age));
-  if (options.domain) add_attribute(out, "Domain", *options.domain);
-  if (options.path) add_attribute(out, "Path", *options.path);
-  if (options.expires) add_attribute(out, "Expires", http_date(*options.expires));
-  if (options.http_only) out += "; HttpOnly";
-  if (options.secure) out += "; Secure";
-  if (options.partitioned) out += "; Partitioned";
+  std::string output = options.name + '=' + percent_encoded(value);
+  if (options.max_age) add_attribute(output, "Max-Age", std::to_string(*options.max_age));
+  if (options.domain) add_attribute(output, "Domain", *options.domain);
+  if (options.path) add_attribute(output, "Path", *options.path);
+  if (options.expires) add_attribute(output, "Expires", http_date(*options.expires));
+  if (options.http_only) output += "; HttpOnly";
+  if (options.secure) output += "; Secure";
+  if (options.partitioned) output += "; Partitioned";
   const auto priority = name_of(options.priority);
-  if (!priority.empty()) add_attribute(out, "Priority", priority);
+  if (!priority.empty()) add_attribute(output, "Priority", priority);
   const auto site = name_of(options.same_site);
-  if (!site.empty()) add_attribute(out, "SameSite", site);
-  return out;
+  if (!site.empty()) add_attribute(output, "SameSite", site);
+  return output;
 }
 
 }  // namespace gossamer::http

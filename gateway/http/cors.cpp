@@ -28,10 +28,12 @@ bool matches(const std::regex& expression, std::string_view origin) {
 
 struct origin_policy::rule {
   struct reflected_origin {};
-  std::variant<std::string, reflected_origin, std::regex, std::vector<origin_policy>, predicate> is;
+  std::variant<std::string, reflected_origin, std::regex, std::vector<origin_policy>, predicate>
+      condition;
 };
 
-origin_policy::origin_policy(rule&& made) : rule_(std::make_shared<const rule>(std::move(made))) {}
+origin_policy::origin_policy(rule&& new_rule)
+    : rule_(std::make_shared<const rule>(std::move(new_rule))) {}
 
 origin_policy origin_policy::fixed(std::string origin) {
   if (origin == "*") return {};
@@ -65,83 +67,86 @@ origin_policy origin_policy::decided_by(predicate decide) {
 
 bool origin_policy::allows(std::string_view origin) const {
   if (rule_ == nullptr) return true;
-  if (const auto* exact = std::get_if<std::string>(&rule_->is)) return *exact == origin;
-  if (const auto* expression = std::get_if<std::regex>(&rule_->is)) {
+  if (const auto* exact_origin = std::get_if<std::string>(&rule_->condition))
+    return *exact_origin == origin;
+  if (const auto* expression = std::get_if<std::regex>(&rule_->condition)) {
     return matches(*expression, origin);
   }
-  if (const auto* members = std::get_if<std::vector<origin_policy>>(&rule_->is)) {
+  if (const auto* members = std::get_if<std::vector<origin_policy>>(&rule_->condition)) {
     return std::any_of(members->begin(), members->end(),
-                       [&](const origin_policy& each) { return each.allows(origin); });
+                       [&](const origin_policy& member) { return member.allows(origin); });
   }
-  if (const auto* ask = std::get_if<predicate>(&rule_->is)) {
-    const auto answer = (*ask)(origin);
+  if (const auto* decider = std::get_if<predicate>(&rule_->condition)) {
+    const auto answer = (*decider)(origin);
     return answer && answer->allows(origin);
   }
   return true;
 }
 
 cors_decision cors_rules::decide(method verb, const header_fields& request) const {
-  cors_decision made;
+  cors_decision decision;
   const auto origin = request.find("Origin").value_or(std::string_view{});
   origin_policy policy = options_.origin;
   const auto* rule = policy.rule_.get();
-  if (const auto* ask = rule ? std::get_if<origin_policy::predicate>(&rule->is) : nullptr) {
-    auto answer = (*ask)(origin);
-    if (!answer) return made;
+  if (const auto* decider =
+          rule ? std::get_if<origin_policy::predicate>(&rule->condition) : nullptr) {
+    auto answer = (*decider)(origin);
+    if (!answer) return decision;
     policy = std::move(*answer);
   }
-  const bool preflight = verb == method::options;
-  allow_origin(policy, origin, made.headers);
-  if (options_.credentials) made.headers.add("Access-Control-Allow-Credentials", "true");
-  if (preflight) {
+  const bool is_preflight = verb == method::options;
+  allow_origin(policy, origin, decision.headers);
+  if (options_.credentials) decision.headers.add("Access-Control-Allow-Credentials", "true");
+  if (is_preflight) {
     if (!options_.methods.empty())
-      made.headers.add("Access-Control-Allow-Methods", options_.methods);
-    allow_headers(request, made.headers);
+      decision.headers.add("Access-Control-Allow-Methods", options_.methods);
+    allow_headers(request, decision.headers);
     if (options_.max_age)
-      made.headers.add("Access-Control-Max-Age", std::to_string(*options_.max_age));
+      decision.headers.add("Access-Control-Max-Age", std::to_string(*options_.max_age));
   }
   if (options_.exposed_headers && !options_.exposed_headers->empty()) {
-    made.headers.add("Access-Control-Expose-Headers", *options_.exposed_headers);
+    decision.headers.add("Access-Control-Expose-Headers", *options_.exposed_headers);
   }
-  made.preflight = preflight && !options_.preflight_continue;
-  return made;
+  decision.preflight = is_preflight && !options_.preflight_continue;
+  return decision;
 }
 
 void cors_rules::allow_origin(const origin_policy& policy, std::string_view origin,
-                              header_fields& out) const {
-  if (policy.rule_ == nullptr) return out.add("Access-Control-Allow-Origin", "*");
-  if (const auto* exact = std::get_if<std::string>(&policy.rule_->is)) {
-    out.add("Access-Control-Allow-Origin", *exact);
+                              header_fields& output) const {
+  if (policy.rule_ == nullptr) return output.add("Access-Control-Allow-Origin", "*");
+  if (const auto* exact_origin = std::get_if<std::string>(&policy.rule_->condition)) {
+    output.add("Access-Control-Allow-Origin", *exact_origin);
   } else if (!origin.empty() && policy.allows(origin)) {
-    out.add("Access-Control-Allow-Origin", origin);
+    output.add("Access-Control-Allow-Origin", origin);
   }
-  out.vary("Origin");
+  output.vary("Origin");
 }
 
-void cors_rules::allow_headers(const header_fields& request, header_fields& out) const {
+void cors_rules::allow_headers(const header_fields& request, header_fields& output) const {
   if (options_.allowed_headers) {
     if (!options_.allowed_headers->empty()) {
-      out.add("Access-Control-Allow-Headers", *options_.allowed_headers);
+      output.add("Access-Control-Allow-Headers", *options_.allowed_headers);
     }
     return;
   }
-  out.vary("Access-Control-Request-Headers");
-  const auto asked = request.joined("Access-Control-Request-Headers");
-  if (asked && !asked->empty()) out.add("Access-Control-Allow-Headers", *asked);
+  output.vary("Access-Control-Request-Headers");
+  const auto requested_fields = request.joined("Access-Control-Request-Headers");
+  if (requested_fields && !requested_fields->empty())
+    output.add("Access-Control-Allow-Headers", *requested_fields);
 }
 
-response cors_rules::preflight_response(const cors_decision& decided) const {
+response cors_rules::preflight_response(const cors_decision& decision) const {
   response answer;
   answer.status = options_.preflight_status;
-  answer.headers = decided.headers;
+  answer.headers = decision.headers;
   answer.headers.add("Content-Length", "0");
   return answer;
 }
 
-void apply(const header_fields& decided, header_fields& to) {
-  decided.each([&](std::string_view name, std::string_view value) {
-    if (!equal_ignoring_case(name, "Vary")) return to.set(name, value);
-    each_list_item(value, [&](std::string_view item) { to.vary(item); });
+void apply(const header_fields& cors_fields, header_fields& output) {
+  cors_fields.each([&](std::string_view name, std::string_view value) {
+    if (!equal_ignoring_case(name, "Vary")) return output.set(name, value);
+    each_list_item(value, [&](std::string_view item) { output.vary(item); });
   });
 }
 

@@ -32,16 +32,17 @@ class cors_rules {
   /// Any thread. A predicate that throws lets the exception through.
   [[nodiscard]] cors_decision decide(method verb, const header_fields& request) const;
   /// The answer to a preflight, with `Content-Length: 0`.
-  [[nodiscard]] response preflight_response(const cors_decision& decided) const;
+  [[nodiscard]] response preflight_response(const cors_decision& decision) const;
 
  private:
-  void allow_origin(const origin_policy& policy, std::string_view origin, header_fields& out) const;
-  void allow_headers(const header_fields& request, header_fields& out) const;
+  void allow_origin(const origin_policy& policy, std::string_view origin,
+                    header_fields& output) const;
+  void allow_headers(const header_fields& request, header_fields& output) const;
 
   cors_options options_;
 };
 
 /// Adds the fields of a decision to an answer: `Vary` is merged, the others are set.
-void apply(const header_fields& decided, header_fields& to);
+void apply(const header_fields& cors_fields, header_fields& output);
 
 }  // namespace gossamer::http

@@ -63,12 +63,12 @@ error_code make_error_code(errc value) {
   return {static_cast<int>(value), error_category()};
 }
 
-unsigned status_of(refusal why) {
-  return refusals[static_cast<std::size_t>(why)].status;
+unsigned status_of(refusal reason) {
+  return refusals[static_cast<std::size_t>(reason)].status;
 }
 
-std::string_view text(refusal why) {
-  return refusals[static_cast<std::size_t>(why)].text;
+std::string_view text(refusal reason) {
+  return refusals[static_cast<std::size_t>(reason)].text;
 }
 
 }  // namespace gossamer::http

@@ -50,8 +50,8 @@ enum class refusal : std::uint8_t {
   count             // the number of reasons
 };
 inline constexpr std::size_t refusal_count = static_cast<std::size_t>(refusal::count);
-[[nodiscard]] unsigned status_of(refusal why);
-[[nodiscard]] std::string_view text(refusal why);
+[[nodiscard]] unsigned status_of(refusal reason);
+[[nodiscard]] std::string_view text(refusal reason);
 
 }  // namespace gossamer::http
 

@@ -4,12 +4,12 @@
 
 namespace gossamer::http {
 
-void exchange_owner::mark_complete(exchange& which) {
-  which.complete_ = true;
+void exchange_owner::mark_complete(exchange& target) {
+  target.complete_ = true;
 }
 
-void exchange_owner::detach(exchange& which) {
-  which.owner_ = nullptr;
+void exchange_owner::detach(exchange& target) {
+  target.owner_ = nullptr;
 }
 
 exchange::exchange(exchange_owner& owner, std::uint32_t place, std::uint64_t number,
@@ -39,10 +39,10 @@ connection* exchange::hijack() {
 
 connection* exchange::release() {
   if (!open()) return nullptr;
-  connection* freed = owner_->hijack(place_);
-  if (freed == nullptr) return nullptr;
+  connection* released_connection = owner_->hijack(place_);
+  if (released_connection == nullptr) return nullptr;
   owner_ = nullptr;
-  return freed;
+  return released_connection;
 }
 
 }  // namespace gossamer::http

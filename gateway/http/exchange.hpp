@@ -23,7 +23,7 @@ class exchange;
 /// requests.
 class exchange_owner {
  public:
-  virtual void answer(std::uint32_t place, response&& with) = 0;
+  virtual void answer(std::uint32_t place, response&& content) = 0;
   /// The last pointer was dropped without an answer.
   virtual void dropped(std::uint32_t place) = 0;
   [[nodiscard]] virtual connection* own_connection() { return nullptr; }
@@ -31,9 +31,9 @@ class exchange_owner {
 
  protected:
   ~exchange_owner() = default;
-  static void mark_complete(exchange& which);
+  static void mark_complete(exchange& target);
   /// The exchange is no longer open, and calls its owner no more.
-  static void detach(exchange& which);
+  static void detach(exchange& target);
 };
 
 class exchange {

@@ -10,36 +10,39 @@ namespace gossamer::http {
 
 result<std::shared_ptr<tls_context>> fresh_tls_context::make(tls_options options, logger log,
                                                              std::string* detail, duration interval,
-                                                             ticket_key_source shared) {
-  const std::shared_ptr<fresh_tls_context> made(
-      new fresh_tls_context(std::move(options), std::move(log), interval, std::move(shared)));
-  made->seen_ = made->look();  // before it reads them, so that no change is missed
-  auto first = make_tls_context(made->options_, detail, made->shared_);
-  if (!first) return first.error();
-  made->now_ = std::move(*first);
-  made->next_look_ = clock::now() + interval;
-  return std::shared_ptr<tls_context>(made);
+                                                             ticket_key_source key_source) {
+  const std::shared_ptr<fresh_tls_context> context(
+      new fresh_tls_context(std::move(options), std::move(log), interval, std::move(key_source)));
+  context->tried_stamps_ =
+      context->read_stamps();  // before it reads them, so that no change is missed
+  auto first_context = make_tls_context(context->options_, detail, context->key_source_);
+  if (!first_context) return first_context.error();
+  context->current_ = std::move(*first_context);
+  context->next_check_ = clock::now() + interval;
+  return std::shared_ptr<tls_context>(context);
 }
 
-fresh_tls_context::stamps fresh_tls_context::look() const {
-  stamps all;
-  for (const auto& one : options_.certificates) {
-    all.insert(all.end(), {file_stamp(one.chain_file), file_stamp(one.key_file)});
+fresh_tls_context::stamps fresh_tls_context::read_stamps() const {
+  stamps file_stamps;
+  for (const auto& certificate : options_.certificates) {
+    file_stamps.insert(file_stamps.end(),
+                       {file_stamp(certificate.chain_file), file_stamp(certificate.key_file)});
   }
-  return all;
+  return file_stamps;
 }
 
 void fresh_tls_context::read_again() {
-  const stamps before = std::exchange(seen_, look());
-  if (before == seen_ && !has_failed_) return;
-  std::string why;
-  auto next = make_tls_context(options_, &why, shared_);
-  has_failed_ = !next;
-  if (!next) {
-    if (before != seen_) log_.warn("the changed certificates are not used: {}", why);
+  const stamps old_stamps = std::exchange(tried_stamps_, read_stamps());
+  if (old_stamps == tried_stamps_ && !has_failed_) return;
+  std::string problem;
+  auto next_context = make_tls_context(options_, &problem, key_source_);
+  has_failed_ = !next_context;
+  if (!next_context) {
+    if (old_stamps != tried_stamps_)
+      log_.warn("the changed certificates are not used: {}", problem);
     return;
   }
-  now_ = std::move(*next);
+  current_ = std::move(*next_context);
   log_.info("the changed certificates are in use");
 }
 
@@ -47,11 +50,11 @@ std::unique_ptr<tls_filter> fresh_tls_context::accept() {
   std::shared_ptr<tls_context> current;
   {
     const std::lock_guard lock(mutex_);
-    if (const auto now = clock::now(); now >= next_look_) {
-      next_look_ = now + interval_;
+    if (const auto now = clock::now(); now >= next_check_) {
+      next_check_ = now + interval_;
       read_again();
     }
-    current = now_;
+    current = current_;
   }
   return current->accept();
 }

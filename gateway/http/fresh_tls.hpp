@@ -25,33 +25,34 @@ class fresh_tls_context final : public tls_context {
   static constexpr seconds check_interval{10};
 
   /// Looks at the files again at the first connection after each `interval`. Errors, `detail` and
-  /// `shared`: as make_tls_context.
+  /// `key_source`: as make_tls_context.
   [[nodiscard]] static result<std::shared_ptr<tls_context>> make(tls_options options, logger log,
                                                                  std::string* detail,
                                                                  duration interval = check_interval,
-                                                                 ticket_key_source shared = {});
+                                                                 ticket_key_source key_source = {});
   [[nodiscard]] std::unique_ptr<tls_filter> accept() override;
 
  private:
   /// What tells a file from an earlier one of the same name.
   using stamps = std::vector<std::size_t>;
-  fresh_tls_context(tls_options options, logger log, duration interval, ticket_key_source shared)
+  fresh_tls_context(tls_options options, logger log, duration interval,
+                    ticket_key_source key_source)
       : options_(std::move(options)),
         log_(std::move(log)),
         interval_(interval),
-        shared_(std::move(shared)) {}
-  [[nodiscard]] stamps look() const;
+        key_source_(std::move(key_source)) {}
+  [[nodiscard]] stamps read_stamps() const;
   void read_again();
 
   const tls_options options_;
   const logger log_;
   const duration interval_;
-  const ticket_key_source shared_;
+  const ticket_key_source key_source_;
   std::mutex mutex_;
-  std::shared_ptr<tls_context> now_;
-  stamps seen_;  // of the files that were last tried
+  std::shared_ptr<tls_context> current_;
+  stamps tried_stamps_;  // of the files that were last tried
   bool has_failed_ = false;
-  time_point next_look_{};
+  time_point next_check_{};
 };
 
 }  // namespace gossamer::http

@@ -10,10 +10,10 @@ head_scanner::scan_result head_scanner::read(std::string_view data) {
   for (std::size_t i = 0; i < data.size(); ++i) {
     if (line_bytes_ != 0 && !after_cr_) i += skip_printable(data.substr(i));
     if (i == data.size()) break;
-    const outcome what = step(data[i]);
-    if (what == outcome::more) continue;
+    const outcome status = step(data[i]);
+    if (status == outcome::more) continue;
     bytes_ += i + 1;
-    return {what, i + 1};
+    return {status, i + 1};
   }
   bytes_ += data.size();
   return {outcome::more, data.size()};
@@ -32,31 +32,31 @@ std::size_t head_scanner::skip_printable(std::string_view data) {
   return size;
 }
 
-head_scanner::outcome head_scanner::step(char c) {
+head_scanner::outcome head_scanner::step(char character) {
   if (after_cr_) {
     after_cr_ = false;
-    return c == '\n' ? end_of_line() : outcome::bad;
+    return character == '\n' ? end_of_line() : outcome::bad;
   }
-  if (c == '\r') {
+  if (character == '\r') {
     after_cr_ = true;
     return outcome::more;
   }
-  const auto byte = static_cast<unsigned char>(c);
-  if ((byte < 0x20 && c != '\t') || byte == 0x7f) return outcome::bad;
-  if (line_bytes_ == 0 && (c == ' ' || c == '\t')) return outcome::bad;
+  const auto byte = static_cast<unsigned char>(character);
+  if ((byte < 0x20 && character != '\t') || byte == 0x7f) return outcome::bad;
+  if (line_bytes_ == 0 && (character == ' ' || character == '\t')) return outcome::bad;
   ++line_bytes_;
   if (request_line_) {
     std::copy(tail_ + 1, tail_ + tail_size, tail_);
-    tail_[tail_size - 1] = c;
+    tail_[tail_size - 1] = character;
   }
   return outcome::more;
 }
 
 head_scanner::outcome head_scanner::end_of_line() {
-  const bool empty = line_bytes_ == 0;
+  const bool is_empty = line_bytes_ == 0;
   line_bytes_ = 0;
-  if (!request_line_) return empty ? outcome::complete : outcome::more;
-  if (empty) return outcome::more;
+  if (!request_line_) return is_empty ? outcome::complete : outcome::more;
+  if (is_empty) return outcome::more;
   request_line_ = false;
   return looks_like_version() ? outcome::more : outcome::bad;
 }

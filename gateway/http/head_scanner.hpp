@@ -17,8 +17,8 @@ class head_scanner {
  public:
   enum class outcome : std::uint8_t { more, complete, bad };
   struct scan_result {
-    outcome what;
-    std::size_t used;  // if complete, up to and including the empty line
+    outcome status;
+    std::size_t used_bytes;  // if complete, up to and including the empty line
   };
 
   /// Scans the next bytes. Empty lines before the request line are allowed (RFC 9112, 2.2) and
@@ -29,7 +29,7 @@ class head_scanner {
 
  private:
   [[nodiscard]] std::size_t skip_printable(std::string_view data);
-  [[nodiscard]] outcome step(char c);
+  [[nodiscard]] outcome step(char character);
   [[nodiscard]] outcome end_of_line();
   [[nodiscard]] bool looks_like_version() const;
 

@@ -8,15 +8,15 @@ namespace gossamer::http {
 namespace {
 
 // Control characters would end the line and start another one.
-char* copy_safely(std::string_view text, char* out) {
-  static constexpr auto safe = [] {
-    std::array<char, 256> all{};
+char* copy_safely(std::string_view text, char* output) {
+  static constexpr auto replacements = [] {
+    std::array<char, 256> table{};
     for (int i = 0; i < 256; ++i)
-      all[i] = (i < 0x20 && i != '\t') || i == 0x7f ? ' ' : static_cast<char>(i);
-    return all;
+      table[i] = (i < 0x20 && i != '\t') || i == 0x7f ? ' ' : static_cast<char>(i);
+    return table;
   }();
-  for (const char c : text) *out++ = safe[static_cast<unsigned char>(c)];
-  return out;
+  for (const char character : text) *output++ = replacements[static_cast<unsigned char>(character)];
+  return output;
 }
 
 // Skips the lines before the next one with this name. False if there is none.
@@ -52,11 +52,12 @@ constexpr std::array<std::string_view, 18> single_fields{"age",
 
 }  // namespace
 
-void add_repeated(std::string& so_far, std::string_view name, std::string_view value) {
-  const bool single = std::any_of(single_fields.begin(), single_fields.end(),
-                                  [&](const auto& one) { return equal_ignoring_case(one, name); });
-  if (single) return;
-  so_far.append(equal_ignoring_case(name, "cookie") ? "; " : ", ").append(value);
+void add_repeated(std::string& values, std::string_view name, std::string_view value) {
+  const bool is_single =
+      std::any_of(single_fields.begin(), single_fields.end(),
+                  [&](const auto& single_name) { return equal_ignoring_case(single_name, name); });
+  if (is_single) return;
+  values.append(equal_ignoring_case(name, "cookie") ? "; " : ", ").append(value);
 }
 
 void header_fields::add(std::string_view name, std::string_view value) {
@@ -65,10 +66,10 @@ void header_fields::add(std::string_view name, std::string_view value) {
   const auto size = text_.size();
   text_.resize(size + name.size() + value.size() + 4);
   char* const begin = text_.data() + size;
-  char* out = copy_safely(name, begin);
-  if (name.find(':') != std::string_view::npos) std::replace(begin, out, ':', ' ');
-  out = copy_safely(value, std::copy_n(": ", 2, out));
-  std::copy_n("\r\n", 2, out);
+  char* output = copy_safely(name, begin);
+  if (name.find(':') != std::string_view::npos) std::replace(begin, output, ':', ' ');
+  output = copy_safely(value, std::copy_n(": ", 2, output));
+  std::copy_n("\r\n", 2, output);
 }
 
 void header_fields::set(std::string_view name, std::string_view value) {
@@ -80,17 +81,17 @@ void header_fields::set(std::string_view name, std::string_view value) {
 
 void header_fields::remove(std::string_view name) {
   if (!has(name)) return;
-  const std::string wanted(name);
-  std::string kept;
-  kept.reserve(text_.size());
+  const std::string removed_name(name);
+  std::string kept_text;
+  kept_text.reserve(text_.size());
   std::string_view rest = text_;
   while (!rest.empty()) {
     const std::string_view before = rest;
     const field next = take(rest);
-    if (!equal_ignoring_case(next.name, wanted))
-      kept += before.substr(0, before.size() - rest.size());
+    if (!equal_ignoring_case(next.name, removed_name))
+      kept_text += before.substr(0, before.size() - rest.size());
   }
-  text_ = std::move(kept);
+  text_ = std::move(kept_text);
 }
 
 void header_fields::vary(std::string_view item) {
@@ -107,36 +108,36 @@ std::optional<std::string_view> header_fields::find(std::string_view name) const
 }
 
 std::optional<std::string> header_fields::joined(std::string_view name) const {
-  std::optional<std::string> all;
+  std::optional<std::string> values;
   for (std::string_view rest = text_; skip_to(rest, name);) {
-    (all ? all->append(", ") : all.emplace()).append(take(rest).value);
+    (values ? values->append(", ") : values.emplace()).append(take(rest).value);
   }
-  return all;
+  return values;
 }
 
 std::optional<std::string> header_fields::combined(std::string_view name) const {
-  std::optional<std::string> all;
+  std::optional<std::string> values;
   for (std::string_view rest = text_; skip_to(rest, name);) {
     const auto value = take(rest).value;
-    all ? add_repeated(*all, name, value) : void(all.emplace(value));
+    values ? add_repeated(*values, name, value) : void(values.emplace(value));
   }
-  return all;
+  return values;
 }
 
 bool header_fields::has_token(std::string_view name, std::string_view token) const {
-  bool found = false;
-  for (std::string_view rest = text_; !found && skip_to(rest, name);) {
+  bool is_listed = false;
+  for (std::string_view rest = text_; !is_listed && skip_to(rest, name);) {
     each_list_item(take(rest).value, [&](std::string_view item) {
-      found = found || equal_ignoring_case(item, token);
+      is_listed = is_listed || equal_ignoring_case(item, token);
     });
   }
-  return found;
+  return is_listed;
 }
 
 std::size_t header_fields::count(std::string_view name) const {
-  std::size_t found = 0;
-  for (std::string_view rest = text_; skip_to(rest, name); take(rest)) ++found;
-  return found;
+  std::size_t field_count = 0;
+  for (std::string_view rest = text_; skip_to(rest, name); take(rest)) ++field_count;
+  return field_count;
 }
 
 header_fields::field header_fields::take(std::string_view& rest) {

@@ -17,9 +17,10 @@ constexpr std::size_t body_piece_bytes = std::size_t{128} << 10U;
 
 }  // namespace
 
-http_protocol::http_protocol(connection& on, lane_server& part) : connection_(on), part_(part) {
+http_protocol::http_protocol(connection& client, lane_server& lane_part)
+    : connection_(client), server_(lane_part) {
   // A client that sends nothing is closed after this time. A TLS handshake has the same time.
-  connection_.wake_at(part_.home().now() + part_.options().headers_timeout);
+  connection_.wake_at(server_.home().now() + server_.options().headers_timeout);
 }
 
 http_protocol::~http_protocol() {
@@ -42,9 +43,9 @@ void http_protocol::on_bytes(std::span<char> data) {
 // False if the connection is closing, so that the other bytes are of no use.
 bool http_protocol::read_request(std::string_view& data) {
   if (incoming_ == nullptr) {
-    incoming_ = std::make_unique<incoming_request>(part_.options().head_bytes_max,
-                                                   part_.options().header_fields_max);
-    incoming_->deadline = part_.home().now() + part_.options().headers_timeout;
+    incoming_ = std::make_unique<incoming_request>(server_.options().head_bytes_max,
+                                                   server_.options().header_fields_max);
+    incoming_->deadline = server_.home().now() + server_.options().headers_timeout;
     update_timer();
   }
   auto progress = incoming_->reader.read(data);
@@ -56,16 +57,19 @@ bool http_protocol::read_request(std::string_view& data) {
     case request_reader::progress::more:
     case request_reader::progress::head: return true;
     case request_reader::progress::complete: on_complete(); return true;
-    case request_reader::progress::refused: refuse(incoming_->reader.why()); return false;
+    case request_reader::progress::refused:
+      refuse(incoming_->reader.refusal_reason());
+      return false;
   }
   return true;
 }
 
 // Some handlers get a request without its body if that exceeds the limit, in chunks or not.
 bool http_protocol::skips_rest() {
-  if (incoming_->reader.why() != refusal::body_too_large || incoming_->oversize_bytes == 0)
+  if (incoming_->reader.refusal_reason() != refusal::body_too_large ||
+      incoming_->oversize_bytes == 0)
     return false;
-  part_.count(refusal::body_too_large);
+  server_.count(refusal::body_too_large);
   request& head = incoming_->reader.parsed();
   if (head.chunked) head.content_length = incoming_->oversize_bytes;
   head.body.clear();
@@ -77,10 +81,10 @@ request_reader::progress http_protocol::on_head(std::string_view& data) {
   request& head = incoming_->reader.parsed();
   head.peer = connection_.peer();
   head.secure = connection_.secure();
-  part_.options().proxies.identify_client(head);
+  server_.options().proxies.identify_client(head);
   // A proxy uses one connection for many clients.
   if (head.peer != connection_.peer()) connection_.charge_to(address_account(head.peer.bytes()));
-  const auto [handler, body_bytes_max, takes_oversize, skips_body] = part_.routes().choose(head);
+  const auto [handler, body_bytes_max, takes_oversize, skips_body] = server_.routes().choose(head);
   if (takes_oversize && !head.is_upgrade()) incoming_->oversize_bytes = body_bytes_max + 1;
   auto progress = request_reader::progress::complete;
   if (skips_body && (head.chunked || head.content_length != 0)) {
@@ -90,12 +94,12 @@ request_reader::progress http_protocol::on_head(std::string_view& data) {
     progress = begin_body(body_bytes_max, data);
   }
   const auto place = first_place_ + static_cast<std::uint32_t>(slots_.size());
-  const auto opened =
-      std::make_shared<exchange>(*this, place, part_.next_number(), incoming_->reader.take());
-  opened->complete_ = progress == request_reader::progress::complete;
+  const auto new_exchange =
+      std::make_shared<exchange>(*this, place, server_.next_number(), incoming_->reader.take());
+  new_exchange->complete_ = progress == request_reader::progress::complete;
   incoming_->handler = handler;
-  incoming_->exchange = opened;
-  handler->on_head(opened);
+  incoming_->exchange = new_exchange;
+  handler->on_head(new_exchange);
   return progress;
 }
 
@@ -116,7 +120,7 @@ request_reader::progress http_protocol::begin_body(std::size_t bytes_max, std::s
   send_continue();
   progress = incoming_->reader.read(data);
   if (progress != request_reader::progress::more) return progress;
-  incoming_->deadline = part_.home().now() + part_.options().http_request_body_timeout;
+  incoming_->deadline = server_.home().now() + server_.options().http_request_body_timeout;
   update_timer();
   return progress;
 }
@@ -137,80 +141,82 @@ void http_protocol::on_complete() {
 }
 
 void http_protocol::dispatch() {
-  const auto done = std::move(incoming_);
-  part_.count_request();
+  const auto finished = std::move(incoming_);
+  server_.count_request();
 
-  const request& head = done->exchange->req();
-  slot due;
-  due.open = done->exchange.get();
-  due.handler = done->handler;
-  due.number = done->exchange->number();
-  due.head_only = head.method == method::head;
-  due.close = !head.keep_alive;
+  const request& head = finished->exchange->req();
+  slot request_slot;
+  request_slot.open_exchange = finished->exchange.get();
+  request_slot.handler = finished->handler;
+  request_slot.number = finished->exchange->number();
+  request_slot.head_only = head.method == method::head;
+  request_slot.close = !head.keep_alive;
   // Frames follow an upgrade, even if HTTP/1.0 or `Connection: close` allows no further request.
-  upgrade_pending_ = done->exchange->is_upgrade();
-  no_more_requests_ = no_more_requests_ || (due.close && !upgrade_pending_);
+  upgrade_pending_ = finished->exchange->is_upgrade();
+  no_more_requests_ = no_more_requests_ || (request_slot.close && !upgrade_pending_);
   if (upgrade_pending_ && head.http_1_0) warn_of_old_proxy();
-  slots_.push_back(std::move(due));
+  slots_.push_back(std::move(request_slot));
   update_timer();
-  if (done->early) return answer(done->exchange->place_, std::move(*done->early));
+  if (finished->early_answer)
+    return answer(finished->exchange->place_, std::move(*finished->early_answer));
   try {
-    done->handler->on_body(std::move(done->exchange));
+    finished->handler->on_body(std::move(finished->exchange));
   } catch (...) {
-    part_.home().report_exception();  // the dropped exchange has answered 500
+    server_.home().report_exception();  // the dropped exchange has answered 500
   }
 }
 
 void http_protocol::warn_of_old_proxy() const {
-  if (!part_.limiter().allows("old proxy", part_.home().now())) return;
-  part_.options().log.warn(
+  if (!server_.limiter().allows("old proxy", server_.home().now())) return;
+  server_.options().log.warn(
       "websocket upgrade over HTTP/1.0 peer={}: configure the proxy for HTTP/1.1 (nginx: "
       "proxy_http_version 1.1)",
       connection_.peer().ip());
 }
 
-void http_protocol::answer(std::uint32_t place, response&& with) {
+void http_protocol::answer(std::uint32_t place, response&& content) {
   const std::uint32_t index = place - first_place_;
   // An answer given before the body is complete waits for the rest of it.
   if (index == slots_.size() && incoming_ != nullptr) {
-    incoming_->early = std::move(with);
+    incoming_->early_answer = std::move(content);
     return;
   }
   GOSSAMER_CHECK(index < slots_.size());
-  slot& answered = slots_[index];
-  answered.open = nullptr;
-  answered.close = answered.close || with.close || part_.closes_after_answers();
-  answered.ready = encode(with, context_of(answered));
-  if (index != 0) connection_.note_buffered(answered.ready.head.size_bytes());
+  slot& request_slot = slots_[index];
+  request_slot.open_exchange = nullptr;
+  request_slot.close = request_slot.close || content.close || server_.closes_after_answers();
+  request_slot.encoded = encode(content, context_of(request_slot));
+  if (index != 0) connection_.note_buffered(request_slot.encoded.head.size_bytes());
   upgrade_pending_ = false;
   send_answered();
 }
 
-head_context http_protocol::context_of(const slot& answered) const {
+head_context http_protocol::context_of(const slot& request_slot) const {
   head_context context;
-  context.to_head = answered.head_only;
-  context.close = answered.close;
+  context.to_head = request_slot.head_only;
+  context.close = request_slot.close;
   context.keep_alive_s = static_cast<std::uint32_t>(
-      std::chrono::duration_cast<seconds>(part_.options().keep_alive_timeout).count());
-  context.date = part_.date();
+      std::chrono::duration_cast<seconds>(server_.options().keep_alive_timeout).count());
+  context.date = server_.date();
   return context;
 }
 
 void http_protocol::send_answered() {
   // Answers leave in the order of the requests, so the first open exchange holds up the others.
-  std::size_t sent = 0;
-  bool close = false;
-  while (sent < slots_.size() && slots_[sent].open == nullptr && !close) {
-    encoded_response& ready = slots_[sent].ready;
-    connection_.send(std::exchange(ready.head, {}));
-    connection_.send(ready.body);
-    if (ready.source != nullptr && !send_body(*ready.source)) break;
-    close = slots_[sent].close || (ready.source != nullptr && part_.closes_after_answers());
-    ++sent;
+  std::size_t sent_count = 0;
+  bool must_close = false;
+  while (sent_count < slots_.size() && slots_[sent_count].open_exchange == nullptr && !must_close) {
+    encoded_response& encoded = slots_[sent_count].encoded;
+    connection_.send(std::exchange(encoded.head, {}));
+    connection_.send(encoded.body);
+    if (encoded.source != nullptr && !send_body(*encoded.source)) break;
+    must_close =
+        slots_[sent_count].close || (encoded.source != nullptr && server_.closes_after_answers());
+    ++sent_count;
   }
-  slots_.erase(slots_.begin(), slots_.begin() + static_cast<std::ptrdiff_t>(sent));
-  first_place_ += static_cast<std::uint32_t>(sent);
-  if (close) {
+  slots_.erase(slots_.begin(), slots_.begin() + static_cast<std::ptrdiff_t>(sent_count));
+  first_place_ += static_cast<std::uint32_t>(sent_count);
+  if (must_close) {
     no_more_requests_ = true;
     connection_.close_after_flush(flush_time_max);
     return abort_open();
@@ -224,27 +230,27 @@ void http_protocol::send_answered() {
 
 // True once the kernel has all of it. The next piece is read when the kernel has taken the last
 // one.
-bool http_protocol::send_body(const body_source& from) {
+bool http_protocol::send_body(const body_source& source) {
   if (transfer_ == nullptr) transfer_ = std::make_shared<body_transfer>();
-  const std::size_t left = from.size_bytes() - transfer_->sent_bytes;
+  const std::size_t left_bytes = source.size_bytes() - transfer_->sent_bytes;
   if (connection_.queued_bytes() != 0) return false;
-  if (left == 0) return transfer_.reset(), true;
+  if (left_bytes == 0) return transfer_.reset(), true;
   if (std::exchange(transfer_->is_reading, true)) return false;
-  from.read(transfer_->sent_bytes, std::min(left, body_piece_bytes),
-            [this, home = part_.home().shared_from_this(),
-             wanted = std::weak_ptr(transfer_)](std::optional<std::string> piece) {
-              (void)home->post([this, wanted, piece = std::move(piece)] {
-                if (!wanted.expired()) on_piece(piece);
+  source.read(transfer_->sent_bytes, std::min(left_bytes, body_piece_bytes),
+              [this, home = server_.home().shared_from_this(),
+               transfer = std::weak_ptr(transfer_)](std::optional<std::string> piece) {
+                (void)home->post([this, transfer, piece = std::move(piece)] {
+                  if (!transfer.expired()) on_piece(piece);
+                });
               });
-            });
   return false;
 }
 
 void http_protocol::on_piece(const std::optional<std::string>& piece) {
   if (!connection_.open()) return;
   if (!piece) {
-    if (part_.limiter().allows("download", part_.home().now()))
-      part_.options().log.warn(
+    if (server_.limiter().allows("download", server_.home().now()))
+      server_.options().log.warn(
           "a download is aborted, because its file has shrunk or cannot be read");
     return connection_.abort(errc::unreadable_file);
   }
@@ -254,27 +260,27 @@ void http_protocol::on_piece(const std::optional<std::string>& piece) {
   send_answered();
 }
 
-void http_protocol::refuse(refusal why) {
-  part_.count(why);
-  part_.options().log.debug("http request refused peer={} reason={}", connection_.peer().ip(),
-                            text(why));
+void http_protocol::refuse(refusal reason) {
+  server_.count(reason);
+  server_.options().log.debug("http request refused peer={} reason={}", connection_.peer().ip(),
+                              text(reason));
   no_more_requests_ = true;
-  if (why == refusal::body_too_large) incoming_->handler->on_body_too_large();
+  if (reason == refusal::body_too_large) incoming_->handler->on_body_too_large();
   abort_incoming();
-  response refused;
-  refused.status = status_of(why);
-  slot due;
-  due.close = true;
-  due.ready = encode(refused, context_of(due));
-  slots_.push_back(std::move(due));
+  response content;
+  content.status = status_of(reason);
+  slot request_slot;
+  request_slot.close = true;
+  request_slot.encoded = encode(content, context_of(request_slot));
+  slots_.push_back(std::move(request_slot));
   send_answered();
 }
 
 // The last pointer was dropped without an answer. If this is not the lane, the lanes have ended,
 // and nothing can be sent.
 void http_protocol::dropped(std::uint32_t place) {
-  if (part_.home().is_current()) return answer(place, plain_response(500));
-  slots_[place - first_place_].open = nullptr;
+  if (server_.home().is_current()) return answer(place, plain_response(500));
+  slots_[place - first_place_].open_exchange = nullptr;
 }
 
 connection* http_protocol::hijack(std::uint32_t place) {
@@ -295,8 +301,8 @@ void http_protocol::on_closed(error_code) {
 
 bool http_protocol::on_half_closed() {
   no_more_requests_ = true;
-  const auto is_wanted = [](const slot& due) {
-    return due.open == nullptr || due.handler->answers_half_closed();
+  const auto is_wanted = [](const slot& request_slot) {
+    return request_slot.open_exchange == nullptr || request_slot.handler->answers_half_closed();
   };
   if (slots_.empty() || upgrade_pending_ || !std::ranges::all_of(slots_, is_wanted)) {
     abort_open();
@@ -309,22 +315,24 @@ bool http_protocol::on_half_closed() {
 }
 
 void http_protocol::abort_incoming(bool notify) {
-  const auto dropped = std::move(incoming_);
-  if (dropped == nullptr || dropped->exchange == nullptr || !dropped->exchange->open()) return;
-  dropped->exchange->owner_ = nullptr;
-  if (notify) dropped->handler->on_abort(dropped->exchange->number());
+  const auto unfinished = std::move(incoming_);
+  if (unfinished == nullptr || unfinished->exchange == nullptr || !unfinished->exchange->open())
+    return;
+  unfinished->exchange->owner_ = nullptr;
+  if (notify) unfinished->handler->on_abort(unfinished->exchange->number());
 }
 
 // Closes all exchanges before it calls a handler, because the handler may answer another one.
 void http_protocol::abort_open(bool notify) {
   abort_incoming(notify);
   transfer_.reset();
-  auto dropped = std::exchange(slots_, {});
-  first_place_ += static_cast<std::uint32_t>(dropped.size());
-  std::erase_if(dropped, [](const slot& due) { return due.open == nullptr; });
-  for (const slot& due : dropped) due.open->owner_ = nullptr;
+  auto open_slots = std::exchange(slots_, {});
+  first_place_ += static_cast<std::uint32_t>(open_slots.size());
+  std::erase_if(open_slots,
+                [](const slot& request_slot) { return request_slot.open_exchange == nullptr; });
+  for (const slot& request_slot : open_slots) request_slot.open_exchange->owner_ = nullptr;
   if (!notify) return;
-  for (const slot& due : dropped) due.handler->on_abort(due.number);
+  for (const slot& request_slot : open_slots) request_slot.handler->on_abort(request_slot.number);
 }
 
 void http_protocol::on_drained() {
@@ -336,7 +344,7 @@ void http_protocol::on_drained() {
 
 // The last answer of a connection gets as much time as any other.
 bool http_protocol::keeps_flushing(time_point now) const {
-  const milliseconds limit = part_.options().write_stall_max;
+  const milliseconds limit = server_.options().write_stall_max;
   return now - connection_.last_progress() < limit || connection_.has_delivered(limit);
 }
 
@@ -348,13 +356,14 @@ void http_protocol::on_stopping() {
 
 std::size_t http_protocol::buffered_bytes() const {
   std::size_t sum = incoming_ == nullptr ? 0 : incoming_->reader.buffered_bytes();
-  for (const slot& due : slots_) sum += due.ready.head.size_bytes();
+  for (const slot& request_slot : slots_) sum += request_slot.encoded.head.size_bytes();
   return sum;
 }
 
 bool http_protocol::may_read() const {
   const bool waits_for_earlier = incoming_ != nullptr && incoming_->deferred;
-  return !upgrade_pending_ && !waits_for_earlier && slots_.size() < part_.options().pipeline_max &&
+  return !upgrade_pending_ && !waits_for_earlier &&
+         slots_.size() < server_.options().pipeline_max &&
          connection_.queued_bytes() < limits::send_hard_bytes;
 }
 
@@ -368,8 +377,8 @@ void http_protocol::update_reading() {
 }
 
 void http_protocol::update_timer() {
-  const auto now = part_.home().now();
-  const auto& options = part_.options();
+  const auto now = server_.home().now();
+  const auto& options = server_.options();
   if (connection_.queued_bytes() != 0) {
     connection_.wake_at(connection_.last_progress() + options.write_stall_max);
   } else if (incoming_ != nullptr && !incoming_->deferred) {
@@ -388,10 +397,11 @@ void http_protocol::update_timer() {
 void http_protocol::on_timer(time_point now) {
   if (hijacked_) return;
   if (connection_.queued_bytes() != 0) {
-    if (now - connection_.last_progress() < part_.options().write_stall_max) return update_timer();
+    if (now - connection_.last_progress() < server_.options().write_stall_max)
+      return update_timer();
     // The kernel takes more only when a third of its buffer is free, which may take minutes.
-    if (connection_.has_delivered(part_.options().write_stall_max))
-      return connection_.wake_at(now + part_.options().write_stall_max / 4);
+    if (connection_.has_delivered(server_.options().write_stall_max))
+      return connection_.wake_at(now + server_.options().write_stall_max / 4);
     return connection_.abort(errc::write_stalled);
   }
   if (incoming_ != nullptr && !incoming_->deferred) {
@@ -399,7 +409,7 @@ void http_protocol::on_timer(time_point now) {
   }
   if (is_half_closed_) return connection_.abort(errc::closed_by_peer);
   if (!slots_.empty()) return;
-  part_.count_idle();
+  server_.count_idle();
   connection_.close_after_flush(flush_time_max, errc::timeout);
 }
 

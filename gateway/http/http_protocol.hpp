@@ -38,11 +38,11 @@ class lane_server;
 
 class http_protocol final : public protocol, public exchange_owner {
  public:
-  http_protocol(connection& on, lane_server& part);
+  http_protocol(connection& client, lane_server& lane_part);
   ~http_protocol() override;
 
   void on_bytes(std::span<char> data) override;
-  void on_closed(error_code why) override;
+  void on_closed(error_code error) override;
   void on_drained() override;
   void on_timer(time_point now) override;
   bool on_half_closed() override;
@@ -51,15 +51,15 @@ class http_protocol final : public protocol, public exchange_owner {
   [[nodiscard]] std::size_t buffered_bytes() const override;
 
   /// Answers in place of a handler, then closes the connection.
-  void refuse(refusal why);
+  void refuse(refusal reason);
 
  private:
   // A request whose answer is due.
   struct slot {
-    exchange* open = nullptr;  // null once it is answered
+    exchange* open_exchange = nullptr;  // null once it is answered
     std::shared_ptr<request_handler> handler;
     std::uint64_t number = 0;  // of the exchange
-    encoded_response ready;    // the answer, until the earlier ones are sent
+    encoded_response encoded;  // the answer, until the earlier ones are sent
     bool head_only = false;
     bool close = false;
   };
@@ -75,14 +75,14 @@ class http_protocol final : public protocol, public exchange_owner {
     request_reader reader;
     std::shared_ptr<request_handler> handler;
     std::shared_ptr<http::exchange> exchange;  // once the head is complete
-    std::optional<response> early;             // an answer given before the body was complete
+    std::optional<response> early_answer;      // an answer given before the body was complete
     time_point deadline{};                     // of the head, then of the body
     std::size_t oversize_bytes = 0;  // a length over the limit, if the handler takes such requests
     bool continue_due = false;       // `100 Continue` is due after the earlier answers
     bool deferred = false;           // a complete upgrade that waits for earlier answers
   };
 
-  void answer(std::uint32_t place, response&& with) override;
+  void answer(std::uint32_t place, response&& content) override;
   void dropped(std::uint32_t place) override;
   [[nodiscard]] connection* own_connection() override { return &connection_; }
   [[nodiscard]] connection* hijack(std::uint32_t place) override;
@@ -93,7 +93,7 @@ class http_protocol final : public protocol, public exchange_owner {
   void on_complete();
   void dispatch();
   void send_answered();
-  [[nodiscard]] bool send_body(const body_source& from);
+  [[nodiscard]] bool send_body(const body_source& source);
   void on_piece(const std::optional<std::string>& piece);
   [[nodiscard]] bool skips_rest();
   void send_continue();
@@ -103,10 +103,10 @@ class http_protocol final : public protocol, public exchange_owner {
   [[nodiscard]] bool may_read() const;
   void update_reading();
   void update_timer();
-  [[nodiscard]] head_context context_of(const slot& answered) const;
+  [[nodiscard]] head_context context_of(const slot& request_slot) const;
 
   connection& connection_;
-  lane_server& part_;
+  lane_server& server_;
   std::unique_ptr<incoming_request> incoming_;
   std::vector<slot> slots_;
   std::shared_ptr<body_transfer> transfer_;

@@ -26,50 +26,51 @@ lane_server::lane_server(const server_options& options, const route_table& route
 
 lane_server::~lane_server() = default;
 
-void lane_server::begin(detached_connection&& from, std::unique_ptr<tls_filter> tls) {
-  if (options_.skips_proxy_header || (options_.proxy_protocol && options_.proxies.has(from.peer))) {
-    return begin_proxied(connections_.adopt(std::move(from)), std::move(tls));
+void lane_server::begin(detached_connection&& detached, std::unique_ptr<tls_filter> tls) {
+  if (options_.skips_proxy_header ||
+      (options_.proxy_protocol && options_.proxies.has(detached.peer))) {
+    return begin_proxied(connections_.adopt(std::move(detached)), std::move(tls));
   }
-  connection& made = connections_.adopt(std::move(from), std::move(tls));
-  auto owned = std::make_unique<http_protocol>(made, *this);
-  http_protocol& protocol = *owned;
-  made.become(std::move(owned));
+  connection& client = connections_.adopt(std::move(detached), std::move(tls));
+  auto owned_protocol = std::make_unique<http_protocol>(client, *this);
+  http_protocol& protocol = *owned_protocol;
+  client.become(std::move(owned_protocol));
   if (stopping_) protocol.on_stopping();
 }
 
-void lane_server::begin_proxied(connection& made, std::unique_ptr<tls_filter> tls) {
-  proxy_protocol::handlers to;
-  to.make_next = [this, &made] { return std::make_unique<http_protocol>(made, *this); };
-  to.refused = [this, &made] {
+void lane_server::begin_proxied(connection& client, std::unique_ptr<tls_filter> tls) {
+  proxy_protocol::handlers handlers;
+  handlers.make_next = [this, &client] { return std::make_unique<http_protocol>(client, *this); };
+  handlers.on_refused = [this, &client] {
     count(refusal::malformed);
     if (!log_limiter_.allows("proxy header", home().now())) return;
     options_.log.warn(
         "connection without a PROXY header closed peer={}: with proxy_protocol, trusted proxies "
         "must send one",
-        made.peer().ip());
+        client.peer().ip());
   };
-  made.become(std::make_unique<proxy_protocol>(made, options_.headers_timeout, std::move(tls),
-                                               std::move(to), options_.skips_proxy_header));
+  client.become(std::make_unique<proxy_protocol>(client, options_.headers_timeout, std::move(tls),
+                                                 std::move(handlers), options_.skips_proxy_header));
 }
 
-void lane_server::turn_away(detached_connection&& from) {
-  connection& made = connections_.adopt(std::move(from));
-  auto owned = std::make_unique<http_protocol>(made, *this);
-  http_protocol& protocol = *owned;
-  made.become(std::move(owned));
+void lane_server::turn_away(detached_connection&& detached) {
+  connection& client = connections_.adopt(std::move(detached));
+  auto owned_protocol = std::make_unique<http_protocol>(client, *this);
+  http_protocol& protocol = *owned_protocol;
+  client.become(std::move(owned_protocol));
   protocol.refuse(refusal::server_full);
 }
 
-void lane_server::stop(milliseconds at_most, std::function<void()> done) {
+void lane_server::stop(milliseconds timeout, std::function<void()> done) {
   stopping_ = true;
-  stopped_ = std::move(done);
-  stop_deadline_ = home().now() + at_most;
-  connections_.each([](connection& each) { each.stopping(); });
+  on_stopped_ = std::move(done);
+  stop_deadline_ = home().now() + timeout;
+  connections_.each([](connection& client) { client.stopping(); });
   stopped_if_empty();
 }
 
 void lane_server::cut_off() {
-  connections_.each([](connection& each) { each.abort(errc::server_stopping); });
+  connections_.each([](connection& client) { client.abort(errc::server_stopping); });
 }
 
 void lane_server::on_timer(time_point now) {
@@ -79,35 +80,35 @@ void lane_server::on_timer(time_point now) {
 
 void lane_server::stopped_if_empty() {
   if (connections_.count() != 0) return home().arm(*this, stop_check);
-  if (stopped_) std::exchange(stopped_, {})();
+  if (on_stopped_) std::exchange(on_stopped_, {})();
 }
 
 void lane_server::add_to(server_stats& sum) const {
-  const auto& wire = connections_.counters();
-  const auto value = [](const std::atomic<std::uint64_t>& of) {
-    return of.load(std::memory_order_relaxed);
+  const auto& counters = connections_.counters();
+  const auto load = [](const std::atomic<std::uint64_t>& counter) {
+    return counter.load(std::memory_order_relaxed);
   };
-  sum.connections_opened += value(wire.opened);
-  sum.connections_closed += value(wire.closed);
-  sum.bytes_in += value(wire.bytes_in);
-  sum.bytes_out += value(wire.bytes_out);
-  sum.writes += value(wire.writes);
-  sum.tls_failures += value(wire.tls_failures);
+  sum.connections_opened += load(counters.opened);
+  sum.connections_closed += load(counters.closed);
+  sum.bytes_in += load(counters.bytes_in);
+  sum.bytes_out += load(counters.bytes_out);
+  sum.writes += load(counters.writes);
+  sum.tls_failures += load(counters.tls_failures);
   sum.queued_bytes += connections_.queued_bytes();
-  sum.requests += value(requests_);
-  sum.idle_closed += value(idle_closed_);
-  sum.accept_pauses += value(accept_pauses_);
-  for (std::size_t i = 0; i < refusal_count; ++i) sum.refusals[i] += value(refusals_[i]);
+  sum.requests += load(requests_);
+  sum.idle_closed += load(idle_closed_);
+  sum.accept_pauses += load(accept_pauses_);
+  for (std::size_t i = 0; i < refusal_count; ++i) sum.refusals[i] += load(refusals_[i]);
 }
 
 std::string_view lane_server::date() {
   if (!options().send_date) return {};
   const auto now = home().now();
   if (date_.empty() || now >= date_until_) {
-    const auto wall = std::chrono::system_clock::now();
-    const auto second = std::chrono::floor<seconds>(wall);
+    const auto wall_time = std::chrono::system_clock::now();
+    const auto second = std::chrono::floor<seconds>(wall_time);
     date_ = http_date(second.time_since_epoch().count());
-    date_until_ = now + std::chrono::duration_cast<duration>(second + seconds(1) - wall);
+    date_until_ = now + std::chrono::duration_cast<duration>(second + seconds(1) - wall_time);
   }
   return date_;
 }

@@ -41,12 +41,12 @@ class lane_server final : private timer {
   void request_audit() { audit_.request(); }
 
   /// Starts HTTP on a new connection.
-  void begin(detached_connection&& from, std::unique_ptr<tls_filter> tls);
+  void begin(detached_connection&& detached, std::unique_ptr<tls_filter> tls);
   /// Answers a new connection with 503 and closes it.
-  void turn_away(detached_connection&& from);
+  void turn_away(detached_connection&& detached);
 
   /// Does what server::close_connections describes, for this lane.
-  void stop(milliseconds at_most, std::function<void()> done);
+  void stop(milliseconds timeout, std::function<void()> done);
   /// Aborts all connections now.
   void cut_off();
   /// From now on, each connection is closed after its next answer. Any thread.
@@ -56,8 +56,8 @@ class lane_server final : private timer {
   void count_request() { requests_.fetch_add(1, std::memory_order_relaxed); }
   void count_accept_pause() { accept_pauses_.fetch_add(1, std::memory_order_relaxed); }
   void count_idle() { idle_closed_.fetch_add(1, std::memory_order_relaxed); }
-  void count(refusal why) {
-    refusals_[static_cast<std::size_t>(why)].fetch_add(1, std::memory_order_relaxed);
+  void count(refusal reason) {
+    refusals_[static_cast<std::size_t>(reason)].fetch_add(1, std::memory_order_relaxed);
   }
   /// The number of the next exchange.
   [[nodiscard]] std::uint64_t next_number() { return ++last_number_; }
@@ -67,7 +67,7 @@ class lane_server final : private timer {
   [[nodiscard]] std::string_view date();
 
  private:
-  void begin_proxied(connection& made, std::unique_ptr<tls_filter> tls);
+  void begin_proxied(connection& client, std::unique_ptr<tls_filter> tls);
   void on_timer(time_point now) override;
   void stopped_if_empty();
 
@@ -86,7 +86,7 @@ class lane_server final : private timer {
   std::atomic<bool> closes_after_answers_{false};
   bool stopping_ = false;
   time_point stop_deadline_{};
-  std::function<void()> stopped_;
+  std::function<void()> on_stopped_;
 };
 
 }  // namespace gossamer::http

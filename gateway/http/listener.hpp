@@ -31,9 +31,10 @@ class listener final : private acceptor::owner {
   listener& operator=(const listener&) = delete;
   ~listener();
 
-  /// Binds and listens on `address`; `where` has the other settings. Any thread, once, before
+  /// Binds and listens on `address`; `settings` has the other settings. Any thread, once, before
   /// start().
-  [[nodiscard]] result<endpoint> bind(const socket_address& address, const listen_options& where);
+  [[nodiscard]] result<endpoint> bind(const socket_address& address,
+                                      const listen_options& settings);
   /// Takes over a socket that listens already, instead of bind(). Errors: it does not listen; then
   /// the caller keeps it.
   [[nodiscard]] result<endpoint> adopt(int fd, std::function<unsigned()> ticks_for_others);
@@ -43,13 +44,13 @@ class listener final : private acceptor::owner {
   void stop();
 
  private:
-  void on_accepted(unique_fd connection, const socket_address& from) override;
+  void on_accepted(unique_fd connection, const socket_address& peer) override;
   void on_exhausted() override;
   [[nodiscard]] unsigned ticks_for_others() override {
     return ticks_for_others_ ? ticks_for_others_() : 0;
   }
   [[nodiscard]] result<endpoint> bind_now(const socket_address& address,
-                                          const listen_options& where);
+                                          const listen_options& settings);
   void accept();
   void hand_out(detached_connection&& accepted);
   [[nodiscard]] error_code bind_to(const socket_address& address, std::optional<unsigned> mode);
@@ -60,7 +61,7 @@ class listener final : private acceptor::owner {
   lane& home_;
   std::shared_ptr<tls_context> tls_;
   const std::size_t capacity_;  // From so many connections on, the server audits them.
-  unique_fd bound_;             // until start()
+  unique_fd bound_fd_;          // until start()
   std::function<unsigned()> ticks_for_others_;
   std::function<bool()> bind_again_;  // if the address was in use
   std::optional<retry_timer> attempts_;
@@ -70,15 +71,15 @@ class listener final : private acceptor::owner {
 };
 
 struct bound_listener {
-  std::unique_ptr<listener> which;
-  endpoint at;
+  std::unique_ptr<listener> instance;
+  endpoint local_address;
 };
 
-/// Makes a listener for each address that `where` stands for, all on the same port. Addresses that
-/// this machine does not have are logged and left out, but at least one must remain. Looks up
+/// Makes a listener for each address that `settings` stands for, all on the same port. Addresses
+/// that this machine does not have are logged and left out, but at least one must remain. Looks up
 /// names. Any thread but a lane.
 /// Errors: see server::listen.
 [[nodiscard]] result<std::vector<bound_listener>> bind_listeners(server& owner, lane& home,
-                                                                 const listen_options& where);
+                                                                 const listen_options& settings);
 
 }  // namespace gossamer::http

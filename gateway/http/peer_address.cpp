@@ -22,17 +22,18 @@ peer_address peer_address::from(const sockaddr* address, std::size_t size) {
 }
 
 peer_address peer_address::from(std::span<const std::uint8_t> address, std::uint16_t port) {
-  constexpr std::array<std::uint8_t, 12> mapped{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
-  peer_address made;
-  if (address.size() != 4 && address.size() != 16) return made;
+  constexpr std::array<std::uint8_t, 12> mapped_prefix{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
+  peer_address peer;
+  if (address.size() != 4 && address.size() != 16) return peer;
   // A client of IPv4 on a socket for both is shown as what it is.
-  if (address.size() == 16 && std::equal(mapped.begin(), mapped.end(), address.begin())) {
+  if (address.size() == 16 &&
+      std::equal(mapped_prefix.begin(), mapped_prefix.end(), address.begin())) {
     address = address.last(4);
   }
-  std::copy(address.begin(), address.end(), made.address_.begin());
-  made.port_ = port;
-  made.length_ = static_cast<std::uint8_t>(address.size());
-  return made;
+  std::copy(address.begin(), address.end(), peer.address_.begin());
+  peer.port_ = port;
+  peer.length_ = static_cast<std::uint8_t>(address.size());
+  return peer;
 }
 
 std::string peer_address::ip() const {

@@ -9,8 +9,9 @@
 namespace gossamer::http {
 namespace {
 
-bool is_unreserved(char c) {
-  return is_alphanumeric(c) || std::string_view("-_.!~*'()").find(c) != std::string_view::npos;
+bool is_unreserved(char character) {
+  return is_alphanumeric(character) ||
+         std::string_view("-_.!~*'()").find(character) != std::string_view::npos;
 }
 
 // If one escape is invalid, none is decoded.
@@ -20,25 +21,26 @@ std::string parameter_decoded(std::string_view text) {
   return percent_decoded(spaced).value_or(spaced);
 }
 
-bool is_path_char(char c) {
-  return is_unreserved(c) || std::string_view("/$&+,;=:@").find(c) != std::string_view::npos;
+bool is_path_char(char character) {
+  return is_unreserved(character) ||
+         std::string_view("/$&+,;=:@").find(character) != std::string_view::npos;
 }
 
-std::string encoded_unless(std::string_view text, bool (*stays)(char)) {
+std::string encoded_unless(std::string_view text, bool (*is_kept)(char)) {
   constexpr std::string_view digits = "0123456789ABCDEF";
-  std::string out;
-  out.reserve(text.size());
-  for (const char c : text) {
-    if (stays(c)) {
-      out += c;
+  std::string output;
+  output.reserve(text.size());
+  for (const char character : text) {
+    if (is_kept(character)) {
+      output += character;
       continue;
     }
-    const auto byte = static_cast<unsigned char>(c);
-    out += '%';
-    out += digits[byte >> 4U];
-    out += digits[byte & 15U];
+    const auto byte = static_cast<unsigned char>(character);
+    output += '%';
+    output += digits[byte >> 4U];
+    output += digits[byte & 15U];
   }
-  return out;
+  return output;
 }
 
 std::optional<std::string> take_parameter(std::string_view& query, std::string_view name) {
@@ -61,8 +63,9 @@ std::string percent_encoded(std::string_view text) {
 }
 
 std::string url_encoded(std::string_view url) {
-  return encoded_unless(url, [](char c) {
-    return is_path_char(c) || std::string_view("%?#[]").find(c) != std::string_view::npos;
+  return encoded_unless(url, [](char character) {
+    return is_path_char(character) ||
+           std::string_view("%?#[]").find(character) != std::string_view::npos;
   });
 }
 
@@ -102,9 +105,9 @@ std::optional<std::string> query_parameter(std::string_view query, std::string_v
 }
 
 std::vector<std::string> query_parameters(std::string_view query, std::string_view name) {
-  std::vector<std::string> all;
-  while (auto next = take_parameter(query, name)) all.push_back(std::move(*next));
-  return all;
+  std::vector<std::string> values;
+  while (auto next = take_parameter(query, name)) values.push_back(std::move(*next));
+  return values;
 }
 
 }  // namespace gossamer::http

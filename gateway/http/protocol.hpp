@@ -27,7 +27,7 @@ class protocol {
   /// The connection has ended. This is the last call, and comes exactly once, unless the connection
   /// was detached, become() replaced this protocol, or the lane has ended. The connection object
   /// still exists, but sends nothing.
-  virtual void on_closed(error_code why) = 0;
+  virtual void on_closed(error_code reason) = 0;
 
   /// The kernel has taken everything that was queued. Not called if nothing was sent since the last
   /// call.

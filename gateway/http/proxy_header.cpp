@@ -29,57 +29,58 @@ proxy_header read_text_header(std::string_view bytes) {
     word = &word == &words.back() ? line : line.substr(0, line.find(' '));
     line.remove_prefix(std::min(word.size() + 1, line.size()));
   }
-  proxy_header found{proxy_header::state::complete, end + 2};
-  if (words[0] == "UNKNOWN") return found;
+  proxy_header header{proxy_header::state::complete, end + 2};
+  if (words[0] == "UNKNOWN") return header;
   if (words[0] != "TCP4" && words[0] != "TCP6") return {};
-  const auto read = [&](std::string_view address, std::string_view port) {
+  const auto read_address = [&](std::string_view address, std::string_view port) {
     const bool is_v6 = address.find(':') != std::string_view::npos;
     return is_v6 == (words[0] == "TCP6") ? read_peer(fmt::format("[{}]:{}", address, port))
                                          : std::nullopt;
   };
-  found.client = read(words[1], words[3]);
-  return found.client && read(words[2], words[4]) ? found : proxy_header{};
+  header.client = read_address(words[1], words[3]);
+  return header.client && read_address(words[2], words[4]) ? header : proxy_header{};
 }
 
 /// False if they are cut off.
-bool read_extensions(wire::reader& in, proxy_header& to) {
+bool read_extensions(wire::reader& reader, proxy_header& header) {
   constexpr std::uint64_t type_ssl = 0x20;
-  while (in.left() != 0) {
-    if (in.left() < 3) return false;
-    const auto type = in.fixed(1);
-    const auto size = in.fixed(2);
-    if (size > in.left()) return false;
-    const auto value = in.take(size);
-    if (type == type_ssl && !value.empty()) to.secure = (value[0] & 1) != 0;
+  while (reader.left() != 0) {
+    if (reader.left() < 3) return false;
+    const auto type = reader.fixed(1);
+    const auto size = reader.fixed(2);
+    if (size > reader.left()) return false;
+    const auto value = reader.take(size);
+    if (type == type_ssl && !value.empty()) header.secure = (value[0] & 1) != 0;
   }
   return true;
 }
 
 proxy_header read_binary_header(std::string_view bytes) {
   constexpr std::size_t head_size = 16;
-  constexpr std::uint64_t local = 0x20;  // with the version
-  constexpr std::uint64_t proxied = 0x21;
+  constexpr std::uint64_t local_command = 0x20;  // with the version
+  constexpr std::uint64_t proxy_command = 0x21;
   if (bytes.size() < head_size) return incomplete_header;
   wire::reader head(bytes.substr(binary_signature.size()));
   const auto command = head.fixed(1);
   const auto transport = head.fixed(1);
   const std::size_t size = head_size + head.fixed(2);
-  if ((command != local && command != proxied) || size > proxy_header_bytes_max) return {};
+  if ((command != local_command && command != proxy_command) || size > proxy_header_bytes_max)
+    return {};
   if (bytes.size() < size) return incomplete_header;
-  proxy_header found{proxy_header::state::complete, size};
+  proxy_header header{proxy_header::state::complete, size};
   // Unspecified, IPv4, IPv6 or Unix; then unspecified, stream or datagram.
   const auto family = transport >> 4U;
-  if (command == local) return found;
+  if (command == local_command) return header;
   if (family > 3 || (transport & 0xfU) > 2) return {};
-  if (family == 0 || family == 3) return found;
+  if (family == 0 || family == 3) return header;
   const std::size_t address_size = family == 1 ? 4 : 16;
-  wire::reader in(bytes.substr(head_size, size - head_size));
-  if (in.left() < 2 * address_size + 4) return {};
-  const auto source = in.take(2 * address_size);
-  const auto port = static_cast<std::uint16_t>(in.fixed(4) >> 16U);
-  found.client = peer_address::from(
+  wire::reader reader(bytes.substr(head_size, size - head_size));
+  if (reader.left() < 2 * address_size + 4) return {};
+  const auto source = reader.take(2 * address_size);
+  const auto port = static_cast<std::uint16_t>(reader.fixed(4) >> 16U);
+  header.client = peer_address::from(
       {reinterpret_cast<const std::uint8_t*>(source.data()), address_size}, port);
-  return read_extensions(in, found) ? found : proxy_header{};
+  return read_extensions(reader, header) ? header : proxy_header{};
 }
 
 }  // namespace

@@ -17,7 +17,7 @@ namespace gossamer::http {
 inline constexpr std::size_t proxy_header_bytes_max = 8192;
 
 struct proxy_header {
-  enum class state : std::uint8_t { incomplete, invalid, complete } is = state::invalid;
+  enum class state : std::uint8_t { incomplete, invalid, complete } status = state::invalid;
   std::size_t size = 0;
   /// Empty for the proxy's own connections, and for clients without an IP address.
   std::optional<peer_address> client{};

@@ -8,10 +8,13 @@
 
 namespace gossamer::http {
 
-proxy_protocol::proxy_protocol(connection& on, duration timeout, std::unique_ptr<tls_filter> tls,
-                               handlers to, bool only_skips)
-    : connection_(on), to_(std::move(to)), only_skips_(only_skips), tls_(std::move(tls)) {
-  connection_.wake_at(on.home().now() + timeout);
+proxy_protocol::proxy_protocol(connection& client, duration timeout,
+                               std::unique_ptr<tls_filter> tls, handlers callbacks, bool only_skips)
+    : connection_(client),
+      callbacks_(std::move(callbacks)),
+      only_skips_(only_skips),
+      tls_(std::move(tls)) {
+  connection_.wake_at(client.home().now() + timeout);
 }
 
 proxy_protocol::~proxy_protocol() = default;
@@ -19,10 +22,10 @@ proxy_protocol::~proxy_protocol() = default;
 void proxy_protocol::on_bytes(std::span<char> data) {
   received_.append(data.data(), data.size());
   auto header = read_proxy_header(received_);
-  if (header.is == proxy_header::state::incomplete) return;
+  if (header.status == proxy_header::state::incomplete) return;
   if (only_skips_) header = {proxy_header::state::complete, header.size};
-  if (header.is == proxy_header::state::invalid) return refuse();
-  connection_.become(to_.make_next());
+  if (header.status == proxy_header::state::invalid) return refuse();
+  connection_.become(callbacks_.make_next());
   connection_.proxied(header.client.value_or(connection_.peer()), header.secure, std::move(tls_),
                       std::span(received_).subspan(header.size));
 }
@@ -33,7 +36,7 @@ void proxy_protocol::on_timer(time_point) {
 }
 
 void proxy_protocol::refuse() {
-  to_.refused();
+  callbacks_.on_refused();
   connection_.abort();
 }
 

@@ -20,13 +20,13 @@ class proxy_protocol final : public protocol {
  public:
   struct handlers {
     std::function<std::unique_ptr<protocol>()> make_next;
-    std::function<void()> refused;  // not for a peer that sent nothing, as health checks do
+    std::function<void()> on_refused;  // not for a peer that sent nothing, as health checks do
   };
 
   /// `tls` is for the bytes after the header; it may be null. With `only_skips` the header may be
   /// missing, and what it says is ignored.
-  proxy_protocol(connection& on, duration timeout, std::unique_ptr<tls_filter> tls, handlers to,
-                 bool only_skips);
+  proxy_protocol(connection& client, duration timeout, std::unique_ptr<tls_filter> tls,
+                 handlers callbacks, bool only_skips);
   ~proxy_protocol() override;
 
   void on_bytes(std::span<char> data) override;
@@ -37,7 +37,7 @@ class proxy_protocol final : public protocol {
   void refuse();
 
   connection& connection_;
-  const handlers to_;
+  const handlers callbacks_;
   const bool only_skips_;
   std::unique_ptr<tls_filter> tls_;
   std::string received_;

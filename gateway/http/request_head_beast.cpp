@@ -23,48 +23,49 @@ std::string_view view(beast::string_view text) {
 // Stores the request line and the fields. Ignores the body.
 class head_parser final : public bh::basic_parser<true> {
  public:
-  head_parser(request& out, std::size_t fields_max) : out_(out), fields_left_(fields_max) {}
+  head_parser(request& output, std::size_t fields_max)
+      : output_(output), fields_left_(fields_max) {}
   [[nodiscard]] bool too_many_fields() const { return too_many_; }
 
  private:
   void on_request_impl(bh::verb, beast::string_view method, beast::string_view target, int version,
-                       beast::error_code& ec) override {
-    ec = {};
-    out_.method = method_from(view(method));
-    out_.target.assign(target.data(), target.size());
-    out_.http_1_0 = version < 11;
+                       beast::error_code& error) override {
+    error = {};
+    output_.method = method_from(view(method));
+    output_.target.assign(target.data(), target.size());
+    output_.http_1_0 = version < 11;
   }
   void on_field_impl(bh::field, beast::string_view name, beast::string_view value,
-                     beast::error_code& ec) override {
-    ec = {};
+                     beast::error_code& error) override {
+    error = {};
     if (fields_left_ == 0) {
       too_many_ = true;
-      ec = bh::error::header_limit;
+      error = bh::error::header_limit;
       return;
     }
     --fields_left_;
-    out_.headers.add(view(name), view(value));
+    output_.headers.add(view(name), view(value));
   }
   void on_response_impl(int, beast::string_view, int, beast::error_code&) override {}
-  void on_header_impl(beast::error_code& ec) override { ec = {}; }
-  void on_body_init_impl(boost::optional<std::uint64_t> const&, beast::error_code& ec) override {
-    ec = {};
+  void on_header_impl(beast::error_code& error) override { error = {}; }
+  void on_body_init_impl(boost::optional<std::uint64_t> const&, beast::error_code& error) override {
+    error = {};
   }
-  std::size_t on_body_impl(beast::string_view body, beast::error_code& ec) override {
-    ec = {};
+  std::size_t on_body_impl(beast::string_view body, beast::error_code& error) override {
+    error = {};
     return body.size();
   }
-  void on_chunk_header_impl(std::uint64_t, beast::string_view, beast::error_code& ec) override {
-    ec = {};
+  void on_chunk_header_impl(std::uint64_t, beast::string_view, beast::error_code& error) override {
+    error = {};
   }
   std::size_t on_chunk_body_impl(std::uint64_t, beast::string_view body,
-                                 beast::error_code& ec) override {
-    ec = {};
+                                 beast::error_code& error) override {
+    error = {};
     return body.size();
   }
-  void on_finish_impl(beast::error_code& ec) override { ec = {}; }
+  void on_finish_impl(beast::error_code& error) override { error = {}; }
 
-  request& out_;
+  request& output_;
   std::size_t fields_left_;
   bool too_many_ = false;
 };
@@ -74,29 +75,30 @@ bool has_space_before_version(std::string_view head) {
   return head.substr(0, head.find('\r')).find("  HTTP/") != std::string_view::npos;
 }
 
-refusal refusal_of(const beast::error_code& ec, std::string_view head) {
-  if (ec == bh::error::bad_version) {
+refusal refusal_of(const beast::error_code& error, std::string_view head) {
+  if (error == bh::error::bad_version) {
     return has_space_before_version(head) ? refusal::malformed : refusal::bad_version;
   }
-  if (ec == bh::error::bad_content_length || ec == bh::error::multiple_content_length ||
-      ec == bh::error::bad_transfer_encoding) {
+  if (error == bh::error::bad_content_length || error == bh::error::multiple_content_length ||
+      error == bh::error::bad_transfer_encoding) {
     return refusal::bad_framing;
   }
-  if (ec == bh::error::header_limit) return refusal::head_too_large;
+  if (error == bh::error::header_limit) return refusal::head_too_large;
   return refusal::malformed;
 }
 
 // Beast accepts a list of equal lengths and ignores unknown codings. A proxy and this server could
 // then see different requests.
 std::optional<refusal> check_framing(const request& head) {
-  const auto lengths = head.headers.count("Content-Length");
-  const auto codings = head.headers.count("Transfer-Encoding");
-  if (lengths > 1 || (lengths != 0 && codings != 0)) return refusal::bad_framing;
-  if (lengths == 1 && head.headers.find("Content-Length")->find(',') != std::string_view::npos) {
+  const auto length_count = head.headers.count("Content-Length");
+  const auto coding_fields = head.headers.count("Transfer-Encoding");
+  if (length_count > 1 || (length_count != 0 && coding_fields != 0)) return refusal::bad_framing;
+  if (length_count == 1 &&
+      head.headers.find("Content-Length")->find(',') != std::string_view::npos) {
     return refusal::bad_framing;
   }
-  if (codings == 0) return std::nullopt;
-  if (head.http_1_0 || codings > 1) return refusal::bad_framing;
+  if (coding_fields == 0) return std::nullopt;
+  if (head.http_1_0 || coding_fields > 1) return refusal::bad_framing;
   if (!equal_ignoring_case(*head.headers.find("Transfer-Encoding"), "chunked")) {
     return refusal::transfer_coding;
   }
@@ -104,36 +106,36 @@ std::optional<refusal> check_framing(const request& head) {
 }
 
 std::optional<refusal> check_fields(request& head) {
-  const auto hosts = head.headers.count("Host");
-  if (hosts > 1 || (hosts == 0 && !head.http_1_0)) return refusal::bad_host;
-  const auto expected = head.headers.find("Expect");
-  if (!expected || head.http_1_0) return std::nullopt;
-  if (!equal_ignoring_case(*expected, "100-continue")) return refusal::bad_expectation;
+  const auto host_count = head.headers.count("Host");
+  if (host_count > 1 || (host_count == 0 && !head.http_1_0)) return refusal::bad_host;
+  const auto expectation = head.headers.find("Expect");
+  if (!expectation || head.http_1_0) return std::nullopt;
+  if (!equal_ignoring_case(*expectation, "100-continue")) return refusal::bad_expectation;
   head.expects_continue = true;
   return std::nullopt;
 }
 
 }  // namespace
 
-std::optional<refusal> parse_head(std::string_view head, std::size_t fields_max, request& out) {
+std::optional<refusal> parse_head(std::string_view head, std::size_t fields_max, request& output) {
   while (head.starts_with("\r\n")) head.remove_prefix(2);
-  head_parser parser(out, fields_max);
+  head_parser parser(output, fields_max);
   // request_reader has checked the size of the head and will check the body, so Beast must not.
   parser.header_limit(static_cast<std::uint32_t>(head.size() + 1));
   parser.body_limit(boost::none);
   parser.eager(false);
-  out.headers.reserve(head.size());
-  beast::error_code ec;
-  parser.put(boost::asio::const_buffer(head.data(), head.size()), ec);
+  output.headers.reserve(head.size());
+  beast::error_code error;
+  parser.put(boost::asio::const_buffer(head.data(), head.size()), error);
   if (parser.too_many_fields()) return refusal::too_many_fields;
-  if (ec) return refusal_of(ec, head);
+  if (error) return refusal_of(error, head);
   if (!parser.is_header_done()) return refusal::malformed;
-  if (const auto wrong = check_framing(out)) return wrong;
-  if (const auto wrong = check_fields(out)) return wrong;
-  out.headers.shrink();
-  out.chunked = parser.chunked();
-  if (!out.chunked) out.content_length = parser.content_length().value_or(0);
-  out.keep_alive = parser.keep_alive();
+  if (const auto reason = check_framing(output)) return reason;
+  if (const auto reason = check_fields(output)) return reason;
+  output.headers.shrink();
+  output.chunked = parser.chunked();
+  if (!output.chunked) output.content_length = parser.content_length().value_or(0);
+  output.keep_alive = parser.keep_alive();
   return std::nullopt;
 }
 

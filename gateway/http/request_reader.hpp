@@ -23,11 +23,11 @@
 
 namespace gossamer::http {
 
-/// Parses a complete head, with its empty line, into `out`. Beast checks the syntax. Further rules
-/// prevent request smuggling (RFC 9112, 6.3 and 3.2): `Transfer-Encoding` must be `chunked` alone,
-/// and never comes with `Content-Length`; there is one length and one Host.
+/// Parses a complete head, with its empty line, into `output`. Beast checks the syntax. Further
+/// rules prevent request smuggling (RFC 9112, 6.3 and 3.2): `Transfer-Encoding` must be `chunked`
+/// alone, and never comes with `Content-Length`; there is one length and one Host.
 [[nodiscard]] std::optional<refusal> parse_head(std::string_view head, std::size_t fields_max,
-                                                request& out);
+                                                request& output);
 
 class request_reader {
  public:
@@ -35,17 +35,17 @@ class request_reader {
 
   request_reader(std::size_t head_bytes_max, std::size_t fields_max);
 
-  /// Removes the bytes it reads from `data`. `head`: the head is complete; call accept_body.
+  /// Removes the bytes it reads from `input`. `head`: the head is complete; call accept_body.
   /// `complete`: call take. `refused`: see why(); the rest of the stream is useless.
-  [[nodiscard]] progress read(std::string_view& data);
+  [[nodiscard]] progress read(std::string_view& input);
   /// Allows a body of up to that size. One that announces more is refused at once.
   [[nodiscard]] progress accept_body(std::size_t bytes_max);
 
-  [[nodiscard]] refusal why() const { return why_; }
+  [[nodiscard]] refusal refusal_reason() const { return reason_; }
   [[nodiscard]] bool in_body() const { return stage_ == stage::body; }
   /// The memory of the unfinished head or body.
   [[nodiscard]] std::size_t buffered_bytes() const {
-    return in_body() ? parsed_->body.size() : partial_.size();
+    return in_body() ? parsed_->body.size() : partial_head_.size();
   }
   /// After `head`.
   [[nodiscard]] request& parsed() { return *parsed_; }
@@ -54,18 +54,18 @@ class request_reader {
 
  private:
   enum class stage : std::uint8_t { head, decide, body };
-  [[nodiscard]] progress read_head(std::string_view& data);
-  [[nodiscard]] progress read_body(std::string_view& data);
-  [[nodiscard]] progress refuse(refusal why);
+  [[nodiscard]] progress read_head(std::string_view& input);
+  [[nodiscard]] progress read_body(std::string_view& input);
+  [[nodiscard]] progress refuse(refusal reason);
 
   std::size_t head_bytes_max_;
   std::size_t fields_max_;
   std::size_t body_bytes_max_ = 0;
   stage stage_ = stage::head;
-  refusal why_ = refusal::malformed;
+  refusal reason_ = refusal::malformed;
   head_scanner scanner_;
   chunk_decoder chunks_;
-  std::string partial_;  // of a head that comes in pieces
+  std::string partial_head_;  // of a head that comes in pieces
   std::unique_ptr<request> request_;
   request* parsed_ = nullptr;  // still valid after take()
 };

@@ -26,8 +26,8 @@ class resource_ledger {
   };
 
   /// Replaces the holdings of a lane. Returns the holders that the lane must evict now.
-  [[nodiscard]] std::vector<void*> report(lane_index from, std::vector<holding> own,
-                                          const bounds& within);
+  [[nodiscard]] std::vector<void*> report(lane_index reporter, std::vector<holding> own_holdings,
+                                          const bounds& limits);
   /// The account that holds most, if that is more than `account_min`.
   [[nodiscard]] std::optional<account_id> largest(std::size_t account_min) const;
 

@@ -59,18 +59,18 @@ bool has_no_body(unsigned status) {
 std::string head_of(const response& answer, const head_context& context) {
   std::string head;
   head.reserve(160 + answer.headers.text().size());
-  const auto line = [&](auto... parts) {
+  const auto add_line = [&](auto... parts) {
     ((head += std::string_view(parts)), ..., (head += "\r\n"));
   };
-  line("HTTP/1.1 ", fmt::format_int(answer.status).c_str(), " ", reason_phrase(answer.status));
+  add_line("HTTP/1.1 ", fmt::format_int(answer.status).c_str(), " ", reason_phrase(answer.status));
   head += answer.headers.text();
   if (!has_no_body(answer.status) && !answer.headers.has("Content-Length")) {
-    line("Content-Length: ", fmt::format_int(answer.body_bytes()).c_str());
+    add_line("Content-Length: ", fmt::format_int(answer.body_bytes()).c_str());
   }
-  if (!context.date.empty()) line("Date: ", context.date);
-  line(context.close ? "Connection: close" : "Connection: keep-alive");
+  if (!context.date.empty()) add_line("Date: ", context.date);
+  add_line(context.close ? "Connection: close" : "Connection: keep-alive");
   if (!context.close && context.keep_alive_s != 0) {
-    line("Keep-Alive: timeout=", fmt::format_int(context.keep_alive_s).c_str());
+    add_line("Keep-Alive: timeout=", fmt::format_int(context.keep_alive_s).c_str());
   }
   head += "\r\n";
   return head;
@@ -86,11 +86,11 @@ std::string_view reason_phrase(unsigned status) {
 }
 
 response plain_response(unsigned status, std::string body) {
-  response made;
-  made.status = status;
-  made.headers.add("Content-Type", "text/plain; charset=utf-8");
-  made.body = body.empty() ? std::string(reason_phrase(status)) : std::move(body);
-  return made;
+  response answer;
+  answer.status = status;
+  answer.headers.add("Content-Type", "text/plain; charset=utf-8");
+  answer.body = body.empty() ? std::string(reason_phrase(status)) : std::move(body);
+  return answer;
 }
 
 encoded_response encode(const response& answer, const head_context& context) {
@@ -104,8 +104,8 @@ encoded_response encode(const response& answer, const head_context& context) {
             answer.body_bytes() == 0 ? nullptr : answer.source};
   }
   if (answer.shared) {
-    const bool raw = answer.shared.kind() == frame_kind::raw;
-    if (raw) return {shared_frame::make(frame_kind::raw, {head}), answer.shared};
+    const bool is_raw = answer.shared.kind() == frame_kind::raw;
+    if (is_raw) return {shared_frame::make(frame_kind::raw, {head}), answer.shared};
     return {shared_frame::make(frame_kind::raw, {head, answer.shared.payload()}), {}};
   }
   return {shared_frame::make(frame_kind::raw, {head, answer.body}), {}};

@@ -12,21 +12,21 @@ chunk_pool::~chunk_pool() {
 
 frame_chunk* chunk_pool::take() {
   if (free_ == nullptr) return new frame_chunk;
-  frame_chunk* taken = std::exchange(free_, free_->next);
-  --kept_;
-  taken->next = nullptr;
-  taken->last = taken;
-  taken->begin = taken->end = 0;
-  return taken;
+  frame_chunk* chunk = std::exchange(free_, free_->next);
+  --kept_count_;
+  chunk->next = nullptr;
+  chunk->last = chunk;
+  chunk->begin = chunk->end = 0;
+  return chunk;
 }
 
 void chunk_pool::give_back(frame_chunk* chunk) {
-  if (kept_ >= kept_max) {
+  if (kept_count_ >= kept_max) {
     delete chunk;
     return;
   }
   chunk->next = std::exchange(free_, chunk);
-  ++kept_;
+  ++kept_count_;
 }
 
 send_queue::~send_queue() {
@@ -66,13 +66,13 @@ std::size_t send_queue::share_bytes() const {
   return sum;
 }
 
-std::size_t send_queue::gather(iovec* out, std::size_t capacity) const {
+std::size_t send_queue::gather(iovec* output, std::size_t capacity) const {
   std::size_t count = 0;
-  std::size_t skip = sent_of_first_;
+  std::size_t skip_bytes = sent_of_first_;
   const auto add = [&](const shared_frame& frame) {
-    const auto rest = frame.wire().substr(skip);
-    skip = 0;
-    out[count++] = {const_cast<char*>(rest.data()), rest.size()};
+    const auto rest = frame.wire().substr(skip_bytes);
+    skip_bytes = 0;
+    output[count++] = {const_cast<char*>(rest.data()), rest.size()};
   };
   for (std::uint8_t i = 0; i < inline_count_ && count < capacity; ++i) {
     add(inline_[(inline_begin_ + i) % inline_capacity]);
@@ -90,12 +90,12 @@ void send_queue::consume(std::size_t count, chunk_pool& pool) {
   GOSSAMER_CHECK(count <= bytes_);
   bytes_ -= count;
   while (count != 0) {
-    const std::size_t left = oldest().size_bytes() - sent_of_first_;
-    if (count < left) {
+    const std::size_t left_bytes = oldest().size_bytes() - sent_of_first_;
+    if (count < left_bytes) {
       sent_of_first_ += static_cast<std::uint32_t>(count);
       return;
     }
-    count -= left;
+    count -= left_bytes;
     pop(pool);
   }
 }
@@ -112,14 +112,14 @@ void send_queue::pop(chunk_pool& pool) {
     --inline_count_;
     return;
   }
-  shared_frame& gone = chunks_->slots[chunks_->begin++];
-  pool.unqueued(gone.size_bytes());
-  gone = {};
+  shared_frame& frame = chunks_->slots[chunks_->begin++];
+  pool.unqueued(frame.size_bytes());
+  frame = {};
   if (chunks_->begin != chunks_->end) return;
-  frame_chunk* emptied = chunks_;
-  chunks_ = emptied->next;
-  if (chunks_ != nullptr) chunks_->last = emptied->last;
-  pool.give_back(emptied);
+  frame_chunk* empty_chunk = chunks_;
+  chunks_ = empty_chunk->next;
+  if (chunks_ != nullptr) chunks_->last = empty_chunk->last;
+  pool.give_back(empty_chunk);
 }
 
 }  // namespace gossamer::http

@@ -45,7 +45,7 @@ class chunk_pool {
 
  private:
   frame_chunk* free_ = nullptr;
-  std::size_t kept_ = 0;
+  std::size_t kept_count_ = 0;
   lane_counter waiting_;
 };
 
@@ -64,7 +64,7 @@ class send_queue {
   [[nodiscard]] std::size_t share_bytes() const;
 
   /// Fills up to `capacity` vectors with the next bytes to send. Returns the number of vectors.
-  [[nodiscard]] std::size_t gather(iovec* out, std::size_t capacity) const;
+  [[nodiscard]] std::size_t gather(iovec* output, std::size_t capacity) const;
   /// Removes `count` bytes from the front, which have been sent.
   void consume(std::size_t count, chunk_pool& pool);
 

@@ -43,47 +43,47 @@ server::server(lane_group& lanes, const route_table& routes, server_options opti
 
 server::~server() = default;
 
-result<endpoint> server::listen(const listen_options& where) {
+result<endpoint> server::listen(const listen_options& settings) {
   // The service lane accepts, because no handler can block it.
-  auto bound = bind_listeners(*this, lanes_.service(), where);
-  if (!bound) return bound.error();
-  for (const auto& one : *bound) {
-    const auto started = one.which->start();
-    if (started) continue;
-    for (const auto& each : *bound) each.which->stop();
-    return started.error();
+  auto bindings = bind_listeners(*this, lanes_.service(), settings);
+  if (!bindings) return bindings.error();
+  for (const auto& binding : *bindings) {
+    const auto outcome = binding.instance->start();
+    if (outcome) continue;
+    for (const auto& other_binding : *bindings) other_binding.instance->stop();
+    return outcome.error();
   }
-  for (auto& one : *bound) {
-    options_.log.info("listening address={} port={} tls={}", one.at.address, one.at.port,
-                      where.tls != nullptr);
-    listeners_.push_back(std::move(one.which));
+  for (auto& binding : *bindings) {
+    options_.log.info("listening address={} port={} tls={}", binding.local_address.address,
+                      binding.local_address.port, settings.tls != nullptr);
+    listeners_.push_back(std::move(binding.instance));
   }
-  return bound->front().at;
+  return bindings->front().local_address;
 }
 
 void server::stop_listening() {
-  for (auto& each : listeners_) each->stop();
+  for (auto& open_listener : listeners_) open_listener->stop();
 }
 
 void server::close_after_answers() {
   for (auto& part : per_lane_) part->close_after_answers();
 }
 
-void server::close_connections(milliseconds at_most, std::function<void()> done) {
+void server::close_connections(milliseconds timeout, std::function<void()> done) {
   struct progress {
-    std::atomic<std::size_t> left;
+    std::atomic<std::size_t> lanes_left;
     std::function<void()> done;
   };
-  auto shared = std::make_shared<progress>();
-  shared->left = per_lane_.size();
-  shared->done = std::move(done);
-  const auto one_done = [shared] {
-    if (shared->left.fetch_sub(1) == 1 && shared->done) shared->done();
+  auto closing = std::make_shared<progress>();
+  closing->lanes_left = per_lane_.size();
+  closing->done = std::move(done);
+  const auto on_lane_done = [closing] {
+    if (closing->lanes_left.fetch_sub(1) == 1 && closing->done) closing->done();
   };
   for (auto& part : per_lane_) {
-    const auto posted =
-        part->home().post([&part = *part, at_most, one_done] { part.stop(at_most, one_done); });
-    if (posted != post_result::accepted) one_done();
+    const auto outcome = part->home().post(
+        [&part = *part, timeout, on_lane_done] { part.stop(timeout, on_lane_done); });
+    if (outcome != post_result::accepted) on_lane_done();
   }
 }
 
@@ -94,18 +94,18 @@ void server::cut_off() {
   }
 }
 
-void server::clear_lane(const lane& here) {
-  if (here.is_service() != options_.on_service_lane) return;
-  per_lane_[here.is_service() ? 0 : static_cast<std::size_t>(here.index())].reset();
+void server::clear_lane(const lane& current_lane) {
+  if (current_lane.is_service() != options_.on_service_lane) return;
+  per_lane_[current_lane.is_service() ? 0 : static_cast<std::size_t>(current_lane.index())].reset();
 }
 
-connection_registry& server::registry(lane_index of) {
-  return per_lane_[static_cast<std::size_t>(of)]->connections();
+connection_registry& server::registry(lane_index index) {
+  return per_lane_[static_cast<std::size_t>(index)]->connections();
 }
 
-lane_server& server::part_of(const lane& which) {
+lane_server& server::part_of(const lane& home) {
   return options_.on_service_lane ? *per_lane_.front()
-                                  : *per_lane_[static_cast<std::size_t>(which.index())];
+                                  : *per_lane_[static_cast<std::size_t>(home.index())];
 }
 
 void server::audit_connections(std::size_t capacity) {
@@ -120,8 +120,9 @@ connection_slot server::place_connection() {
 std::size_t server::connection_count() const {
   auto sum = static_cast<std::size_t>(under_way_.use_count() - 1);
   for (const auto& part : per_lane_) {
-    const auto& of = part->connections().counters();
-    sum += of.opened.load(std::memory_order_relaxed) - of.closed.load(std::memory_order_relaxed);
+    const auto& counters = part->connections().counters();
+    sum += counters.opened.load(std::memory_order_relaxed) -
+           counters.closed.load(std::memory_order_relaxed);
   }
   return sum;
 }
@@ -134,7 +135,7 @@ server_stats server::stats() const {
   sum.buffer_bytes = buffers_->ledger.total();
   sum.buffer_evictions = buffers_->ledger.eviction_count();
   sum.connection_evictions = descriptors_.ledger.eviction_count();
-  if (options_.addresses != nullptr) sum.addresses = options_.addresses->now();
+  if (options_.addresses != nullptr) sum.addresses = options_.addresses->current_stats();
   return sum;
 }
 

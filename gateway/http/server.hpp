@@ -44,7 +44,7 @@ class server {
   /// Runs on: any thread but a lane, after the lanes have started.
   /// Errors: those of the system (address in use), errc::bad_address, errc::stopped; then nothing
   /// is bound.
-  [[nodiscard]] result<endpoint> listen(const listen_options& where);
+  [[nodiscard]] result<endpoint> listen(const listen_options& settings);
   /// Closes the ports before it returns. Runs on: any thread but a lane.
   void stop_listening();
   /// From now on, each connection is closed after its next answer, so that clients and proxies open
@@ -52,24 +52,24 @@ class server {
   /// all lanes when it returns, also for busy ones. Runs on: any thread.
   void close_after_answers();
   /// Closes idle connections now, and the others after their answer. Aborts what is left after
-  /// `at_most`, including connections that no longer speak HTTP. When none is left, calls `done` on
+  /// `timeout`, including connections that no longer speak HTTP. When none is left, calls `done` on
   /// some lane; it may be empty.
-  void close_connections(milliseconds at_most, std::function<void()> done);
+  void close_connections(milliseconds timeout, std::function<void()> done);
 
   /// Aborts all connections, on each lane as soon as it runs this. A lane that ends first closes
   /// them without a call to their protocols.
   void cut_off();
   /// For lanes that continue without this server: destroys its part of the lane. The server must
   /// have no connections.
-  /// Runs on: `here`.
-  void clear_lane(const lane& here);
+  /// Runs on: `current_lane`.
+  void clear_lane(const lane& current_lane);
 
   /// The connections of a clients' lane, where a connection that another lane detached can be
   /// adopted.
   /// Runs on: that lane.
-  [[nodiscard]] connection_registry& registry(lane_index of);
+  [[nodiscard]] connection_registry& registry(lane_index index);
   /// The part of a lane, which can adopt the connections of another process.
-  [[nodiscard]] lane_server& part_of(const lane& which);
+  [[nodiscard]] lane_server& part_of(const lane& home);
 
   /// A handler for another server of this process, which moves each connection here together with
   /// its request. Those with TLS or with unsent answers get 503. It may outlive this server, if

@@ -11,12 +11,12 @@
 namespace gossamer::http {
 namespace {
 
-std::string request_text(request wanted) {
-  for (const char* name : {"Transfer-Encoding", "Expect"}) wanted.headers.remove(name);
-  if (!wanted.body.empty())
-    wanted.headers.set("Content-Length", std::to_string(wanted.body.size()));
-  return fmt::format("{} {} HTTP/1.{}\r\n{}\r\n{}", text(wanted.method), wanted.target,
-                     wanted.http_1_0 ? 0 : 1, wanted.headers.text(), wanted.body);
+std::string request_text(request incoming) {
+  for (const char* name : {"Transfer-Encoding", "Expect"}) incoming.headers.remove(name);
+  if (!incoming.body.empty())
+    incoming.headers.set("Content-Length", std::to_string(incoming.body.size()));
+  return fmt::format("{} {} HTTP/1.{}\r\n{}\r\n{}", text(incoming.method), incoming.target,
+                     incoming.http_1_0 ? 0 : 1, incoming.headers.text(), incoming.body);
 }
 
 class adopter final : public request_handler {
@@ -26,19 +26,19 @@ class adopter final : public request_handler {
 
   void on_body(std::shared_ptr<exchange> incoming) override {
     if (incoming->req().method == method::other) return incoming->respond(plain_response(405));
-    connection* const own = incoming->connection_or_null();
-    if (own == nullptr || own->secure() || own->queued_bytes() != 0 ||
+    connection* const client = incoming->connection_or_null();
+    if (client == nullptr || client->secure() || client->queued_bytes() != 0 ||
         incoming->release() == nullptr)
       return incoming->respond(plain_response(503));
-    detached_connection moved = own->detach();
-    moved.unread.insert(0, request_text(incoming->req()));
-    const std::size_t cost = moved.unread.size();
-    auto adopt = [target = target_, moved = std::move(moved)]() mutable {
-      const auto& counted = target->connections().counters();
-      const std::size_t most = target->options().connections_max;
-      if (most != 0 && counted.opened - counted.closed >= most)
-        return target->turn_away(std::move(moved));
-      target->begin(std::move(moved), nullptr);
+    detached_connection detached = client->detach();
+    detached.unread.insert(0, request_text(incoming->req()));
+    const std::size_t cost = detached.unread.size();
+    auto adopt = [target = target_, detached = std::move(detached)]() mutable {
+      const auto& counters = target->connections().counters();
+      const std::size_t count_max = target->options().connections_max;
+      if (count_max != 0 && counters.opened - counters.closed >= count_max)
+        return target->turn_away(std::move(detached));
+      target->begin(std::move(detached), nullptr);
     };
     (void)home_->post(std::move(adopt), cost);
   }

@@ -20,10 +20,10 @@ constexpr std::string_view unix_prefix = "unix:";
 
 template <class Address>
 socket_address stored(const Address& address, std::size_t size) {
-  socket_address made;
-  std::memcpy(&made.storage, &address, sizeof address);
-  made.size = static_cast<socklen_t>(size);
-  return made;
+  socket_address generic_address;
+  std::memcpy(&generic_address.storage, &address, sizeof address);
+  generic_address.size = static_cast<socklen_t>(size);
+  return generic_address;
 }
 
 result<socket_address> unix_address(std::string_view path) {
@@ -37,43 +37,44 @@ result<socket_address> unix_address(std::string_view path) {
 }  // namespace
 
 result<std::vector<socket_address>> addresses_of(const std::string& text, std::uint16_t port) {
-  const bool bracketed = text.starts_with('[') && text.ends_with(']');
-  const std::string host = bracketed ? text.substr(1, text.size() - 2) : text;
-  if (const auto one = parse_address(host, port)) {
-    if (bracketed && one->family() != AF_INET6) return errc::bad_address;
-    return std::vector{*one};
+  const bool is_bracketed = text.starts_with('[') && text.ends_with(']');
+  const std::string host = is_bracketed ? text.substr(1, text.size() - 2) : text;
+  if (const auto literal = parse_address(host, port)) {
+    if (is_bracketed && literal->family() != AF_INET6) return errc::bad_address;
+    return std::vector{*literal};
   }
   // getaddrinfo would accept an incomplete address such as `127.1`, which is probably a mistake.
   const bool is_name = host.find_first_not_of("0123456789.") != std::string::npos;
-  if (bracketed || !is_name || host.starts_with(unix_prefix)) return errc::bad_address;
-  addrinfo wanted{};
-  wanted.ai_socktype = SOCK_STREAM;
+  if (is_bracketed || !is_name || host.starts_with(unix_prefix)) return errc::bad_address;
+  addrinfo hints{};
+  hints.ai_socktype = SOCK_STREAM;
   addrinfo* first = nullptr;
-  if (::getaddrinfo(host.c_str(), nullptr, &wanted, &first) != 0) return errc::bad_address;
-  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> owned(first, ::freeaddrinfo);
-  std::vector<socket_address> found;
-  for (const addrinfo* each = first; each != nullptr; each = each->ai_next) {
-    socket_address made;
-    std::memcpy(&made.storage, each->ai_addr, each->ai_addrlen);
-    made.size = each->ai_addrlen;
-    made.set_port(port);
-    const bool known = std::any_of(found.begin(), found.end(), [&](const socket_address& other) {
-      return std::memcmp(&other.storage, &made.storage, sizeof made.storage) == 0;
-    });
-    if (!known) found.push_back(made);
+  if (::getaddrinfo(host.c_str(), nullptr, &hints, &first) != 0) return errc::bad_address;
+  const std::unique_ptr<addrinfo, decltype(&::freeaddrinfo)> list_owner(first, ::freeaddrinfo);
+  std::vector<socket_address> addresses;
+  for (const addrinfo* entry = first; entry != nullptr; entry = entry->ai_next) {
+    socket_address address;
+    std::memcpy(&address.storage, entry->ai_addr, entry->ai_addrlen);
+    address.size = entry->ai_addrlen;
+    address.set_port(port);
+    const bool is_duplicate =
+        std::any_of(addresses.begin(), addresses.end(), [&](const socket_address& other) {
+          return std::memcmp(&other.storage, &address.storage, sizeof address.storage) == 0;
+        });
+    if (!is_duplicate) addresses.push_back(address);
   }
-  if (found.empty()) return errc::bad_address;
-  return found;
+  if (addresses.empty()) return errc::bad_address;
+  return addresses;
 }
 
 std::optional<socket_address> without_ipv6(const socket_address& address) {
   sockaddr_in6 v6{};
   std::memcpy(&v6, &address.storage, sizeof v6);
   if (address.family() != AF_INET6 || !IN6_IS_ADDR_UNSPECIFIED(&v6.sin6_addr)) return std::nullopt;
-  sockaddr_in any{};
-  any.sin_family = AF_INET;
-  any.sin_port = v6.sin6_port;
-  return stored(any, sizeof any);
+  sockaddr_in wildcard{};
+  wildcard.sin_family = AF_INET;
+  wildcard.sin_port = v6.sin6_port;
+  return stored(wildcard, sizeof wildcard);
 }
 
 result<socket_address> parse_address(const std::string& text, std::uint16_t port) {
@@ -103,8 +104,8 @@ endpoint bound_endpoint(int fd) {
     std::memcpy(&address, &bound.storage, sizeof address);
     return {std::string(unix_prefix) + address.sun_path, 0};
   }
-  const auto where = peer_address::from(bound.get(), bound.size);
-  return {where.ip(), where.port()};
+  const auto local_address = peer_address::from(bound.get(), bound.size);
+  return {local_address.ip(), local_address.port()};
 }
 
 }  // namespace gossamer::http

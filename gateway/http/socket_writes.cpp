@@ -25,10 +25,10 @@ std::string_view joined_front(std::span<const iovec> frames) {
   }
   static thread_local std::array<char, joined_bytes_max> joined;
   std::size_t size = 0;
-  for (const iovec& each : frames) {
-    if (!is_small_frame(each) || size + each.iov_len > joined.size()) break;
-    std::memcpy(joined.data() + size, each.iov_base, each.iov_len);
-    size += each.iov_len;
+  for (const iovec& frame : frames) {
+    if (!is_small_frame(frame) || size + frame.iov_len > joined.size()) break;
+    std::memcpy(joined.data() + size, frame.iov_base, frame.iov_len);
+    size += frame.iov_len;
   }
   return {joined.data(), size};
 }
@@ -44,13 +44,13 @@ ssize_t send_frames(int fd, std::span<iovec> frames, std::size_t total_bytes) {
   return ::sendmsg(fd, &message, MSG_NOSIGNAL);
 }
 
-bool is_delivering(int fd, duration within) {
-  int unsent = 0;  // with the FIN
+bool is_delivering(int fd, duration period) {
+  int unsent_bytes = 0;  // with the FIN
   tcp_info state{};
   socklen_t size = sizeof state;
-  return ::ioctl(fd, TIOCOUTQ, &unsent) == 0 && unsent > 1 &&
+  return ::ioctl(fd, TIOCOUTQ, &unsent_bytes) == 0 && unsent_bytes > 1 &&
          ::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &state, &size) == 0 &&
-         milliseconds(state.tcpi_last_data_sent) < within;
+         milliseconds(state.tcpi_last_data_sent) < period;
 }
 
 }  // namespace gossamer::http

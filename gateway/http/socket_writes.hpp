@@ -20,8 +20,8 @@ namespace gossamer::http {
 /// As sendmsg(2).
 [[nodiscard]] ssize_t send_frames(int fd, std::span<iovec> frames, std::size_t total_bytes);
 
-/// True while the kernel has bytes for a TCP peer that has taken some `within` this time. After a
+/// True while the kernel has bytes for a TCP peer that has taken some `period` this time. After a
 /// close, any byte from that peer would reset the connection and discard them.
-[[nodiscard]] bool is_delivering(int fd, duration within);
+[[nodiscard]] bool is_delivering(int fd, duration period);
 
 }  // namespace gossamer::http

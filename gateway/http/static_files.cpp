@@ -65,22 +65,24 @@ constexpr int compress_level = 9;
 /// A range of a file, which is copied only as the client takes it.
 class stored_range final : public body_source {
  public:
-  stored_range(shared_frame whole, byte_range range) : whole_(std::move(whole)), range_(range) {}
+  stored_range(shared_frame content, byte_range range)
+      : content_(std::move(content)), range_(range) {}
   [[nodiscard]] std::size_t size_bytes() const override { return range_.count; }
   void read(std::size_t offset, std::size_t count,
             std::function<void(std::optional<std::string>)> done) const override {
-    done(std::string(whole_.payload().substr(range_.offset + offset, count)));
+    done(std::string(content_.payload().substr(range_.offset + offset, count)));
   }
 
  private:
-  shared_frame whole_;
+  shared_frame content_;
   byte_range range_;
 };
 
 // FNV-1a, 64 bits. It tells versions of a file apart, and need not resist attacks.
 std::string tag_of(std::string_view content) {
   std::uint64_t hash = 0xcbf29ce484222325ULL;
-  for (const char c : content) hash = (hash ^ static_cast<unsigned char>(c)) * 0x100000001b3ULL;
+  for (const char byte : content)
+    hash = (hash ^ static_cast<unsigned char>(byte)) * 0x100000001b3ULL;
   return fmt::format("{:x}-{:016x}", content.size(), hash);
 }
 
@@ -94,9 +96,9 @@ result<std::string> read_file(const fs::path& path, std::uintmax_t size) {
 /// True if following this link to a folder would never end.
 bool is_cycle(const fs::path& directory, const fs::path& relative) {
   std::error_code ignored;
-  for (fs::path above = relative; !above.empty();) {
-    above = above.parent_path();
-    if (fs::equivalent(directory / above, directory / relative, ignored)) return true;
+  for (fs::path ancestor = relative; !ancestor.empty();) {
+    ancestor = ancestor.parent_path();
+    if (fs::equivalent(directory / ancestor, directory / relative, ignored)) return true;
   }
   return false;
 }
@@ -111,8 +113,8 @@ std::string relative_reference(std::string_view base, std::string_view target) {
   const std::string_view common(base.begin(), std::ranges::mismatch(base, target).in1);
   const std::size_t folder_bytes = common.rfind('/') + 1;
   std::string reference;
-  for (const char c : base.substr(folder_bytes)) {
-    if (c == '/') reference += "../";
+  for (const char character : base.substr(folder_bytes)) {
+    if (character == '/') reference += "../";
   }
   if (reference.empty()) reference = "./";
   return reference.append(target.substr(folder_bytes));
@@ -135,28 +137,28 @@ bool is_hidden_name(std::string_view name) {
 
 std::optional<std::string> link_target_within(const std::string& directory,
                                               const std::string& name) {
-  std::error_code failed;
-  const fs::path root = fs::canonical(directory, failed);
-  if (failed) return std::nullopt;
-  const fs::path target = fs::canonical(root / name, failed).lexically_relative(root);
+  std::error_code error;
+  const fs::path root = fs::canonical(directory, error);
+  if (error) return std::nullopt;
+  const fs::path target = fs::canonical(root / name, error).lexically_relative(root);
   const auto is_refused = [](const std::string& part) {
     return part == ".." || (part != "." && is_hidden_name(part) && !part.starts_with(".."));
   };
-  if (failed || std::any_of(target.begin(), target.end(), is_refused)) return std::nullopt;
+  if (error || std::any_of(target.begin(), target.end(), is_refused)) return std::nullopt;
   return target.string();
 }
 
-response path_redirect(unsigned status, std::string_view path, const request& wanted) {
+response path_redirect(unsigned status, std::string_view path, const request& incoming) {
   if (path.starts_with("//")) return plain_response(404);  // it would name another host
-  std::string location = relative_reference(wanted.path(), path);
-  if (!wanted.query().empty()) location.append("?").append(wanted.query());
+  std::string location = relative_reference(incoming.path(), path);
+  if (!incoming.query().empty()) location.append("?").append(incoming.query());
   response redirect = plain_response(status);
   redirect.headers.add("Location", url_encoded(location));
   return redirect;
 }
 
-response folder_redirect(const request& wanted) {
-  return path_redirect(301, std::string(wanted.path()) + '/', wanted);
+response folder_redirect(const request& incoming) {
+  return path_redirect(301, std::string(incoming.path()) + '/', incoming);
 }
 
 std::size_t static_files::stored_file::bytes() const {
@@ -167,116 +169,119 @@ std::size_t static_files::stored_file::bytes() const {
 
 result<void> static_files::add(static_file file) {
   if (file.content.size() > file_bytes_max) return errc::too_large;
-  stored_file made;
-  made.content_type =
+  stored_file new_file;
+  new_file.content_type =
       file.content_type.empty() ? std::string(content_type_of(file.path)) : file.content_type;
-  made.etag = '"' + (file.etag.empty() ? tag_of(file.content) : file.etag) + '"';
-  made.forms[0] = shared_frame::make(frame_kind::raw, {file.content});
-  if (file.content.size() >= compress_from && is_compressible(made.content_type)) {
-    for (const coding each : {coding::gzip, coding::deflate, coding::br}) {
-      const auto small = compressed(each, file.content, compress_level);
-      if (!small || small->size() >= file.content.size()) continue;
-      made.forms[static_cast<std::size_t>(each)] = shared_frame::make(frame_kind::raw, {*small});
-      made.available |= set_of(each);
+  new_file.etag = '"' + (file.etag.empty() ? tag_of(file.content) : file.etag) + '"';
+  new_file.forms[0] = shared_frame::make(frame_kind::raw, {file.content});
+  if (file.content.size() >= compress_from && is_compressible(new_file.content_type)) {
+    for (const coding encoding : {coding::gzip, coding::deflate, coding::br}) {
+      const auto compressed_form = compressed(encoding, file.content, compress_level);
+      if (!compressed_form || compressed_form->size() >= file.content.size()) continue;
+      new_file.forms[static_cast<std::size_t>(encoding)] =
+          shared_frame::make(frame_kind::raw, {*compressed_form});
+      new_file.available |= set_of(encoding);
     }
   }
-  const auto old = files_.find(file.path);
-  const std::size_t freed = old == files_.end() ? 0 : old->second->bytes();
-  const std::size_t total = total_bytes_ - freed + made.bytes();
-  if (total > total_bytes_max || (old == files_.end() && files_.size() >= files_max)) {
+  const auto old_entry = files_.find(file.path);
+  const std::size_t freed_bytes = old_entry == files_.end() ? 0 : old_entry->second->bytes();
+  const std::size_t total = total_bytes_ - freed_bytes + new_file.bytes();
+  if (total > total_bytes_max || (old_entry == files_.end() && files_.size() >= files_max)) {
     return errc::too_large;
   }
   total_bytes_ = total;
   files_.insert_or_assign(std::move(file.path),
-                          std::make_shared<const stored_file>(std::move(made)));
+                          std::make_shared<const stored_file>(std::move(new_file)));
   return {};
 }
 
 result<std::size_t> static_files::add_directory(const std::string& directory,
                                                 std::string_view prefix) {
-  std::error_code ec;
+  std::error_code error;
   fs::recursive_directory_iterator entry(directory,
                                          fs::directory_options::skip_permission_denied |
                                              fs::directory_options::follow_directory_symlink,
-                                         ec);
-  if (ec) return errc::not_a_directory;
-  std::size_t added = 0;
+                                         error);
+  if (error) return errc::not_a_directory;
+  std::size_t added_count = 0;
   // An error ends the iteration, so the loop sees it only after its last turn.
-  for (; entry != fs::recursive_directory_iterator(); entry.increment(ec)) {
+  for (; entry != fs::recursive_directory_iterator(); entry.increment(error)) {
     const fs::path relative = entry->path().lexically_relative(directory);
-    std::error_code gone;  // a file that has been deleted meanwhile
+    std::error_code entry_error;  // a file that has been deleted meanwhile
     if (is_hidden_name(relative.filename().string()) ||
-        (entry->is_symlink(gone) &&
+        (entry->is_symlink(entry_error) &&
          (!link_target_within(directory, relative) || is_cycle(directory, relative)))) {
       entry.disable_recursion_pending();
       continue;
     }
-    if (!entry->is_regular_file(gone)) continue;
-    auto content = read_file(entry->path(), entry->file_size(gone));
+    if (!entry->is_regular_file(entry_error)) continue;
+    auto content = read_file(entry->path(), entry->file_size(entry_error));
     if (!content) return content.error();
     const std::string path = std::string(prefix) + relative.generic_string();
     if (relative.filename() == "index.html") {
       const auto folder = path.substr(0, path.size() - relative.filename().string().size());
-      if (const auto ok = add({folder, *content, "text/html; charset=utf-8", {}}); !ok)
-        return ok.error();
+      if (const auto outcome = add({folder, *content, "text/html; charset=utf-8", {}}); !outcome)
+        return outcome.error();
     }
-    if (const auto ok = add({path, std::move(*content), {}, {}}); !ok) return ok.error();
-    ++added;
+    if (const auto outcome = add({path, std::move(*content), {}, {}}); !outcome)
+      return outcome.error();
+    ++added_count;
   }
-  if (ec) return errc::unreadable_file;
-  return added;
+  if (error) return errc::unreadable_file;
+  return added_count;
 }
 
-const static_files::stored_file* static_files::find(std::string_view sent) const {
-  const auto path = percent_decoded(sent);
+const static_files::stored_file* static_files::find(std::string_view raw_path) const {
+  const auto path = percent_decoded(raw_path);
   if (!path) return nullptr;
-  const auto found = files_.find(*path);
-  return found == files_.end() ? nullptr : found->second.get();
+  const auto entry = files_.find(*path);
+  return entry == files_.end() ? nullptr : entry->second.get();
 }
 
-response static_files::answer(const request& wanted, std::string_view path) const {
+response static_files::answer(const request& incoming, std::string_view path) const {
   const stored_file* file = find(path);
-  if (file == nullptr) return has(path) ? folder_redirect(wanted) : plain_response(404);
-  if (wanted.method != method::get && wanted.method != method::head) {
-    response refused = plain_response(405);
-    refused.headers.add("Allow", "GET, HEAD");
-    return refused;
+  if (file == nullptr) return has(path) ? folder_redirect(incoming) : plain_response(404);
+  if (incoming.method != method::get && incoming.method != method::head) {
+    response not_allowed = plain_response(405);
+    not_allowed.headers.add("Allow", "GET, HEAD");
+    return not_allowed;
   }
-  response out;
-  out.headers.add("Cache-Control", default_cache_control);
-  if (file->available != set_of(coding::identity)) out.headers.vary("Accept-Encoding");
+  response output;
+  output.headers.add("Cache-Control", default_cache_control);
+  if (file->available != set_of(coding::identity)) output.headers.vary("Accept-Encoding");
   // Ranges count the bytes of the file itself, unless If-Range names another coding or version.
   const bool wants_range =
-      wanted.header("Range") && wanted.header("If-Range").value_or(file->etag) == file->etag;
-  const coding chosen =
+      incoming.header("Range") && incoming.header("If-Range").value_or(file->etag) == file->etag;
+  const coding encoding =
       wants_range ? coding::identity
-                  : choose_coding(wanted.headers.joined("Accept-Encoding"), file->available);
-  const shared_frame& form = file->forms[static_cast<std::size_t>(chosen)];
+                  : choose_coding(incoming.headers.joined("Accept-Encoding"), file->available);
+  const shared_frame& form = file->forms[static_cast<std::size_t>(encoding)];
   // A strong tag stands for the bytes of one coding (RFC 9110, 8.8.3.3).
   std::string etag = file->etag;
-  if (chosen != coding::identity) etag.insert(etag.size() - 1, fmt::format("-{}", text(chosen)));
-  const auto range = apply_conditions(wanted, {form.payload().size(), etag}, out);
-  if (!range) return out;
-  out.headers.add("Content-Type", file->content_type);
-  if (chosen != coding::identity) {
-    out.headers.add("Content-Encoding", text(chosen));
-    out.headers.remove("Accept-Ranges");
+  if (encoding != coding::identity)
+    etag.insert(etag.size() - 1, fmt::format("-{}", text(encoding)));
+  const auto range = apply_conditions(incoming, {form.payload().size(), etag}, output);
+  if (!range) return output;
+  output.headers.add("Content-Type", file->content_type);
+  if (encoding != coding::identity) {
+    output.headers.add("Content-Encoding", text(encoding));
+    output.headers.remove("Accept-Ranges");
   }
-  if (out.status == 206) {
-    out.source = std::make_shared<stored_range>(form, *range);
+  if (output.status == 206) {
+    output.source = std::make_shared<stored_range>(form, *range);
   } else {
-    out.shared = form;
+    output.shared = form;
   }
-  return out;
+  return output;
 }
 
 void static_files::on_body(std::shared_ptr<exchange> incoming) {
-  const request& wanted = incoming->req();
-  const auto decided = cors_ ? cors_->decide(wanted.method, wanted.headers) : cors_decision();
-  if (decided.preflight) return incoming->respond(cors_->preflight_response(decided));
-  response made = answer(wanted);
-  apply(decided.headers, made.headers);
-  incoming->respond(std::move(made));
+  const request& head = incoming->req();
+  const auto decision = cors_ ? cors_->decide(head.method, head.headers) : cors_decision();
+  if (decision.preflight) return incoming->respond(cors_->preflight_response(decision));
+  response content = answer(head);
+  apply(decision.headers, content.headers);
+  incoming->respond(std::move(content));
 }
 
 }  // namespace gossamer::http

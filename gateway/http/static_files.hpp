@@ -35,10 +35,11 @@ namespace gossamer::http {
 [[nodiscard]] bool is_hidden_name(std::string_view name);
 /// A redirect to another path of this server, with the request's query. Its `Location` is relative,
 /// so the client keeps a prefix that a proxy has removed.
-[[nodiscard]] response path_redirect(unsigned status, std::string_view path, const request& wanted);
+[[nodiscard]] response path_redirect(unsigned status, std::string_view path,
+                                     const request& incoming);
 /// 301 to the request's path with a slash, because an index page's links are relative to its
 /// folder.
-[[nodiscard]] response folder_redirect(const request& wanted);
+[[nodiscard]] response folder_redirect(const request& incoming);
 /// As Socket.IO's own server: browsers may store a file, but ask each time if it has changed.
 inline constexpr std::string_view default_cache_control = "public, max-age=0";
 
@@ -64,18 +65,18 @@ class static_files final : public request_handler {
                                                   std::string_view prefix);
 
   /// Lets pages of other origins read the files, as they must to import a module.
-  void allow(const cors_options& how) { cors_.emplace(how); }
+  void allow(const cors_options& options) { cors_.emplace(options); }
 
   /// A `path` is as sent, not decoded. It also has a folder without its slash.
   [[nodiscard]] bool has(std::string_view path) const {
     return find(path) != nullptr || find(std::string(path) + '/') != nullptr;
   }
-  [[nodiscard]] bool has(const request& wanted) const { return has(wanted.path()); }
+  [[nodiscard]] bool has(const request& incoming) const { return has(incoming.path()); }
   /// A status of `apply_conditions`, 301 for a folder, 404, or 405 for methods other than GET and
   /// HEAD.
-  [[nodiscard]] response answer(const request& wanted, std::string_view path) const;
-  [[nodiscard]] response answer(const request& wanted) const {
-    return answer(wanted, wanted.path());
+  [[nodiscard]] response answer(const request& incoming, std::string_view path) const;
+  [[nodiscard]] response answer(const request& incoming) const {
+    return answer(incoming, incoming.path());
   }
   void on_body(std::shared_ptr<exchange> incoming) override;
 
@@ -89,7 +90,7 @@ class static_files final : public request_handler {
     codings available = set_of(coding::identity);
     [[nodiscard]] std::size_t bytes() const;
   };
-  [[nodiscard]] const stored_file* find(std::string_view sent) const;
+  [[nodiscard]] const stored_file* find(std::string_view raw_path) const;
 
   std::map<std::string, std::shared_ptr<const stored_file>, std::less<>> files_;
   std::size_t total_bytes_ = 0;

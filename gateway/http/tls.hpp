@@ -17,10 +17,9 @@ namespace gossamer::http {
 /// Errors: errc::bad_certificate (a file cannot be read, key and certificate do not match, a bad
 /// cipher list, no certificate); `detail`, if given, then says which and why.
 ///
-/// `shared`, if given, has the keys for the tickets of TLS 1.3. A ticket of TLS 1.2 contains the
-/// secret of its connection, so its key is random and never leaves the context.
-[[nodiscard]] result<std::shared_ptr<tls_context>> make_tls_context(const tls_options& options,
-                                                                    std::string* detail = nullptr,
-                                                                    ticket_key_source shared = {});
+/// `key_source`, if given, has the keys for the tickets of TLS 1.3. A ticket of TLS 1.2 contains
+/// the secret of its connection, so its key is random and never leaves the context.
+[[nodiscard]] result<std::shared_ptr<tls_context>> make_tls_context(
+    const tls_options& options, std::string* detail = nullptr, ticket_key_source key_source = {});
 
 }  // namespace gossamer::http

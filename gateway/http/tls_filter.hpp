@@ -27,15 +27,16 @@ class tls_filter {
   };
   struct read_result {
     std::size_t size;
-    outcome what;
+    outcome status;
   };
 
   /// Ciphertext for the following read() calls. Call read() until its outcome is not `data`;
   /// everything is then consumed.
-  virtual void feed(std::span<const char> sealed) = 0;
-  [[nodiscard]] virtual read_result read(std::span<char> into) = 0;
-  /// Encrypts all of `plain`. False if the stream is broken. Do not call it while handshaking().
-  [[nodiscard]] virtual bool write(std::string_view plain) = 0;
+  virtual void feed(std::span<const char> ciphertext) = 0;
+  [[nodiscard]] virtual read_result read(std::span<char> output) = 0;
+  /// Encrypts all of `plaintext`. False if the stream is broken. Do not call it while
+  /// handshaking().
+  [[nodiscard]] virtual bool write(std::string_view plaintext) = 0;
   /// Puts the closing alert into the backlog, once.
   virtual void shut_down() = 0;
   [[nodiscard]] virtual bool handshaking() const = 0;

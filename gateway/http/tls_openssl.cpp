@@ -39,12 +39,12 @@ using context_ptr = std::unique_ptr<SSL_CTX, context_free>;
 
 class filter final : public tls_filter {
  public:
-  /// `keep` owns what the callbacks of `context` use.
-  filter(SSL_CTX* context, std::shared_ptr<const tls_context> keep);
+  /// `owner` owns what the callbacks of `context` use.
+  filter(SSL_CTX* context, std::shared_ptr<const tls_context> owner);
 
-  void feed(std::span<const char> sealed) override { in_ = sealed; }
-  read_result read(std::span<char> into) override;
-  bool write(std::string_view plain) override;
+  void feed(std::span<const char> ciphertext) override { input_ = ciphertext; }
+  read_result read(std::span<char> output) override;
+  bool write(std::string_view plaintext) override;
   void shut_down() override;
   bool handshaking() const override { return SSL_is_init_finished(ssl_.get()) == 0; }
   std::string_view backlog() const override {
@@ -53,13 +53,13 @@ class filter final : public tls_filter {
   void consume_backlog(std::size_t count) override;
 
   // For the BIO.
-  int take(char* out, int size);
+  int take(char* output, int size);
   int put(const char* data, int size);
 
  private:
-  const std::shared_ptr<const tls_context> keep_;
+  const std::shared_ptr<const tls_context> owner_;
   std::unique_ptr<SSL, ssl_free> ssl_;
-  std::span<const char> in_;
+  std::span<const char> input_;
   std::string backlog_;
   std::size_t backlog_sent_ = 0;
   bool broken_ = false;
@@ -69,10 +69,10 @@ filter& filter_of(BIO* bio) {
   return *static_cast<filter*>(BIO_get_data(bio));
 }
 
-int bio_read(BIO* bio, char* out, int size) {
+int bio_read(BIO* bio, char* output, int size) {
   BIO_clear_retry_flags(bio);
-  const int taken = filter_of(bio).take(out, size);
-  if (taken > 0) return taken;
+  const int taken_bytes = filter_of(bio).take(output, size);
+  if (taken_bytes > 0) return taken_bytes;
   BIO_set_retry_read(bio);
   return -1;
 }
@@ -88,18 +88,18 @@ long bio_control(BIO*, int command, long, void*) {
 
 const BIO_METHOD* bio_method() {
   static const BIO_METHOD* const method = [] {
-    BIO_METHOD* made = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "gossamer");
-    GOSSAMER_CHECK(made != nullptr);
-    BIO_meth_set_read(made, bio_read);
-    BIO_meth_set_write(made, bio_write);
-    BIO_meth_set_ctrl(made, bio_control);
-    return made;
+    BIO_METHOD* new_method = BIO_meth_new(BIO_get_new_index() | BIO_TYPE_SOURCE_SINK, "gossamer");
+    GOSSAMER_CHECK(new_method != nullptr);
+    BIO_meth_set_read(new_method, bio_read);
+    BIO_meth_set_write(new_method, bio_write);
+    BIO_meth_set_ctrl(new_method, bio_control);
+    return new_method;
   }();
   return method;
 }
 
-filter::filter(SSL_CTX* context, std::shared_ptr<const tls_context> keep)
-    : keep_(std::move(keep)), ssl_(SSL_new(context)) {
+filter::filter(SSL_CTX* context, std::shared_ptr<const tls_context> owner)
+    : owner_(std::move(owner)), ssl_(SSL_new(context)) {
   GOSSAMER_CHECK(ssl_ != nullptr);
   BIO* bio = BIO_new(bio_method());
   GOSSAMER_CHECK(bio != nullptr);
@@ -109,10 +109,10 @@ filter::filter(SSL_CTX* context, std::shared_ptr<const tls_context> keep)
   SSL_set_accept_state(ssl_.get());
 }
 
-tls_filter::read_result filter::read(std::span<char> into) {
+tls_filter::read_result filter::read(std::span<char> output) {
   if (broken_) return {0, outcome::failed};
   clear_openssl_errors();
-  const int size = SSL_read(ssl_.get(), into.data(), static_cast<int>(into.size()));
+  const int size = SSL_read(ssl_.get(), output.data(), static_cast<int>(output.size()));
   if (size > 0) return {static_cast<std::size_t>(size), outcome::data};
   switch (SSL_get_error(ssl_.get(), size)) {
     case SSL_ERROR_WANT_READ: return {0, outcome::more};
@@ -124,11 +124,12 @@ tls_filter::read_result filter::read(std::span<char> into) {
   return {0, outcome::failed};
 }
 
-bool filter::write(std::string_view plain) {
+bool filter::write(std::string_view plaintext) {
   if (broken_) return false;
   clear_openssl_errors();
-  const int taken = SSL_write(ssl_.get(), plain.data(), static_cast<int>(plain.size()));
-  broken_ = taken != static_cast<int>(plain.size());
+  const int taken_bytes =
+      SSL_write(ssl_.get(), plaintext.data(), static_cast<int>(plaintext.size()));
+  broken_ = taken_bytes != static_cast<int>(plaintext.size());
   return !broken_;
 }
 
@@ -145,10 +146,10 @@ void filter::consume_backlog(std::size_t count) {
   backlog_sent_ = 0;
 }
 
-int filter::take(char* out, int size) {
-  const auto count = std::min(in_.size(), static_cast<std::size_t>(size));
-  if (count != 0) std::memcpy(out, in_.data(), count);
-  in_ = in_.subspan(count);
+int filter::take(char* output, int size) {
+  const auto count = std::min(input_.size(), static_cast<std::size_t>(size));
+  if (count != 0) std::memcpy(output, input_.data(), count);
+  input_ = input_.subspan(count);
   return static_cast<int>(count);
 }
 
@@ -162,43 +163,43 @@ int filter::put(const char* data, int size) {
 int choose_certificate(SSL* ssl, int*, void* contexts) {
   const char* name = SSL_get_servername(ssl, TLSEXT_NAMETYPE_host_name);
   if (name == nullptr) return SSL_TLSEXT_ERR_NOACK;
-  for (const auto& each : *static_cast<const std::vector<context_ptr>*>(contexts)) {
-    X509* certificate = SSL_CTX_get0_certificate(each.get());
+  for (const auto& ssl_context : *static_cast<const std::vector<context_ptr>*>(contexts)) {
+    X509* certificate = SSL_CTX_get0_certificate(ssl_context.get());
     if (X509_check_host(certificate, name, std::strlen(name), 0, nullptr) != 1) continue;
-    SSL_set_SSL_CTX(ssl, each.get());
+    SSL_set_SSL_CTX(ssl, ssl_context.get());
     return SSL_TLSEXT_ERR_OK;
   }
   return SSL_TLSEXT_ERR_NOACK;
 }
 
-int choose_protocol(SSL*, const unsigned char** out, unsigned char* out_size,
+int choose_protocol(SSL*, const unsigned char** output, unsigned char* output_size,
                     const unsigned char* offered, unsigned int offered_size, void*) {
-  static constexpr unsigned char ours[] = "\x08http/1.1";
-  unsigned char* chosen = nullptr;
-  if (SSL_select_next_proto(&chosen, out_size, ours, sizeof ours - 1, offered, offered_size) !=
-      OPENSSL_NPN_NEGOTIATED) {
+  static constexpr unsigned char own_protocols[] = "\x08http/1.1";
+  unsigned char* chosen_protocol = nullptr;
+  if (SSL_select_next_proto(&chosen_protocol, output_size, own_protocols, sizeof own_protocols - 1,
+                            offered, offered_size) != OPENSSL_NPN_NEGOTIATED) {
     return SSL_TLSEXT_ERR_ALERT_FATAL;  // RFC 7301, 3.2: no_application_protocol
   }
-  *out = chosen;
+  *output = chosen_protocol;
   return SSL_TLSEXT_ERR_OK;
 }
 
 /// Chooses the keys of session tickets. OpenSSL seals and opens them.
 class ticket_sealer {
  public:
-  explicit ticket_sealer(ticket_key_source shared) : shared_(std::move(shared)) {
-    ticket_key own;
+  explicit ticket_sealer(ticket_key_source key_source) : key_source_(std::move(key_source)) {
+    ticket_key own_key;
     const auto fill = [](auto& part) {
       GOSSAMER_CHECK(RAND_priv_bytes(part.data(), static_cast<int>(part.size())) == 1);
     };
-    fill(own.name);
-    fill(own.cipher);
-    fill(own.mac);
-    own_ = std::make_shared<const ticket_keys>(1, own);
+    fill(own_key.name);
+    fill(own_key.cipher);
+    fill(own_key.mac);
+    own_keys_ = std::make_shared<const ticket_keys>(1, own_key);
   }
 
   void serve(SSL_CTX* context) {
-    if (!shared_) return;
+    if (!key_source_) return;
     SSL_CTX_set_app_data(context, this);
     SSL_CTX_set_tlsext_ticket_key_evp_cb(context, choose_key);
   }
@@ -211,10 +212,10 @@ class ticket_sealer {
                         EVP_MAC_CTX* mac, int seals) {
     const auto& self = *static_cast<ticket_sealer*>(SSL_CTX_get_app_data(SSL_get_SSL_CTX(ssl)));
     const bool is_tls_13 = SSL_version(ssl) >= TLS1_3_VERSION;
-    auto keys = is_tls_13 ? self.shared_() : self.own_;
-    if (keys->empty()) keys = self.own_;
-    const auto key = std::ranges::find_if(*keys, [&](const ticket_key& one) {
-      return seals != 0 || std::equal(one.name.begin(), one.name.end(), name);
+    auto keys = is_tls_13 ? self.key_source_() : self.own_keys_;
+    if (keys->empty()) keys = self.own_keys_;
+    const auto key = std::ranges::find_if(*keys, [&](const ticket_key& candidate) {
+      return seals != 0 || std::equal(candidate.name.begin(), candidate.name.end(), name);
     });
     if (key == keys->end()) return unknown_key;
     if (seals != 0) {
@@ -233,18 +234,18 @@ class ticket_sealer {
     return seals == 0 && is_tls_13 ? done_and_renew : done;
   }
 
-  const ticket_key_source shared_;
-  std::shared_ptr<const ticket_keys> own_;
+  const ticket_key_source key_source_;
+  std::shared_ptr<const ticket_keys> own_keys_;
 };
 
 class context final : public tls_context, public std::enable_shared_from_this<context> {
  public:
-  context(std::vector<context_ptr> contexts, ticket_key_source shared)
-      : tickets_(std::move(shared)), contexts_(std::move(contexts)) {
-    for (auto& each : contexts_) {
-      tickets_.serve(each.get());
-      SSL_CTX_set_tlsext_servername_callback(each.get(), choose_certificate);
-      SSL_CTX_set_tlsext_servername_arg(each.get(), &contexts_);
+  context(std::vector<context_ptr> contexts, ticket_key_source key_source)
+      : tickets_(std::move(key_source)), contexts_(std::move(contexts)) {
+    for (auto& ssl_context : contexts_) {
+      tickets_.serve(ssl_context.get());
+      SSL_CTX_set_tlsext_servername_callback(ssl_context.get(), choose_certificate);
+      SSL_CTX_set_tlsext_servername_arg(ssl_context.get(), &contexts_);
     }
   }
   std::unique_ptr<tls_filter> accept() override {
@@ -273,22 +274,24 @@ void set_up(SSL_CTX* context) {
   SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
 }
 
-// Null on failure; `why` then says what is wrong.
-context_ptr load(const tls_certificate& from, const std::string& ciphers, std::string& why) {
+// Null on failure; `problem` then says what is wrong.
+context_ptr load(const tls_certificate& certificate, const std::string& ciphers,
+                 std::string& problem) {
   ERR_clear_error();
-  context_ptr made(SSL_CTX_new(TLS_server_method()));
-  GOSSAMER_CHECK(made != nullptr);
-  set_up(made.get());
-  if (!ciphers.empty() && SSL_CTX_set_cipher_list(made.get(), ciphers.c_str()) != 1) {
-    why = "ciphers: " + last_error_text();
-  } else if (SSL_CTX_use_certificate_chain_file(made.get(), from.chain_file.c_str()) != 1) {
-    why = from.chain_file + ": " + last_error_text();
-  } else if (SSL_CTX_use_PrivateKey_file(made.get(), from.key_file.c_str(), SSL_FILETYPE_PEM) !=
-                 1 ||
-             SSL_CTX_check_private_key(made.get()) != 1) {
-    why = from.key_file + ": " + last_error_text();
+  context_ptr ssl_context(SSL_CTX_new(TLS_server_method()));
+  GOSSAMER_CHECK(ssl_context != nullptr);
+  set_up(ssl_context.get());
+  if (!ciphers.empty() && SSL_CTX_set_cipher_list(ssl_context.get(), ciphers.c_str()) != 1) {
+    problem = "ciphers: " + last_error_text();
+  } else if (SSL_CTX_use_certificate_chain_file(ssl_context.get(),
+                                                certificate.chain_file.c_str()) != 1) {
+    problem = certificate.chain_file + ": " + last_error_text();
+  } else if (SSL_CTX_use_PrivateKey_file(ssl_context.get(), certificate.key_file.c_str(),
+                                         SSL_FILETYPE_PEM) != 1 ||
+             SSL_CTX_check_private_key(ssl_context.get()) != 1) {
+    problem = certificate.key_file + ": " + last_error_text();
   } else {
-    return made;
+    return ssl_context;
   }
   ERR_clear_error();
   return nullptr;
@@ -298,19 +301,19 @@ context_ptr load(const tls_certificate& from, const std::string& ciphers, std::s
 
 result<std::shared_ptr<tls_context>> make_tls_context(const tls_options& options,
                                                       std::string* detail,
-                                                      ticket_key_source shared) {
+                                                      ticket_key_source key_source) {
   std::vector<context_ptr> contexts;
-  std::string why = "no certificate given";
-  for (const auto& each : options.certificates) {
-    contexts.push_back(load(each, options.ciphers, why));
+  std::string problem = "no certificate given";
+  for (const auto& certificate : options.certificates) {
+    contexts.push_back(load(certificate, options.ciphers, problem));
     if (contexts.back() == nullptr) break;
   }
   if (contexts.empty() || contexts.back() == nullptr) {
-    if (detail != nullptr) *detail = why;
+    if (detail != nullptr) *detail = problem;
     return errc::bad_certificate;
   }
   return std::shared_ptr<tls_context>(
-      std::make_shared<context>(std::move(contexts), std::move(shared)));
+      std::make_shared<context>(std::move(contexts), std::move(key_source)));
 }
 
 }  // namespace gossamer::http

@@ -30,7 +30,7 @@ class trusted_proxies {
   /// If the request's peer is trusted, replaces it and `secure` by what X-Forwarded-For and
   /// X-Forwarded-Proto say. Each proxy appends its own peer, so the list is read from its end, up
   /// to the first address that is not trusted. What precedes that one may be forged.
-  void identify_client(request& of) const;
+  void identify_client(request& incoming) const;
 
  private:
   struct range {

@@ -70,7 +70,7 @@ void collect_sessions(scrape& to, const transport::engine_stats& now) {
                                 "refused with an error code, by result.");
   handshakes.add(number(now.opened), {{"result", "ok"}});
   for (std::size_t i = 0; i < refusals.size(); ++i) {
-    handshakes.add(number(now.refused[i]), {{"result", std::string(refusals[i])}});
+    handshakes.add(number(now.refusals[i]), {{"result", std::string(refusals[i])}});
   }
   to.counter("gossamer_throttles_total",
              "Times that a client had to wait because of events_per_second_max.",

@@ -126,7 +126,7 @@ void collect_forwarded(scrape& to, const cluster_view& now, const sources& from)
     bytes.add(number(found->second->bytes), {{"peer", peer}});
     for (std::size_t i = 0; i < transport::forward_refusal_names.size(); ++i) {
       const std::string reason(transport::forward_refusal_names.at(i));
-      refused.add(number(found->second->refused.at(i)), {{"peer", peer}, {"reason", reason}});
+      refused.add(number(found->second->refusals.at(i)), {{"peer", peer}, {"reason", reason}});
     }
   }
 }

@@ -12,14 +12,14 @@ namespace gossamer::http::routing {
 namespace {
 
 // In lower case. Empty if the body is not plain UTF-8.
-std::string media_type(const request& of) {
-  const auto coding = of.header("Content-Encoding");
+std::string media_type(const request& incoming) {
+  const auto coding = incoming.header("Content-Encoding");
   if (coding && !equal_ignoring_case(*coding, "identity")) return {};
-  auto field = lower_case(of.header("Content-Type").value_or(""));
+  auto field = lower_case(incoming.header("Content-Type").value_or(""));
   std::erase_if(field, [](char c) { return c == ' ' || c == '\t' || c == '"'; });
   constexpr std::string_view charset = ";charset=";
-  if (const auto at = field.find(charset); at != std::string::npos) {
-    const auto rest = std::string_view(field).substr(at + charset.size());
+  if (const auto offset = field.find(charset); offset != std::string::npos) {
+    const auto rest = std::string_view(field).substr(offset + charset.size());
     const auto name = rest.substr(0, rest.find(';'));
     if (name != "utf-8" && name != "utf8") return {};
   }
@@ -27,9 +27,9 @@ std::string media_type(const request& of) {
 }
 
 std::string as_json_string(std::string_view text) {
-  std::string out;
-  append_json_string(out, text);
-  return out;
+  std::string output;
+  append_json_string(output, text);
+  return output;
 }
 
 // The number or boolean that the text spells, or else the string.
@@ -49,18 +49,19 @@ std::string as_json_scalar(std::string_view text) {
 }
 
 std::string as_json_array(std::span<const std::string> texts,
-                          std::string (*item)(std::string_view)) {
-  std::string out = "[";
-  for (const auto& one : texts) out.append(out.size() == 1 ? "" : ",").append(item(one));
-  return out + "]";
+                          std::string (*to_json_item)(std::string_view)) {
+  std::string output = "[";
+  for (const auto& text : texts)
+    output.append(output.size() == 1 ? "" : ",").append(to_json_item(text));
+  return output + "]";
 }
 
 }  // namespace
 
-bool reads_as_scalar(std::string_view text, void* out, const socketio::value_reader& type) {
+bool reads_as_scalar(std::string_view text, void* output, const socketio::value_reader& type) {
   const std::string json = as_json_scalar(text);
-  json_reader in(json);
-  return in.next() != json_kind::string && type.read(in, out);
+  json_reader reader(json);
+  return reader.next() != json_kind::string && type.read(reader, output);
 }
 
 std::string canonical_scalar(std::string text) {
@@ -76,37 +77,37 @@ std::string canonical_scalar(std::string text) {
   return json == "-0" ? "0" : json;
 }
 
-bool has_json_type(const request& of) {
-  const auto type = media_type(of);
+bool has_json_type(const request& incoming) {
+  const auto type = media_type(incoming);
   return type == "application/json" ||
          (type.starts_with("application/") && type.ends_with("+json"));
 }
 
-bool has_form_type(const request& of) {
-  return media_type(of) == "application/x-www-form-urlencoded";
+bool has_form_type(const request& incoming) {
+  return media_type(incoming) == "application/x-www-form-urlencoded";
 }
 
-std::optional<conversion_error> read_texts(std::span<const std::string> texts, void* out,
+std::optional<conversion_error> read_texts(std::span<const std::string> texts, void* output,
                                            const socketio::value_reader& type) {
-  const auto read = [&](const std::string& json) -> std::optional<conversion_error> {
-    json_reader in(json);
-    if (type.read(in, out)) return std::nullopt;
-    return in.take_error();
+  const auto read_json = [&](const std::string& json) -> std::optional<conversion_error> {
+    json_reader reader(json);
+    if (type.read(reader, output)) return std::nullopt;
+    return reader.take_error();
   };
   if (texts.empty() && type.may_be_missing) return std::nullopt;
-  if (!std::all_of(texts.begin(), texts.end(), [](const auto& one) { return is_utf8(one); })) {
+  if (!std::all_of(texts.begin(), texts.end(), [](const auto& text) { return is_utf8(text); })) {
     return conversion_error({}, "expected UTF-8, got other bytes");
   }
-  std::optional<conversion_error> wrong;
+  std::optional<conversion_error> problem;
   if (!texts.empty()) {
-    wrong = read(as_json_scalar(texts.front()));
-    if (!wrong || !read(as_json_string(texts.front()))) return std::nullopt;
+    problem = read_json(as_json_scalar(texts.front()));
+    if (!problem || !read_json(as_json_string(texts.front()))) return std::nullopt;
   }
-  const bool takes_array = !read("[]");
+  const bool takes_array = !read_json("[]");
   if (!takes_array)
-    return wrong ? wrong : conversion_error({}, "expected " + type.expects() + ", got nothing");
-  if (!read(as_json_array(texts, as_json_string))) return std::nullopt;
-  return read(as_json_array(texts, as_json_scalar));
+    return problem ? problem : conversion_error({}, "expected " + type.expects() + ", got nothing");
+  if (!read_json(as_json_array(texts, as_json_string))) return std::nullopt;
+  return read_json(as_json_array(texts, as_json_scalar));
 }
 
 }  // namespace gossamer::http::routing

@@ -34,57 +34,58 @@ result<unique_fd> open_at(int folder, const std::string& name, int flags) {
 /// Follows no link below the directory, so that none can be exchanged after it was checked.
 result<unique_fd> open_below(const std::string& directory, std::string_view path) {
   constexpr int folder_flags = O_PATH | O_DIRECTORY | O_CLOEXEC;
-  auto at = open_at(AT_FDCWD, directory, folder_flags);
-  while (at && path.size() > 1) {
+  auto fd = open_at(AT_FDCWD, directory, folder_flags);
+  while (fd && path.size() > 1) {
     const std::string name(take_segment(path));
-    at = open_at(at->get(), name, O_NOFOLLOW | (path.empty() ? read_flags : folder_flags));
+    fd = open_at(fd->get(), name, O_NOFOLLOW | (path.empty() ? read_flags : folder_flags));
   }
-  return at;
+  return fd;
 }
 
 result<unique_fd> open_place(const file_place& place) {
-  const error_code missing(ENOENT, boost::system::system_category());
+  const error_code not_found(ENOENT, boost::system::system_category());
   const std::string path = "/" + place.name;
   if (path.find('\0') != std::string::npos || (path + "/").find("/../") != std::string::npos)
-    return missing;
+    return not_found;
   if (!place.directory) return open_at(AT_FDCWD, place.name, read_flags);
   for (std::string_view rest = path; rest.size() > 1;) {
-    if (is_hidden_name(take_segment(rest))) return missing;
+    if (is_hidden_name(take_segment(rest))) return not_found;
   }
-  auto found = open_below(*place.directory, path);
-  if (found || (found.error().value() != ELOOP && found.error().value() != ENOTDIR)) return found;
+  auto fd = open_below(*place.directory, path);
+  if (fd || (fd.error().value() != ELOOP && fd.error().value() != ENOTDIR)) return fd;
   const auto target = link_target_within(*place.directory, "." + path);
-  return target ? open_below(*place.directory, "/" + *target) : missing;
+  return target ? open_below(*place.directory, "/" + *target) : not_found;
 }
 
 opened_file opened_now(const file_place& place) {
-  opened_file found;
-  struct stat about {};
+  opened_file file;
+  struct stat file_status {};
   auto fd = open_place(place);
-  found.is_index =
-      place.takes_index && fd && ::fstat(fd->get(), &about) == 0 && S_ISDIR(about.st_mode);
-  if (found.is_index) {
+  file.is_index = place.takes_index && fd && ::fstat(fd->get(), &file_status) == 0 &&
+                  S_ISDIR(file_status.st_mode);
+  if (file.is_index) {
     file_place index = place;
     index.name += place.name.empty() || place.name.ends_with('/') ? "index.html" : "/index.html";
     fd = open_place(index);
   }
-  if (fd && ::fstat(fd->get(), &about) != 0) fd = last_error();
+  if (fd && ::fstat(fd->get(), &file_status) != 0) fd = last_error();
   if (!fd) {
-    const int why = fd.error().value();
-    if (why != ENOENT && why != ENOTDIR && why != ELOOP && why != ENAMETOOLONG && why != ENXIO)
-      found.failed = why == EACCES ? error(403) : error(fd.error());
-    return found;
+    const int error_number = fd.error().value();
+    if (error_number != ENOENT && error_number != ENOTDIR && error_number != ELOOP &&
+        error_number != ENAMETOOLONG && error_number != ENXIO)
+      file.failure = error_number == EACCES ? error(403) : error(fd.error());
+    return file;
   }
-  if (!S_ISREG(about.st_mode)) return found;
-  found.file = std::make_shared<unique_fd>(std::move(*fd));
-  found.content_type = content_type_of(found.is_index ? ".html" : place.name);
-  found.size_bytes = static_cast<std::size_t>(about.st_size);
+  if (!S_ISREG(file_status.st_mode)) return file;
+  file.fd = std::make_shared<unique_fd>(std::move(*fd));
+  file.content_type = content_type_of(file.is_index ? ".html" : place.name);
+  file.size_bytes = static_cast<std::size_t>(file_status.st_size);
   // The time must not be after that of the answer (RFC 9110, 8.8.2.1).
-  found.modified =
-      std::min<std::int64_t>(about.st_mtim.tv_sec, static_cast<std::int64_t>(wall_seconds()));
-  found.etag =
-      fmt::format("\"{:x}-{:x}.{:x}\"", about.st_size, about.st_mtim.tv_sec, about.st_mtim.tv_nsec);
-  return found;
+  file.modified =
+      std::min<std::int64_t>(file_status.st_mtim.tv_sec, static_cast<std::int64_t>(wall_seconds()));
+  file.etag = fmt::format("\"{:x}-{:x}.{:x}\"", file_status.st_size, file_status.st_mtim.tv_sec,
+                          file_status.st_mtim.tv_nsec);
+  return file;
 }
 
 class disk_range final : public body_source {
@@ -98,11 +99,11 @@ class disk_range final : public body_source {
         on_file_thread([file = file_, first = range_.offset + offset, count, done] {
           std::string piece(count, '\0');
           for (std::size_t size = 0; size < count;) {
-            const auto more =
+            const auto read_bytes =
                 ::pread(file->get(), &piece[size], count - size, static_cast<off_t>(first + size));
-            if (more < 0 && errno == EINTR) continue;
-            if (more <= 0) return done(std::nullopt);
-            size += static_cast<std::size_t>(more);
+            if (read_bytes < 0 && errno == EINTR) continue;
+            if (read_bytes <= 0) return done(std::nullopt);
+            size += static_cast<std::size_t>(read_bytes);
           }
           done(std::move(piece));
         });
@@ -117,26 +118,25 @@ class disk_range final : public body_source {
 }  // namespace
 
 void open_file(lane& home, file_place place, std::function<void(const opened_file&)> done) {
-  auto finish = [lane = home.shared_from_this(),
-                 done = std::move(done)](opened_file found) mutable {
-    (void)lane->post([done = std::move(done), found = std::move(found)] { done(found); });
+  auto finish = [lane = home.shared_from_this(), done = std::move(done)](opened_file file) mutable {
+    (void)lane->post([done = std::move(done), file = std::move(file)] { done(file); });
   };
   if (!on_file_thread([place = std::move(place), finish]() mutable { finish(opened_now(place)); }))
     finish({nullptr, error(503, "too many requests wait for the disk")});
 }
 
-response file_answer(const routed_state& of, const opened_file& found, response answer) {
+response file_answer(const routed_state& state, const opened_file& file, response answer) {
   const auto set_default = [&](std::string_view name, std::string_view value) {
-    if (!answer.headers.has(name) && !of.earlier_field(name)) answer.headers.add(name, value);
+    if (!answer.headers.has(name) && !state.earlier_field(name)) answer.headers.add(name, value);
   };
-  const request& wanted = of.of->head();
-  std::optional range = byte_range{0, found.size_bytes};
-  if (answer.status == 200 && (wanted.method == method::get || wanted.method == method::head))
-    range = apply_conditions(wanted, {found.size_bytes, found.etag, found.modified}, answer);
+  const request& incoming = state.dispatcher->head();
+  std::optional range = byte_range{0, file.size_bytes};
+  if (answer.status == 200 && (incoming.method == method::get || incoming.method == method::head))
+    range = apply_conditions(incoming, {file.size_bytes, file.etag, file.modified}, answer);
   set_default("Cache-Control", default_cache_control);
   if (!range) return answer;
-  set_default("Content-Type", found.content_type);
-  answer.source = std::make_shared<disk_range>(found.file, *range);
+  set_default("Content-Type", file.content_type);
+  answer.source = std::make_shared<disk_range>(file.fd, *range);
   return answer;
 }
 

@@ -24,8 +24,8 @@ struct file_place {
 };
 
 struct opened_file {
-  std::shared_ptr<const unique_fd> file{};  // null if there is none, or if it has `failed`
-  std::optional<error> failed{};
+  std::shared_ptr<const unique_fd> fd{};  // null if there is none, or if it has `failed`
+  std::optional<error> failure{};
   bool is_index = false;
   std::string_view content_type{};
   std::size_t size_bytes = 0;
@@ -36,7 +36,7 @@ struct opened_file {
 /// `done` runs on `home`.
 void open_file(lane& home, file_place place, std::function<void(const opened_file&)> done);
 /// Completes `answer`, whose fields stay.
-[[nodiscard]] response file_answer(const routed_state& of, const opened_file& found,
+[[nodiscard]] response file_answer(const routed_state& state, const opened_file& file,
                                    response answer);
 
 }  // namespace gossamer::http::routing

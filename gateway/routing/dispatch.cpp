@@ -16,52 +16,52 @@ namespace {
 constexpr std::size_t delivery_cost = 256;
 
 // Fields of `earlier` yield to those of the same name, but cookies and Vary add up.
-void inherit(header_fields& to, header_fields&& earlier) {
+void inherit(header_fields& fields, header_fields&& earlier) {
   if (earlier.empty()) return;
-  if (to.empty()) return std::swap(to, earlier);
-  header_fields all;
-  all.reserve(earlier.text().size() + to.text().size());
+  if (fields.empty()) return std::swap(fields, earlier);
+  header_fields merged_fields;
+  merged_fields.reserve(earlier.text().size() + fields.text().size());
   earlier.each([&](std::string_view name, std::string_view value) {
-    if (!to.has(name) || equal_ignoring_case(name, "Set-Cookie")) {
-      all.add(name, value);
+    if (!fields.has(name) || equal_ignoring_case(name, "Set-Cookie")) {
+      merged_fields.add(name, value);
     } else if (equal_ignoring_case(name, "Vary")) {
-      each_list_item(value, [&](std::string_view item) { to.vary(item); });
+      each_list_item(value, [&](std::string_view item) { fields.vary(item); });
     }
   });
-  all.append(to);
-  to = std::move(all);
+  merged_fields.append(fields);
+  fields = std::move(merged_fields);
 }
 
 }  // namespace
 
 std::shared_ptr<routed_state> make_routed(std::shared_ptr<exchange> incoming, route_params params) {
-  auto made = std::make_shared<routing::dispatch>();
-  made->adopt(std::move(incoming));
-  made->given_params = std::move(params);
-  return std::make_shared<routed_state>(std::move(made));
+  auto dispatcher = std::make_shared<routing::dispatch>();
+  dispatcher->adopt(std::move(incoming));
+  dispatcher->given_params = std::move(params);
+  return std::make_shared<routed_state>(std::move(dispatcher));
 }
 
-std::optional<std::string> routed_access::guarded_spelling(const routed_request& of,
-                                                           routing::path_reading how) {
-  const routing::plan& plan = of.state_->of->plan();
-  if (of.step_ >= plan.steps.size()) return std::nullopt;
-  return routing::guarded_spelling(plan, plan.steps[of.step_].scope, how);
+std::optional<std::string> routed_access::guarded_spelling(const routed_request& incoming,
+                                                           routing::path_reading reading) {
+  const routing::plan& plan = incoming.state_->dispatcher->plan();
+  if (incoming.step_ >= plan.steps.size()) return std::nullopt;
+  return routing::guarded_spelling(plan, plan.steps[incoming.step_].scope, reading);
 }
 
 routed_state::~routed_state() {
   if (answered) return;
   try {
-    of->report_unanswered();
+    dispatcher->report_unanswered();
     deliver(plain_response(500));
   } catch (...) {  // no memory: the exchange answers when it is dropped
   }
 }
 
-void routed_state::deliver(response&& final) {
+void routed_state::deliver(response&& final_answer) {
   if (answered.exchange(true)) return;
-  inherit(final.headers, std::move(kept));
-  if (receiver) return std::exchange(receiver, nullptr)(std::move(final));
-  of->send(std::move(final));
+  inherit(final_answer.headers, std::move(kept_fields));
+  if (receiver) return std::exchange(receiver, nullptr)(std::move(final_answer));
+  dispatcher->send(std::move(final_answer));
 }
 
 void routed_state::deliver_file(response&& file) {
@@ -71,48 +71,50 @@ void routed_state::deliver_file(response&& file) {
 
 void routed_state::keep_fields() {
   if (answer.headers.empty()) return;
-  inherit(answer.headers, std::move(kept));
-  kept = std::exchange(answer.headers, {});
+  inherit(answer.headers, std::move(kept_fields));
+  kept_fields = std::exchange(answer.headers, {});
 }
 
 namespace routing {
 
 using kind = step::kind;
 
-void report_on(lane& home, std::string_view name, const std::exception_ptr& thrown) {
-  const auto again = [&] { std::rethrow_exception(thrown); };
-  if (home.is_current()) return (void)call_user(home, name, again);
+void report_on(lane& home, std::string_view name, const std::exception_ptr& exception) {
+  const auto rethrow = [&] { std::rethrow_exception(exception); };
+  if (home.is_current()) return (void)call_user(home, name, rethrow);
   try {
-    again();
+    rethrow();
   } catch (...) {
     home.report_exception();
   }
 }
 
-response redirect_to(std::string_view path, const request& wanted) {
-  return path_redirect(308, path, wanted);
+response redirect_to(std::string_view path, const request& incoming) {
+  return path_redirect(308, path, incoming);
 }
 
-response canonical_redirect(const request& wanted) {
-  auto location = canonical_path(wanted.path());
-  return location ? redirect_to(*location, wanted) : plain_response(404);
+response canonical_redirect(const request& incoming) {
+  auto location = canonical_path(incoming.path());
+  return location ? redirect_to(*location, incoming) : plain_response(404);
 }
 
 route_choice dispatch::choose(std::shared_ptr<const table> routes, const request& head) {
-  auto made = std::make_shared<dispatch>(std::move(routes), head);
-  const auto limit = made->plan_.body_bytes_max;
-  const auto refuses_body = [&head](const scope& one) {
-    return one.inner != nullptr && one.inner->reads_body && !one.inner->reads_body(head);
+  auto dispatcher = std::make_shared<dispatch>(std::move(routes), head);
+  const auto limit = dispatcher->plan_.body_bytes_max;
+  const auto refuses_body = [&head](const scope& candidate) {
+    return candidate.inner != nullptr && candidate.inner->reads_body &&
+           !candidate.inner->reads_body(head);
   };
   if ((head.chunked || head.content_length != 0) &&
-      std::ranges::any_of(made->plan_.scopes, refuses_body))
-    return {std::move(made), limit, true, true};
-  const step& first = made->plan_.steps.front();
-  if (first.what == kind::mounted && !made->routes_->has_use && !made->routes_->on_not_found) {
-    return {made->routes_->mounts[first.detail].handler, limit};
+      std::ranges::any_of(dispatcher->plan_.scopes, refuses_body))
+    return {std::move(dispatcher), limit, true, true};
+  const step& first = dispatcher->plan_.steps.front();
+  if (first.type == kind::mounted && !dispatcher->routes_->has_use &&
+      !dispatcher->routes_->on_not_found) {
+    return {dispatcher->routes_->mounts[first.detail].handler, limit};
   }
-  const bool has_middleware = made->routes_->has_use || made->routes_->on_error;
-  return {std::move(made), limit, has_middleware};
+  const bool has_middleware = dispatcher->routes_->has_use || dispatcher->routes_->on_error;
+  return {std::move(dispatcher), limit, has_middleware};
 }
 
 dispatch::dispatch(std::shared_ptr<const table> routes, const request& head)
@@ -136,9 +138,9 @@ void dispatch::on_body(std::shared_ptr<exchange> incoming) {
   proceed(std::make_shared<routed_state>(shared_from_this()), 0);
 }
 
-void dispatch::run_in_memory(request wanted, std::function<void(response)> done) {
+void dispatch::run_in_memory(request incoming, std::function<void(response)> done) {
   home_ = lane::current()->shared_from_this();
-  own_head_ = std::make_unique<request>(std::move(wanted));
+  own_head_ = std::make_unique<request>(std::move(incoming));
   head_ = own_head_.get();
   proceed(std::make_shared<routed_state>(shared_from_this(), std::move(done)), 0);
 }
@@ -150,75 +152,79 @@ void dispatch::on_abort(std::uint64_t number) {
 // A function is a callback like a socket's handlers, so its coroutine returns to the lane.
 template <class Call>
 void dispatch::on_lane(Call call) {
-  auto there = [this, call = std::move(call)]() mutable {
+  auto call_in_scope = [this, call = std::move(call)]() mutable {
     if (detail::acting_lane() == home_.get() && in_scope_) return call();
     const detail::callback_scope scope(*home_);
-    const handler_scope named(*home_, plan_.name);
-    const bool before = std::exchange(in_scope_, true);
+    const handler_scope name_scope(*home_, plan_.name);
+    const bool was_in_scope = std::exchange(in_scope_, true);
     call();
-    in_scope_ = before;
+    in_scope_ = was_in_scope;
   };
-  if (home_->is_current()) return there();
-  static_cast<void>(home_->post(std::move(there), delivery_cost));
+  if (home_->is_current()) return call_in_scope();
+  static_cast<void>(home_->post(std::move(call_in_scope), delivery_cost));
 }
 
-void dispatch::proceed(std::shared_ptr<routed_state> state, std::size_t at) {
-  dispatch& self = *state->of;
-  self.on_lane([state = std::move(state), at] { state->of->run(state, at); });
+void dispatch::proceed(std::shared_ptr<routed_state> state, std::size_t step_index) {
+  dispatch& self = *state->dispatcher;
+  self.on_lane(
+      [state = std::move(state), step_index] { state->dispatcher->run(state, step_index); });
 }
 
-void dispatch::fail(std::shared_ptr<routed_state> state, std::size_t at, error why) {
-  dispatch& self = *state->of;
-  self.on_lane([&self, state = std::move(state), at, why = std::move(why)] {
+void dispatch::fail(std::shared_ptr<routed_state> state, std::size_t step_index, error problem) {
+  dispatch& self = *state->dispatcher;
+  self.on_lane([&self, state = std::move(state), step_index, problem = std::move(problem)] {
     if (state->answered) return;
     const auto& steps = self.plan_.steps;
-    for (auto i = at + 1; i < steps.size(); ++i) {
-      if (steps[i].what != kind::error_handler || steps[i].detail > at) continue;
-      self.failure = why;
+    for (auto i = step_index + 1; i < steps.size(); ++i) {
+      if (steps[i].type != kind::error_handler || steps[i].detail > step_index) continue;
+      self.failure = problem;
       state->answer = {};
-      state->answer.status = why.status();
+      state->answer.status = problem.status();
       return self.call(state, i);
     }
-    state->deliver(self.default_answer(why));
+    state->deliver(self.default_answer(problem));
   });
 }
 
 // What the function has set is dropped: it was meant for another answer.
-void dispatch::threw(const std::shared_ptr<routed_state>& state, std::uint32_t at,
-                     const std::exception_ptr& thrown) noexcept {
+void dispatch::threw(const std::shared_ptr<routed_state>& state, std::uint32_t step_index,
+                     const std::exception_ptr& exception) noexcept {
   try {
-    if (!state->take_from(at)) return state->of->report(thrown);
-    state->awaiting = routed_state::no_step;
-    fail(state, at, error(thrown));
+    if (!state->take_from(step_index)) return state->dispatcher->report(exception);
+    state->awaiting_step = routed_state::no_step;
+    fail(state, step_index, error(exception));
   } catch (...) {  // no memory: the last handle answers
   }
 }
 
-void dispatch::run(const std::shared_ptr<routed_state>& state, std::size_t at) {
-  for (; at < plan_.steps.size() && !state->answered; ++at) {
-    const step& one = plan_.steps[at];
-    switch (one.what) {
+void dispatch::run(const std::shared_ptr<routed_state>& state, std::size_t step_index) {
+  for (; step_index < plan_.steps.size() && !state->answered; ++step_index) {
+    const step& current_step = plan_.steps[step_index];
+    switch (current_step.type) {
       case kind::error_handler: continue;
       case kind::not_found_handler: state->answer.status = 404; [[fallthrough]];
       case kind::middleware:
       case kind::handler:
-        if (head_->body.size() > one.detail || (is_oversize() && one.detail != step::no_limit))
-          return fail(state, at, error(413));
-        return call(state, at);
+        if (head_->body.size() > current_step.detail ||
+            (is_oversize() && current_step.detail != step::no_limit))
+          return fail(state, step_index, error(413));
+        return call(state, step_index);
       case kind::bad_escape:
-        return fail(state, at, error(400, "a parameter of the path is not percent-encoded UTF-8"));
+        return fail(state, step_index,
+                    error(400, "a parameter of the path is not percent-encoded UTF-8"));
       case kind::mounted:
-        if (is_oversize()) return fail(state, at, error(413));
-        if (runs_mounted(state, one)) return;
+        if (is_oversize()) return fail(state, step_index, error(413));
+        if (runs_mounted(state, current_step)) return;
         continue;
       case kind::allow: {
         auto answer = head_->method == method::options ? response{} : plain_response(405);
         if (head_->method == method::options) answer.status = 204;
-        answer.headers.add("Allow", plan_.allows[one.detail]);
+        answer.headers.add("Allow", plan_.allows[current_step.detail]);
         return state->deliver(std::move(answer));
       }
       case kind::canonical: return state->deliver(canonical_redirect(*head_));
-      case kind::respelt: return state->deliver(redirect_to(plan_.spellings[one.detail], *head_));
+      case kind::respelt:
+        return state->deliver(redirect_to(plan_.spellings[current_step.detail], *head_));
       case kind::ambiguous:
         return state->deliver(default_answer(
             error(400, "ambiguous_path",
@@ -229,23 +235,23 @@ void dispatch::run(const std::shared_ptr<routed_state>& state, std::size_t at) {
   state->deliver(plain_response(404));
 }
 
-void dispatch::call(const std::shared_ptr<routed_state>& state, std::size_t at) {
-  const routed_request asked(state, static_cast<std::uint32_t>(at));
+void dispatch::call(const std::shared_ptr<routed_state>& state, std::size_t step_index) {
+  const routed_request incoming(state, static_cast<std::uint32_t>(step_index));
   responder answer(state);
-  state->running = static_cast<std::uint32_t>(at);
+  state->running_step = static_cast<std::uint32_t>(step_index);
   try {
-    (*plan_.steps[at].call)(asked, answer);
+    (*plan_.steps[step_index].call)(incoming, answer);
   } catch (...) {
-    threw(state, static_cast<std::uint32_t>(at), std::current_exception());
+    threw(state, static_cast<std::uint32_t>(step_index), std::current_exception());
   }
 }
 
-bool dispatch::runs_mounted(const std::shared_ptr<routed_state>& state, const step& one) {
-  auto& handler = *plan_.scopes[one.scope].inner->mounts[one.detail].handler;
+bool dispatch::runs_mounted(const std::shared_ptr<routed_state>& state, const step& current_step) {
+  auto& handler = *plan_.scopes[current_step.scope].inner->mounts[current_step.detail].handler;
   if (const auto* const files = dynamic_cast<const static_files*>(&handler)) {
     if (!files->has(*head_)) return false;
-    auto guarded = guarded_spelling(plan_, one.scope, path_reading::index_page);
-    state->deliver_file(guarded ? redirect_to(*guarded, *head_) : files->answer(*head_));
+    auto guarded_path = guarded_spelling(plan_, current_step.scope, path_reading::index_page);
+    state->deliver_file(guarded_path ? redirect_to(*guarded_path, *head_) : files->answer(*head_));
     return true;
   }
   if (exchange_ == nullptr) return state->deliver(plain_response(501)), true;
@@ -262,25 +268,25 @@ bool dispatch::runs_mounted(const std::shared_ptr<routed_state>& state, const st
   return true;
 }
 
-response dispatch::default_answer(const error& why) const {
-  if (why.cause()) {
-    report(why.cause());
+response dispatch::default_answer(const error& problem) const {
+  if (problem.cause()) {
+    report(problem.cause());
     return plain_response(500);
   }
-  if (why.status() == 500) {
-    home_->log().warn("{} failed status={} code={} message={}", full_name(), why.status(),
-                      why.code(), why.message());
+  if (problem.status() == 500) {
+    home_->log().warn("{} failed status={} code={} message={}", full_name(), problem.status(),
+                      problem.code(), problem.message());
   }
-  response made;
-  made.status = why.status();
-  made.headers.add("Content-Type", "application/json; charset=utf-8");
-  made.headers.add("X-Content-Type-Options", "nosniff");
-  made.body = R"({"error":{"code":)";
-  append_json_string(made.body, why.code());
-  made.body += R"(,"message":)";
-  append_json_string(made.body, why.message());
-  made.body += "}}";
-  return made;
+  response answer;
+  answer.status = problem.status();
+  answer.headers.add("Content-Type", "application/json; charset=utf-8");
+  answer.headers.add("X-Content-Type-Options", "nosniff");
+  answer.body = R"({"error":{"code":)";
+  append_json_string(answer.body, problem.code());
+  answer.body += R"(,"message":)";
+  append_json_string(answer.body, problem.message());
+  answer.body += "}}";
+  return answer;
 }
 
 void dispatch::send(response&& answer) {
@@ -300,8 +306,8 @@ std::string dispatch::full_name() const {
   return name.insert(name.find(' ') + 1, url_encoded(plan_.path.substr(0, plan_.name_base_bytes)));
 }
 
-void dispatch::report(const std::exception_ptr& thrown) const {
-  report_on(*home_, full_name(), thrown);
+void dispatch::report(const std::exception_ptr& exception) const {
+  report_on(*home_, full_name(), exception);
 }
 
 // A request whose client has gone, as at the server's end, may well be dropped.

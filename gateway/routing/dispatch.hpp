@@ -51,18 +51,18 @@ class dispatch final : public request_handler, public std::enable_shared_from_th
 
   void adopt(std::shared_ptr<exchange> incoming);
   /// Runs a request that has no connection, for gossamer::testing.
-  void run_in_memory(request wanted, std::function<void(response)> done);
-  /// Runs the first step from `at` on that applies. Any thread; it goes to the lane.
-  static void proceed(std::shared_ptr<routed_state> state, std::size_t at);
-  /// Passes the error of step `at` to the nearest error handler. Any thread.
-  static void fail(std::shared_ptr<routed_state> state, std::size_t at, error why);
+  void run_in_memory(request incoming, std::function<void(response)> done);
+  /// Runs the first step from `step_index` on that applies. Any thread; it goes to the lane.
+  static void proceed(std::shared_ptr<routed_state> state, std::size_t step_index);
+  /// Passes the error of step `step_index` to the nearest error handler. Any thread.
+  static void fail(std::shared_ptr<routed_state> state, std::size_t step_index, error problem);
   /// The same for an exception. One that comes after the step has passed on or answered is logged.
-  static void threw(const std::shared_ptr<routed_state>& state, std::uint32_t at,
-                    const std::exception_ptr& thrown) noexcept;
+  static void threw(const std::shared_ptr<routed_state>& state, std::uint32_t step_index,
+                    const std::exception_ptr& exception) noexcept;
   /// Any thread.
   void send(response&& answer);
   /// Logs and counts an exception. Any thread.
-  void report(const std::exception_ptr& thrown) const;
+  void report(const std::exception_ptr& exception) const;
   void report_unanswered() const;
 
   // These do not change once a function runs. Any thread.
@@ -73,9 +73,10 @@ class dispatch final : public request_handler, public std::enable_shared_from_th
   [[nodiscard]] const routing::plan& plan() const { return plan_; }
   /// Calls `visit(scope)` from that of a step outwards, until it returns true.
   template <class Visit>
-  void each_scope(std::size_t of_step, Visit&& visit) const {
-    auto at = of_step < plan_.steps.size() ? plan_.steps[of_step].scope : 0;
-    while (!visit(plan_.scopes[at]) && at != 0) at = plan_.scopes[at].outer;
+  void each_scope(std::size_t step_index, Visit&& visit) const {
+    auto scope_index = step_index < plan_.steps.size() ? plan_.steps[step_index].scope : 0;
+    while (!visit(plan_.scopes[scope_index]) && scope_index != 0)
+      scope_index = plan_.scopes[scope_index].outer;
   }
 
   route_params given_params;  // see make_routed
@@ -85,11 +86,12 @@ class dispatch final : public request_handler, public std::enable_shared_from_th
  private:
   template <class Call>
   void on_lane(Call call);
-  void run(const std::shared_ptr<routed_state>& state, std::size_t at);
-  void call(const std::shared_ptr<routed_state>& state, std::size_t at);
-  [[nodiscard]] bool runs_mounted(const std::shared_ptr<routed_state>& state, const step& one);
+  void run(const std::shared_ptr<routed_state>& state, std::size_t step_index);
+  void call(const std::shared_ptr<routed_state>& state, std::size_t step_index);
+  [[nodiscard]] bool runs_mounted(const std::shared_ptr<routed_state>& state,
+                                  const step& current_step);
   [[nodiscard]] std::string full_name() const;
-  [[nodiscard]] response default_answer(const error& why) const;
+  [[nodiscard]] response default_answer(const error& problem) const;
 
   std::shared_ptr<const table> routes_;
   std::string path_;
@@ -103,12 +105,12 @@ class dispatch final : public request_handler, public std::enable_shared_from_th
 };
 
 /// Logs and counts the exception of a function with this name. Any thread.
-void report_on(lane& home, std::string_view name, const std::exception_ptr& thrown);
+void report_on(lane& home, std::string_view name, const std::exception_ptr& exception);
 
 /// 308 to this path, with the request's query.
-[[nodiscard]] response redirect_to(std::string_view path, const request& wanted);
+[[nodiscard]] response redirect_to(std::string_view path, const request& incoming);
 /// 308 to the canonical form of a path, or 404 if it has none. See is_canonical_path.
-[[nodiscard]] response canonical_redirect(const request& wanted);
+[[nodiscard]] response canonical_redirect(const request& incoming);
 
 }  // namespace routing
 
@@ -116,49 +118,51 @@ void report_on(lane& home, std::string_view name, const std::exception_ptr& thro
 struct routed_state {
   static constexpr std::uint32_t no_step = std::numeric_limits<std::uint32_t>::max();
 
-  explicit routed_state(std::shared_ptr<routing::dispatch> its_request,
-                        std::function<void(response)> its_receiver = {})
-      : of(std::move(its_request)), receiver(std::move(its_receiver)) {}
+  explicit routed_state(std::shared_ptr<routing::dispatch> request_dispatcher,
+                        std::function<void(response)> answer_receiver = {})
+      : dispatcher(std::move(request_dispatcher)), receiver(std::move(answer_receiver)) {}
   routed_state(const routed_state&) = delete;
   routed_state& operator=(const routed_state&) = delete;
   ~routed_state();
 
   /// Only the first call counts.
-  void deliver(response&& final);
+  void deliver(response&& final_answer);
   /// True once, for the step that has the request, and only before the answer.
   [[nodiscard]] bool take_from(std::uint32_t step) {
-    return !answered && running.compare_exchange_strong(step, no_step);
+    return !answered && running_step.compare_exchange_strong(step, no_step);
   }
   /// Makes the fields that were set so far part of any answer.
   void keep_fields();
   /// The field as earlier middleware has set it.
   [[nodiscard]] std::optional<std::string_view> earlier_field(std::string_view name) const {
-    const auto own = kept.find(name);
-    return own ? own : awaiting_fields.find(name);
+    const auto own_field = kept_fields.find(name);
+    return own_field ? own_field : awaiting_fields.find(name);
   }
   /// Delivers a file from memory, whose Cache-Control yields to that of middleware.
   void deliver_file(response&& file);
 
-  const std::shared_ptr<routing::dispatch> of;
+  const std::shared_ptr<routing::dispatch> dispatcher;
   std::function<void(response)> receiver;  // empty: the client
   response answer;
-  header_fields kept;
-  header_fields awaiting_fields;     // what the middleware that awaits this answer has kept
-  bool has_awaited_type = false;     // the Content-Type of `answer` is that of the later steps
-  std::uint32_t awaiting = no_step;  // the step whose end sends `answer`
-  std::atomic<std::uint32_t> running{no_step};
+  header_fields kept_fields;
+  header_fields awaiting_fields;          // what the middleware that awaits this answer has kept
+  bool has_awaited_type = false;          // the Content-Type of `answer` is that of the later steps
+  std::uint32_t awaiting_step = no_step;  // the step whose end sends `answer`
+  std::atomic<std::uint32_t> running_step{no_step};
   std::atomic<bool> opens_file{false};  // `send_file` will answer, so the responder does not
   std::atomic<bool> answered{false};
 };
 
 struct routed_access {
-  static const std::shared_ptr<routed_state>& state(const routed_request& of) { return of.state_; }
-  static std::uint32_t step(const routed_request& of) { return of.step_; }
+  static const std::shared_ptr<routed_state>& state(const routed_request& incoming) {
+    return incoming.state_;
+  }
+  static std::uint32_t step(const routed_request& incoming) { return incoming.step_; }
   /// Empty if there is no parameter of that name.
-  static std::optional<std::string> param(const routed_request& of, std::string_view name);
+  static std::optional<std::string> param(const routed_request& incoming, std::string_view name);
   /// See guards.hpp.
-  static std::optional<std::string> guarded_spelling(const routed_request& of,
-                                                     routing::path_reading how);
+  static std::optional<std::string> guarded_spelling(const routed_request& incoming,
+                                                     routing::path_reading reading);
 };
 
 }  // namespace gossamer::http

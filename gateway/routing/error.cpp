@@ -11,8 +11,8 @@
 namespace gossamer::http {
 namespace {
 
-unsigned error_status(unsigned wanted) {
-  return wanted >= 400 && wanted <= 599 ? wanted : 500;
+unsigned error_status(unsigned status) {
+  return status >= 400 && status <= 599 ? status : 500;
 }
 
 std::string code_of(unsigned status) {
@@ -21,10 +21,10 @@ std::string code_of(unsigned status) {
   return name;
 }
 
-unsigned status_for(const failure& why) {
-  if (why.code == "entity_unavailable" || why.code == "server_stopped") return 503;
-  if (why.code == "call_cycle") return 500;
-  return why.code == "outcome_unknown" ? 504 : 400;
+unsigned status_for(const failure& problem) {
+  if (problem.code == "entity_unavailable" || problem.code == "server_stopped") return 503;
+  if (problem.code == "call_cycle") return 500;
+  return problem.code == "outcome_unknown" ? 504 : 400;
 }
 
 }  // namespace
@@ -37,42 +37,42 @@ error::error(unsigned status, std::string message)
 error::error(unsigned status, std::string code, std::string message)
     : status_(error_status(status)), code_(std::move(code)), message_(std::move(message)) {}
 
-error::error(const failure& why) : error(status_for(why), why.code, why.message) {}
+error::error(const failure& problem) : error(status_for(problem), problem.code, problem.message) {}
 
-error::error(const std::exception_ptr& thrown) : error(500) {
+error::error(const std::exception_ptr& exception) : error(500) {
   try {
-    if (thrown) std::rethrow_exception(thrown);
-  } catch (const error& same) {
-    *this = same;
-  } catch (const boost::system::system_error& failed) {
-    const failure why(failed.code());
-    status_for(why) <= 500 ? void(cause_ = thrown) : void(*this = error(why));
+    if (exception) std::rethrow_exception(exception);
+  } catch (const error& http_error) {
+    *this = http_error;
+  } catch (const boost::system::system_error& system_failure) {
+    const failure problem(system_failure.code());
+    status_for(problem) <= 500 ? void(cause_ = exception) : void(*this = error(problem));
   } catch (...) {
-    cause_ = thrown;
+    cause_ = exception;
   }
 }
 
-error::error(const error_code& why)
-    : error(std::make_exception_ptr(boost::system::system_error(why))) {}
+error::error(const error_code& problem)
+    : error(std::make_exception_ptr(boost::system::system_error(problem))) {}
 
-void throw_exception_from_error(const error& why, const boost::source_location&) {
-  throw why;
+void throw_exception_from_error(const error& problem, const boost::source_location&) {
+  throw problem;
 }
 
 std::string html_escaped(std::string_view text) {
-  std::string out;
-  out.reserve(text.size());
-  for (const char c : text) {
-    switch (c) {
-      case '&': out += "&amp;"; break;
-      case '<': out += "&lt;"; break;
-      case '>': out += "&gt;"; break;
-      case '"': out += "&quot;"; break;
-      case '\'': out += "&#39;"; break;
-      default: out += c;
+  std::string output;
+  output.reserve(text.size());
+  for (const char character : text) {
+    switch (character) {
+      case '&': output += "&amp;"; break;
+      case '<': output += "&lt;"; break;
+      case '>': output += "&gt;"; break;
+      case '"': output += "&quot;"; break;
+      case '\'': output += "&#39;"; break;
+      default: output += character;
     }
   }
-  return out;
+  return output;
 }
 
 }  // namespace gossamer::http

@@ -32,11 +32,13 @@ enum class path_reading : std::uint8_t {
 };
 
 /// The path that means the same to the function of `scope`, and passes a skipped guard. If `scope`
-/// is a router, the function comes after all of its layers. `of` must have all earlier scopes.
-[[nodiscard]] std::optional<std::string> guarded_spelling(const plan& of, std::uint32_t scope,
-                                                          path_reading how);
+/// is a router, the function comes after all of its layers. `request_plan` must have all earlier
+/// scopes.
+[[nodiscard]] std::optional<std::string> guarded_spelling(const plan& request_plan,
+                                                          std::uint32_t scope,
+                                                          path_reading reading);
 
 /// Adds a layer to `table::by_meaning`.
-void index_meaning(path_index& to, const route_pattern& pattern, std::uint32_t number);
+void index_meaning(path_index& index, const route_pattern& pattern, std::uint32_t number);
 
 }  // namespace gossamer::http::routing

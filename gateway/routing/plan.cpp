@@ -23,10 +23,10 @@ void allow_also(std::string& allow, std::string_view name) {
 }
 
 void allow_also(std::string& allow, const layer& route) {
-  for (const auto& each : route.entries) {
-    if (!each.verb) continue;
-    allow_also(allow, text(*each.verb));
-    if (each.verb == method::get) allow_also(allow, "HEAD");
+  for (const auto& entry : route.entries) {
+    if (!entry.verb) continue;
+    allow_also(allow, text(*entry.verb));
+    if (entry.verb == method::get) allow_also(allow, "HEAD");
   }
 }
 
@@ -38,14 +38,14 @@ bool is_decodable(std::string_view raw) {
 
 class planner {
  public:
-  explicit planner(plan& into) : plan_(into) {}
+  explicit planner(plan& output) : plan_(output) {}
 
-  void run(const table& of) {
-    plan_.scopes.front().inner = &of;
-    methods seen;
-    visit(0, application_settings{}, seen);
-    if (seen.are_others()) {
-      add_allow(0, seen.allow);
+  void run(const table& routes) {
+    plan_.scopes.front().inner = &routes;
+    methods seen_methods;
+    visit(0, application_settings{}, seen_methods);
+    if (seen_methods.has_only_others()) {
+      add_allow(0, seen_methods.allow);
     } else {
       add(kind::not_found, 0);
     }
@@ -55,164 +55,171 @@ class planner {
  private:
   /// Of the routes whose path has matched.
   struct methods {
-    std::string allow;    // of those that do not take the request's method
-    bool served = false;  // one names it
-    [[nodiscard]] bool are_others() const { return !served && !allow.empty(); }
+    std::string allow;       // of those that do not take the request's method
+    bool is_served = false;  // one names it
+    [[nodiscard]] bool has_only_others() const { return !is_served && !allow.empty(); }
   };
   /// One pass through a router.
   struct visit_state {
-    const table& of;
+    const table& routes;
     const std::uint32_t scope;
     const application_settings& settings;
-    methods all{};  // with those of the routers in it
+    methods all_methods{};  // with those of the routers in it
     std::string own_allow{};
-    route_pattern::captures hooked{};  // the last value of each parameter
+    route_pattern::captures hooked_values{};  // the last value of each parameter
   };
 
-  void add(kind what, std::uint32_t in, const callback* call = nullptr,
+  void add(kind type, std::uint32_t scope_index, const callback* call = nullptr,
            std::size_t detail = step::no_limit) {
-    plan_.steps.push_back({what, in, call, detail});
+    plan_.steps.push_back({type, scope_index, call, detail});
   }
 
-  void add_allow(std::uint32_t in, std::string allow) {
+  void add_allow(std::uint32_t scope_index, std::string allow) {
     allow_also(allow, "OPTIONS");
-    add(kind::allow, in, nullptr, plan_.allows.size());
+    add(kind::allow, scope_index, nullptr, plan_.allows.size());
     plan_.allows.push_back(std::move(allow));
   }
 
-  void visit(std::uint32_t at, const application_settings& enclosing, methods& seen) {
-    const table& of = *plan_.scopes[at].inner;
-    visit_state in{of, at, of.settings ? *of.settings : enclosing};
+  void visit(std::uint32_t scope_index, const application_settings& enclosing,
+             methods& seen_methods) {
+    const table& routes = *plan_.scopes[scope_index].inner;
+    visit_state state{routes, scope_index, routes.settings ? *routes.settings : enclosing};
     const auto first = plan_.steps.size();
-    const auto rest = plan_.path.substr(plan_.scopes[at].base_bytes);
+    const auto rest = plan_.path.substr(plan_.scopes[scope_index].base_bytes);
     std::string buffer;
-    for (const auto number : of.index.candidates(with_upper_escapes(rest, buffer)))
-      try_layer(of.layers[number], rest, in);
-    add_fallbacks(in);
-    if (of.on_error) add(kind::error_handler, at, &*of.on_error, first);
-    seen.served = seen.served || in.all.served;
-    each_list_item(in.all.allow, [&](std::string_view name) { allow_also(seen.allow, name); });
+    for (const auto number : routes.index.candidates(with_upper_escapes(rest, buffer)))
+      try_layer(routes.layers[number], rest, state);
+    add_fallbacks(state);
+    if (routes.on_error) add(kind::error_handler, scope_index, &*routes.on_error, first);
+    seen_methods.is_served = seen_methods.is_served || state.all_methods.is_served;
+    each_list_item(state.all_methods.allow,
+                   [&](std::string_view name) { allow_also(seen_methods.allow, name); });
   }
 
   // Released programs rely on this: a route of the outermost router gets a parameter that cannot be
   // decoded as it is.
-  void try_layer(const layer& one, std::string_view rest, visit_state& in) {
-    const bool is_released = in.scope == 0 && one.is_route;
-    const auto how = rules_for(one, in.settings, in.scope == 0);
+  void try_layer(const layer& candidate, std::string_view rest, visit_state& state) {
+    const bool is_outermost_route = state.scope == 0 && candidate.is_route;
+    const auto rules = rules_for(candidate, state.settings, state.scope == 0);
     const auto first = static_cast<std::uint32_t>(plan_.captures.size());
-    const auto matched =
-        one.pattern.match(rest.empty() && one.is_route ? "/" : rest, how, plan_.captures);
-    if (!matched) return;
-    const auto own = static_cast<std::uint32_t>(plan_.scopes.size());
-    const auto base = plan_.scopes[in.scope].base_bytes + (one.is_route ? 0 : *matched);
-    plan_.scopes.push_back({in.scope, static_cast<std::uint32_t>(base), first,
-                            static_cast<std::uint32_t>(plan_.captures.size()), one.inner.get(),
-                            &one, !how.case_sensitive});
+    const auto matched_bytes = candidate.pattern.match(
+        rest.empty() && candidate.is_route ? "/" : rest, rules, plan_.captures);
+    if (!matched_bytes) return;
+    const auto own_scope = static_cast<std::uint32_t>(plan_.scopes.size());
+    const auto base =
+        plan_.scopes[state.scope].base_bytes + (candidate.is_route ? 0 : *matched_bytes);
+    plan_.scopes.push_back({state.scope, static_cast<std::uint32_t>(base), first,
+                            static_cast<std::uint32_t>(plan_.captures.size()),
+                            candidate.inner.get(), &candidate, !rules.case_sensitive});
     const auto decodable = [](const auto& capture) { return is_decodable(capture.second); };
-    if (!is_released &&
+    if (!is_outermost_route &&
         !std::all_of(plan_.captures.begin() + first, plan_.captures.end(), decodable)) {
-      return add(kind::bad_escape, own);
+      return add(kind::bad_escape, own_scope);
     }
-    if (one.is_route) return add_route(one, own, in);
-    if (one.inner == nullptr) protect_guards(own);
-    add_hooks(own, in);
-    if (one.inner != nullptr) return visit(own, in.settings, in.all);
-    add(kind::middleware, own, &one.entries.front().call);
-    other_limit_ = in.settings.body_bytes_max;
+    if (candidate.is_route) return add_route(candidate, own_scope, state);
+    if (candidate.inner == nullptr) protect_guards(own_scope);
+    add_hooks(own_scope, state);
+    if (candidate.inner != nullptr) return visit(own_scope, state.settings, state.all_methods);
+    add(kind::middleware, own_scope, &candidate.entries.front().call);
+    other_limit_ = state.settings.body_bytes_max;
   }
 
-  void add_route(const layer& route, std::uint32_t own, visit_state& in) {
-    const auto has = [&](std::optional<method> verb) {
+  void add_route(const layer& route, std::uint32_t own_scope, visit_state& state) {
+    const auto has_method = [&](std::optional<method> verb) {
       return std::any_of(route.entries.begin(), route.entries.end(),
-                         [verb](const auto& each) { return each.verb == verb; });
+                         [verb](const auto& entry) { return entry.verb == verb; });
     };
-    const method verb = plan_.verb == method::head && !has(method::head) ? method::get : plan_.verb;
-    in.all.served = in.all.served || has(verb);
-    if (!has(verb) && !has(std::nullopt)) {
-      allow_also(in.all.allow, route);
-      if (plan_.verb == method::options) allow_also(in.own_allow, route);
-      if (plan_.verb == method::head) add_hooks(own, in);  // as Express does
+    const method verb =
+        plan_.verb == method::head && !has_method(method::head) ? method::get : plan_.verb;
+    state.all_methods.is_served = state.all_methods.is_served || has_method(verb);
+    if (!has_method(verb) && !has_method(std::nullopt)) {
+      allow_also(state.all_methods.allow, route);
+      if (plan_.verb == method::options) allow_also(state.own_allow, route);
+      if (plan_.verb == method::head) add_hooks(own_scope, state);  // as Express does
       return;
     }
-    protect_guards(own);
-    add_hooks(own, in);
-    const auto limit = route.body_bytes_max.value_or(in.settings.body_bytes_max);
-    for (const auto& each : route.entries) {
-      if (!each.verb || each.verb == verb) add(kind::middleware, own, &each.call, limit);
+    protect_guards(own_scope);
+    add_hooks(own_scope, state);
+    const auto limit = route.body_bytes_max.value_or(state.settings.body_bytes_max);
+    for (const auto& entry : route.entries) {
+      if (!entry.verb || entry.verb == verb) add(kind::middleware, own_scope, &entry.call, limit);
     }
-    if (!route.entries.back().verb || has(verb)) plan_.steps.back().what = kind::handler;
+    if (!route.entries.back().verb || has_method(verb)) plan_.steps.back().type = kind::handler;
     if (route_limit_) return;
     route_limit_ = limit;
     plan_.name = route.name;
-    plan_.name_base_bytes = plan_.scopes[own].base_bytes;
+    plan_.name_base_bytes = plan_.scopes[own_scope].base_bytes;
   }
 
-  void protect_guards(std::uint32_t own) {
-    if (auto spelling = guarded_spelling(plan_, own, path_reading::text)) {
-      add(kind::respelt, own, nullptr, plan_.spellings.size());
+  void protect_guards(std::uint32_t own_scope) {
+    if (auto spelling = guarded_spelling(plan_, own_scope, path_reading::text)) {
+      add(kind::respelt, own_scope, nullptr, plan_.spellings.size());
       plan_.spellings.push_back(std::move(*spelling));
-    } else if (guarded_spelling(plan_, own, path_reading::file_names) ||
-               guarded_spelling(plan_, own, path_reading::rooted_path)) {
-      add(kind::ambiguous, own);
+    } else if (guarded_spelling(plan_, own_scope, path_reading::file_names) ||
+               guarded_spelling(plan_, own_scope, path_reading::rooted_path)) {
+      add(kind::ambiguous, own_scope);
     }
   }
 
-  void add_hooks(std::uint32_t own, visit_state& in) {
-    if (in.of.hooks.empty()) return;
-    for (auto i = plan_.scopes[own].first_capture; i != plan_.scopes[own].end_capture; ++i) {
+  void add_hooks(std::uint32_t own_scope, visit_state& state) {
+    if (state.routes.hooks.empty()) return;
+    for (auto i = plan_.scopes[own_scope].first_capture; i != plan_.scopes[own_scope].end_capture;
+         ++i) {
       const auto capture = plan_.captures[i];
-      const auto last = std::find_if(in.hooked.rbegin(), in.hooked.rend(),
-                                     [&](const auto& one) { return one.first == capture.first; });
-      if (last != in.hooked.rend() &&
+      const auto last =
+          std::find_if(state.hooked_values.rbegin(), state.hooked_values.rend(),
+                       [&](const auto& earlier) { return earlier.first == capture.first; });
+      if (last != state.hooked_values.rend() &&
           percent_decoded(last->second) == percent_decoded(capture.second))
         continue;
-      in.hooked.push_back(capture);
-      const auto [begin, end] = in.of.hooks.equal_range(capture.first);
-      for (auto hook = begin; hook != end; ++hook) add(kind::middleware, own, &hook->second);
+      state.hooked_values.push_back(capture);
+      const auto [begin, end] = state.routes.hooks.equal_range(capture.first);
+      for (auto hook = begin; hook != end; ++hook) add(kind::middleware, own_scope, &hook->second);
     }
   }
 
-  void add_fallbacks(visit_state& in) {
-    if (!in.own_allow.empty()) return add_allow(in.scope, std::move(in.own_allow));
+  void add_fallbacks(visit_state& state) {
+    if (!state.own_allow.empty()) return add_allow(state.scope, std::move(state.own_allow));
     // A page may have the same path as the route that its form posts to.
-    const bool reads = plan_.verb == method::get || plan_.verb == method::head;
-    if (reads || !in.all.are_others()) add_mounted(in);
-    if (!in.of.on_not_found) return;
-    if (in.all.are_others()) return add_allow(in.scope, in.all.allow);
-    add(kind::not_found_handler, in.scope, &*in.of.on_not_found);
-    if (!other_limit_) other_limit_ = in.settings.body_bytes_max;
+    const bool is_read = plan_.verb == method::get || plan_.verb == method::head;
+    if (is_read || !state.all_methods.has_only_others()) add_mounted(state);
+    if (!state.routes.on_not_found) return;
+    if (state.all_methods.has_only_others()) return add_allow(state.scope, state.all_methods.allow);
+    add(kind::not_found_handler, state.scope, &*state.routes.on_not_found);
+    if (!other_limit_) other_limit_ = state.settings.body_bytes_max;
   }
 
   // Files of a program without middleware stay at every spelling, as in the released ones.
-  [[nodiscard]] bool may_skip_a_guard(const visit_state& in) const {
+  [[nodiscard]] bool may_skip_a_guard(const visit_state& state) const {
     const auto canonical = canonical_path(plan_.path);
     if (canonical == plan_.path) return false;
-    if (in.of.has_use || in.scope != 0) return true;
+    if (state.routes.has_use || state.scope != 0) return true;
     if (!canonical) return false;
-    const auto numbers = in.of.index.candidates(*canonical);
+    const auto numbers = state.routes.index.candidates(*canonical);
     return std::any_of(numbers.begin(), numbers.end(), [&](auto number) {
       route_pattern::captures unused;
-      return in.of.layers[number]
+      return state.routes.layers[number]
           .pattern.match(*canonical, {.case_sensitive = false}, unused)
           .has_value();
     });
   }
 
-  void add_mounted(const visit_state& in) {
-    const auto& mounts = in.of.mounts;
+  void add_mounted(const visit_state& state) {
+    const auto& mounts = state.routes.mounts;
     if (mounts.empty()) return;
     std::string path_buffer;
     const auto path = with_upper_escapes(plan_.path, path_buffer);
-    const auto found = std::find_if(mounts.begin(), mounts.end(), [&](const auto& each) {
+    const auto mount_entry = std::find_if(mounts.begin(), mounts.end(), [&](const auto& mount) {
       std::string buffer;
-      const auto prefix = with_upper_escapes(each.prefix, buffer);
+      const auto prefix = with_upper_escapes(mount.prefix, buffer);
       return path.starts_with(prefix) ||
-             (each.has_index && path == prefix.substr(0, prefix.size() - 1));
+             (mount.has_index && path == prefix.substr(0, prefix.size() - 1));
     });
-    if (found == mounts.end()) return;
-    if (may_skip_a_guard(in)) return add(kind::canonical, in.scope);
-    add(kind::mounted, in.scope, nullptr, static_cast<std::size_t>(found - mounts.begin()));
-    other_limit_ = std::max(other_limit_.value_or(0), found->body_bytes_max);
+    if (mount_entry == mounts.end()) return;
+    if (may_skip_a_guard(state)) return add(kind::canonical, state.scope);
+    add(kind::mounted, state.scope, nullptr,
+        static_cast<std::size_t>(mount_entry - mounts.begin()));
+    other_limit_ = std::max(other_limit_.value_or(0), mount_entry->body_bytes_max);
   }
 
   plan& plan_;
@@ -222,9 +229,9 @@ class planner {
 
 }  // namespace
 
-plan::plan(const table& of, method its_verb, std::string_view whole_path)
-    : verb(its_verb), path(whole_path) {
-  planner(*this).run(of);
+plan::plan(const table& routes, method request_verb, std::string_view whole_path)
+    : verb(request_verb), path(whole_path) {
+  planner(*this).run(routes);
 }
 
 }  // namespace gossamer::http::routing

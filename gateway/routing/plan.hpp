@@ -46,7 +46,7 @@ struct step {
     ambiguous,   // answers 400: a parameter's slashes or dots lead to a guarded path
     not_found,
   };
-  kind what;
+  kind type;
   std::uint32_t scope = 0;
   const callback* call = nullptr;
   std::size_t detail = 0;  // for functions of routes: the limit of the body
@@ -54,7 +54,7 @@ struct step {
 
 struct plan {
   plan() = default;
-  plan(const table& of, method its_verb, std::string_view whole_path);
+  plan(const table& routes, method request_verb, std::string_view whole_path);
 
   method verb = method::get;
   std::string_view path;

@@ -16,9 +16,9 @@ namespace gossamer::http {
 namespace {
 
 bool has_later_route(const routed_request& request) {
-  const auto& steps = routed_access::state(request)->of->plan().steps;
+  const auto& steps = routed_access::state(request)->dispatcher->plan().steps;
   return std::any_of(steps.begin() + routed_access::step(request) + 1, steps.end(),
-                     [](const auto& step) { return step.what == routing::step::kind::handler; });
+                     [](const auto& step) { return step.type == routing::step::kind::handler; });
 }
 
 /// Redirects or passes on a request whose spelling has skipped a guard, and then returns true. Call
@@ -40,72 +40,73 @@ bool diverts_unguarded(const routed_request& request, const route_next& next) {
 }
 
 /// A redirect, if the request would reach its file past a guard.
-std::optional<response> guard_redirect(const routed_request& asked) {
-  if (!is_canonical_path(asked.raw().path())) return routing::canonical_redirect(asked.raw());
-  auto guarded = routed_access::guarded_spelling(asked, routing::path_reading::index_page);
-  if (!guarded) return std::nullopt;
-  return routing::redirect_to(*guarded, asked.raw());
+std::optional<response> guard_redirect(const routed_request& incoming) {
+  if (!is_canonical_path(incoming.raw().path())) return routing::canonical_redirect(incoming.raw());
+  auto guarded_path = routed_access::guarded_spelling(incoming, routing::path_reading::index_page);
+  if (!guarded_path) return std::nullopt;
+  return routing::redirect_to(*guarded_path, incoming.raw());
 }
 
 }  // namespace
 
-route_function cors(cors_options how) {
-  return [rules = cors_rules(std::move(how))](const routed_request& asked, responder& answer,
-                                              const route_next& next) {
-    const auto decided = rules.decide(asked.method(), asked.raw().headers);
-    if (decided.preflight) return answer.respond(rules.preflight_response(decided));
-    apply(decided.headers, answer.current().headers);
+route_function cors(cors_options options) {
+  return [rules = cors_rules(std::move(options))](const routed_request& incoming, responder& answer,
+                                                  const route_next& next) {
+    const auto decision = rules.decide(incoming.method(), incoming.raw().headers);
+    if (decision.preflight) return answer.respond(rules.preflight_response(decision));
+    apply(decision.headers, answer.current().headers);
     next();
   };
 }
 
-route_function access_log(logger to) {
-  return [to = std::move(to)](const routed_request& asked, responder& answer,
-                              const route_next& next) -> task<> {
-    const auto begun = clock::now();
+route_function access_log(logger log) {
+  return [log = std::move(log)](const routed_request& incoming, responder& answer,
+                                const route_next& next) -> task<> {
+    const auto began_at = clock::now();
     co_await next;
-    if (!to.enabled(log_level::info)) co_return;
-    to.info("request method={} path={} status={} bytes={} ms={:.1f} address={}",
-            text(asked.method()), url_encoded(asked.raw().path()), answer.current().status,
-            answer.current().body_bytes(),
-            std::chrono::duration<double, std::milli>(clock::now() - begun).count(), asked.ip());
+    if (!log.enabled(log_level::info)) co_return;
+    log.info("request method={} path={} status={} bytes={} ms={:.1f} address={}",
+             text(incoming.method()), url_encoded(incoming.raw().path()), answer.current().status,
+             answer.current().body_bytes(),
+             std::chrono::duration<double, std::milli>(clock::now() - began_at).count(),
+             incoming.ip());
   };
 }
 
 route_function serve_static(const std::string& directory) {
   const auto files = std::make_shared<static_files>();
-  if (const auto added = files->add_directory(directory, "/"); !added) {
-    throw boost::system::system_error(added.error(), "gossamer: serve_static: " + directory);
+  if (const auto outcome = files->add_directory(directory, "/"); !outcome) {
+    throw boost::system::system_error(outcome.error(), "gossamer: serve_static: " + directory);
   }
-  return [files](const routed_request& asked, responder& answer, const route_next& next) {
-    if (asked.method() != method::get && asked.method() != method::head) return next();
-    if (diverts_unguarded(asked, next)) return;
-    const auto path = asked.raw().path().substr(asked.base_url().size());
+  return [files](const routed_request& incoming, responder& answer, const route_next& next) {
+    if (incoming.method() != method::get && incoming.method() != method::head) return next();
+    if (diverts_unguarded(incoming, next)) return;
+    const auto path = incoming.raw().path().substr(incoming.base_url().size());
     if (!files->has(path)) return next();
-    if (auto moved = guard_redirect(asked)) return answer.respond(std::move(*moved));
-    routed_access::state(asked)->deliver_file(files->answer(asked.raw(), path));
+    if (auto redirect = guard_redirect(incoming)) return answer.respond(std::move(*redirect));
+    routed_access::state(incoming)->deliver_file(files->answer(incoming.raw(), path));
   };
 }
 
 route_function serve_files(const std::string& directory) {
   if (std::error_code ignored; !std::filesystem::is_directory(directory, ignored))
     throw boost::system::system_error(errc::not_a_directory, "gossamer: serve_files: " + directory);
-  return [root = std::filesystem::absolute(directory).string()](const routed_request& asked,
+  return [root = std::filesystem::absolute(directory).string()](const routed_request& incoming,
                                                                 const route_next& next) {
-    auto name = percent_decoded(asked.path().substr(1));
-    if (!name || (asked.method() != method::get && asked.method() != method::head)) return next();
-    if (diverts_unguarded(asked, next)) return;
-    const auto& state = routed_access::state(asked);
-    routing::open_file(state->of->home(), {root, std::move(*name), true},
-                       [state, asked, next](const routing::opened_file& found) {
-                         if (found.file == nullptr)
-                           return found.failed ? next(*found.failed) : next();
-                         if (auto moved = guard_redirect(asked))
-                           return state->deliver(std::move(*moved));
+    auto name = percent_decoded(incoming.path().substr(1));
+    if (!name || (incoming.method() != method::get && incoming.method() != method::head))
+      return next();
+    if (diverts_unguarded(incoming, next)) return;
+    const auto& state = routed_access::state(incoming);
+    routing::open_file(state->dispatcher->home(), {root, std::move(*name), true},
+                       [state, incoming, next](const routing::opened_file& file) {
+                         if (file.fd == nullptr) return file.failure ? next(*file.failure) : next();
+                         if (auto redirect = guard_redirect(incoming))
+                           return state->deliver(std::move(*redirect));
                          const bool lacks_slash =
-                             found.is_index && !asked.raw().path().ends_with('/');
-                         state->deliver(lacks_slash ? folder_redirect(asked.raw())
-                                                    : routing::file_answer(*state, found, {}));
+                             file.is_index && !incoming.raw().path().ends_with('/');
+                         state->deliver(lacks_slash ? folder_redirect(incoming.raw())
+                                                    : routing::file_answer(*state, file, {}));
                        });
   };
 }

@@ -20,17 +20,17 @@ class compressed_body final : public body_source {
 
   /// Null if the bound is reached.
   static std::shared_ptr<compressed_body> reserve(std::size_t size_bytes) {
-    auto made = std::make_shared<compressed_body>();
-    made->counted_bytes_ = size_bytes;
-    return (total_bytes() += size_bytes) > total_bytes_max ? nullptr : made;
+    auto body = std::make_shared<compressed_body>();
+    body->counted_bytes_ = size_bytes;
+    return (total_bytes() += size_bytes) > total_bytes_max ? nullptr : body;
   }
   ~compressed_body() override { total_bytes() -= counted_bytes_; }
 
   /// False if the content does not become smaller.
-  bool compress(std::string_view content, coding how, int level) {
-    const auto small = compressed(how, content, level);
-    if (!small || small->size() >= content.size()) return false;
-    content_ = *small;
+  bool compress(std::string_view content, coding encoding, int level) {
+    const auto compressed_text = compressed(encoding, content, level);
+    if (!compressed_text || compressed_text->size() >= content.size()) return false;
+    content_ = *compressed_text;
     total_bytes() -= std::exchange(counted_bytes_, content_.size()) - content_.size();
     return true;
   }
@@ -49,13 +49,13 @@ class compressed_body final : public body_source {
   std::size_t counted_bytes_ = 0;
 };
 
-bool may_compress(const routed_state& of) {
-  const auto field = [&of](std::string_view name) {
-    return of.answer.headers.find(name).value_or(of.earlier_field(name).value_or(""));
+bool may_compress(const routed_state& state) {
+  const auto field = [&state](std::string_view name) {
+    return state.answer.headers.find(name).value_or(state.earlier_field(name).value_or(""));
   };
-  if (of.answer.source != nullptr && of.answer.body_bytes() > compressed_file_bytes_max)
+  if (state.answer.source != nullptr && state.answer.body_bytes() > compressed_file_bytes_max)
     return false;
-  return !of.answer.shared && is_compressible(field("Content-Type")) &&
+  return !state.answer.shared && is_compressible(field("Content-Type")) &&
          field("Content-Encoding").empty() && field("Content-Length").empty() &&
          lower_case(field("Cache-Control")).find("no-transform") == std::string::npos;
 }
@@ -74,15 +74,15 @@ bool on_compression_thread(std::size_t size_bytes, std::function<void()> work) {
   return is_queued;
 }
 
-task<> compress_elsewhere(response& answer, coding how, int level) {
-  const auto made = compressed_body::reserve(answer.body_bytes());
-  if (made == nullptr) co_return;
+task<> compress_elsewhere(response& answer, coding encoding, int level) {
+  const auto body = compressed_body::reserve(answer.body_bytes());
+  if (body == nullptr) co_return;
   const bool is_smaller = co_await completion<bool>([&](auto done) {
-    const auto begin = [made, how, level, done](std::optional<std::string> content) {
+    const auto begin = [body, encoding, level, done](std::optional<std::string> content) {
       if (!content) return done(false);
       const std::size_t size = content->size();
-      auto work = [made, how, level, done, all = std::move(*content)] {
-        done(made->compress(all, how, level));
+      auto work = [body, encoding, level, done, plain_text = std::move(*content)] {
+        done(body->compress(plain_text, encoding, level));
       };
       if (!on_compression_thread(size, std::move(work))) done(false);
     };
@@ -91,36 +91,38 @@ task<> compress_elsewhere(response& answer, coding how, int level) {
   });
   if (!is_smaller) co_return;
   answer.body.clear();
-  answer.source = made;
-  answer.headers.add("Content-Encoding", text(how));
+  answer.source = body;
+  answer.headers.add("Content-Encoding", text(encoding));
 }
 
 }  // namespace
 
-route_function compression(compression_options how) {
-  if (how.level < 1 || how.level > 9)
+route_function compression(compression_options options) {
+  if (options.level < 1 || options.level > 9)
     throw std::invalid_argument("gossamer: compression: the level must be 1 to 9");
-  return [how](const routed_request& asked, responder& out, const route_next& next) -> task<> {
+  return [options](const routed_request& incoming, responder& output,
+                   const route_next& next) -> task<> {
     co_await next;
-    response& answer = out.current();
+    response& answer = output.current();
     const std::string tag(answer.headers.find("ETag").value_or(""));
     if (answer.status == 304) {
       answer.headers.vary("Accept-Encoding");
       // The client's tag shows whether the answer that it has stored was compressed.
       if (tag.starts_with('"') &&
-          asked.header("If-None-Match").value_or("").find("W/" + tag) != std::string::npos)
+          incoming.header("If-None-Match").value_or("").find("W/" + tag) != std::string::npos)
         answer.headers.set("ETag", "W/" + tag);
     }
-    if (!may_compress(*routed_access::state(asked))) co_return;
+    if (!may_compress(*routed_access::state(incoming))) co_return;
     answer.headers.vary("Accept-Encoding");
-    const coding chosen = choose_quick_coding(asked.raw().headers.joined("Accept-Encoding"));
-    if (answer.status == 206 || chosen == coding::identity || answer.body_bytes() < how.threshold)
+    const coding encoding = choose_quick_coding(incoming.raw().headers.joined("Accept-Encoding"));
+    if (answer.status == 206 || encoding == coding::identity ||
+        answer.body_bytes() < options.threshold)
       co_return;
     if (answer.source == nullptr && answer.body.size() <= on_lane_bytes_max) {
       answer.compressible = true;
-      compress(answer, chosen, how);
+      compress(answer, encoding, options);
     } else {
-      co_await compress_elsewhere(answer, chosen, how.level);
+      co_await compress_elsewhere(answer, encoding, options.level);
     }
     if (!answer.headers.has("Content-Encoding")) co_return;
     // Ranges and strong tags stand for the bytes before the compression.

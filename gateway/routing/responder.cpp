@@ -17,13 +17,13 @@ namespace gossamer::http {
 // ---- the request ----
 
 const request& routed_request::raw() const {
-  return state_->of->head();
+  return state_->dispatcher->head();
 }
 http::method routed_request::method() const {
   return raw().method;
 }
 const std::string& routed_request::body() const {
-  if (state_->of->is_oversize()) throw error(413);
+  if (state_->dispatcher->is_oversize()) throw error(413);
   return raw().body;
 }
 std::string routed_request::ip() const {
@@ -38,32 +38,33 @@ std::string_view routed_request::original_url() const {
 
 std::string_view routed_request::base_url() const {
   std::size_t size = 0;
-  state_->of->each_scope(step_, [&](const routing::scope& own) {
-    size = own.base_bytes;
+  state_->dispatcher->each_scope(step_, [&](const routing::scope& own_scope) {
+    size = own_scope.base_bytes;
     return true;
   });
-  return state_->of->plan().path.substr(0, size);
+  return state_->dispatcher->plan().path.substr(0, size);
 }
 
 std::string_view routed_request::path() const {
-  const auto rest = state_->of->plan().path.substr(base_url().size());
+  const auto rest = state_->dispatcher->plan().path.substr(base_url().size());
   return rest.empty() ? "/" : rest;
 }
 
-std::optional<std::string> routed_access::param(const routed_request& of, std::string_view name) {
-  const routing::dispatch& all = *of.state_->of;
-  for (const auto& [key, value] : all.given_params) {
+std::optional<std::string> routed_access::param(const routed_request& incoming,
+                                                std::string_view name) {
+  const routing::dispatch& dispatcher = *incoming.state_->dispatcher;
+  for (const auto& [key, value] : dispatcher.given_params) {
     if (key == name) return value;
   }
-  std::optional<std::string> found;
-  all.each_scope(of.step_, [&](const routing::scope& one) {
-    for (auto i = one.first_capture; i != one.end_capture && !found; ++i) {
-      const auto& [key, raw] = all.plan().captures[i];
-      if (key == name) found = percent_decoded(raw).value_or(std::string(raw));
+  std::optional<std::string> parameter;
+  dispatcher.each_scope(incoming.step_, [&](const routing::scope& scope) {
+    for (auto i = scope.first_capture; i != scope.end_capture && !parameter; ++i) {
+      const auto& [key, raw] = dispatcher.plan().captures[i];
+      if (key == name) parameter = percent_decoded(raw).value_or(std::string(raw));
     }
-    return found.has_value();
+    return parameter.has_value();
   });
-  return found;
+  return parameter;
 }
 
 std::string routed_request::param(std::string_view name) const {
@@ -88,22 +89,23 @@ std::optional<std::string> routed_request::cookie(std::string_view name) const {
 }
 
 void routed_request::keep(const void* type, std::shared_ptr<void> value) const {
-  state_->of->attached.emplace_back(type, std::move(value));
+  state_->dispatcher->attached.emplace_back(type, std::move(value));
 }
 
 void* routed_request::kept(const void* type) const {
-  const auto& all = state_->of->attached;
-  const auto found =
-      std::find_if(all.rbegin(), all.rend(), [type](const auto& one) { return one.first == type; });
-  return found == all.rend() ? nullptr : found->second.get();
+  const auto& attachments = state_->dispatcher->attached;
+  const auto entry =
+      std::find_if(attachments.rbegin(), attachments.rend(),
+                   [type](const auto& attachment) { return attachment.first == type; });
+  return entry == attachments.rend() ? nullptr : entry->second.get();
 }
 
 const void* routed_request::set_above(const void* type) const {
   const void* value = nullptr;
-  state_->of->each_scope(step_, [&](const routing::scope& one) {
-    if (one.inner == nullptr) return false;
-    const auto found = one.inner->values.find(type);
-    if (found != one.inner->values.end()) value = found->second.get();
+  state_->dispatcher->each_scope(step_, [&](const routing::scope& scope) {
+    if (scope.inner == nullptr) return false;
+    const auto entry = scope.inner->values.find(type);
+    if (entry != scope.inner->values.end()) value = entry->second.get();
     return value != nullptr;
   });
   return value;
@@ -118,9 +120,9 @@ responder& responder::status(unsigned code) {
 
 responder& responder::header(std::string_view name, std::string_view value) {
   if (!std::all_of(name.begin(), name.end(), is_token_char)) return *this;
-  for (const std::string_view own :
+  for (const std::string_view framing_field :
        {"Content-Length", "Transfer-Encoding", "Connection", "Keep-Alive"}) {
-    if (equal_ignoring_case(name, own)) return *this;
+    if (equal_ignoring_case(name, framing_field)) return *this;
   }
   if (equal_ignoring_case(name, "Content-Type")) state_->has_awaited_type = false;
   state_->answer.headers.set(name, value);
@@ -134,31 +136,32 @@ responder& responder::type(std::string_view content_type) {
                 is_extension ? content_type_of("." + std::string(content_type)) : content_type);
 }
 
-responder& responder::cookie(std::string_view name, std::string_view value, cookie_options how) {
+responder& responder::cookie(std::string_view name, std::string_view value,
+                             cookie_options options) {
   if (!is_cookie_name(name)) {
     throw std::invalid_argument("gossamer: a cookie's name has no spaces and no separators");
   }
-  how.name = name;
-  state_->answer.headers.add("Set-Cookie", set_cookie(how, value));
+  options.name = name;
+  state_->answer.headers.add("Set-Cookie", set_cookie(options, value));
   return *this;
 }
 
-responder& responder::clear_cookie(std::string_view name, cookie_options how) {
-  how.max_age.reset();
-  how.expires = 0;
-  return cookie(name, "", std::move(how));
+responder& responder::clear_cookie(std::string_view name, cookie_options options) {
+  options.max_age.reset();
+  options.expires = 0;
+  return cookie(name, "", std::move(options));
 }
 
 namespace {
 
 // After `co_await next` there may be an earlier body, with fields that describe it.
-void drop_awaited_body(routed_state& of) {
-  if (of.awaiting == routed_state::no_step) return;
-  auto& answer = of.answer;
+void drop_awaited_body(routed_state& state) {
+  if (state.awaiting_step == routed_state::no_step) return;
+  auto& answer = state.answer;
   answer.shared = {};
   answer.source = nullptr;
   if (answer.status == 206) answer.status = 200;
-  if (of.has_awaited_type) answer.headers.remove("Content-Type");
+  if (state.has_awaited_type) answer.headers.remove("Content-Type");
   for (const auto* name : {"Content-Encoding", "Content-Length", "Content-Range", "ETag"})
     answer.headers.remove(name);
 }
@@ -167,23 +170,22 @@ void answer_with_file(const std::shared_ptr<routed_state>& state, routing::file_
   if (state->answered || state->opens_file.exchange(true)) return;
   drop_awaited_body(*state);
   state->answer.body.clear();
-  state->awaiting = routed_state::no_step;
-  const auto step = state->running.exchange(routed_state::no_step);
+  state->awaiting_step = routed_state::no_step;
+  const auto step = state->running_step.exchange(routed_state::no_step);
   routing::open_file(
-      state->of->home(), std::move(place),
-      [state, step, answer = std::exchange(state->answer, {})](const routing::opened_file& found) {
-        if (found.file != nullptr)
-          return state->deliver(routing::file_answer(*state, found, answer));
+      state->dispatcher->home(), std::move(place),
+      [state, step, answer = std::exchange(state->answer, {})](const routing::opened_file& file) {
+        if (file.fd != nullptr) return state->deliver(routing::file_answer(*state, file, answer));
         state->opens_file = false;
-        routing::dispatch::fail(state, step, found.failed.value_or(error(404)));
+        routing::dispatch::fail(state, step, file.failure.value_or(error(404)));
       });
 }
 
-void set_body(routed_state& of, std::string_view body, std::string_view default_type) {
-  auto& answer = of.answer;
+void set_body(routed_state& state, std::string_view body, std::string_view default_type) {
+  auto& answer = state.answer;
   answer.body = body;
-  drop_awaited_body(of);
-  if (!answer.headers.has("Content-Type") && !of.earlier_field("Content-Type")) {
+  drop_awaited_body(state);
+  if (!answer.headers.has("Content-Type") && !state.earlier_field("Content-Type")) {
     answer.headers.add("Content-Type", default_type);
   }
 }
@@ -237,56 +239,57 @@ void responder::finish() {
 // ---- passing on ----
 
 void route_next::operator()() const {
-  const auto& state = routed_access::state(from_);
-  const auto step = routed_access::step(from_);
+  const auto& state = routed_access::state(request_);
+  const auto step = routed_access::step(request_);
   if (!state->take_from(step)) return;
   state->keep_fields();
-  if (std::exchange(state->awaiting, routed_state::no_step) == step) return responder(state).end();
-  const auto& steps = state->of->plan().steps;
+  if (std::exchange(state->awaiting_step, routed_state::no_step) == step)
+    return responder(state).end();
+  const auto& steps = state->dispatcher->plan().steps;
   // Later routes may be behind the middleware that has failed.
-  if (steps[step].what == routing::step::kind::error_handler) {
-    return routing::dispatch::fail(state, step, state->of->failure.value_or(error()));
+  if (steps[step].type == routing::step::kind::error_handler) {
+    return routing::dispatch::fail(state, step, state->dispatcher->failure.value_or(error()));
   }
   routing::dispatch::proceed(state, step + 1);
 }
 
-void route_next::operator()(error why) const {
-  const auto& state = routed_access::state(from_);
-  const auto step = routed_access::step(from_);
+void route_next::operator()(error problem) const {
+  const auto& state = routed_access::state(request_);
+  const auto step = routed_access::step(request_);
   if (!state->take_from(step)) {
-    if (why.cause()) state->of->report(why.cause());
+    if (problem.cause()) state->dispatcher->report(problem.cause());
     return;
   }
-  if (std::exchange(state->awaiting, routed_state::no_step) != step) state->keep_fields();
-  routing::dispatch::fail(state, step, std::move(why));
+  if (std::exchange(state->awaiting_step, routed_state::no_step) != step) state->keep_fields();
+  routing::dispatch::fail(state, step, std::move(problem));
 }
 
 namespace {
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine keeps its arguments
-task<> await_answer(routed_request from) {
-  const auto& state = routed_access::state(from);
-  const auto step = routed_access::step(from);
-  if (state->awaiting == step || !state->take_from(step)) co_return;
+task<> await_answer(routed_request incoming) {
+  const auto& state = routed_access::state(incoming);
+  const auto step = routed_access::step(incoming);
+  if (state->awaiting_step == step || !state->take_from(step)) co_return;
   state->keep_fields();
   auto answer = co_await completion<response>([&](auto done) {
-    auto later = std::make_shared<routed_state>(state->of, std::move(done));
-    later->answer.status = state->answer.status;
-    later->awaiting_fields = state->kept;
-    later->awaiting_fields.append(state->awaiting_fields);
-    later->running = step;
-    route_next(routed_request(std::move(later), step))();
+    auto later_state = std::make_shared<routed_state>(state->dispatcher, std::move(done));
+    later_state->answer.status = state->answer.status;
+    later_state->awaiting_fields = state->kept_fields;
+    later_state->awaiting_fields.append(state->awaiting_fields);
+    later_state->running_step = step;
+    route_next(routed_request(std::move(later_state), step))();
   });
   state->answer = std::move(answer);
-  state->awaiting = step;
+  state->awaiting_step = step;
   state->has_awaited_type = true;
-  state->running = step;
+  state->running_step = step;
 }
 
 }  // namespace
 
 task<> route_next::operator co_await() const {
-  return await_answer(from_);
+  return await_answer(request_);
 }
 
 }  // namespace gossamer::http

@@ -6,46 +6,47 @@
 namespace gossamer::http {
 
 std::function<void(const std::exception_ptr&)> route_failure() {
-  return [home = lane::current()->shared_from_this()](const std::exception_ptr& thrown) {
-    routing::report_on(*home, "route", thrown);
+  return [home = lane::current()->shared_from_this()](const std::exception_ptr& exception) {
+    routing::report_on(*home, "route", exception);
   };
 }
 
 namespace routing {
 
-void threw(const routed_request& asked, const std::exception_ptr& thrown) noexcept {
-  dispatch::threw(routed_access::state(asked), routed_access::step(asked), thrown);
+void threw(const routed_request& incoming, const std::exception_ptr& exception) noexcept {
+  dispatch::threw(routed_access::state(incoming), routed_access::step(incoming), exception);
 }
 
-void returned_nothing(const routed_request& asked) {
-  const auto& state = routed_access::state(asked);
-  const auto& steps = state->of->plan().steps;
-  const auto at = routed_access::step(asked);
-  if (at < steps.size() && steps[at].what != step::kind::handler) return route_next{asked}();
-  const unsigned chosen = state->answer.status;
-  responder(state).status(chosen > 200 && chosen < 300 ? chosen : 204).end();
+void returned_nothing(const routed_request& incoming) {
+  const auto& state = routed_access::state(incoming);
+  const auto& steps = state->dispatcher->plan().steps;
+  const auto step_index = routed_access::step(incoming);
+  if (step_index < steps.size() && steps[step_index].type != step::kind::handler)
+    return route_next{incoming}();
+  const unsigned status = state->answer.status;
+  responder(state).status(status > 200 && status < 300 ? status : 204).end();
 }
 
-responder responder_of(const routed_request& asked, const std::shared_ptr<void>& owner) {
-  const auto& state = routed_access::state(asked);
+responder responder_of(const routed_request& incoming, const std::shared_ptr<void>& owner) {
+  const auto& state = routed_access::state(incoming);
   return responder(owner == nullptr ? state : std::shared_ptr<routed_state>(owner, state.get()));
 }
 
-void returned(const routed_request& asked, const admission& decided) {
-  const auto& state = routed_access::state(asked);
-  if (const auto& refused = decided.refused()) {
+void returned(const routed_request& incoming, const admission& decision) {
+  const auto& state = routed_access::state(incoming);
+  if (const auto& denial = decision.refused()) {
     responder(state).header("WWW-Authenticate", "Bearer");
-    return route_next{asked}(error(401, refused->message));
+    return route_next{incoming}(error(401, denial->message));
   }
-  if (decided.data() != nullptr)
-    state->of->attached.emplace_back(decided.data_type(), decided.data());
-  route_next{asked}();
+  if (decision.data() != nullptr)
+    state->dispatcher->attached.emplace_back(decision.data_type(), decision.data());
+  route_next{incoming}();
 }
 
-void coroutine_ended(const routed_request& asked) {
-  const auto& state = routed_access::state(asked);
-  const auto step = routed_access::step(asked);
-  if (state->running == step && state->awaiting == step) responder(state).end();
+void coroutine_ended(const routed_request& incoming) {
+  const auto& state = routed_access::state(incoming);
+  const auto step = routed_access::step(incoming);
+  if (state->running_step == step && state->awaiting_step == step) responder(state).end();
 }
 
 }  // namespace routing

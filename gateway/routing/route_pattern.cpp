@@ -21,48 +21,48 @@ route_pattern::route_pattern(std::string_view pattern) {
 }
 
 std::optional<route_params> route_pattern::match(std::string_view path) const {
-  captures found;
-  if (!match(path, {}, found)) return std::nullopt;
+  captures output;
+  if (!match(path, {}, output)) return std::nullopt;
   route_params params;
-  for (const auto& [name, raw] : found) {
+  for (const auto& [name, raw] : output) {
     params.emplace_back(name, percent_decoded(raw).value_or(std::string(raw)));
   }
   return params;
 }
 
-std::optional<std::size_t> route_pattern::match(std::string_view path, const rules& how,
-                                                captures& found) const {
-  const auto before = found.size();
+std::optional<std::size_t> route_pattern::match(std::string_view path, const rules& match_rules,
+                                                captures& output) const {
+  const auto old_size = output.size();
   auto rest = path;
-  if (take(rest, how, found)) return path.size() - rest.size();
-  found.resize(before);
+  if (take(rest, match_rules, output)) return path.size() - rest.size();
+  output.resize(old_size);
   return std::nullopt;
 }
 
-bool route_pattern::take(std::string_view& path, const rules& how, captures& found) const {
+bool route_pattern::take(std::string_view& path, const rules& match_rules, captures& output) const {
   auto count = segments_.size();
-  if (how.prefix || (how.slash_may_be_missing && !rest_)) {
-    const std::size_t least = how.prefix ? 0 : 1;  // the route `/` is its slash
-    while (count > least && segments_[count - 1].text.empty()) --count;
+  if (match_rules.prefix || (match_rules.slash_may_be_missing && !rest_)) {
+    const std::size_t count_min = match_rules.prefix ? 0 : 1;  // the route `/` is its slash
+    while (count > count_min && segments_[count - 1].text.empty()) --count;
   }
   for (std::size_t i = 0; i < count; ++i) {
     if (!path.starts_with('/')) return false;
     const auto& [text, parameter] = segments_[i];
-    const auto given = routing::take_segment(path);
+    const auto sent_text = routing::take_segment(path);
     if (parameter) {
-      if (given.empty()) return false;
-      found.emplace_back(text, given);
-    } else if (given != text) {
+      if (sent_text.empty()) return false;
+      output.emplace_back(text, sent_text);
+    } else if (sent_text != text) {
       std::string buffer;
-      const auto spelling = with_upper_escapes(given, buffer);
-      if (how.case_sensitive ? spelling != text : !equal_ignoring_case(spelling, text))
+      const auto spelling = with_upper_escapes(sent_text, buffer);
+      if (match_rules.case_sensitive ? spelling != text : !equal_ignoring_case(spelling, text))
         return false;
     }
   }
-  if (how.prefix) return true;
-  if (!rest_) return path.empty() || (path == "/" && how.slash_may_follow);
+  if (match_rules.prefix) return true;
+  if (!rest_) return path.empty() || (path == "/" && match_rules.slash_may_follow);
   if (!path.starts_with('/')) return false;
-  found.emplace_back("*", path.substr(1));
+  output.emplace_back("*", path.substr(1));
   return true;
 }
 

@@ -21,9 +21,9 @@ namespace {
 
 // One for all routers, because a change concerns all that contain the changed one. Requests take it
 // only after a change.
-std::mutex& changes() {
-  static std::mutex all;
-  return all;
+std::mutex& change_mutex() {
+  static std::mutex mutex;
+  return mutex;
 }
 
 }  // namespace
@@ -31,28 +31,28 @@ std::mutex& changes() {
 /// What the copies of a router share.
 struct definition : std::enable_shared_from_this<definition> {
   template <class Change>
-  auto change(Change&& how) {
+  auto change(Change&& edit) {
     std::vector<std::shared_ptr<const void>>
         replaced;  // their functions may use routers as they end
-    const std::lock_guard lock(changes());
+    const std::lock_guard lock(change_mutex());
     invalidate(replaced);
-    return how(content);
+    return edit(content);
   }
 
   [[nodiscard]] std::shared_ptr<const table> current() {
     {
-      const std::shared_lock lock(reading);
+      const std::shared_lock lock(built_mutex);
       if (built != nullptr) return built;
     }
-    const std::lock_guard lock(changes());
+    const std::lock_guard lock(change_mutex());
     return build();
   }
 
   // The others need `changes()`.
 
-  [[nodiscard]] bool contains(const definition& wanted) const {
-    return this == &wanted || std::any_of(inners.begin(), inners.end(), [&](const auto& one) {
-             return one.second->contains(wanted);
+  [[nodiscard]] bool contains(const definition& target) const {
+    return this == &target || std::any_of(inners.begin(), inners.end(), [&](const auto& entry) {
+             return entry.second->contains(target);
            });
   }
 
@@ -60,11 +60,11 @@ struct definition : std::enable_shared_from_this<definition> {
   void invalidate(std::vector<std::shared_ptr<const void>>& replaced) {
     if (built == nullptr) return;
     {
-      const std::unique_lock lock(reading);
+      const std::unique_lock lock(built_mutex);
       replaced.push_back(std::exchange(built, nullptr));
     }
-    for (const auto& each : outers) {
-      if (auto outer = each.lock()) {
+    for (const auto& weak_outer : outers) {
+      if (auto outer = weak_outer.lock()) {
         outer->invalidate(replaced);
         replaced.push_back(std::move(outer));
       }
@@ -73,21 +73,22 @@ struct definition : std::enable_shared_from_this<definition> {
 
   std::shared_ptr<const table> build() {
     if (built != nullptr) return built;
-    auto made = std::make_shared<table>(content);
-    for (const auto& [at, inner] : inners) made->layers[at].inner = inner->build();
-    for (std::uint32_t i = 0; i < made->layers.size(); ++i) {
-      made->index.add(made->layers[i].pattern.segments(), i);
-      index_meaning(made->by_meaning, made->layers[i].pattern, i);
+    auto routes = std::make_shared<table>(content);
+    for (const auto& [layer_index, inner] : inners)
+      routes->layers[layer_index].inner = inner->build();
+    for (std::uint32_t i = 0; i < routes->layers.size(); ++i) {
+      routes->index.add(routes->layers[i].pattern.segments(), i);
+      index_meaning(routes->by_meaning, routes->layers[i].pattern, i);
     }
-    const std::unique_lock lock(reading);
-    return built = std::move(made);
+    const std::unique_lock lock(built_mutex);
+    return built = std::move(routes);
   }
 
   table content;                                              // without the index and inner tables
   std::map<std::size_t, std::shared_ptr<definition>> inners;  // by layer
   std::vector<std::weak_ptr<definition>> outers;
   std::optional<logger> warns_of_patterns;  // instead of throwing; constant
-  std::shared_mutex reading;
+  std::shared_mutex built_mutex;
   std::shared_ptr<const table> built;
 };
 
@@ -96,7 +97,9 @@ namespace {
 // Express has more syntax. Taken literally it would never match, and leave routes without their
 // guard.
 bool is_pattern(std::string_view path) {
-  const auto is_in_name = [](char c) { return is_alphanumeric(c) || c == '_' || c == '-'; };
+  const auto is_in_name = [](char character) {
+    return is_alphanumeric(character) || character == '_' || character == '-';
+  };
   if (!path.starts_with('/')) return false;
   if (path.ends_with("/*")) path.remove_suffix(1);
   std::string buffer;
@@ -119,11 +122,11 @@ void check_pattern(std::string_view path) {
                   path));
 }
 
-layer route_layer(std::string_view pattern, const definition& of) {
-  if (!of.warns_of_patterns) {
+layer route_layer(std::string_view pattern, const definition& owner) {
+  if (!owner.warns_of_patterns) {
     check_pattern(pattern);
   } else if (!is_pattern(pattern)) {
-    of.warns_of_patterns->warn(
+    owner.warns_of_patterns->warn(
         "route '{}' is taken literally, so it may match no request and guard nothing: write a path "
         "as /users, /users/:id or /files/*, with upper-case escapes",
         pattern);
@@ -143,8 +146,9 @@ using routing::table;
 
 route_chain& route_chain::add_all(std::optional<method> verb,
                                   std::vector<route_function> functions) {
-  in_->change([&](table& next) {
-    for (auto& one : functions) next.layers[layer_].entries.push_back({verb, std::move(one)});
+  definition_->change([&](table& routes) {
+    for (auto& handler : functions)
+      routes.layers[layer_].entries.push_back({verb, std::move(handler)});
   });
   return *this;
 }
@@ -153,10 +157,10 @@ router::router() : definition_(std::make_shared<routing::definition>()) {}
 router::~router() = default;
 
 route_chain router::route(std::string_view pattern) {
-  auto made = routing::route_layer(pattern, *definition_);
-  return {definition_, definition_->change([&](table& next) {
-            next.layers.push_back(std::move(made));
-            return next.layers.size() - 1;
+  auto new_layer = routing::route_layer(pattern, *definition_);
+  return {definition_, definition_->change([&](table& routes) {
+            routes.layers.push_back(std::move(new_layer));
+            return routes.layers.size() - 1;
           })};
 }
 
@@ -165,69 +169,70 @@ void router::add_all(std::string_view pattern, std::optional<method> verb,
   route(pattern).add_all(verb, std::move(functions));
 }
 
-void router::add(std::optional<method> verb, std::string_view pattern, function handle,
+void router::add(std::optional<method> verb, std::string_view pattern, function handler,
                  std::optional<std::size_t> body_bytes_max) {
-  auto made = routing::route_layer(pattern, *definition_);
-  made.entries.push_back({verb, std::move(handle)});
-  made.body_bytes_max = body_bytes_max;
-  definition_->change([&](table& next) { next.layers.push_back(std::move(made)); });
+  auto new_layer = routing::route_layer(pattern, *definition_);
+  new_layer.entries.push_back({verb, std::move(handler)});
+  new_layer.body_bytes_max = body_bytes_max;
+  definition_->change([&](table& routes) { routes.layers.push_back(std::move(new_layer)); });
 }
 
 void router::use_one(std::string_view path, function middleware) {
-  auto made = routing::use_layer(path);
-  made.entries.push_back({std::nullopt, std::move(middleware)});
-  definition_->change([&](table& next) {
-    next.layers.push_back(std::move(made));
-    next.has_use = true;
+  auto new_layer = routing::use_layer(path);
+  new_layer.entries.push_back({std::nullopt, std::move(middleware)});
+  definition_->change([&](table& routes) {
+    routes.layers.push_back(std::move(new_layer));
+    routes.has_use = true;
   });
 }
 
 void router::use_one(std::string_view path, const router& inner) {
-  auto made = routing::use_layer(path);
-  definition_->change([&](table& next) {
+  auto new_layer = routing::use_layer(path);
+  definition_->change([&](table& routes) {
     if (inner.definition_->contains(*definition_)) {
       throw std::invalid_argument(
           fmt::format("gossamer: router::use: the router at '{}' would contain itself", path));
     }
     auto& outers = inner.definition_->outers;
-    std::erase_if(outers, [](const auto& each) { return each.expired(); });
+    std::erase_if(outers, [](const auto& outer) { return outer.expired(); });
     outers.push_back(definition_);
-    definition_->inners.emplace(next.layers.size(), inner.definition_);
-    next.layers.push_back(std::move(made));
-    next.has_use = true;
+    definition_->inners.emplace(routes.layers.size(), inner.definition_);
+    routes.layers.push_back(std::move(new_layer));
+    routes.has_use = true;
   });
 }
 
 void router::param(std::string name, function hook) {
   if (name.starts_with(':')) name.erase(0, 1);
-  definition_->change([&](table& next) { next.hooks.emplace(std::move(name), std::move(hook)); });
+  definition_->change(
+      [&](table& routes) { routes.hooks.emplace(std::move(name), std::move(hook)); });
 }
 
 void router::set_error_handler(function handler) {
   definition_->change(
-      [&](table& next) { return std::exchange(next.on_error, std::move(handler)); });
+      [&](table& routes) { return std::exchange(routes.on_error, std::move(handler)); });
 }
 
 void router::mount(std::string_view prefix, std::size_t body_bytes_max,
                    std::shared_ptr<request_handler> handler) {
-  definition_->change([&](table& next) {
-    auto before = next.mounts;
-    std::erase_if(next.mounts, [&](const auto& each) { return each.prefix == prefix; });
+  definition_->change([&](table& routes) {
+    auto old_mounts = routes.mounts;
+    std::erase_if(routes.mounts, [&](const auto& point) { return point.prefix == prefix; });
     const auto* const files = dynamic_cast<const static_files*>(handler.get());
     const bool has_index = files != nullptr && prefix.ends_with('/') && files->has(prefix);
-    next.mounts.push_back({std::string(prefix), body_bytes_max, std::move(handler), has_index});
-    std::stable_sort(next.mounts.begin(), next.mounts.end(), [](const auto& a, const auto& b) {
+    routes.mounts.push_back({std::string(prefix), body_bytes_max, std::move(handler), has_index});
+    std::stable_sort(routes.mounts.begin(), routes.mounts.end(), [](const auto& a, const auto& b) {
       return a.prefix.size() > b.prefix.size();
     });
-    return before;
+    return old_mounts;
   });
 }
 
 void router::unmount(std::string_view prefix) {
-  definition_->change([&](table& next) {
-    auto before = next.mounts;
-    std::erase_if(next.mounts, [&](const auto& each) { return each.prefix == prefix; });
-    return before;
+  definition_->change([&](table& routes) {
+    auto old_mounts = routes.mounts;
+    std::erase_if(routes.mounts, [&](const auto& point) { return point.prefix == prefix; });
+    return old_mounts;
   });
 }
 
@@ -236,26 +241,26 @@ route_choice router::choose(const request& head) const {
 }
 
 application routing::outermost_application(const logger& log) {
-  application made;
-  made.definition_->warns_of_patterns = log;
-  return made;
+  application app;
+  app.definition_->warns_of_patterns = log;
+  return app;
 }
 
-void application::configure(const application_settings& how) {
-  definition_->change([&](table& next) { next.settings = how; });
+void application::configure(const application_settings& settings) {
+  definition_->change([&](table& routes) { routes.settings = settings; });
 }
 
 void application::set(const void* type, std::shared_ptr<const void> value) {
-  definition_->change([&](table& next) { next.values[type].swap(value); });
+  definition_->change([&](table& routes) { routes.values[type].swap(value); });
 }
 
 void application::on_not_found(function handler) {
   definition_->change(
-      [&](table& next) { return std::exchange(next.on_not_found, std::move(handler)); });
+      [&](table& routes) { return std::exchange(routes.on_not_found, std::move(handler)); });
 }
 
 void application::read_body_if(std::function<bool(const request&)> allows) {
-  definition_->change([&](table& next) { next.reads_body.swap(allows); });
+  definition_->change([&](table& routes) { routes.reads_body.swap(allows); });
 }
 
 }  // namespace gossamer::http

@@ -46,7 +46,8 @@ struct layer {
 };
 
 /// How a layer matches in an application with these settings.
-[[nodiscard]] route_pattern::rules rules_for(const layer& one, const application_settings& settings,
+[[nodiscard]] route_pattern::rules rules_for(const layer& candidate,
+                                             const application_settings& settings,
                                              bool is_in_outermost);
 
 /// A tree of path segments, so that the cost of a request does not depend on the number of routes.
@@ -68,7 +69,7 @@ class path_index {
     std::unordered_map<std::string, std::size_t, without_case, without_case> literals;
     std::size_t parameter = 0;  // 0: none
   };
-  void collect(const node& at, std::string_view path, numbers& found) const;
+  void collect(const node& parent, std::string_view path, numbers& matches) const;
 
   std::vector<node> nodes_{1};
 };

@@ -123,8 +123,8 @@ part_options::part_options(const options& settings) {
   engine.transports = {offers("polling"), offers("websocket")};
   if (!settings.on_connection_error) return;
   engine.connection_error = [handler = settings.on_connection_error.get()](const auto& refusal) {
-    handler(
-        {refusal.why.code, refusal.why.message, refusal.why.context, refusal.sid, refusal.request});
+    handler({refusal.refusal.code, refusal.refusal.message, refusal.refusal.context, refusal.sid,
+             refusal.request});
   };
 }
 
@@ -172,7 +172,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options server_
   for (const auto& middleware : settings.engine_middlewares) mounted_middlewares->add(middleware);
   if (cluster->adapter() != nullptr) {
     options.connection_error = [this, handler = options.connection_error](const auto& refusal) {
-      if (refusal.why.code == 1) cluster->unknown_session(refusal.sid, settings.log);
+      if (refusal.refusal.code == 1) cluster->unknown_session(refusal.sid, settings.log);
       if (handler) handler(refusal);
     };
   }

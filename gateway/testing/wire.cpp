@@ -51,7 +51,7 @@ struct pending_handshake {
     auto& home = websocket->home();
     const auto id = engine->new_id(home, *info);
     if (!id) return refuse("Bad request");
-    engine->sessions_of(home).open_websocket(*id, info, *websocket, {.asked = request});
+    engine->sessions_of(home).open_websocket(*id, info, *websocket, {.parameters = request});
   }
   void refuse(std::string_view reason) const {
     client->close_reason_ = reason;

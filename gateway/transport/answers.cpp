@@ -5,10 +5,10 @@
 namespace gossamer::transport {
 
 http::response poll_answer(std::string payload, engineio::payload_form form) {
-  const bool binary = form == engineio::payload_form::binary;
+  const bool is_binary = form == engineio::payload_form::binary;
   http::response answer;
   answer.headers.add("Content-Type",
-                     binary ? "application/octet-stream" : "text/plain; charset=UTF-8");
+                     is_binary ? "application/octet-stream" : "text/plain; charset=UTF-8");
   answer.headers.add("Cache-Control", "no-store");
   answer.body = std::move(payload);
   return answer;
@@ -30,24 +30,24 @@ http::response empty_answer(unsigned status) {
   return answer;
 }
 
-http::response refusal_answer(const engineio::refusal& refused, engineio::request_form form) {
+http::response refusal_answer(const engineio::refusal& refusal, engineio::request_form form) {
   http::response answer;
-  answer.status = refused.status;
+  answer.status = refusal.status;
   answer.close = form == engineio::request_form::upgrade;
-  answer.headers.add("Content-Type", refused.content_type);
-  answer.body = refused.body;
+  answer.headers.add("Content-Type", refusal.content_type);
+  answer.body = refusal.body;
   return answer;
 }
 
-shared_frame raw_refusal(const engineio::refusal& refused) {
+shared_frame raw_refusal(const engineio::refusal& refusal) {
   return shared_frame::make(
       frame_kind::raw,
-      {"HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: ", refused.content_type,
-       "\r\nContent-Length: ", std::to_string(refused.body.size()), "\r\n\r\n", refused.body});
+      {"HTTP/1.1 400 Bad Request\r\nConnection: close\r\nContent-Type: ", refusal.content_type,
+       "\r\nContent-Length: ", std::to_string(refusal.body.size()), "\r\n\r\n", refusal.body});
 }
 
-void append(http::header_fields& to, const http::header_fields& more) {
-  more.each([&](std::string_view name, std::string_view value) { to.add(name, value); });
+void append(http::header_fields& output, const http::header_fields& fields) {
+  fields.each([&](std::string_view name, std::string_view value) { output.add(name, value); });
 }
 
 http::response unknown_session(engineio::request_form form) {

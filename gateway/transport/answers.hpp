@@ -18,13 +18,13 @@ namespace gossamer::transport {
 /// A status without a body. With 503, the client may ask again after a second.
 [[nodiscard]] http::response empty_answer(unsigned status);
 /// The answer to a refused request. It closes the connection of an upgrade.
-[[nodiscard]] http::response refusal_answer(const engineio::refusal& refused,
+[[nodiscard]] http::response refusal_answer(const engineio::refusal& refusal,
                                             engineio::request_form form);
 /// The answer to a refused request as raw bytes, for a connection that HTTP no longer handles.
-[[nodiscard]] shared_frame raw_refusal(const engineio::refusal& refused);
+[[nodiscard]] shared_frame raw_refusal(const engineio::refusal& refusal);
 
-/// Appends the fields of `more` to `to`.
-void append(http::header_fields& to, const http::header_fields& more);
+/// Appends the fields of `fields` to `output`.
+void append(http::header_fields& output, const http::header_fields& fields);
 /// The answer for an unknown session, which has Engine.IO's error code 1.
 [[nodiscard]] http::response unknown_session(engineio::request_form form);
 

@@ -27,7 +27,7 @@ struct engine_stats {
   std::uint64_t outbox_bytes = 0;       // now waiting for polls
   std::uint64_t slow_client_bytes = 0;  // discarded when clients over their budget were closed
   std::uint64_t throttled = 0;          // times that a client over its rate had to wait
-  std::array<std::uint64_t, refusal_codes> refused{};               // by error code
+  std::array<std::uint64_t, refusal_codes> refusals{};              // by error code
   std::array<std::uint64_t, engineio::close_cause_count> closed{};  // by close_cause
   [[nodiscard]] std::uint64_t sessions() const { return polling + websocket; }
 };
@@ -36,7 +36,7 @@ struct lane_counters {
   lane_counter polling, websocket, opened, upgraded, upgrades_failed, forwarded, websockets_moved,
       websockets_relayed, packets_received, packets_sent, outbox_bytes, slow_client_bytes,
       throttled;
-  std::array<lane_counter, refusal_codes> refused;
+  std::array<lane_counter, refusal_codes> refusals;
   std::array<lane_counter, engineio::close_cause_count> closed;
 
   void add_to(engine_stats& sum) const {
@@ -53,7 +53,7 @@ struct lane_counters {
     sum.outbox_bytes += outbox_bytes.get();
     sum.slow_client_bytes += slow_client_bytes.get();
     sum.throttled += throttled.get();
-    for (std::size_t i = 0; i < refused.size(); ++i) sum.refused[i] += refused[i].get();
+    for (std::size_t i = 0; i < refusals.size(); ++i) sum.refusals[i] += refusals[i].get();
     for (std::size_t i = 0; i < closed.size(); ++i) sum.closed[i] += closed[i].get();
   }
 };

@@ -17,8 +17,8 @@
 namespace gossamer::transport {
 namespace {
 
-std::size_t index_of(const lane& here) {
-  return static_cast<std::size_t>(here.index());
+std::size_t index_of(const lane& current_lane) {
+  return static_cast<std::size_t>(current_lane.index());
 }
 
 std::size_t cost_of(const std::string& body) {
@@ -35,11 +35,11 @@ class engine::lane_router final : public session_owner {
 
   [[nodiscard]] forward_result forward(session_request&& request) override;
   [[nodiscard]] bool has_owner(const session_id& id) const override;
-  void join(http::connection& on, websocket_request&& request) override;
+  void join(http::connection& connection, websocket_request&& request) override;
 
  private:
   [[nodiscard]] bool is_elsewhere(const session_id& id) const;
-  void relay_to(lane& owner, http::connection& on, websocket_request&& request);
+  void relay_to(lane& owner, http::connection& connection, websocket_request&& request);
 
   engine& engine_;
   lane& home_;
@@ -47,11 +47,12 @@ class engine::lane_router final : public session_owner {
 };
 
 struct engine::lane_part {
-  lane_part(engine& owner, lane& here)
-      : home(here),
-        sessions(owner, here, counters, owner.below_.registry(here.index()).buffers()),
-        router(owner, here, counters),
-        requests(std::make_shared<front>(owner, here, sessions, router, counters)) {}
+  lane_part(engine& owner, lane& own_lane)
+      : home(own_lane),
+        sessions(owner, own_lane, counters,
+                 owner.http_server_.registry(own_lane.index()).buffers()),
+        router(owner, own_lane, counters),
+        requests(std::make_shared<front>(owner, own_lane, sessions, router, counters)) {}
   lane& home;
   lane_counters counters;
   lane_sessions sessions;
@@ -59,13 +60,13 @@ struct engine::lane_part {
   std::shared_ptr<front> requests;
 };
 
-std::shared_ptr<engine> engine::make(http::server& below, session_acceptor& above,
+std::shared_ptr<engine> engine::make(http::server& http_server, session_acceptor& acceptor,
                                      engine_options options) {
-  return std::shared_ptr<engine>(new engine(below, above, std::move(options)));
+  return std::shared_ptr<engine>(new engine(http_server, acceptor, std::move(options)));
 }
 
-engine::engine(http::server& below, session_acceptor& above, engine_options options)
-    : engine_base(below.lanes(), above, std::move(options)), below_(below) {
+engine::engine(http::server& http_server, session_acceptor& acceptor, engine_options options)
+    : engine_base(http_server.lanes(), acceptor, std::move(options)), http_server_(http_server) {
   for (std::size_t i = 0; i < lanes_.size(); ++i) {
     parts_.push_back(std::make_unique<lane_part>(*this, lanes_.at(i)));
   }
@@ -91,38 +92,39 @@ void engine::on_body_too_large() {
   log_oversize(*lane::current());
 }
 
-void engine::answer(const lane& here, session_answer&& with) {
-  if (with.to.none()) return;
-  if (with.to.front == other_node) {
-    return options().nodes->answer(path(), with.to.number, std::move(with.content));
+void engine::answer(const lane& current_lane, session_answer&& response) {
+  if (response.key.none()) return;
+  if (response.key.front == other_node) {
+    return options().nodes->answer(path(), response.key.number, std::move(response.content));
   }
-  if (with.to.front == here.index()) {
-    return front_of(here).answer(std::move(with));
+  if (response.key.front == current_lane.index()) {
+    return front_of(current_lane).answer(std::move(response));
   }
-  lane& to = lanes_.at(with.to.front);
-  const std::size_t cost = cost_of(with.content.body);
-  auto deliver = [alive = shared_from_this(), with = std::move(with)](lane& at) mutable {
-    alive->front_of(at).answer(std::move(with));
+  lane& target_lane = lanes_.at(response.key.front);
+  const std::size_t cost = cost_of(response.content.body);
+  auto deliver = [self = shared_from_this(),
+                  response = std::move(response)](lane& front_lane) mutable {
+    self->front_of(front_lane).answer(std::move(response));
   };
-  static_cast<void>(to.post(std::move(deliver), cost));
+  static_cast<void>(target_lane.post(std::move(deliver), cost));
 }
 
-front& engine::front_of(const lane& here) {
-  return *parts_[index_of(here)]->requests;
+front& engine::front_of(const lane& current_lane) {
+  return *parts_[index_of(current_lane)]->requests;
 }
 
-lane_sessions& engine::sessions_of(const lane& here) {
-  return parts_[index_of(here)]->sessions;
+lane_sessions& engine::sessions_of(const lane& current_lane) {
+  return parts_[index_of(current_lane)]->sessions;
 }
 
 // ---- to the lane of a session ----
 
 forward_result engine::lane_router::forward(session_request&& request) {
-  if (is_elsewhere(*request.asked.sid)) {
+  if (is_elsewhere(*request.parameters.sid)) {
     counters_.forwarded.add();
     return engine_.options().nodes->forward(engine_.path(), std::move(request));
   }
-  lane* owner = engine_.lane_of(*request.asked.sid);
+  lane* owner = engine_.lane_of(*request.parameters.sid);
   if (owner == nullptr) return forward_result::no_owner;
   if (owner == &home_) {
     engine_.sessions_of(home_).handle(std::move(request));
@@ -132,8 +134,10 @@ forward_result engine::lane_router::forward(session_request&& request) {
   // A full queue may refuse a body, but never a small request.
   const auto kind = request.body.empty() ? post_kind::control : post_kind::data;
   const std::size_t cost = cost_of(request.body);
-  auto deliver = [alive = engine_.shared_from_this(), request = std::move(request)](
-                     lane& here) mutable { alive->sessions_of(here).handle(std::move(request)); };
+  auto deliver = [owner_engine = engine_.shared_from_this(),
+                  request = std::move(request)](lane& current_lane) mutable {
+    owner_engine->sessions_of(current_lane).handle(std::move(request));
+  };
   switch (owner->post(std::move(deliver), cost, kind)) {
     case post_result::accepted: return forward_result::sent;
     case post_result::full: return forward_result::busy;
@@ -147,47 +151,51 @@ bool engine::lane_router::has_owner(const session_id& id) const {
 }
 
 bool engine::lane_router::is_elsewhere(const session_id& id) const {
-  const auto& how = engine_.options();
-  if (how.nodes == nullptr) return false;
-  if (how.generate_id) return how.nodes->has_others() && engine_.lane_of(id) == nullptr;
-  return how.nodes->is_elsewhere(id);
+  const auto& options = engine_.options();
+  if (options.nodes == nullptr) return false;
+  if (options.generate_id) return options.nodes->has_others() && engine_.lane_of(id) == nullptr;
+  return options.nodes->is_elsewhere(id);
 }
 
-void engine::lane_router::join(http::connection& on, websocket_request&& request) {
-  if (is_elsewhere(*request.asked.sid)) {
+void engine::lane_router::join(http::connection& connection, websocket_request&& request) {
+  if (is_elsewhere(*request.parameters.sid)) {
     counters_.websockets_relayed.add();
-    return engine_.options().nodes->join(engine_.path(), home_, on, std::move(request));
+    return engine_.options().nodes->join(engine_.path(), home_, connection, std::move(request));
   }
-  lane* owner = engine_.lane_of(*request.asked.sid);
+  lane* owner = engine_.lane_of(*request.parameters.sid);
   if (owner == nullptr) {  // the session has ended since `has_owner`
-    on.send(raw_refusal(
+    connection.send(raw_refusal(
         engineio::refuse(engineio::errc::unknown_sid, engineio::request_form::upgrade)));
-    return on.close_after_flush(milliseconds(limits::polling_close_ms));
+    return connection.close_after_flush(milliseconds(limits::polling_close_ms));
   }
   const std::size_t message_max = engine_.options().max_http_buffer_size;
   if (owner == &home_) {
-    plain_websocket& websocket = plain_websocket::put_on(on, message_max, request.deflate());
+    plain_websocket& websocket =
+        plain_websocket::put_on(connection, message_max, request.deflate());
     return engine_.sessions_of(home_).join_websocket(websocket, request);
   }
-  http::detached_connection moved = on.detach();
-  if (!moved.fd) return relay_to(*owner, on, std::move(request));
+  http::detached_connection detached = connection.detach();
+  if (!detached.fd) return relay_to(*owner, connection, std::move(request));
   counters_.websockets_moved.add();
-  auto deliver = [alive = engine_.shared_from_this(), moved = std::move(moved),
-                  request = std::move(request), message_max](lane& at) mutable {
-    http::connection& arrived = alive->below_.registry(at.index()).adopt(std::move(moved));
-    plain_websocket& websocket = plain_websocket::put_on(arrived, message_max, request.deflate());
-    alive->sessions_of(at).join_websocket(websocket, request);
+  auto deliver = [owner_engine = engine_.shared_from_this(), detached = std::move(detached),
+                  request = std::move(request), message_max](lane& current_lane) mutable {
+    http::connection& moved_connection =
+        owner_engine->http_server_.registry(current_lane.index()).adopt(std::move(detached));
+    plain_websocket& websocket =
+        plain_websocket::put_on(moved_connection, message_max, request.deflate());
+    owner_engine->sessions_of(current_lane).join_websocket(websocket, request);
   };
   static_cast<void>(owner->post(std::move(deliver)));
 }
 
-void engine::lane_router::relay_to(lane& owner, http::connection& on, websocket_request&& request) {
+void engine::lane_router::relay_to(lane& owner, http::connection& connection,
+                                   websocket_request&& request) {
   counters_.websockets_relayed.add();
-  auto shared = std::make_shared<relay>(home_, owner);
-  on.become(std::make_unique<relay_front>(on, shared));
-  auto deliver = [alive = engine_.shared_from_this(), shared = std::move(shared),
-                  request = std::move(request)](lane& at) {
-    alive->sessions_of(at).join_relayed(shared, request);
+  auto channel = std::make_shared<relay>(home_, owner);
+  connection.become(std::make_unique<relay_front>(connection, channel));
+  auto deliver = [owner_engine = engine_.shared_from_this(), channel = std::move(channel),
+                  request = std::move(request)](lane& current_lane) {
+    owner_engine->sessions_of(current_lane).join_relayed(channel, request);
   };
   static_cast<void>(owner.post(std::move(deliver)));
 }
@@ -201,62 +209,67 @@ engine_stats engine::stats() const {
 }
 
 void engine::add_to(engine_stats& sum) const {
-  for (const auto& each : parts_) {
-    if (each != nullptr) each->counters.add_to(sum);
+  for (const auto& part : parts_) {
+    if (part != nullptr) part->counters.add_to(sum);
   }
 }
 
-void engine::clear_lane(const lane& here) {
-  if (!here.is_service()) parts_[index_of(here)].reset();
+void engine::clear_lane(const lane& current_lane) {
+  if (!current_lane.is_service()) parts_[index_of(current_lane)].reset();
 }
 
 void engine::close_over(milliseconds time) {
-  for (const auto& each : parts_) {
-    (void)each->home.post([alive = shared_from_this(), time](lane& here) {
-      alive->sessions_of(here).close_over(time);
+  for (const auto& part : parts_) {
+    (void)part->home.post([self = shared_from_this(), time](lane& current_lane) {
+      self->sessions_of(current_lane).close_over(time);
     });
   }
 }
 
 void engine::reconnect(std::uint64_t lanes) {
-  for (const auto& each : parts_) {
-    if (((lanes >> static_cast<unsigned>(each->home.index())) & 1U) == 0) continue;
-    (void)each->home.post(
-        [alive = shared_from_this()](lane& here) { alive->sessions_of(here).reconnect(); });
+  for (const auto& part : parts_) {
+    if (((lanes >> static_cast<unsigned>(part->home.index())) & 1U) == 0) continue;
+    (void)part->home.post([self = shared_from_this()](lane& current_lane) {
+      self->sessions_of(current_lane).reconnect();
+    });
   }
 }
 
 // Each lane closes its share. Rounding the running sum loses none.
 void engine::shed(std::size_t count, milliseconds time) {
-  const auto open = [](const engine_stats& of) { return of.polling + of.websocket; };
-  const std::size_t all = open(stats());
-  count = std::min(count, all);
-  engine_stats so_far;
-  std::size_t given = 0;
-  for (const auto& each : parts_) {
-    each->counters.add_to(so_far);
-    const std::size_t sum = all == 0 ? 0 : std::min(count, count * open(so_far) / all);
-    (void)each->home.post([alive = shared_from_this(), own = sum - std::exchange(given, sum),
-                           time](lane& here) { alive->sessions_of(here).shed(own, time); });
+  const auto open_sessions = [](const engine_stats& counts) {
+    return counts.polling + counts.websocket;
+  };
+  const std::size_t open_total = open_sessions(stats());
+  count = std::min(count, open_total);
+  engine_stats running_stats;
+  std::size_t assigned_count = 0;
+  for (const auto& part : parts_) {
+    part->counters.add_to(running_stats);
+    const std::size_t sum =
+        open_total == 0 ? 0 : std::min(count, count * open_sessions(running_stats) / open_total);
+    (void)part->home.post(
+        [self = shared_from_this(), share = sum - std::exchange(assigned_count, sum),
+         time](lane& current_lane) { self->sessions_of(current_lane).shed(share, time); });
   }
 }
 
-void engine::close(milliseconds at_most, std::function<void()> done) {
+void engine::close(milliseconds timeout, std::function<void()> done) {
   if (!begin_to_close()) return;
   // Each lane calls this; the last call reports.
   auto open_lanes = std::make_shared<std::atomic<std::size_t>>(parts_.size());
   const auto lane_closed = [open_lanes, done = std::move(done)] {
     if (open_lanes->fetch_sub(1) == 1 && done) done();
   };
-  const auto began = clock::now();
-  for (const auto& each : parts_) {
-    auto deliver = [alive = shared_from_this(), at_most, began, lane_closed](lane& here) {
-      alive->front_of(here).stop_undecided();
-      const duration rest = at_most - (clock::now() - began);  // a late lane gets no extra time
-      alive->sessions_of(here).close_all(here.now() + std::max(rest, duration::zero()),
-                                         lane_closed);
+  const auto began_at = clock::now();
+  for (const auto& part : parts_) {
+    auto deliver = [self = shared_from_this(), timeout, began_at, lane_closed](lane& current_lane) {
+      self->front_of(current_lane).stop_undecided();
+      const duration rest = timeout - (clock::now() - began_at);  // a late lane gets no extra time
+      self->sessions_of(current_lane)
+          .close_all(current_lane.now() + std::max(rest, duration::zero()), lane_closed);
     };
-    if (each->home.post(std::move(deliver)) != post_result::accepted) lane_closed();
+    if (part->home.post(std::move(deliver)) != post_result::accepted) lane_closed();
   }
 }
 

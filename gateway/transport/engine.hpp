@@ -33,7 +33,8 @@ class lane_sessions;
 
 class engine final : public http::request_handler, public engine_base {
  public:
-  [[nodiscard]] static std::shared_ptr<engine> make(http::server& below, session_acceptor& above,
+  [[nodiscard]] static std::shared_ptr<engine> make(http::server& http_server,
+                                                    session_acceptor& acceptor,
                                                     engine_options options);
   ~engine() override;
 
@@ -57,28 +58,28 @@ class engine final : public http::request_handler, public engine_base {
   /// another reason.
   void shed(std::size_t count, milliseconds time);
   /// Accepts no new sessions and closes the open ones for a server shutdown. Polling clients may
-  /// fetch their close packet until `at_most` has passed. Calls `done` (may be empty) on some lane
+  /// fetch their close packet until `timeout` has passed. Calls `done` (may be empty) on some lane
   /// when no session is left. Call this once.
-  void close(milliseconds at_most, std::function<void()> done);
+  void close(milliseconds timeout, std::function<void()> done);
   /// Destroys the engine's part on a lane that continues without it. The engine must have no
   /// sessions and no connections left.
-  /// Runs on: `here`.
-  void clear_lane(const lane& here);
+  /// Runs on: `current_lane`.
+  void clear_lane(const lane& current_lane);
 
   [[nodiscard]] std::shared_ptr<engine> shared_from_this() {
     return std::static_pointer_cast<engine>(engine_base::shared_from_this());
   }
   /// *lane*
-  [[nodiscard]] lane_sessions& sessions_of(const lane& here);
+  [[nodiscard]] lane_sessions& sessions_of(const lane& current_lane);
 
  private:
   struct lane_part;
   class lane_router;
-  engine(http::server& below, session_acceptor& above, engine_options options);
-  void answer(const lane& here, session_answer&& with) override;
-  [[nodiscard]] front& front_of(const lane& here);
+  engine(http::server& http_server, session_acceptor& acceptor, engine_options options);
+  void answer(const lane& current_lane, session_answer&& response) override;
+  [[nodiscard]] front& front_of(const lane& current_lane);
 
-  http::server& below_;
+  http::server& http_server_;
   std::vector<std::unique_ptr<lane_part>> parts_;  // by lane; null after clear_lane()
 };
 

@@ -9,9 +9,9 @@
 
 namespace gossamer::transport {
 
-engine_base::engine_base(lane_group& lanes, session_acceptor& above, engine_options options)
+engine_base::engine_base(lane_group& lanes, session_acceptor& acceptor, engine_options options)
     : lanes_(lanes),
-      acceptor_(above),
+      acceptor_(acceptor),
       options_(std::move(options)),
       path_(engineio::mount_path(options_)) {}
 
@@ -22,19 +22,20 @@ bool engine_base::all_listening() const {
   return true;
 }
 
-std::optional<session_id> engine_base::new_id(lane& here, const handshake_info& about) {
-  if (options_.generate_id) return generated_id(here, about);
-  return session_id(here.random(), lanes_.tag(), here.index());
+std::optional<session_id> engine_base::new_id(lane& current_lane, const handshake_info& handshake) {
+  if (options_.generate_id) return generated_id(current_lane, handshake);
+  return session_id(current_lane.random(), lanes_.tag(), current_lane.index());
 }
 
-std::optional<session_id> engine_base::generated_id(lane& here, const handshake_info& about) {
+std::optional<session_id> engine_base::generated_id(lane& current_lane,
+                                                    const handshake_info& handshake) {
   std::optional<session_id> id;
-  (void)call_user(here, "generate_id",
-                  [&] { id = session_id::parse(options_.generate_id(about)); });
+  (void)call_user(current_lane, "generate_id",
+                  [&] { id = session_id::parse(options_.generate_id(handshake)); });
   if (!id) return std::nullopt;
   {
     const std::scoped_lock lock(generated_ids_mutex_);
-    if (!generated_ids_.emplace(*id, here.index()).second) return std::nullopt;
+    if (!generated_ids_.emplace(*id, current_lane.index()).second) return std::nullopt;
   }
   if (options_.nodes != nullptr) options_.nodes->generated_id_changed(path_, *id, true);
   return id;
@@ -53,21 +54,21 @@ lane* engine_base::lane_of(const session_id& id) {
   lane_index index = id.lane();
   if (options_.generate_id) {
     const std::scoped_lock lock(generated_ids_mutex_);
-    const auto found = generated_ids_.find(id);
-    if (found == generated_ids_.end()) return nullptr;
-    index = found->second;
+    const auto entry = generated_ids_.find(id);
+    if (entry == generated_ids_.end()) return nullptr;
+    index = entry->second;
   }
-  const auto at = static_cast<std::size_t>(index);
-  return at < lanes_.size() ? &lanes_.at(at) : nullptr;
+  const auto position = static_cast<std::size_t>(index);
+  return position < lanes_.size() ? &lanes_.at(position) : nullptr;
 }
 
-void engine_base::tell_refused(lane& here, const refused_request& refused) const {
+void engine_base::report_refusal(lane& current_lane, const refused_request& refusal) const {
   if (!options_.connection_error) return;
-  (void)call_user(here, "on_connection_error", [&] { options_.connection_error(refused); });
+  (void)call_user(current_lane, "on_connection_error", [&] { options_.connection_error(refusal); });
 }
 
-void engine_base::log_oversize(const lane& here) {
-  if (!log_limiter_.allows("oversize", here.now())) return;
+void engine_base::log_oversize(const lane& current_lane) {
+  if (!log_limiter_.allows("oversize", current_lane.now())) return;
   options_.log.info("a client's message is refused, because it exceeds max_http_buffer_size={}",
                     options_.max_http_buffer_size);
 }

@@ -33,20 +33,21 @@ class engine_base : public std::enable_shared_from_this<engine_base> {
   [[nodiscard]] bool all_listening() const;
 
   /// An id for a new session. Empty if the application returns an unusable id. *lane*
-  [[nodiscard]] std::optional<session_id> new_id(lane& here, const handshake_info& about);
+  [[nodiscard]] std::optional<session_id> new_id(lane& current_lane,
+                                                 const handshake_info& handshake);
   void forget_id(const session_id& id);
   /// The lane that an id belongs to, or null. There may be no such session on that lane.
   [[nodiscard]] lane* lane_of(const session_id& id);
 
   /// Reports a refused request to the application. *lane*
-  void tell_refused(lane& here, const refused_request& refused) const;
+  void report_refusal(lane& current_lane, const refused_request& refusal) const;
   /// Logs that a client has sent more than `max_http_buffer_size`, at most once a minute. *lane*
-  void log_oversize(const lane& here);
+  void log_oversize(const lane& current_lane);
   /// Sends an answer to the waiting request's front. Does nothing if the request is gone. *lane*
-  virtual void answer(const lane& here, session_answer&& with) = 0;
+  virtual void answer(const lane& current_lane, session_answer&& response) = 0;
 
  protected:
-  engine_base(lane_group& lanes, session_acceptor& above, engine_options options);
+  engine_base(lane_group& lanes, session_acceptor& acceptor, engine_options options);
   ~engine_base() = default;
   /// Marks the engine as closing. Only the first call returns true.
   [[nodiscard]] bool begin_to_close() { return !closing_.exchange(true); }
@@ -54,7 +55,8 @@ class engine_base : public std::enable_shared_from_this<engine_base> {
   lane_group& lanes_;
 
  private:
-  [[nodiscard]] std::optional<session_id> generated_id(lane& here, const handshake_info& about);
+  [[nodiscard]] std::optional<session_id> generated_id(lane& current_lane,
+                                                       const handshake_info& handshake);
 
   session_acceptor& acceptor_;
   const engine_options options_;

@@ -23,12 +23,12 @@ inline constexpr std::array<std::string_view, 5> forward_refusal_names{
     "unknown_stream", "malformed", "too_large", "no_answer", "full"};
 
 struct forward_counters {
-  void count(forward_refusal why) { ++refused[static_cast<std::size_t>(why)]; }
+  void count(forward_refusal reason) { ++refusals[static_cast<std::size_t>(reason)]; }
 
   std::atomic<std::uint64_t> requests{0};
   std::atomic<std::uint64_t> websockets{0};
   std::atomic<std::uint64_t> bytes{0};  // bodies and WebSocket data, for clients and for sessions
-  std::array<std::atomic<std::uint64_t>, forward_refusal_names.size()> refused{};
+  std::array<std::atomic<std::uint64_t>, forward_refusal_names.size()> refusals{};
 };
 
 }  // namespace gossamer::transport

@@ -19,26 +19,26 @@
 namespace gossamer::transport {
 namespace {
 
-engineio::http_method method_of(const http::request& r) {
-  if (r.method == http::method::get) return engineio::http_method::get;
-  if (r.method == http::method::post) return engineio::http_method::post;
+engineio::http_method method_of(const http::request& head) {
+  if (head.method == http::method::get) return engineio::http_method::get;
+  if (head.method == http::method::post) return engineio::http_method::post;
   return engineio::http_method::other;
 }
 
-engineio::request parse(const http::request& r, engineio::request_form form) {
-  return engineio::parse_request(method_of(r), form, r.target);
+engineio::request parse(const http::request& head, engineio::request_form form) {
+  return engineio::parse_request(method_of(head), form, head.target);
 }
 
-std::string_view origin_of(const http::request& r) {
-  return r.header("origin").value_or(std::string_view{});
+std::string_view origin_of(const http::request& head) {
+  return head.header("origin").value_or(std::string_view{});
 }
 
-session_request::kind kind_of(const waiting_request& asks) {
+session_request::kind kind_of(const waiting_request& pending) {
   using kind = session_request::kind;
-  switch (asks.asked.method) {
+  switch (pending.parameters.method) {
     case engineio::http_method::get: return kind::poll;
     case engineio::http_method::post:
-      return asks.exchange->complete() ? kind::post : kind::post_begins;
+      return pending.exchange->complete() ? kind::post : kind::post_begins;
     case engineio::http_method::other: return kind::other_method;
   }
   return kind::other_method;
@@ -55,40 +55,41 @@ front::front(engine_base& owner, lane& home, lane_sessions& sessions, session_ow
 // A session learns of a POST before its body arrives, so that no WebSocket data overtakes it.
 void front::on_head(const std::shared_ptr<http::exchange>& incoming) {
   if (incoming->complete() || incoming->req().method != http::method::post) return;
-  const auto asked = parse(incoming->req(), engineio::request_form::http);
-  if (!asked.has_sid) return;
-  begin(waiting_[incoming->number()], incoming, asked);
+  const auto parameters = parse(incoming->req(), engineio::request_form::http);
+  if (!parameters.has_sid) return;
+  begin(waiting_[incoming->number()], incoming, parameters);
 }
 
 void front::on_body(const std::shared_ptr<http::exchange>& incoming) {
-  const auto [place, is_new] = waiting_.try_emplace(incoming->number());
-  waiting_request& asks = place->second;
+  const auto [entry, is_new] = waiting_.try_emplace(incoming->number());
+  waiting_request& pending = entry->second;
   if (is_new) {
     using engineio::request_form;
     const auto form = incoming->is_upgrade() ? request_form::upgrade : request_form::http;
-    return begin(asks, incoming, parse(incoming->req(), form));
+    return begin(pending, incoming, parse(incoming->req(), form));
   }
-  if (!asks.undecided) to_owner(asks, session_request::kind::post_body);
+  if (!pending.undecided) send_to_owner(pending, session_request::kind::post_body);
 }
 
-void front::begin(waiting_request& asks, const std::shared_ptr<http::exchange>& incoming,
-                  const engineio::request& asked) {
-  asks.exchange = incoming;
-  asks.asked = asked;
-  asks.middlewares = middlewares();
-  if (passes(asks)) proceed(asks);
+void front::begin(waiting_request& pending, const std::shared_ptr<http::exchange>& incoming,
+                  const engineio::request& parameters) {
+  pending.exchange = incoming;
+  pending.parameters = parameters;
+  pending.middlewares = middlewares();
+  if (run_middlewares(pending)) proceed(pending);
 }
 
-void front::proceed(waiting_request& asks) {
-  const http::request& asked = asks.exchange->req();
-  if (const auto why = engineio::refuses(engine_.options(), asks.asked, origin_of(asked))) {
-    return refuse(asks, *why);
+void front::proceed(waiting_request& pending) {
+  const http::request& head = pending.exchange->req();
+  if (const auto reason =
+          engineio::refuses(engine_.options(), pending.parameters, origin_of(head))) {
+    return refuse(pending, *reason);
   }
-  asks.coding = coding_for(asked);
-  if (!asks.asked.has_sid) return handshake(asks);
-  if (asks.asked.upgrade()) return join_websocket(asks);
-  add_headers(asked, asks);
-  to_owner(asks, kind_of(asks));
+  pending.coding = coding_for(head);
+  if (!pending.parameters.has_sid) return handshake(pending);
+  if (pending.parameters.upgrade()) return join_websocket(pending);
+  add_headers(head, pending);
+  send_to_owner(pending, kind_of(pending));
 }
 
 // Chosen before the answer exists, since a waiting poll drops its request.
@@ -98,112 +99,113 @@ http::coding front::coding_for(const http::request& head) const {
   return http::choose_quick_coding(accepted);
 }
 
-void front::add_headers(const http::request& head, waiting_request& asks) {
+void front::add_headers(const http::request& head, waiting_request& pending) {
   const auto& hook = engine_.options().headers;
   if (!hook) return;
-  (void)call_user(home_, "headers", [&] { hook(head, asks.more); });
+  (void)call_user(home_, "headers", [&] { hook(head, pending.extra_fields); });
 }
 
-void front::to_owner(waiting_request& asks, session_request::kind what) {
+void front::send_to_owner(waiting_request& pending, session_request::kind type) {
   using kind = session_request::kind;
-  http::request& asked = asks.exchange->req();
+  http::request& incoming = pending.exchange->req();
   session_request request;
-  request.what = what;
-  request.from = {asks.exchange->number(), home_.index()};
-  if (const auto* const below = asks.exchange->connection_or_null())
-    request.account = below->account();
-  request.asked = asks.asked;
-  if (asks.asked.method == engineio::http_method::post) {
-    request.octet_stream = asked.header("content-type") == "application/octet-stream";
-    if (what != kind::post_begins) request.body = std::move(asked.body);
+  request.type = type;
+  request.key = {pending.exchange->number(), home_.index()};
+  if (const auto* const connection = pending.exchange->connection_or_null())
+    request.account = connection->account();
+  request.parameters = pending.parameters;
+  if (pending.parameters.method == engineio::http_method::post) {
+    request.octet_stream = incoming.header("content-type") == "application/octet-stream";
+    if (type != kind::post_begins) request.body = std::move(incoming.body);
   }
-  asks.exchange->drop_request();
-  asks.at_owner = true;
+  pending.exchange->drop_request();
+  pending.at_owner = true;
   // forward() may destroy `asks`: an owner on this lane may answer at once.
-  const std::uint64_t number = request.from.number;
-  const engineio::request wants = request.asked;
-  const auto sent = owners_.forward(std::move(request));
-  if (sent == forward_result::sent) return;
-  if (sent == forward_result::busy) {
+  const std::uint64_t number = request.key.number;
+  const engineio::request parameters = request.parameters;
+  const auto outcome = owners_.forward(std::move(request));
+  if (outcome == forward_result::sent) return;
+  if (outcome == forward_result::busy) {
     // A session cannot continue without this body. It ends as if the client had aborted the POST.
-    if (what == kind::post) tell_owner(number, wants, kind::post_begins);
-    tell_owner(number, wants, kind::aborted);
+    if (type == kind::post) notify_owner(number, parameters, kind::post_begins);
+    notify_owner(number, parameters, kind::aborted);
     return answer(number, empty_answer(503));
   }
-  const auto found = waiting_.find(number);
-  if (found != waiting_.end()) refuse(found->second, engineio::errc::unknown_sid);
+  const auto entry = waiting_.find(number);
+  if (entry != waiting_.end()) refuse(entry->second, engineio::errc::unknown_sid);
 }
 
-void front::tell_owner(std::uint64_t number, const engineio::request& asked,
-                       session_request::kind what) {
+void front::notify_owner(std::uint64_t number, const engineio::request& parameters,
+                         session_request::kind type) {
   session_request request;
-  request.what = what;
-  request.from = {number, home_.index()};
-  request.asked = asked;
+  request.type = type;
+  request.key = {number, home_.index()};
+  request.parameters = parameters;
   static_cast<void>(owners_.forward(std::move(request)));
 }
 
 void front::on_abort(std::uint64_t number) {
-  const auto gone = waiting_.extract(number);
-  if (!gone) return;
-  const waiting_request& asks = gone.mapped();
-  if (asks.at_owner) tell_owner(number, asks.asked, session_request::kind::aborted);
+  const auto entry = waiting_.extract(number);
+  if (!entry) return;
+  const waiting_request& pending = entry.mapped();
+  if (pending.at_owner) notify_owner(number, pending.parameters, session_request::kind::aborted);
 }
 
 // ---- answers ----
 
 void front::answer(std::uint64_t number, http::response&& content) {
-  const auto found = waiting_.find(number);
-  if (found != waiting_.end()) answer(found->second, std::move(content));
+  const auto entry = waiting_.find(number);
+  if (entry != waiting_.end()) answer(entry->second, std::move(content));
 }
 
-void front::answer(session_answer&& with) {
-  const auto found = waiting_.find(with.to.number);
-  if (found == waiting_.end()) return;
-  if (with.is_unknown) return refuse(found->second, engineio::errc::unknown_sid);
-  http::connection* const below = found->second.exchange->connection_or_null();
-  if (below != nullptr && with.account) below->charge_to(*with.account);
-  if (!with.is_pending) answer(found->second, std::move(with.content));
+void front::answer(session_answer&& response) {
+  const auto entry = waiting_.find(response.key.number);
+  if (entry == waiting_.end()) return;
+  if (response.is_unknown) return refuse(entry->second, engineio::errc::unknown_sid);
+  http::connection* const connection = entry->second.exchange->connection_or_null();
+  if (connection != nullptr && response.account) connection->charge_to(*response.account);
+  if (!response.is_pending) answer(entry->second, std::move(response.content));
 }
 
-void front::answer(waiting_request& asks, http::response&& content) {
-  if (asks.coding != http::coding::identity) {
-    http::compress(content, asks.coding, *engine_.options().http_compression);
+void front::answer(waiting_request& pending, http::response&& content) {
+  if (pending.coding != http::coding::identity) {
+    http::compress(content, pending.coding, *engine_.options().http_compression);
   }
-  append(content.headers, asks.more);
-  const auto exchange = std::move(asks.exchange);
+  append(content.headers, pending.extra_fields);
+  const auto exchange = std::move(pending.exchange);
   waiting_.erase(exchange->number());
   exchange->respond(std::move(content));
 }
 
-void front::refuse(waiting_request& asks, engineio::errc why, std::string_view text) {
-  const auto refused = engineio::refuse(why, asks.asked.form, text);
-  counters_.refused[static_cast<std::size_t>(refused.code)].add();
-  engine_.options().log.debug("request refused code={} reason={}", refused.code, refused.context);
-  const http::exchange& on = *asks.exchange;
-  engine_.tell_refused(home_, {.why = refused,
-                               .request = on.has_request() ? &on.req() : nullptr,
-                               .sid = asks.asked.sid ? asks.asked.sid->text() : ""});
-  answer(asks, refusal_answer(refused, asks.asked.form));
+void front::refuse(waiting_request& pending, engineio::errc reason, std::string_view text) {
+  const auto refusal = engineio::refuse(reason, pending.parameters.form, text);
+  counters_.refusals[static_cast<std::size_t>(refusal.code)].add();
+  engine_.options().log.debug("request refused code={} reason={}", refusal.code, refusal.context);
+  const http::exchange& exchange = *pending.exchange;
+  engine_.report_refusal(home_,
+                         {.refusal = refusal,
+                          .request = exchange.has_request() ? &exchange.req() : nullptr,
+                          .sid = pending.parameters.sid ? pending.parameters.sid->text() : ""});
+  answer(pending, refusal_answer(refusal, pending.parameters.form));
 }
 
 // ---- handshakes ----
 
-void front::handshake(waiting_request& asks) {
-  if (engine_.closing()) return answer(asks, empty_answer(503));
-  if (!admits_address(asks)) return;
-  asks.handshake =
-      make_handshake(asks.exchange->req(), static_cast<std::int64_t>(wall_microseconds() / 1000));
+void front::handshake(waiting_request& pending) {
+  if (engine_.closing()) return answer(pending, empty_answer(503));
+  if (!admits_address(pending)) return;
+  pending.handshake = make_handshake(pending.exchange->req(),
+                                     static_cast<std::int64_t>(wall_microseconds() / 1000));
   const auto& allow = engine_.options().allow_request;
-  if (!allow) return finish_handshake(asks);
-  const auto info = asks.handshake;
-  auto once = std::make_shared<std::atomic_flag>();
+  if (!allow) return finish_handshake(pending);
+  const auto info = pending.handshake;
+  auto is_decided = std::make_shared<std::atomic_flag>();
   const auto decide = [weak = weak_from_this(), home = home_.shared_from_this(),
-                       number = asks.exchange->number(),
-                       once = std::move(once)](bool allowed, std::string text) {
-    if (once->test_and_set()) return;
-    const auto deliver = [weak, number, allowed, text = std::move(text)] {
-      if (const auto asked = weak.lock()) asked->decided(number, allowed, text);
+                       number = pending.exchange->number(),
+                       is_decided = std::move(is_decided)](bool is_allowed, std::string text) {
+    if (is_decided->test_and_set()) return;
+    const auto deliver = [weak, number, is_allowed, text = std::move(text)] {
+      if (const auto self = weak.lock()) self->on_decision(number, is_allowed, text);
     };
     static_cast<void>(home->post(deliver));
   };
@@ -211,90 +213,92 @@ void front::handshake(waiting_request& asks) {
 }
 
 // False if the request was refused, and so is already answered.
-bool front::admits_address(waiting_request& asks) {
+bool front::admits_address(waiting_request& pending) {
   const auto& limits = engine_.options().addresses;
   if (limits == nullptr) return true;
-  const auto peer = asks.exchange->req().peer;
-  const auto wait = limits->open_session(peer, home_.now());
-  if (!wait) {
-    asks.slot.hold(limits, peer);
+  const auto peer = pending.exchange->req().peer;
+  const auto retry_after = limits->open_session(peer, home_.now());
+  if (!retry_after) {
+    pending.slot.hold(limits, peer);
     return true;
   }
   engine_.options().log.debug("handshake refused peer={} reason=address_limit", peer.ip());
-  auto refused = http::plain_response(429);
-  refused.headers.add("Retry-After", std::to_string(wait->count()));
-  refused.close = asks.asked.upgrade();
-  answer(asks, std::move(refused));
+  auto response = http::plain_response(429);
+  response.headers.add("Retry-After", std::to_string(retry_after->count()));
+  response.close = pending.parameters.upgrade();
+  answer(pending, std::move(response));
   return false;
 }
 
-void front::decided(std::uint64_t number, bool allowed, const std::string& refusal_text) {
-  const auto found = waiting_.find(number);
-  if (found == waiting_.end()) return;
-  waiting_request& asks = found->second;
-  if (!allowed) return refuse(asks, engineio::errc::forbidden, refusal_text);
-  finish_handshake(asks);
+void front::on_decision(std::uint64_t number, bool is_allowed, const std::string& refusal_text) {
+  const auto entry = waiting_.find(number);
+  if (entry == waiting_.end()) return;
+  waiting_request& pending = entry->second;
+  if (!is_allowed) return refuse(pending, engineio::errc::forbidden, refusal_text);
+  finish_handshake(pending);
 }
 
 void front::stop_undecided() {
   std::vector<std::uint64_t> undecided;
-  for (auto& [number, asks] : waiting_) {
-    if (asks.handshake != nullptr || asks.undecided) undecided.push_back(number);
-    asks.undecided = false;
+  for (auto& [number, pending] : waiting_) {
+    if (pending.handshake != nullptr || pending.undecided) undecided.push_back(number);
+    pending.undecided = false;
   }
   for (const auto number : undecided) answer(number, empty_answer(503));
 }
 
-void front::finish_handshake(waiting_request& asks) {
-  if (const auto why = engineio::refuses_revision(asks.asked, engine_.options().allow_eio3))
-    return refuse(asks, *why);
-  if (asks.asked.upgrade()) return open_websocket(asks);
-  const auto id = new_id(asks, transport_kind::polling);
-  if (!id) return refuse(asks, engineio::errc::id_generation_error);
-  add_headers(asks.exchange->req(), asks);
-  asks.exchange->drop_request();
-  const request_key key{asks.exchange->number(), home_.index()};
-  asks.slot.pass_to_session();
-  sessions_.open_polling(*id, asks.asked, std::move(asks.handshake), key);
+void front::finish_handshake(waiting_request& pending) {
+  if (const auto reason =
+          engineio::refuses_revision(pending.parameters, engine_.options().allow_eio3))
+    return refuse(pending, *reason);
+  if (pending.parameters.upgrade()) return open_websocket(pending);
+  const auto id = new_id(pending, transport_kind::polling);
+  if (!id) return refuse(pending, engineio::errc::id_generation_error);
+  add_headers(pending.exchange->req(), pending);
+  pending.exchange->drop_request();
+  const request_key key{pending.exchange->number(), home_.index()};
+  pending.slot.pass_to_session();
+  sessions_.open_polling(*id, pending.parameters, std::move(pending.handshake), key);
 }
 
-std::optional<session_id> front::new_id(waiting_request& asks, transport_kind transport) {
-  const auto id = engine_.new_id(home_, *asks.handshake);
+std::optional<session_id> front::new_id(waiting_request& pending, transport_kind transport) {
+  const auto id = engine_.new_id(home_, *pending.handshake);
   if (!id) return id;
   const auto& options = engine_.options();
   if (options.cookie && transport == transport_kind::polling) {
-    asks.more.add("Set-Cookie", http::set_cookie(*options.cookie, id->text()));
+    pending.extra_fields.add("Set-Cookie", http::set_cookie(*options.cookie, id->text()));
   }
   if (!options.initial_headers) return id;
-  (void)call_user(home_, "initial_headers",
-                  [&] { options.initial_headers(*asks.handshake, *id, transport, asks.more); });
+  (void)call_user(home_, "initial_headers", [&] {
+    options.initial_headers(*pending.handshake, *id, transport, pending.extra_fields);
+  });
   return id;
 }
 
 // ---- WebSocket ----
 
 // Empty if the request is not a valid WebSocket upgrade; it is then already refused.
-std::optional<websocket_request> front::websocket_request_of(waiting_request& asks) {
-  const http::request& r = asks.exchange->req();
+std::optional<websocket_request> front::websocket_request_of(waiting_request& pending) {
+  const http::request& head = pending.exchange->req();
   websocket_request request;
-  request.asked = asks.asked;
-  request.key = r.headers.joined("sec-websocket-key").value_or("");
-  const std::string connection = r.headers.joined("connection").value_or("");
-  const std::string upgrade = r.headers.joined("upgrade").value_or("");
-  const std::string version = r.headers.joined("sec-websocket-version").value_or("");
-  auto checked = websocket::check_upgrade({"GET", connection, upgrade, request.key, version});
-  if (checked) checked = accept_protocol(r, request.protocol);
-  if (checked) checked = accept_extensions(r, request.extensions);
-  if (checked) return request;
-  http::response refused;
-  refused.status =
-      websocket::http_status_for(static_cast<websocket::errc>(checked.error().value()));
-  refused.close = true;
-  if (refused.status == 426) {
-    refused.headers.add("Upgrade", "websocket");
-    refused.headers.add("Sec-WebSocket-Version", "13");
+  request.parameters = pending.parameters;
+  request.key = head.headers.joined("sec-websocket-key").value_or("");
+  const std::string connection = head.headers.joined("connection").value_or("");
+  const std::string upgrade = head.headers.joined("upgrade").value_or("");
+  const std::string version = head.headers.joined("sec-websocket-version").value_or("");
+  auto outcome = websocket::check_upgrade({"GET", connection, upgrade, request.key, version});
+  if (outcome) outcome = accept_protocol(head, request.protocol);
+  if (outcome) outcome = accept_extensions(head, request.extensions);
+  if (outcome) return request;
+  http::response response;
+  response.status =
+      websocket::http_status_for(static_cast<websocket::errc>(outcome.error().value()));
+  response.close = true;
+  if (response.status == 426) {
+    response.headers.add("Upgrade", "websocket");
+    response.headers.add("Sec-WebSocket-Version", "13");
   }
-  answer(asks, std::move(refused));
+  answer(pending, std::move(response));
   return std::nullopt;
 }
 
@@ -318,38 +322,39 @@ result<void> front::accept_extensions(const http::request& head, std::string& an
   return {};
 }
 
-void front::open_websocket(waiting_request& asks) {
-  auto request = websocket_request_of(asks);
+void front::open_websocket(waiting_request& pending) {
+  auto request = websocket_request_of(pending);
   if (!request) return;
-  const bool to_websocket = request->asked.transport == engineio::transport_name::websocket;
-  const auto id = new_id(asks, transport_kind::websocket);
-  if (!id) return refuse(asks, engineio::errc::id_generation_error);
-  add_headers(asks.exchange->req(), asks);
-  request->more_fields = asks.more.text();
+  const bool to_websocket = request->parameters.transport == engineio::transport_name::websocket;
+  const auto id = new_id(pending, transport_kind::websocket);
+  if (!id) return refuse(pending, engineio::errc::id_generation_error);
+  add_headers(pending.exchange->req(), pending);
+  request->more_fields = pending.extra_fields.text();
   // After hijack() the exchange can send no refusal, so all checks come before it.
-  http::connection* below = asks.exchange->hijack();
-  if (below == nullptr || !to_websocket) engine_.forget_id(*id);
-  if (below == nullptr) return refuse(asks, engineio::errc::transport_handshake_error);
-  const auto info = std::move(asks.handshake);
-  if (to_websocket) asks.slot.pass_to_session();
-  waiting_.erase(asks.exchange->number());
-  plain_websocket& websocket =
-      plain_websocket::put_on(*below, engine_.options().max_http_buffer_size, request->deflate());
+  http::connection* connection = pending.exchange->hijack();
+  if (connection == nullptr || !to_websocket) engine_.forget_id(*id);
+  if (connection == nullptr) return refuse(pending, engineio::errc::transport_handshake_error);
+  const auto info = std::move(pending.handshake);
+  if (to_websocket) pending.slot.pass_to_session();
+  waiting_.erase(pending.exchange->number());
+  plain_websocket& websocket = plain_websocket::put_on(
+      *connection, engine_.options().max_http_buffer_size, request->deflate());
   // As in the reference implementation, an upgrade with transport=polling is accepted and closed.
   if (!to_websocket) return lane_sessions::accept_and_close(websocket, *request);
   sessions_.open_websocket(*id, info, websocket, *request);
 }
 
-void front::join_websocket(waiting_request& asks) {
-  auto request = websocket_request_of(asks);
+void front::join_websocket(waiting_request& pending) {
+  auto request = websocket_request_of(pending);
   if (!request) return;
-  if (!owners_.has_owner(*asks.asked.sid)) return refuse(asks, engineio::errc::unknown_sid);
-  add_headers(asks.exchange->req(), asks);
-  request->more_fields = asks.more.text();
-  http::connection* on = asks.exchange->hijack();
-  if (on == nullptr) return refuse(asks, engineio::errc::transport_handshake_error);
-  waiting_.erase(asks.exchange->number());
-  owners_.join(*on, std::move(*request));
+  if (!owners_.has_owner(*pending.parameters.sid))
+    return refuse(pending, engineio::errc::unknown_sid);
+  add_headers(pending.exchange->req(), pending);
+  request->more_fields = pending.extra_fields.text();
+  http::connection* connection = pending.exchange->hijack();
+  if (connection == nullptr) return refuse(pending, engineio::errc::transport_handshake_error);
+  waiting_.erase(pending.exchange->number());
+  owners_.join(*connection, std::move(*request));
 }
 
 // -- middlewares ----------------------------------------------------------------------------------
@@ -368,50 +373,53 @@ struct early_outcome {
 }  // namespace
 
 const middleware_list::version* front::middlewares() const {
-  const auto& all = engine_.options().middlewares;
-  return all == nullptr ? nullptr : all->now();
+  const auto& list = engine_.options().middlewares;
+  return list == nullptr ? nullptr : list->current();
 }
 
 // Asks those that were not asked yet. False: one of them has answered, or decides later.
-bool front::passes(waiting_request& asks) {
-  if (asks.middlewares == nullptr) return true;
-  while (asks.middlewares_asked < asks.middlewares->size()) {
-    auto outcome = outcome_of((*asks.middlewares)[asks.middlewares_asked++], asks);
-    asks.undecided = !outcome;
-    if (asks.undecided || !takes(asks, std::move(*outcome))) return false;
+bool front::run_middlewares(waiting_request& pending) {
+  if (pending.middlewares == nullptr) return true;
+  while (pending.middlewares_asked < pending.middlewares->size()) {
+    auto outcome = outcome_of((*pending.middlewares)[pending.middlewares_asked++], pending);
+    pending.undecided = !outcome;
+    if (pending.undecided || !apply_outcome(pending, std::move(*outcome))) return false;
   }
   return true;
 }
 
 // Empty if the middleware decides later.
-std::optional<middleware_outcome> front::outcome_of(const middleware& one, waiting_request& asks) {
+std::optional<middleware_outcome> front::outcome_of(const middleware& handler,
+                                                    waiting_request& pending) {
   std::optional<middleware_outcome> outcome;
   const auto call = [&] {
-    if (one.now()) {
-      outcome = middleware_outcome{one.now()(asks.exchange->req(), asks.more), {}, false};
+    if (handler.now()) {
+      outcome = middleware_outcome{
+          handler.now()(pending.exchange->req(), pending.extra_fields), {}, false};
     } else {
-      outcome = ask_later(one, asks);
+      outcome = ask_later(handler, pending);
     }
   };
   if (!call_user(home_, "engine middleware", call)) outcome = middleware_outcome{{}, {}, true};
   return outcome;
 }
 
-std::optional<middleware_outcome> front::ask_later(const middleware& one, waiting_request& asks) {
+std::optional<middleware_outcome> front::ask_later(const middleware& handler,
+                                                   waiting_request& pending) {
   const auto early = std::make_shared<early_outcome>();
   const auto deliver = [early, weak = weak_from_this(), home = home_.shared_from_this(),
-                        number = asks.exchange->number()](middleware_outcome&& outcome) {
+                        number = pending.exchange->number()](middleware_outcome&& outcome) {
     if (home->is_current() && early->in_call) {
       early->outcome = std::move(outcome);
       return;
     }
-    auto there = [weak, number, outcome = std::move(outcome)]() mutable {
-      if (const auto asked = weak.lock()) asked->resume(number, std::move(outcome));
+    auto resume_on_lane = [weak, number, outcome = std::move(outcome)]() mutable {
+      if (const auto self = weak.lock()) self->resume(number, std::move(outcome));
     };
-    static_cast<void>(home->post(std::move(there)));
+    static_cast<void>(home->post(std::move(resume_on_lane)));
   };
   try {
-    one.later()(asks.exchange->req(), middleware_next(deliver));
+    handler.later()(pending.exchange->req(), middleware_next(deliver));
   } catch (...) {
     early->in_call = false;
     throw;
@@ -421,24 +429,24 @@ std::optional<middleware_outcome> front::ask_later(const middleware& one, waitin
 }
 
 // Applies a middleware's outcome. False if that has answered the request.
-bool front::takes(waiting_request& asks, middleware_outcome&& outcome) {
-  append(asks.more, outcome.more);
+bool front::apply_outcome(waiting_request& pending, middleware_outcome&& outcome) {
+  append(pending.extra_fields, outcome.more);
   if (outcome.failed) {
-    refuse(asks, engineio::errc::middleware_failure);
+    refuse(pending, engineio::errc::middleware_failure);
     return false;
   }
   if (!outcome.own) return true;
-  outcome.own->close = outcome.own->close || asks.asked.upgrade();
-  answer(asks, std::move(*outcome.own));
+  outcome.own->close = outcome.own->close || pending.parameters.upgrade();
+  answer(pending, std::move(*outcome.own));
   return false;
 }
 
 void front::resume(std::uint64_t number, middleware_outcome&& outcome) {
-  const auto found = waiting_.find(number);
-  if (found == waiting_.end() || !found->second.undecided) return;
-  waiting_request& asks = found->second;
-  asks.undecided = false;
-  if (takes(asks, std::move(outcome)) && passes(asks)) proceed(asks);
+  const auto entry = waiting_.find(number);
+  if (entry == waiting_.end() || !entry->second.undecided) return;
+  waiting_request& pending = entry->second;
+  pending.undecided = false;
+  if (apply_outcome(pending, std::move(outcome)) && run_middlewares(pending)) proceed(pending);
 }
 
 }  // namespace gossamer::transport

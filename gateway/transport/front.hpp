@@ -44,42 +44,44 @@ class front final : public std::enable_shared_from_this<front> {
   void on_abort(std::uint64_t number);
 
   /// Sends the answer of the session's owner to the client. Does nothing if the request is gone.
-  void answer(session_answer&& with);
+  void answer(session_answer&& response);
   /// Continues a handshake with the application's answer to allow_request.
-  void decided(std::uint64_t number, bool allowed, const std::string& refusal_text);
+  void on_decision(std::uint64_t number, bool is_allowed, const std::string& refusal_text);
   /// Continues a request with the decision that a middleware has made later.
   void resume(std::uint64_t number, middleware_outcome&& outcome);
   /// Answers 503 to every request that waits for a decision of the application.
   void stop_undecided();
 
  private:
-  void begin(waiting_request& asks, const std::shared_ptr<http::exchange>& incoming,
-             const engineio::request& asked);
-  void to_owner(waiting_request& asks, session_request::kind what);
-  void tell_owner(std::uint64_t number, const engineio::request& asked, session_request::kind what);
+  void begin(waiting_request& pending, const std::shared_ptr<http::exchange>& incoming,
+             const engineio::request& parameters);
+  void send_to_owner(waiting_request& pending, session_request::kind type);
+  void notify_owner(std::uint64_t number, const engineio::request& parameters,
+                    session_request::kind type);
   [[nodiscard]] const middleware_list::version* middlewares() const;
-  [[nodiscard]] bool passes(waiting_request& asks);
-  [[nodiscard]] std::optional<middleware_outcome> outcome_of(const middleware& one,
-                                                             waiting_request& asks);
-  [[nodiscard]] std::optional<middleware_outcome> ask_later(const middleware& one,
-                                                            waiting_request& asks);
-  [[nodiscard]] bool takes(waiting_request& asks, middleware_outcome&& outcome);
-  void proceed(waiting_request& asks);
+  [[nodiscard]] bool run_middlewares(waiting_request& pending);
+  [[nodiscard]] std::optional<middleware_outcome> outcome_of(const middleware& handler,
+                                                             waiting_request& pending);
+  [[nodiscard]] std::optional<middleware_outcome> ask_later(const middleware& handler,
+                                                            waiting_request& pending);
+  [[nodiscard]] bool apply_outcome(waiting_request& pending, middleware_outcome&& outcome);
+  void proceed(waiting_request& pending);
   [[nodiscard]] http::coding coding_for(const http::request& head) const;
-  void add_headers(const http::request& head, waiting_request& asks);
+  void add_headers(const http::request& head, waiting_request& pending);
   [[nodiscard]] static result<void> accept_protocol(const http::request& head, std::string& answer);
   [[nodiscard]] result<void> accept_extensions(const http::request& head,
                                                std::string& answer) const;
-  void handshake(waiting_request& asks);
-  [[nodiscard]] bool admits_address(waiting_request& asks);
-  void finish_handshake(waiting_request& asks);
-  void open_websocket(waiting_request& asks);
-  [[nodiscard]] std::optional<session_id> new_id(waiting_request& asks, transport_kind transport);
-  void join_websocket(waiting_request& asks);
-  [[nodiscard]] std::optional<websocket_request> websocket_request_of(waiting_request& asks);
-  void refuse(waiting_request& asks, engineio::errc why, std::string_view text = {});
+  void handshake(waiting_request& pending);
+  [[nodiscard]] bool admits_address(waiting_request& pending);
+  void finish_handshake(waiting_request& pending);
+  void open_websocket(waiting_request& pending);
+  [[nodiscard]] std::optional<session_id> new_id(waiting_request& pending,
+                                                 transport_kind transport);
+  void join_websocket(waiting_request& pending);
+  [[nodiscard]] std::optional<websocket_request> websocket_request_of(waiting_request& pending);
+  void refuse(waiting_request& pending, engineio::errc reason, std::string_view text = {});
   void answer(std::uint64_t number, http::response&& content);
-  void answer(waiting_request& asks, http::response&& content);
+  void answer(waiting_request& pending, http::response&& content);
 
   engine_base& engine_;
   lane& home_;

@@ -20,18 +20,18 @@ namespace {
 template <class T>
 struct tail_allocator {
   using value_type = T;
-  explicit tail_allocator(std::size_t bytes) : more(bytes) {}
+  explicit tail_allocator(std::size_t bytes) : tail_bytes(bytes) {}
   template <class U>
-  tail_allocator(const tail_allocator<U>& other) : more(other.more) {}
+  tail_allocator(const tail_allocator<U>& other) : tail_bytes(other.tail_bytes) {}
   [[nodiscard]] T* allocate(std::size_t count) {
-    return static_cast<T*>(::operator new(count * sizeof(T) + more));
+    return static_cast<T*>(::operator new(count * sizeof(T) + tail_bytes));
   }
-  void deallocate(T* what, std::size_t) noexcept { ::operator delete(what); }
+  void deallocate(T* block, std::size_t) noexcept { ::operator delete(block); }
   template <class U>
   bool operator==(const tail_allocator<U>&) const {
     return true;
   }
-  std::size_t more;
+  std::size_t tail_bytes;
 };
 
 // Most of a request's head is the same for all clients. A stored line that begins with a control
@@ -67,8 +67,9 @@ static_assert(first_code + common_fields.size() <= ' ');
 /// The target of a client that opens a WebSocket directly. It is not stored.
 constexpr std::string_view common_target = "/socket.io/?EIO=4&transport=websocket";
 
-std::string_view stored_target(const http::request& first) {
-  return first.target == common_target ? std::string_view() : std::string_view(first.target);
+std::string_view stored_target(const http::request& first_request) {
+  return first_request.target == common_target ? std::string_view()
+                                               : std::string_view(first_request.target);
 }
 
 /// Lines are `Name:value\n`, or a code and the rest of the value.
@@ -76,14 +77,14 @@ std::string shortened(const http::header_fields& head) {
   std::string text;
   text.reserve(head.text().size());
   head.each([&text](std::string_view name, std::string_view value) {
-    const auto* const found = std::ranges::find_if(common_fields, [&](const common_field& one) {
-      return equal_ignoring_case(one.name, name) && (one.value.empty() || one.value == value);
+    const auto* const entry = std::ranges::find_if(common_fields, [&](const common_field& field) {
+      return equal_ignoring_case(field.name, name) && (field.value.empty() || field.value == value);
     });
-    if (found == common_fields.end()) {
+    if (entry == common_fields.end()) {
       text.append(name).append(1, ':').append(value);
     } else {
-      text += static_cast<char>(first_code + (found - common_fields.begin()));
-      text += value.substr(found->value.size());
+      text += static_cast<char>(first_code + (entry - common_fields.begin()));
+      text += value.substr(entry->value.size());
     }
     text += '\n';
   });
@@ -92,18 +93,18 @@ std::string shortened(const http::header_fields& head) {
 
 class compact_handshake final : public handshake_info {
  public:
-  compact_handshake(const http::request& first, std::string_view head, std::string_view address,
-                    std::int64_t issued_ms)
+  compact_handshake(const http::request& first_request, std::string_view head,
+                    std::string_view address, std::int64_t issued_ms)
       : issued_ms_(issued_ms),
-        target_size_(static_cast<std::uint32_t>(stored_target(first).size())),
+        target_size_(static_cast<std::uint32_t>(stored_target(first_request).size())),
         head_size_(static_cast<std::uint32_t>(head.size())),
         address_size_(static_cast<std::uint8_t>(address.size())),
-        secure_(first.secure),
-        has_common_target_(first.target == common_target) {
-    char* out = reinterpret_cast<char*>(this + 1);
-    for (const auto part : {stored_target(first), head, address}) {
-      if (!part.empty()) std::memcpy(out, part.data(), part.size());
-      out += part.size();
+        secure_(first_request.secure),
+        has_common_target_(first_request.target == common_target) {
+    char* output = reinterpret_cast<char*>(this + 1);
+    for (const auto part : {stored_target(first_request), head, address}) {
+      if (!part.empty()) std::memcpy(output, part.data(), part.size());
+      output += part.size();
     }
   }
 
@@ -111,13 +112,13 @@ class compact_handshake final : public handshake_info {
     return has_common_target_ ? common_target : std::string_view(text(), target_size_);
   }
   [[nodiscard]] std::optional<std::string> header(std::string_view name) const override {
-    std::optional<std::string> found;
+    std::optional<std::string> values;
     each_field([&](std::string_view field, std::string_view value) {
       if (!equal_ignoring_case(field, name)) return;
-      if (found) return http::add_repeated(*found, name, value);
-      found.emplace(value);
+      if (values) return http::add_repeated(*values, name, value);
+      values.emplace(value);
     });
-    return found;
+    return values;
   }
   [[nodiscard]] std::optional<std::string> query(std::string_view name) const override {
     return engineio::find_parameter(engineio::query_of(url()), name, engineio::occurrence::last);
@@ -157,8 +158,8 @@ class compact_handshake final : public handshake_info {
       rest.remove_prefix(line.size() + 1);
       if (const auto code = static_cast<std::size_t>(line[0] - first_code);
           code < common_fields.size()) {
-        const common_field& known = common_fields[code];
-        visit(known.name, known.value.empty() ? line.substr(1) : known.value);
+        const common_field& field = common_fields[code];
+        visit(field.name, field.value.empty() ? line.substr(1) : field.value);
       } else {
         visit(line.substr(0, line.find(':')), line.substr(line.find(':') + 1));
       }
@@ -175,13 +176,13 @@ class compact_handshake final : public handshake_info {
 
 }  // namespace
 
-std::shared_ptr<const handshake_info> make_handshake(const http::request& first,
+std::shared_ptr<const handshake_info> make_handshake(const http::request& first_request,
                                                      std::int64_t issued_ms) {
-  const std::string address = first.peer.ip();
-  const std::string head = shortened(first.headers);
-  const std::size_t text = stored_target(first).size() + head.size() + address.size();
-  return std::allocate_shared<compact_handshake>(tail_allocator<compact_handshake>(text), first,
-                                                 head, address, issued_ms);
+  const std::string address = first_request.peer.ip();
+  const std::string head = shortened(first_request.headers);
+  const std::size_t text_bytes = stored_target(first_request).size() + head.size() + address.size();
+  return std::allocate_shared<compact_handshake>(tail_allocator<compact_handshake>(text_bytes),
+                                                 first_request, head, address, issued_ms);
 }
 
 }  // namespace gossamer::transport

@@ -11,7 +11,7 @@
 namespace gossamer::transport {
 
 /// `issued_ms` is the wall clock, milliseconds since 1970.
-[[nodiscard]] std::shared_ptr<const handshake_info> make_handshake(const http::request& first,
-                                                                   std::int64_t issued_ms);
+[[nodiscard]] std::shared_ptr<const handshake_info> make_handshake(
+    const http::request& first_request, std::int64_t issued_ms);
 
 }  // namespace gossamer::transport

@@ -18,12 +18,12 @@
 namespace gossamer::transport {
 namespace {
 
-void accept(websocket_stream& on, const websocket_request& request) {
+void accept(websocket_stream& stream, const websocket_request& request) {
   std::string fields;
   if (!request.protocol.empty()) fields = "Sec-WebSocket-Protocol: " + request.protocol + "\r\n";
   fields += request.more_fields;
   if (request.deflate()) fields += "Sec-WebSocket-Extensions: " + request.extensions + "\r\n";
-  on.send(websocket::accept_response(request.key, fields));
+  stream.send(websocket::accept_response(request.key, fields));
 }
 
 lane_counter& open_count(lane_counters& counters, transport_kind transport) {
@@ -47,7 +47,7 @@ lane_sessions::lane_sessions(engine_base& owner, lane& home, lane_counters& coun
       probe_pong_(shared_frame::make(frame_kind::text, {"3probe"})) {}
 
 lane_sessions::~lane_sessions() {
-  for (session_driver* left : sessions_.all()) delete left;
+  for (session_driver* session : sessions_.all()) delete session;
 }
 
 const engine_options& lane_sessions::options() const {
@@ -64,24 +64,24 @@ duration lane_sessions::first_ping_in() {
 // ---- requests ----
 
 void lane_sessions::handle(session_request&& request) {
-  session_driver* session = sessions_.find(*request.asked.sid);
-  if (request.what == session_request::kind::find) {
-    return answer(request.from, empty_answer(session == nullptr ? 404 : 200));
+  session_driver* session = sessions_.find(*request.parameters.sid);
+  if (request.type == session_request::kind::find) {
+    return answer(request.key, empty_answer(session == nullptr ? 404 : 200));
   }
   if (session != nullptr && session->defers(request)) return;
   if (session != nullptr && concerns_last_poll(*session, request)) return;
-  if (request.what == session_request::kind::passed_on) return;
-  if (request.what == session_request::kind::aborted) {
-    if (session != nullptr) session->request_aborted(request.from);
+  if (request.type == session_request::kind::passed_on) return;
+  if (request.type == session_request::kind::aborted) {
+    if (session != nullptr) session->request_aborted(request.key);
     return;
   }
   if (session == nullptr) return refuse(request, engineio::errc::unknown_sid);
   // A POST is checked when it begins. A check now would refuse it after an upgrade.
-  if (request.what == session_request::kind::post_body) {
-    return session->post_body(request.from, std::move(request.body), request.octet_stream);
+  if (request.type == session_request::kind::post_body) {
+    return session->post_body(request.key, std::move(request.body), request.octet_stream);
   }
   if (session->has_expired()) return refuse(request, engineio::errc::unknown_sid);
-  if (const auto why = session->refuses(request.asked)) return refuse(request, *why);
+  if (const auto reason = session->refuses(request.parameters)) return refuse(request, *reason);
   handle_known(*session, std::move(request));
 }
 
@@ -107,19 +107,19 @@ void lane_sessions::release_polls(const session_id& id) {
 
 void lane_sessions::handle_known(session_driver& session, session_request&& request) {
   using kind = session_request::kind;
-  switch (request.what) {
+  switch (request.type) {
     case kind::poll:
-      if (request.is_confirmed_later) unconfirmed_.add(session.id(), request.from);
-      return session.poll_arrived(request.from);
+      if (request.is_confirmed_later) unconfirmed_.add(session.id(), request.key);
+      return session.poll_arrived(request.key);
     case kind::post_begins:
-      if (session.post_begins(request.from, request.octet_stream) && is_user(session.account()) &&
-          request.from.front != other_node)
-        engine_.answer(home_, {request.from, {}, false, session.account(), true});
+      if (session.post_begins(request.key, request.octet_stream) && is_user(session.account()) &&
+          request.key.front != other_node)
+        engine_.answer(home_, {request.key, {}, false, session.account(), true});
       return;
     case kind::post:
-      if (!session.post_begins(request.from, request.octet_stream)) return;
-      return session.post_body(request.from, std::move(request.body), request.octet_stream);
-    case kind::other_method: return answer(request.from, empty_answer(500));
+      if (!session.post_begins(request.key, request.octet_stream)) return;
+      return session.post_body(request.key, std::move(request.body), request.octet_stream);
+    case kind::other_method: return answer(request.key, empty_answer(500));
     case kind::post_body:
     case kind::aborted:
     case kind::passed_on:
@@ -127,16 +127,16 @@ void lane_sessions::handle_known(session_driver& session, session_request&& requ
   }
 }
 
-void lane_sessions::refuse(const session_request& request, engineio::errc why) {
-  const auto refused = engineio::refuse(why, request.asked.form);
-  counters_.refused[static_cast<std::size_t>(refused.code)].add();
-  engine_.tell_refused(home_, {.why = refused, .sid = request.asked.sid->text()});
-  answer(request.from, refusal_answer(refused, request.asked.form));
+void lane_sessions::refuse(const session_request& request, engineio::errc reason) {
+  const auto refusal = engineio::refuse(reason, request.parameters.form);
+  counters_.refusals[static_cast<std::size_t>(refusal.code)].add();
+  engine_.report_refusal(home_, {.refusal = refusal, .sid = request.parameters.sid->text()});
+  answer(request.key, refusal_answer(refusal, request.parameters.form));
 }
 
-void lane_sessions::answer(const request_key& to, http::response&& content,
+void lane_sessions::answer(const request_key& key, http::response&& content,
                            std::optional<account_id> account) {
-  engine_.answer(home_, {to, std::move(content), false, account});
+  engine_.answer(home_, {key, std::move(content), false, account});
 }
 
 bool lane_sessions::all_listening() const {
@@ -145,63 +145,64 @@ bool lane_sessions::all_listening() const {
 
 // ---- new sessions ----
 
-session_driver& lane_sessions::add(const session_id& id, const engineio::request& asked,
+session_driver& lane_sessions::add(const session_id& id, const engineio::request& parameters,
                                    std::shared_ptr<const handshake_info> handshake) {
-  auto* made = new session_driver(*this, id, asked, std::move(handshake));
-  sessions_.insert(*made);
+  auto* session = new session_driver(*this, id, parameters, std::move(handshake));
+  sessions_.insert(*session);
   counters_.opened.add();
-  open_count(counters_, made->transport()).add();
+  open_count(counters_, session->transport()).add();
   if (options().log.enabled(log_level::debug))
     options().log.debug("session opened sid={} transport={}", log_alias(id.text()),
-                        name_of(made->transport()));
-  return *made;
+                        name_of(session->transport()));
+  return *session;
 }
 
-void lane_sessions::open_polling(const session_id& id, const engineio::request& asked,
+void lane_sessions::open_polling(const session_id& id, const engineio::request& parameters,
                                  std::shared_ptr<const handshake_info> handshake,
                                  const request_key& first_poll) {
-  add(id, asked, std::move(handshake)).begin(first_poll);
+  add(id, parameters, std::move(handshake)).begin(first_poll);
 }
 
 void lane_sessions::open_websocket(const session_id& id,
                                    std::shared_ptr<const handshake_info> handshake,
-                                   websocket_stream& on, const websocket_request& request) {
-  accept(on, request);
-  add(id, request.asked, std::move(handshake)).begin(on);
+                                   websocket_stream& stream, const websocket_request& request) {
+  accept(stream, request);
+  add(id, request.parameters, std::move(handshake)).begin(stream);
 }
 
-void lane_sessions::join_websocket(websocket_stream& on, const websocket_request& request) {
-  session_driver* session = sessions_.find(*request.asked.sid);
+void lane_sessions::join_websocket(websocket_stream& stream, const websocket_request& request) {
+  session_driver* session = sessions_.find(*request.parameters.sid);
   if (session == nullptr || session->has_expired()) {
-    return refuse(on, request, engineio::errc::unknown_sid);
+    return refuse(stream, request, engineio::errc::unknown_sid);
   }
-  if (const auto why = session->refuses(request.asked)) return refuse(on, request, *why);
-  const bool to_websocket = request.asked.transport == engineio::transport_name::websocket;
-  const bool is_taken = to_websocket && session->takes_probe(on, request.asked);
-  accept(on, request);
-  if (!is_taken) session->close_probe(on);
+  if (const auto reason = session->refuses(request.parameters))
+    return refuse(stream, request, *reason);
+  const bool to_websocket = request.parameters.transport == engineio::transport_name::websocket;
+  const bool is_taken = to_websocket && session->takes_probe(stream, request.parameters);
+  accept(stream, request);
+  if (!is_taken) session->close_probe(stream);
 }
 
-void lane_sessions::accept_and_close(websocket_stream& on, const websocket_request& request) {
-  accept(on, request);
-  on.close(websocket::close_code::no_status);
+void lane_sessions::accept_and_close(websocket_stream& stream, const websocket_request& request) {
+  accept(stream, request);
+  stream.close(websocket::close_code::no_status);
 }
 
-void lane_sessions::refuse(websocket_stream& on, const websocket_request& request,
-                           engineio::errc why) {
-  const auto refused = engineio::refuse(why, engineio::request_form::upgrade);
-  counters_.refused[static_cast<std::size_t>(refused.code)].add();
-  engine_.tell_refused(home_, {.why = refused, .sid = request.asked.sid->text()});
-  on.send(raw_refusal(refused));
-  on.end();
+void lane_sessions::refuse(websocket_stream& stream, const websocket_request& request,
+                           engineio::errc reason) {
+  const auto refusal = engineio::refuse(reason, engineio::request_form::upgrade);
+  counters_.refusals[static_cast<std::size_t>(refusal.code)].add();
+  engine_.report_refusal(home_, {.refusal = refusal, .sid = request.parameters.sid->text()});
+  stream.send(raw_refusal(refusal));
+  stream.end();
 }
 
 void lane_sessions::join_relayed(const std::shared_ptr<channel_to_front>& front,
                                  const websocket_request& request) {
-  auto made = std::make_unique<relayed_websocket>(home_, front, options().max_http_buffer_size,
-                                                  request.deflate());
-  relayed_websocket& websocket = *made;
-  relayed_.emplace(&websocket, std::move(made));
+  auto owned_websocket = std::make_unique<relayed_websocket>(
+      home_, front, options().max_http_buffer_size, request.deflate());
+  relayed_websocket& websocket = *owned_websocket;
+  relayed_.emplace(&websocket, std::move(owned_websocket));
   front->destroy_websocket = [this, &websocket] { relayed_.erase(&websocket); };
   join_websocket(websocket, request);
 }
@@ -217,31 +218,32 @@ std::unique_ptr<client> lane_sessions::make_client(session_driver& session) {
   }
 }
 
-const shared_frame& lane_sessions::old_frame_of(const shared_frame& binary, bool base64) {
+const shared_frame& lane_sessions::revision_3_frame_of(const shared_frame& binary, bool base64) {
   home_.mark_dirty(*this);  // flush() clears the frames
-  return revision_3_frames_.of(binary, base64);
+  return revision_3_frames_.form_of(binary, base64);
 }
 
 shared_frame lane_sessions::deflated(const shared_frame& frame) {
   if (deflater_ == nullptr) {
-    const auto& how = options().per_message_deflate;
-    deflater_ = std::make_unique<websocket::deflater>(how.value_or(websocket::deflate_options{}));
+    const auto& deflate = options().per_message_deflate;
+    deflater_ =
+        std::make_unique<websocket::deflater>(deflate.value_or(websocket::deflate_options{}));
   }
   return deflater_->form_of(frame);
 }
 
-void lane_sessions::call_later(const session_id& id, void (session_driver::*what)(),
+void lane_sessions::call_later(const session_id& id, void (session_driver::*action)(),
                                std::size_t size_bytes) {
-  auto deliver = [alive = engine_.shared_from_this(), this, id, what] {
+  auto deliver = [owner_engine = engine_.shared_from_this(), this, id, action] {
     session_driver* session = sessions_.find(id);
-    if (session != nullptr) (session->*what)();
+    if (session != nullptr) (session->*action)();
   };
   static_cast<void>(home_.post(std::move(deliver), size_bytes));
 }
 
-void lane_sessions::call_when_reading(const session_id& id, void (session_driver::*what)()) {
-  when_reading(home_, [engine = engine_.weak_from_this(), this, id, what] {
-    if (const auto alive = engine.lock()) call_later(id, what);
+void lane_sessions::call_when_reading(const session_id& id, void (session_driver::*action)()) {
+  when_reading(home_, [engine = engine_.weak_from_this(), this, id, action] {
+    if (const auto owner_engine = engine.lock()) call_later(id, action);
   });
 }
 
@@ -279,14 +281,14 @@ void lane_sessions::session_ended(session_driver& session, engineio::close_cause
   home_.mark_dirty(*this);
 }
 
-void lane_sessions::free_later(std::unique_ptr<client> ended) {
-  ended_clients_.push_back(std::move(ended));
+void lane_sessions::free_later(std::unique_ptr<client> ended_client) {
+  ended_clients_.push_back(std::move(ended_client));
   home_.mark_dirty(*this);
 }
 
 void lane_sessions::flush() {
   // Destroying a client may end other sessions. They are destroyed in the next turn.
-  const auto ended = std::exchange(ended_, {});
+  const auto sessions = std::exchange(ended_, {});
   const auto clients = std::exchange(ended_clients_, {});
   revision_3_frames_.clear();
   report_if_empty();
@@ -300,9 +302,10 @@ void lane_sessions::close_over(duration time) {
 }
 
 void lane_sessions::reconnect() {
-  constexpr milliseconds for_each{2};
+  constexpr milliseconds time_per_session{2};
   if (close_as_ == disconnect_reason::server_shutting_down || all_closed_) return;
-  close_in_turn(for_each * static_cast<milliseconds::rep>(sessions_.size()), sessions_.size());
+  close_in_turn(time_per_session * static_cast<milliseconds::rep>(sessions_.size()),
+                sessions_.size());
 }
 
 void lane_sessions::shed(std::size_t count, duration time) {
@@ -319,24 +322,25 @@ void lane_sessions::close_in_turn(duration time, std::size_t count) {
   if (to_close_.empty()) return timer::cancel();
   between_closes_ = time / static_cast<duration::rep>(to_close_.size());
   // A random delay keeps the lanes from closing their sessions at the same moment.
-  const auto first = home_.random().below(static_cast<std::uint64_t>(between_closes_.count()) + 1);
-  next_close_ = home_.now() + duration(static_cast<duration::rep>(first));
+  const auto first_delay =
+      home_.random().below(static_cast<std::uint64_t>(between_closes_.count()) + 1);
+  next_close_ = home_.now() + duration(static_cast<duration::rep>(first_delay));
   home_.arm(*this, next_close_);
 }
 
 // Each close runs handlers, so a turn has only some of them, unless the time of a stop is over.
 void lane_sessions::close_some(time_point now) {
   constexpr std::size_t closes_per_turn = 200;
-  std::size_t left = now < cut_off_at_ ? closes_per_turn : to_close_.size();
-  for (; left != 0 && !to_close_.empty() && next_close_ <= now;
-       --left, next_close_ += between_closes_) {
+  std::size_t closes_left = now < cut_off_at_ ? closes_per_turn : to_close_.size();
+  for (; closes_left != 0 && !to_close_.empty() && next_close_ <= now;
+       --closes_left, next_close_ += between_closes_) {
     session_driver* session = sessions_.find(to_close_.back());
     to_close_.pop_back();
     if (session != nullptr) session->close(close_as_);
   }
-  if (left == 0 && !to_close_.empty()) {
+  if (closes_left == 0 && !to_close_.empty()) {
     return (void)home_.post(
-        [alive = engine_.shared_from_this(), this] { close_some(home_.now()); });
+        [owner_engine = engine_.shared_from_this(), this] { close_some(home_.now()); });
   }
   if (!to_close_.empty()) return home_.arm(*this, next_close_);
   if (all_closed_ && sessions_.size() != 0) home_.arm(*this, cut_off_at_);

@@ -56,15 +56,15 @@ class lane_sessions final : private flushable, private timer {
   /// Handles a request that has a sid. The answer goes to the request's front.
   void handle(session_request&& request);
   /// These functions open a new session on this lane.
-  void open_polling(const session_id& id, const engineio::request& asked,
+  void open_polling(const session_id& id, const engineio::request& parameters,
                     std::shared_ptr<const handshake_info> handshake, const request_key& first_poll);
   void open_websocket(const session_id& id, std::shared_ptr<const handshake_info> handshake,
-                      websocket_stream& on, const websocket_request& request);
+                      websocket_stream& stream, const websocket_request& request);
   /// Handles a WebSocket that has a sid. It becomes the session's probe, or is refused.
-  void join_websocket(websocket_stream& on, const websocket_request& request);
+  void join_websocket(websocket_stream& stream, const websocket_request& request);
   void join_relayed(const std::shared_ptr<channel_to_front>& front,
                     const websocket_request& request);
-  static void accept_and_close(websocket_stream& on, const websocket_request& request);
+  static void accept_and_close(websocket_stream& stream, const websocket_request& request);
   [[nodiscard]] bool has(const session_id& id) const { return sessions_.find(id) != nullptr; }
 
   /// Closes the present sessions one after the other, evenly over this time.
@@ -82,37 +82,37 @@ class lane_sessions final : private flushable, private timer {
   /// \name For the sessions
   /// Null if the application threw or does not accept the session.
   [[nodiscard]] std::unique_ptr<client> make_client(session_driver& session);
-  void answer(const request_key& to, http::response&& content,
+  void answer(const request_key& key, http::response&& content,
               std::optional<account_id> account = {});
   /// False while a lane does not read its clients' data, which may be for sessions of this lane.
   [[nodiscard]] bool all_listening() const;
   /// The form of a binary frame for a WebSocket client of revision 3. Valid until the next call.
-  [[nodiscard]] const shared_frame& old_frame_of(const shared_frame& binary, bool base64);
-  /// Calls `what` on that session, if it still exists, after everything that is in the lane's queue
-  /// now. Until then `size_bytes` count towards the queue.
-  void call_later(const session_id& id, void (session_driver::*what)(),
+  [[nodiscard]] const shared_frame& revision_3_frame_of(const shared_frame& binary, bool base64);
+  /// Calls `action` on that session, if it still exists, after everything that is in the lane's
+  /// queue now. Until then `size_bytes` count towards the queue.
+  void call_later(const session_id& id, void (session_driver::*action)(),
                   std::size_t size_bytes = 64);
   /// As `call_later`, but the call waits until the paused lane reads again.
-  void call_when_reading(const session_id& id, void (session_driver::*what)());
+  void call_when_reading(const session_id& id, void (session_driver::*action)());
   /// Few sessions ever need this state, so it is not theirs. It ends with the session.
   [[nodiscard]] source_pause& pause_of(const session_driver& session) { return pauses_[&session]; }
   void log_oversize();
   void session_upgraded(session_driver& session);
   void session_ended(session_driver& session, engineio::close_cause cause);
   /// Destroys the client at the end of the turn.
-  void free_later(std::unique_ptr<client> ended);
+  void free_later(std::unique_ptr<client> ended_client);
 
  private:
   void flush() override;
   void on_timer(time_point now) override;
-  session_driver& add(const session_id& id, const engineio::request& asked,
+  session_driver& add(const session_id& id, const engineio::request& parameters,
                       std::shared_ptr<const handshake_info> handshake);
   /// True if nothing more is to be done for the request. See unconfirmed_polls.hpp.
   [[nodiscard]] bool concerns_last_poll(session_driver& session, session_request& request);
   void release_polls(const session_id& id);
   void handle_known(session_driver& session, session_request&& request);
-  void refuse(const session_request& request, engineio::errc why);
-  void refuse(websocket_stream& on, const websocket_request& request, engineio::errc why);
+  void refuse(const session_request& request, engineio::errc reason);
+  void refuse(websocket_stream& stream, const websocket_request& request, engineio::errc reason);
   void report_if_empty();
   void close_in_turn(duration time, std::size_t count);
   void close_some(time_point now);

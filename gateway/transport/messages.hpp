@@ -41,32 +41,32 @@ struct session_request {
     find,       // of another node: 200 if there is such a session, else 404
     passed_on,  // of another node: it has written the answer of this poll to its client
   };
-  kind what = kind::poll;
+  kind type = kind::poll;
   bool octet_stream = false;
-  request_key from;
-  engineio::request asked;  // with a sid
+  request_key key;
+  engineio::request parameters;  // with a sid
   std::string body;
   bool is_confirmed_later = false;  // a poll of another node, which will send `passed_on`
   account_id account{};             // of its connection; it stays on the front's node
 };
 
 /// Tells a session what has become of a request.
-inline session_request notice(const session_id& session, session_request::kind what) {
-  session_request made;
-  made.what = what;
-  made.asked.has_sid = true;
-  made.asked.sid = session;
-  return made;
+inline session_request notice(const session_id& session, session_request::kind type) {
+  session_request request;
+  request.type = type;
+  request.parameters.has_sid = true;
+  request.parameters.sid = session;
+  return request;
 }
 
 /// Makes another message about the same request, without the body.
-inline session_request without_body(const session_request& of, session_request::kind what) {
-  return {what, of.octet_stream, of.from, of.asked, {}};
+inline session_request without_body(const session_request& request, session_request::kind type) {
+  return {type, request.octet_stream, request.key, request.parameters, {}};
 }
 
 /// A WebSocket upgrade whose 101 is not sent yet.
 struct websocket_request {
-  engineio::request asked;
+  engineio::request parameters;
   std::string key{};          // Sec-WebSocket-Key
   std::string protocol{};     // Sec-WebSocket-Protocol of the 101; empty if the client offers none
   std::string more_fields{};  // more header lines of the 101
@@ -75,7 +75,7 @@ struct websocket_request {
 };
 
 struct session_answer {
-  request_key to;
+  request_key key;
   http::response content;
   bool is_unknown = false;  // no node has the session: the front refuses, and `content` is empty
   std::optional<account_id> account{};  // of the session, if that is on this node

@@ -22,15 +22,15 @@ class middleware_list {
   using version = std::vector<middleware>;
 
   /// Appends a middleware, which applies to the requests that arrive from now on.
-  void add(middleware one) {
+  void add(middleware handler) {
     const std::scoped_lock lock(mutex_);
     auto next = versions_.empty() ? version() : *versions_.back();
-    next.push_back(std::move(one));
+    next.push_back(std::move(handler));
     versions_.push_back(std::make_unique<const version>(std::move(next)));
     newest_.store(versions_.back().get(), std::memory_order_release);
   }
   /// The current list, or null if there are no middlewares. The list lives as long as this object.
-  [[nodiscard]] const version* now() const { return newest_.load(std::memory_order_acquire); }
+  [[nodiscard]] const version* current() const { return newest_.load(std::memory_order_acquire); }
 
  private:
   std::mutex mutex_;

@@ -30,7 +30,7 @@ using decision = std::function<void(bool allowed, std::string refusal_text)>;
 
 /// A request that the engine refused.
 struct refused_request {
-  engineio::refusal why;
+  engineio::refusal refusal;
   /// Null if the front had already passed it on, as for an unknown sid or a wrong transport.
   const http::request* request = nullptr;
   std::string_view sid = {};  // empty if there is none
@@ -66,13 +66,13 @@ struct engine_options : engineio::options {
   /// Adds header fields to the answer to a handshake, after the cookie.
   /// Runs on: the connection's lane.
   std::function<void(const handshake_info&, const session_id&, transport_kind,
-                     http::header_fields& more)>
+                     http::header_fields& extra_fields)>
       initial_headers;
 
   /// Adds header fields to the answers to handshakes, polls and POSTs, and to the 101 of a
   /// WebSocket, after those of `initial_headers`. Not called if the front refuses the request.
   /// Runs on: the connection's lane.
-  std::function<void(const http::request&, http::header_fields& more)> headers;
+  std::function<void(const http::request&, http::header_fields& extra_fields)> headers;
 
   /// Called for each request that is refused with an Engine.IO error code, before the answer.
   /// Runs on: the lane of the connection, or of the session.

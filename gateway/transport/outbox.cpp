@@ -14,19 +14,19 @@ shared_frame outbox::take() {
 
 std::unique_ptr<outbox> outbox_pool::take() {
   if (free_.empty()) return std::make_unique<outbox>();
-  auto taken = std::move(free_.back());
+  auto spare = std::move(free_.back());
   free_.pop_back();
-  return taken;
+  return spare;
 }
 
-void outbox_pool::give_back(std::unique_ptr<outbox> used) {
-  if (used == nullptr || free_.size() >= kept_max || used->frames.capacity() > frames_kept_max) {
+void outbox_pool::give_back(std::unique_ptr<outbox> spare) {
+  if (spare == nullptr || free_.size() >= kept_max || spare->frames.capacity() > frames_kept_max) {
     return;
   }
-  used->frames.clear();
-  used->payload_bytes = used->taken_count = 0;
-  used->compressible = false;
-  free_.push_back(std::move(used));
+  spare->frames.clear();
+  spare->payload_bytes = spare->taken_count = 0;
+  spare->compressible = false;
+  free_.push_back(std::move(spare));
 }
 
 }  // namespace gossamer::transport

@@ -33,7 +33,7 @@ class outbox_pool {
   static constexpr std::size_t frames_kept_max = 64;
 
   [[nodiscard]] std::unique_ptr<outbox> take();
-  void give_back(std::unique_ptr<outbox> used);
+  void give_back(std::unique_ptr<outbox> spare);
 
  private:
   std::vector<std::unique_ptr<outbox>> free_;

@@ -23,48 +23,49 @@ constexpr milliseconds report_interval{100};  // of a client that reads slowly
 
 void relay::received(std::string data) {
   const std::size_t size = data.size();
-  post_to_websocket(
-      session_lane_, shared_from_this(), size,
-      [data = std::move(data)](relay& to) mutable { to.websocket->received(std::move(data)); });
+  post_to_websocket(session_lane_, shared_from_this(), size,
+                    [data = std::move(data)](relay& channel) mutable {
+                      channel.websocket->received(std::move(data));
+                    });
 }
 
 void relay::sent(std::uint64_t total) {
   post_to_websocket(session_lane_, shared_from_this(), 0,
-                    [total](relay& to) { to.websocket->sent(total); });
+                    [total](relay& channel) { channel.websocket->sent(total); });
 }
 
 void relay::closed() {
   post_to_websocket(session_lane_, shared_from_this(), 0,
-                    [](relay& to) { to.websocket->closed(); });
+                    [](relay& channel) { channel.websocket->closed(); });
 }
 
 void relay::consumed(std::uint64_t total) {
   post_to_front(front_lane_, shared_from_this(), 0,
-                [total](relay& to) { to.front->consumed(total); });
+                [total](relay& channel) { channel.front->consumed(total); });
 }
 
 void relay::send(std::vector<shared_frame> frames) {
   std::size_t size = 0;
   for (const auto& frame : frames) size += frame.size_bytes();
   post_to_front(front_lane_, shared_from_this(), size,
-                [frames = std::move(frames)](relay& to) { to.front->send(frames); });
+                [frames = std::move(frames)](relay& channel) { channel.front->send(frames); });
 }
 
 void relay::end(bool at_once) {
   post_to_front(front_lane_, shared_from_this(), 0,
-                [at_once](relay& to) { to.front->end(at_once); });
+                [at_once](relay& channel) { channel.front->end(at_once); });
 }
 
 void relay::charge_to(account_id account) {
   post_to_front(front_lane_, shared_from_this(), 0,
-                [account](relay& to) { to.front->charge_to(account); });
+                [account](relay& channel) { channel.front->charge_to(account); });
 }
 
 // ---- the connection's end ----
 
-relay_front::relay_front(http::connection& below, std::shared_ptr<channel_to_session> session,
+relay_front::relay_front(http::connection& connection, std::shared_ptr<channel_to_session> session,
                          time_point answer_until)
-    : below_(below), session_(std::move(session)), ends_at_(answer_until) {
+    : connection_(connection), session_(std::move(session)), ends_at_(answer_until) {
   session_->front = this;
   wake_by(ends_at_);
 }
@@ -80,15 +81,15 @@ void relay_front::on_bytes(std::span<char> data) {
 }
 
 void relay_front::pace_reading() {
-  if (told_closed_) return;
-  if (!to_session_.may_send()) return below_.pause_reading();
-  if (!session_->is_congested()) return below_.resume_reading();
-  below_.pause_reading();
-  wake_by(below_.home().now() + congestion_pause);
+  if (has_reported_close_) return;
+  if (!to_session_.may_send()) return connection_.pause_reading();
+  if (!session_->is_congested()) return connection_.resume_reading();
+  connection_.pause_reading();
+  wake_by(connection_.home().now() + congestion_pause);
 }
 
-void relay_front::wake_by(time_point when) {
-  if (when < wakes_at_) below_.wake_at(wakes_at_ = when);
+void relay_front::wake_by(time_point time) {
+  if (time < wakes_at_) connection_.wake_at(wakes_at_ = time);
 }
 
 void relay_front::on_timer(time_point now) {
@@ -96,7 +97,7 @@ void relay_front::on_timer(time_point now) {
   if (now >= ends_at_) return end(false);
   wake_by(ends_at_);
   pace_reading();
-  report_sent(below_.queued_bytes() == 0 ? stream_step_bytes : 1);
+  report_sent(connection_.queued_bytes() == 0 ? stream_step_bytes : 1);
 }
 
 bool relay_front::consumed(std::uint64_t total) {
@@ -106,44 +107,44 @@ bool relay_front::consumed(std::uint64_t total) {
 }
 
 std::size_t relay_front::queued_bytes() const {
-  return below_.queued_bytes();
+  return connection_.queued_bytes();
 }
 
 void relay_front::send(const std::vector<shared_frame>& frames) {
-  if (!told_closed_) ends_at_ = time_point::max();
+  if (!has_reported_close_) ends_at_ = time_point::max();
   for (const shared_frame& frame : frames) {
-    below_.send(frame);
+    connection_.send(frame);
     to_client_.add(frame.size_bytes());
   }
   report_sent(stream_step_bytes);
 }
 
-void relay_front::report_sent(std::size_t at_least) {
-  const std::size_t queued = below_.queued_bytes();
+void relay_front::report_sent(std::size_t step_bytes) {
+  const std::size_t queued = connection_.queued_bytes();
   // The session ends a client that takes nothing, so it must hear of slow progress too.
-  if (queued >= stream_step_bytes) wake_by(below_.home().now() + report_interval);
-  if (const auto total = to_client_.report(queued, at_least)) session_->sent(*total);
+  if (queued >= stream_step_bytes) wake_by(connection_.home().now() + report_interval);
+  if (const auto total = to_client_.report(queued, step_bytes)) session_->sent(*total);
 }
 
 void relay_front::end(bool at_once) {
   if (at_once) {
-    below_.abort();
+    connection_.abort();
   } else {
-    below_.close_after_flush(milliseconds(limits::polling_close_ms));
+    connection_.close_after_flush(milliseconds(limits::polling_close_ms));
   }
 }
 
 void relay_front::charge_to(account_id account) {
-  below_.charge_to(account);
+  connection_.charge_to(account);
 }
 
 void relay_front::report_closed() {
-  if (!std::exchange(told_closed_, true)) session_->closed();
+  if (!std::exchange(has_reported_close_, true)) session_->closed();
 }
 
 bool relay_front::on_half_closed() {
   report_closed();
-  wake_by(ends_at_ = below_.home().now() + last_frames_take);
+  wake_by(ends_at_ = connection_.home().now() + last_frames_take);
   return true;
 }
 
@@ -216,8 +217,8 @@ bool relayed_websocket::received(std::string data) {
     abort();
     return false;
   }
-  if (!held_ && is_paused(home_)) resume_later();
-  if (held_ || resuming_) {
+  if (!is_held_ && is_paused(home_)) resume_later();
+  if (is_held_ || resuming_) {
     held_data_ += data;
   } else {
     process(std::move(data));
@@ -230,7 +231,7 @@ void relayed_websocket::process(std::string data) {
   share_.measure(part.size(), home_, [&] { consume(part); });
   if (part.size() < data.size() && !ended_) {
     held_data_.append(data, part.size());
-    if (!held_) resume_later();
+    if (!is_held_) resume_later();
   }
   to_session_.add(data.size() - held_data_.size());  // held data counts after its release
   if (const auto total = to_session_.report()) front_->consumed(*total);
@@ -242,7 +243,7 @@ void relayed_websocket::hold_back(std::span<char> rest) {
 
 // Held data is consumed in a separate call, before any data that arrives until then.
 void relayed_websocket::release() {
-  held_ = false;
+  is_held_ = false;
   resume_later();
 }
 
@@ -258,12 +259,12 @@ void relayed_websocket::resume_later() {
 void relayed_websocket::resume() {
   resuming_ = false;
   if (is_paused(home_)) return resume_later();
-  if (!held_) process(std::exchange(held_data_, {}));
-  if (closes_) close_later();
+  if (!is_held_) process(std::exchange(held_data_, {}));
+  if (is_closing_) close_later();
 }
 
 void relayed_websocket::closed() {
-  closes_ = true;
+  is_closing_ = true;
   if (!ended_ && !held_data_.empty()) return;
   end();
   post_end(false);  // also if the channel is too congested for the last frames
@@ -293,12 +294,12 @@ void relayed_websocket::abort() {
 void relayed_websocket::stop_taking() {
   if (std::exchange(ended_, true)) return;
   release_memory(held_data_);
-  if (closes_) close_later();
+  if (is_closing_) close_later();
   post_frames();
 }
 
 void relayed_websocket::post_end(bool at_once) {
-  if (std::exchange(told_end_, true)) return;
+  if (std::exchange(has_posted_end_, true)) return;
   frames_.clear();
   front_->end(at_once);
 }

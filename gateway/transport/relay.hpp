@@ -121,7 +121,7 @@ class relay final : public channel_to_session,
 class relay_front final : public http::protocol {
  public:
   /// The front closes the connection if the session has sent nothing by `answer_until`.
-  relay_front(http::connection& below, std::shared_ptr<channel_to_session> session,
+  relay_front(http::connection& connection, std::shared_ptr<channel_to_session> session,
               time_point answer_until = time_point::max());
   ~relay_front() override;
 
@@ -141,17 +141,17 @@ class relay_front final : public http::protocol {
 
  private:
   void pace_reading();
-  void wake_by(time_point when);
-  void report_sent(std::size_t at_least);
+  void wake_by(time_point time);
+  void report_sent(std::size_t step_bytes);
   void report_closed();
 
-  http::connection& below_;
+  http::connection& connection_;
   std::shared_ptr<channel_to_session> session_;
   credit_sender to_session_;   // bytes of the client
   credit_receiver to_client_;  // bytes of frames
   time_point ends_at_;
   time_point wakes_at_ = time_point::max();
-  bool told_closed_ = false;
+  bool has_reported_close_ = false;
 };
 
 /// The session's end of a relay. Its lane_sessions owns it.
@@ -180,7 +180,7 @@ class relayed_websocket final : public websocket_stream, private flushable, priv
     return websocket_stream::input_bytes() + held_data_.size();
   }
   [[nodiscard]] std::span<const shared_frame> waiting_frames() const override { return frames_; }
-  void hold() override { held_ = true; }
+  void hold() override { is_held_ = true; }
   void release() override;
   void end() override;
   void abort() override;
@@ -196,7 +196,7 @@ class relayed_websocket final : public websocket_stream, private flushable, priv
 
  private:
   void hold_back(std::span<char> rest) override;
-  [[nodiscard]] bool held() const override { return held_; }
+  [[nodiscard]] bool held() const override { return is_held_; }
   void flush() override;
   void on_timer(time_point) override { flush(); }
   void post_frames();
@@ -216,11 +216,11 @@ class relayed_websocket final : public websocket_stream, private flushable, priv
   credit_sender to_client_;  // bytes of frames; credit is what the front's kernel has taken
   time_point last_progress_{};
   read_share share_;
-  bool held_ = false;
+  bool is_held_ = false;
   bool resuming_ = false;  // released, but the held data is not consumed yet
   bool ended_ = false;     // it takes no more frames
-  bool told_end_ = false;
-  bool closes_ = false;  // the connection has closed, and its last data is still held
+  bool has_posted_end_ = false;
+  bool is_closing_ = false;  // the connection has closed, and its last data is still held
 };
 
 }  // namespace gossamer::transport

@@ -8,7 +8,7 @@
 namespace gossamer::transport {
 namespace {
 
-shared_frame made_of(const shared_frame& binary, bool base64) {
+shared_frame revision_3_form(const shared_frame& binary, bool base64) {
   if (!base64) return shared_frame::make(frame_kind::binary, {"\x04", binary.payload()});
   std::string text = "b4";
   append_base64(text, binary.payload());
@@ -17,18 +17,18 @@ shared_frame made_of(const shared_frame& binary, bool base64) {
 
 }  // namespace
 
-const shared_frame& revision_3_frames::of(const shared_frame& binary, bool base64) {
-  for (const entry& one : kept_) {
-    if (one.original == binary && one.base64 == base64) return one.made;
+const shared_frame& revision_3_frames::form_of(const shared_frame& binary, bool base64) {
+  for (const entry& candidate : entries_) {
+    if (candidate.original == binary && candidate.base64 == base64) return candidate.converted;
   }
-  entry next{binary, made_of(binary, base64), base64};
-  if (kept_.size() < kept_max) {
+  entry next{binary, revision_3_form(binary, base64), base64};
+  if (entries_.size() < kept_max) {
     oldest_ = 0;
-    return kept_.emplace_back(std::move(next)).made;
+    return entries_.emplace_back(std::move(next)).converted;
   }
-  entry& place = kept_[oldest_++ % kept_max];
+  entry& place = entries_[oldest_++ % kept_max];
   place = std::move(next);
-  return place.made;
+  return place.converted;
 }
 
 }  // namespace gossamer::transport

@@ -21,16 +21,16 @@ class revision_3_frames {
 
   /// `binary` with the type byte 0x04 in front, or as the text `b4` and base64 if `base64` is set.
   /// Valid until the next call.
-  [[nodiscard]] const shared_frame& of(const shared_frame& binary, bool base64);
-  void clear() { kept_.clear(); }
+  [[nodiscard]] const shared_frame& form_of(const shared_frame& binary, bool base64);
+  void clear() { entries_.clear(); }
 
  private:
   struct entry {
     shared_frame original;
-    shared_frame made;
+    shared_frame converted;
     bool base64 = false;
   };
-  std::vector<entry> kept_;
+  std::vector<entry> entries_;
   std::size_t oldest_ = 0;  // the next to be replaced when `kept_` is full
 };
 

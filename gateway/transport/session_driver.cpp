@@ -33,16 +33,16 @@ using engineio::packet;
 using engineio::transport_name;
 
 session_driver::session_driver(lane_sessions& owner, const session_id& id,
-                               const engineio::request& asked,
+                               const engineio::request& parameters,
                                std::shared_ptr<const handshake_info> handshake)
     : owner_(owner),
       id_(id),
-      session_(owner.options(), *asked.transport, owner.first_ping_in(), owner.home().now(),
-               asked.revision),
+      session_(owner.options(), *parameters.transport, owner.first_ping_in(), owner.home().now(),
+               parameters.revision),
       handshake_(std::move(handshake)),
-      jsonp_(asked.jsonp),
-      base64_(asked.base64),
-      websocket_base64_(asked.base64) {}
+      jsonp_(parameters.jsonp),
+      base64_(parameters.base64),
+      websocket_base64_(parameters.base64) {}
 
 session_driver::~session_driver() {
   if (is_audited_) owner_.buffers().remove(this);
@@ -66,10 +66,10 @@ void session_driver::begin(const request_key& first_poll) {
   start_client();
 }
 
-void session_driver::begin(websocket_stream& first) {
-  websocket_ = &first;
-  first.attach(*this);
-  first.charge_to(account_);
+void session_driver::begin(websocket_stream& stream) {
+  websocket_ = &stream;
+  stream.attach(*this);
+  stream.charge_to(account_);
   put_open_packets();
   start_client();
 }
@@ -99,11 +99,11 @@ void session_driver::start_client() {
 
 send_status session_driver::send(std::span<const shared_frame> frames) {
   if (!session_.open()) return send_status::closed;
-  std::size_t added = 0;
+  std::size_t added_bytes = 0;
   std::size_t queued = 0;
   for (const shared_frame& frame : frames) {
     queued = put(frame);
-    added += frame.size_bytes();
+    added_bytes += frame.size_bytes();
   }
   // Most queues are short and end with the turn, so they are not worth an audit.
   constexpr std::size_t audited_bytes_min = 4096;
@@ -111,7 +111,7 @@ send_status session_driver::send(std::span<const shared_frame> frames) {
     for (const shared_frame& frame : frames) note_buffered(frame.share_bytes());
   }
   if (queued <= budget()) return send_status::queued;
-  if (queued > added) return send_status::over_limit;
+  if (queued > added_bytes) return send_status::over_limit;
   // One message larger than the limit is allowed on an empty queue.
   oversize_bytes_ = static_cast<std::uint32_t>(
       std::min<std::size_t>(queued, std::numeric_limits<std::uint32_t>::max()));
@@ -136,8 +136,9 @@ std::size_t session_driver::put(const shared_frame& frame) {
 }
 
 std::size_t session_driver::send_over_websocket(const shared_frame& frame) {
-  const bool as_it_is = session_.revision() == 4 || frame.kind() != frame_kind::binary;
-  const shared_frame& form = as_it_is ? frame : owner_.old_frame_of(frame, websocket_base64_);
+  const bool is_unchanged = session_.revision() == 4 || frame.kind() != frame_kind::binary;
+  const shared_frame& form =
+      is_unchanged ? frame : owner_.revision_3_frame_of(frame, websocket_base64_);
   if (!websocket_->deflates() || frame.plain_only()) return websocket_->send(form);
   return websocket_->send(owner_.deflated(form));
 }
@@ -203,55 +204,57 @@ void session_driver::note_buffered(std::size_t size_bytes) {
 }
 
 http::buffer_usage session_driver::measure_buffers() {
-  http::buffer_usage used{account_};
+  http::buffer_usage usage{account_};
   const auto add_output = [&](std::span<const shared_frame> frames, time_point progress) {
-    for (const shared_frame& frame : frames) used.output_bytes += frame.share_bytes();
-    used.is_output_stalled |=
+    for (const shared_frame& frame : frames) usage.output_bytes += frame.share_bytes();
+    usage.is_output_stalled |=
         !frames.empty() && home().now() - progress >= milliseconds(limits::buffer_stall_ms);
   };
   if (outbox_ != nullptr) add_output(outbox_->waiting(), outbox_->since);
   if (websocket_ != nullptr) {
     add_output(websocket_->waiting_frames(), websocket_->last_progress());
-    used.input_bytes += websocket_->input_bytes();
+    usage.input_bytes += websocket_->input_bytes();
   }
   if (unread_ != nullptr) {
-    used.input_bytes += unread_->size_bytes();
-    for (const session_request& one : unread_->later) used.input_bytes += one.body.size();
+    usage.input_bytes += unread_->size_bytes();
+    for (const session_request& request : unread_->later_requests)
+      usage.input_bytes += request.body.size();
   }
   if (client_ != nullptr) {
-    used.input_bytes += client_->pending_input_bytes();
-    used.room_bytes = client_->room_bytes();
+    usage.input_bytes += client_->pending_input_bytes();
+    usage.room_bytes = client_->room_bytes();
   }
-  is_audited_ = used.size_bytes() != 0;
-  return used;
+  is_audited_ = usage.size_bytes() != 0;
+  return usage;
 }
 
 // ---- packets ----
 
-void session_driver::receive(channel from, const packet& in, const request_key& request) {
+void session_driver::receive(channel origin, const packet& incoming, const request_key& request) {
   owner_.counters().packets_received.add();
-  if (from == channel::transport) count_packet();
-  const bool is_pong = in.type == engineio::packet_type::pong && from == channel::transport;
+  if (origin == channel::transport) count_packet();
+  const bool is_pong = incoming.type == engineio::packet_type::pong && origin == channel::transport;
   if (is_pong && open_pings_ != 0 && --open_pings_ == 0) {
-    if (auto* const to = dynamic_cast<detail::heartbeat_listener*>(client_.get())) to->on_pong();
+    if (auto* const listener = dynamic_cast<detail::heartbeat_listener*>(client_.get()))
+      listener->on_pong();
   }
-  const effects orders = session_.receive(from, in, home().now());
-  if (!orders.contains(effect::deliver)) return execute(orders, request);
+  const effects actions = session_.receive(origin, incoming, home().now());
+  if (!actions.contains(effect::deliver)) return execute(actions, request);
   source_scope source;
-  if (!deliver(in)) execute(session_.receive_garbage(from), request);
+  if (!deliver(incoming)) execute(session_.receive_garbage(origin), request);
   if (source.charged().size_bytes == 0 || !session_.open()) return;
   was_charged_ = true;
   owner_.pause_of(*this).add(source.charged(), home().now());
 }
 
 // False if the message cannot be decoded.
-bool session_driver::deliver(const packet& in) {
-  switch (in.as) {
-    case packet::form::text: client_->on_text(in.data); return true;
-    case packet::form::binary: client_->on_binary(bytes(in.data)); return true;
+bool session_driver::deliver(const packet& incoming) {
+  switch (incoming.encoding) {
+    case packet::form::text: client_->on_text(incoming.data); return true;
+    case packet::form::binary: client_->on_binary(bytes(incoming.data)); return true;
     case packet::form::base64: break;
   }
-  auto decoded = engineio::decode_base64(in.data);
+  auto decoded = engineio::decode_base64(incoming.data);
   if (!decoded) return false;
   client_->on_binary(std::move(*decoded));
   return true;
@@ -262,20 +265,20 @@ channel session_driver::websocket_channel() const {
 }
 
 void session_driver::websocket_text(std::string_view text) {
-  const auto in =
+  const auto incoming =
       session_.revision() == 4 ? engineio::decode_packet(text) : engineio::decode_packet_v3(text);
-  if (in) return websocket_packet(*in);
+  if (incoming) return websocket_packet(*incoming);
   execute(session_.receive_garbage(websocket_channel()), {});
   rearm();
 }
 
-void session_driver::websocket_packet(const packet& in) {
-  if (in.type == engineio::packet_type::upgrade && !on_websocket()) {
+void session_driver::websocket_packet(const packet& incoming) {
+  if (incoming.type == engineio::packet_type::upgrade && !on_websocket()) {
     // Requests that other lanes received before this packet may still be in this lane's queue.
     websocket_->hold();
     return owner_.call_later(id_, &session_driver::upgrade_now);
   }
-  receive(websocket_channel(), in, {});
+  receive(websocket_channel(), incoming, {});
   if (must_wait() && on_websocket() && websocket_ != nullptr) throttle();
   rearm();
 }
@@ -299,57 +302,58 @@ void session_driver::websocket_drained() {
 }
 
 void session_driver::websocket_heard() {
-  if (on_websocket()) session_.heard(home().now());
+  if (on_websocket()) session_.bytes_arrived(home().now());
 }
 
 void session_driver::websocket_oversize() {
   owner_.log_oversize();
 }
 
-bool session_driver::takes_probe(websocket_stream& probe, const engineio::request& asked) {
-  const effects orders = session_.websocket_arrived(home().now());
-  if (!orders.contains(effect::accept_probe)) return false;
+bool session_driver::takes_probe(websocket_stream& probe, const engineio::request& parameters) {
+  const effects actions = session_.websocket_arrived(home().now());
+  if (!actions.contains(effect::accept_probe)) return false;
   websocket_ = &probe;
-  websocket_base64_ = asked.base64;
+  websocket_base64_ = parameters.base64;
   probe.attach(*this);
   probe.charge_to(account_);
   rearm();
   return true;
 }
 
-void session_driver::websocket_lost(websocket_stream& which, close_cause cause) {
-  if (websocket_ != &which) return;
+void session_driver::websocket_lost(websocket_stream& stream, close_cause cause) {
+  if (websocket_ != &stream) return;
   websocket_ = nullptr;
   if (!on_websocket()) owner_.counters().upgrades_failed.add();
   execute(session_.websocket_lost(websocket_channel(), cause), {});
   rearm();
 }
 
-void session_driver::websocket_destroyed(websocket_stream& which) {
-  if (websocket_ == &which) websocket_ = nullptr;
+void session_driver::websocket_destroyed(websocket_stream& stream) {
+  if (websocket_ == &stream) websocket_ = nullptr;
 }
 
 // ---- what the session says ----
 
-void session_driver::execute(const effects& orders, const request_key& request) {
-  for (const effect what : orders) execute(what, request);
+void session_driver::execute(const effects& actions, const request_key& request) {
+  for (const effect action : actions) execute(action, request);
 }
 
-void session_driver::execute(effect what, const request_key& request) {
-  switch (what) {
+void session_driver::execute(effect action, const request_key& request) {
+  switch (action) {
     case effect::deliver:
     case effect::accept_probe:
     case effect::refuse_websocket: return;  // handled by the callers
     case effect::send_ping:
       put(owner_.ping_frame());
       ++open_pings_;
-      if (auto* const to = dynamic_cast<detail::heartbeat_listener*>(client_.get())) to->on_ping();
+      if (auto* const listener = dynamic_cast<detail::heartbeat_listener*>(client_.get()))
+        listener->on_ping();
       return;
     case effect::send_pong: put(owner_.pong_frame()); return;
     case effect::answer_poll:
     case effect::answer_poll_noop:
     case effect::answer_poll_close:
-    case effect::answer_late_close: return answer_poll(what);
+    case effect::answer_late_close: return answer_poll(action);
     case effect::refuse_request: return owner_.answer(request, empty_answer(400));
     case effect::send_probe_pong:
       owner_.counters().packets_sent.add();
@@ -376,7 +380,8 @@ void session_driver::close_probe(websocket_stream& probe) const {
 
 void session_driver::adopt_probe() {
   owner_.session_upgraded(*this);
-  if (auto* const to = dynamic_cast<detail::upgrade_listener*>(client_.get())) to->on_upgrade();
+  if (auto* const listener = dynamic_cast<detail::upgrade_listener*>(client_.get()))
+    listener->on_upgrade();
   if (outbox_ == nullptr) return;
   for (const auto& frame : outbox_->waiting()) send_over_websocket(frame);
   give_outbox_back();
@@ -401,10 +406,10 @@ void session_driver::close(disconnect_reason reason) {
   // Queued messages get an answer without the close packet: clients act on a close packet before
   // they act on messages of the same payload.
   if (outbox_ != nullptr && !on_websocket()) execute(session_.outbox_filled(), {});
-  const bool stops = reason == disconnect_reason::server_shutting_down;
-  execute(
-      session_.close(stops ? close_cause::shutting_down : close_cause::application, home().now()),
-      {});
+  const bool is_shutdown = reason == disconnect_reason::server_shutting_down;
+  execute(session_.close(is_shutdown ? close_cause::shutting_down : close_cause::application,
+                         home().now()),
+          {});
   end_client();
   rearm();
 }
@@ -420,20 +425,20 @@ void session_driver::finish() {
   give_outbox_back();
   owner_.session_ended(*this, session_.cause());
   // The requests that wait for the POST are refused, since the table no longer has the session.
-  if (const auto left = std::move(unread_)) end_post(*left);
+  if (const auto post = std::move(unread_)) end_post(*post);
   end_client();
 }
 
 void session_driver::end_client() {
   if (!started_ || client_ == nullptr) return;
   // on_close may close the session again, so `client_` is empty before the call.
-  client& ended = *client_;
+  client& ended_client = *client_;
   owner_.free_later(std::move(client_));
   if (reason() == disconnect_reason::transport_error) {
-    if (auto* const listener = dynamic_cast<detail::fault_listener*>(&ended))
+    if (auto* const listener = dynamic_cast<detail::fault_listener*>(&ended_client))
       listener->on_fault(engineio::text(session_.cause()));
   }
-  ended.on_close(reason());
+  ended_client.on_close(reason());
 }
 
 disconnect_reason session_driver::reason() const {
@@ -456,27 +461,28 @@ using engineio::payload_form;
 
 // ---- requests ----
 
-void session_driver::poll_arrived(const request_key& from) {
-  if (!session_.poll_waiting()) poll_ = from;
-  execute(session_.poll_arrived(outbox_ == nullptr, home().now()), from);
-  if (auto* const to = dynamic_cast<detail::poll_listener*>(client_.get())) to->on_poll();
+void session_driver::poll_arrived(const request_key& key) {
+  if (!session_.poll_waiting()) poll_ = key;
+  execute(session_.poll_arrived(outbox_ == nullptr, home().now()), key);
+  if (auto* const listener = dynamic_cast<detail::poll_listener*>(client_.get()))
+    listener->on_poll();
   rearm();
 }
 
-bool session_driver::post_begins(const request_key& from, bool octet_stream) {
-  const effects orders = session_.post_arrived(octet_stream);
-  const bool refused = orders.contains(effect::refuse_request);
-  if (!refused) post_ = from;
-  execute(orders, from);
-  return !refused;
+bool session_driver::post_begins(const request_key& key, bool octet_stream) {
+  const effects actions = session_.post_arrived(octet_stream);
+  const bool is_refused = actions.contains(effect::refuse_request);
+  if (!is_refused) post_ = key;
+  execute(actions, key);
+  return !is_refused;
 }
 
 // An octet stream is always of revision 3: the session refuses it in revision 4.
-void session_driver::post_body(const request_key& from, std::string body, bool octet_stream) {
-  if (post_ != from) return owner_.answer(from, empty_answer(400));
+void session_driver::post_body(const request_key& key, std::string body, bool octet_stream) {
+  if (post_ != key) return owner_.answer(key, empty_answer(400));
   const bool is_text = jsonp_ || !octet_stream;
   if (is_text && !is_utf8(body)) body = repaired_utf8(body);
-  unread_post post{.from = from};
+  unread_post post{.key = key};
   if (session_.revision() == 3) post.form = is_text ? payload_form::counted : payload_form::binary;
   if (jsonp_) {
     auto field = engineio::jsonp_body(body);
@@ -491,10 +497,10 @@ void session_driver::post_body(const request_key& from, std::string body, bool o
 // paused lane delivers none: a POST may have come through another lane or node.
 void session_driver::receive_post(unread_post&& post) {
   engineio::payload_reader reader(std::string_view(post.body).substr(post.read_bytes), post.form);
-  for (std::size_t n = 0;
-       n < limits::payload_packets_per_turn && !is_paused(home()) && !must_wait(); ++n) {
+  for (std::size_t count = 0;
+       count < limits::payload_packets_per_turn && !is_paused(home()) && !must_wait(); ++count) {
     if (reader.done() || !session_.open()) return end_post(post);
-    receive_packet(reader, post.from);
+    receive_packet(reader, post.key);
   }
   if (reader.done() || !session_.open()) return end_post(post);
   post.read_bytes = post.body.size() - reader.rest().size();
@@ -511,8 +517,8 @@ void session_driver::receive_post(unread_post&& post) {
   rearm();
 }
 
-void session_driver::receive_packet(engineio::payload_reader& from, const request_key& request) {
-  const auto next = from.next();
+void session_driver::receive_packet(engineio::payload_reader& reader, const request_key& request) {
+  const auto next = reader.next();
   if (next) return receive(channel::transport, *next, request);
   execute(session_.receive_garbage(channel::transport), request);
 }
@@ -522,31 +528,32 @@ void session_driver::continue_post() {
 }
 
 bool session_driver::defers(session_request& request) {
-  if (unread_ == nullptr || unread_->later.size() == unread_post::later_max) return false;
-  if (throttled_ && (is_about_poll(request) || request.what == session_request::kind::aborted))
+  if (unread_ == nullptr || unread_->later_requests.size() == unread_post::later_max) return false;
+  if (throttled_ && (is_about_poll(request) || request.type == session_request::kind::aborted))
     return false;
   // Otherwise an abort of this POST is ignored: its body is complete and is still delivered.
-  const bool aborted = request.what == session_request::kind::aborted;
-  if (!aborted || request.from != unread_->from) unread_->later.push_back(std::move(request));
+  const bool is_abort = request.type == session_request::kind::aborted;
+  if (!is_abort || request.key != unread_->key)
+    unread_->later_requests.push_back(std::move(request));
   return true;
 }
 
 // The session may have ended during the POST. The answers to the later requests then say so.
 void session_driver::end_post(unread_post& post) {
   post_ = {};
-  execute(session_.post_finished(), post.from);
-  owner_.answer(post.from, post_answer(), account_);  // does nothing if the POST was refused
+  execute(session_.post_finished(), post.key);
+  owner_.answer(post.key, post_answer(), account_);  // does nothing if the POST was refused
   rearm();
-  for (auto& request : post.later) owner_.handle(std::move(request));
+  for (auto& request : post.later_requests) owner_.handle(std::move(request));
 }
 
-void session_driver::request_aborted(const request_key& which) {
-  if (which == poll_) {
+void session_driver::request_aborted(const request_key& key) {
+  if (key == poll_) {
     poll_ = {};
-    execute(session_.poll_aborted(), which);
-  } else if (which == post_) {
+    execute(session_.poll_aborted(), key);
+  } else if (key == post_) {
     post_ = {};
-    execute(session_.post_aborted(), which);
+    execute(session_.post_aborted(), key);
   }
   rearm();
 }
@@ -554,9 +561,9 @@ void session_driver::request_aborted(const request_key& which) {
 // ---- answers ----
 
 // A script cannot contain binary data, so JSONP never uses the form `binary`.
-payload_form session_driver::answer_form(effect how) const {
+payload_form session_driver::answer_form(effect action) const {
   if (session_.revision() == 4) return payload_form::separated;
-  if (jsonp_ || base64_ || outbox_ == nullptr || how == effect::answer_poll_noop) {
+  if (jsonp_ || base64_ || outbox_ == nullptr || action == effect::answer_poll_noop) {
     return payload_form::counted;
   }
   const bool any_binary =
@@ -565,16 +572,16 @@ payload_form session_driver::answer_form(effect how) const {
   return any_binary ? payload_form::binary : payload_form::counted;
 }
 
-void session_driver::answer_poll(effect how) {
-  const bool late = how == effect::answer_late_close;
-  const bool closes = late || how == effect::answer_poll_close;
+void session_driver::answer_poll(effect action) {
+  const bool is_late = action == effect::answer_late_close;
+  const bool closes = is_late || action == effect::answer_poll_close;
   // This client reconnects after a failed poll, as the others do after the close packet.
   if (is_python_ && closes && close_as_ != disconnect_reason::forced_server_close)
     return owner_.answer(std::exchange(poll_, {}), empty_answer(400));
-  const payload_form form = answer_form(how);
+  const payload_form form = answer_form(action);
   engineio::payload_writer payload(form);
   const bool compressible = outbox_ != nullptr && outbox_->compressible;
-  if (how == effect::answer_poll_noop) {
+  if (action == effect::answer_poll_noop) {
     payload.add(engineio::packet_type::noop);
   } else if (is_python_ && session_.revision() == 4 && outbox_ != nullptr &&
              outbox_->waiting().size() > engineio::python_packets_max) {
@@ -592,7 +599,7 @@ void session_driver::answer_poll(effect how) {
     drained_ = true;
     home().mark_dirty(*this);
   }
-  if (late && payload.empty()) payload.add(engineio::packet_type::noop);
+  if (is_late && payload.empty()) payload.add(engineio::packet_type::noop);
   if (closes) payload.add(engineio::packet_type::close);
   respond(payload.take(), form, compressible);
 }
@@ -643,19 +650,19 @@ void session_driver::throttle() {
   throttled_ = true;
   if (is_over_rate()) owner_.counters().throttled.add();
   if (unread_ == nullptr) return websocket_->hold();
-  auto& later = unread_->later;
-  const auto polls = std::stable_partition(later.begin(), later.end(),
-                                           [](const auto& one) { return !is_about_poll(one); });
-  std::vector<session_request> served(std::make_move_iterator(polls),
-                                      std::make_move_iterator(later.end()));
+  auto& later = unread_->later_requests;
+  const auto polls = std::stable_partition(
+      later.begin(), later.end(), [](const auto& request) { return !is_about_poll(request); });
+  std::vector<session_request> poll_requests(std::make_move_iterator(polls),
+                                             std::make_move_iterator(later.end()));
   later.erase(polls, later.end());
-  for (auto& request : served) owner_.handle(std::move(request));
+  for (auto& request : poll_requests) owner_.handle(std::move(request));
 }
 
 bool session_driver::is_about_poll(const session_request& request) {
   using kind = session_request::kind;
-  return request.what == kind::poll || request.what == kind::passed_on ||
-         (request.what == kind::aborted && request.asked.method == engineio::http_method::get);
+  return request.type == kind::poll || request.type == kind::passed_on ||
+         (request.type == kind::aborted && request.parameters.method == engineio::http_method::get);
 }
 
 void session_driver::unthrottle_if_due(time_point now) {
@@ -691,10 +698,10 @@ time_point session_driver::due_at() const {
 
 void session_driver::on_timer(time_point now) {
   unthrottle_if_due(now);
-  const bool stalled = now >= stalled_at();
-  if ((stalled || session_.overdue(now)) && !may_expire(now)) return;
+  const bool is_stalled = now >= stalled_at();
+  if ((is_stalled || session_.overdue(now)) && !may_expire(now)) return;
   execute(session_.tick(now), {});
-  if (stalled && !session_.closed()) return cut_off(close_cause::slow_client);
+  if (is_stalled && !session_.closed()) return cut_off(close_cause::slow_client);
   check_budget();
   rearm();
 }
@@ -704,17 +711,17 @@ void session_driver::on_timer(time_point now) {
 bool session_driver::may_expire(time_point now) {
   expiring_ = true;
   if (!has_listened(home(), *this)) return false;
-  const bool from_afar = !on_websocket() || (websocket_ != nullptr && websocket_->relayed());
+  const bool may_cross_lanes = !on_websocket() || (websocket_ != nullptr && websocket_->relayed());
   // This wait is limited: a lane that hangs must not keep the dead sessions of all other lanes.
   const bool may_wait = now - due_at() < owner_.options().ping_timeout;
-  if (from_afar && may_wait && !owner_.all_listening()) {
+  if (may_cross_lanes && may_wait && !owner_.all_listening()) {
     recheck_later(recheck_interval);
     return false;
   }
-  const duration late = now - due_at();
-  if (late < late_from || extended_) return true;
+  const duration delay = now - due_at();
+  if (delay < late_from || extended_) return true;
   extended_ = true;
-  recheck_later(std::min<duration>(late, owner_.options().ping_timeout));
+  recheck_later(std::min<duration>(delay, owner_.options().ping_timeout));
   return false;
 }
 
@@ -726,8 +733,8 @@ void session_driver::recheck_later(duration wait) {
 bool session_driver::has_expired() {
   const auto now = home().now();
   // If the check itself is late, the timer decides: the client may have been sending.
-  const bool certain = !expiring_ && !throttled_ && now - due_at() < late_from;
-  if (certain && session_.overdue(now)) {
+  const bool is_certain = !expiring_ && !throttled_ && now - due_at() < late_from;
+  if (is_certain && session_.overdue(now)) {
     execute(session_.tick(now), {});
     rearm();
   }
@@ -735,13 +742,14 @@ bool session_driver::has_expired() {
 }
 
 void session_driver::rearm() {
-  const time_point at = std::min(due_at(), unthrottled_at());
-  if (at == time_point::max()) return timer::cancel();
-  if (expiring_ && timer::armed() && at <= home().now()) return;  // the recheck is armed already
+  const time_point deadline = std::min(due_at(), unthrottled_at());
+  if (deadline == time_point::max()) return timer::cancel();
+  if (expiring_ && timer::armed() && deadline <= home().now())
+    return;  // the recheck is armed already
   expiring_ = extended_ = false;
-  if (at == armed_for_ && timer::armed()) return;
-  armed_for_ = at;
-  home().arm(*this, at);
+  if (deadline == armed_for_ && timer::armed()) return;
+  armed_for_ = deadline;
+  home().arm(*this, deadline);
 }
 
 }  // namespace gossamer::transport

@@ -37,8 +37,8 @@ struct unread_post;
 
 class session_driver final : public websocket_session, private timer, private flushable {
  public:
-  /// `asked` is the parsed handshake request.
-  session_driver(lane_sessions& owner, const session_id& id, const engineio::request& asked,
+  /// `parameters` is the parsed handshake request.
+  session_driver(lane_sessions& owner, const session_id& id, const engineio::request& parameters,
                  std::shared_ptr<const handshake_info> handshake);
   ~session_driver() override;
 
@@ -66,21 +66,21 @@ class session_driver final : public websocket_session, private timer, private fl
   /// \name The beginning: call one of these once, right after construction
   /// The first poll gets the open packet before the application learns of the session.
   void begin(const request_key& first_poll);
-  void begin(websocket_stream& first);
+  void begin(websocket_stream& stream);
 
   /// \name Requests
   /// Call this before any request. Ends the session if its client has been silent for too long,
   /// even if the timer has not run yet. True if the session has ended.
   [[nodiscard]] bool has_expired();
-  [[nodiscard]] std::optional<engineio::errc> refuses(const engineio::request& asked) const {
-    return session_.refuses(asked);
+  [[nodiscard]] std::optional<engineio::errc> refuses(const engineio::request& parameters) const {
+    return session_.refuses(parameters);
   }
   [[nodiscard]] bool poll_waiting() const { return session_.poll_waiting(); }
-  void poll_arrived(const request_key& from);
+  void poll_arrived(const request_key& key);
   /// False if the POST is refused; it is then already answered.
-  [[nodiscard]] bool post_begins(const request_key& from, bool octet_stream);
-  void post_body(const request_key& from, std::string body, bool octet_stream);
-  void request_aborted(const request_key& which);
+  [[nodiscard]] bool post_begins(const request_key& key, bool octet_stream);
+  void post_body(const request_key& key, std::string body, bool octet_stream);
+  void request_aborted(const request_key& key);
   /// True if the request must wait because a POST is only partly delivered. The driver then takes
   /// it, and handles it after the POST.
   [[nodiscard]] bool defers(session_request& request);
@@ -89,7 +89,7 @@ class session_driver final : public websocket_session, private timer, private fl
 
   /// \name WebSocket
   /// True if the WebSocket becomes the probe of an upgrade. If false, close it.
-  [[nodiscard]] bool takes_probe(websocket_stream& probe, const engineio::request& asked);
+  [[nodiscard]] bool takes_probe(websocket_stream& probe, const engineio::request& parameters);
   void close_probe(websocket_stream& probe) const;
   /// Completes the upgrade. Called when everything that was queued on the lane before the upgrade
   /// packet has run.
@@ -106,8 +106,8 @@ class session_driver final : public websocket_session, private timer, private fl
   void websocket_heard() override;
   void websocket_oversize() override;
   void websocket_drained() override;
-  void websocket_lost(websocket_stream& which, engineio::close_cause cause) override;
-  void websocket_destroyed(websocket_stream& which) override;
+  void websocket_lost(websocket_stream& stream, engineio::close_cause cause) override;
+  void websocket_destroyed(websocket_stream& stream) override;
   [[nodiscard]] bool takes_rest() const override { return on_websocket() && !is_over_rate(); }
   void on_timer(time_point now) override;
   void flush() override;
@@ -115,16 +115,17 @@ class session_driver final : public websocket_session, private timer, private fl
   void start_client();
   std::size_t put(const shared_frame& frame);  // returns the number of queued bytes
   void put_open_packets();
-  void receive(engineio::channel from, const engineio::packet& in, const request_key& request);
+  void receive(engineio::channel origin, const engineio::packet& incoming,
+               const request_key& request);
   void receive_post(unread_post&& post);
-  void receive_packet(engineio::payload_reader& from, const request_key& request);
+  void receive_packet(engineio::payload_reader& reader, const request_key& request);
   void end_post(unread_post& post);
-  void websocket_packet(const engineio::packet& in);
-  [[nodiscard]] bool deliver(const engineio::packet& in);
-  void execute(const engineio::effects& orders, const request_key& request);
-  void execute(engineio::effect what, const request_key& request);
-  void answer_poll(engineio::effect how);
-  [[nodiscard]] engineio::payload_form answer_form(engineio::effect how) const;
+  void websocket_packet(const engineio::packet& incoming);
+  [[nodiscard]] bool deliver(const engineio::packet& incoming);
+  void execute(const engineio::effects& actions, const request_key& request);
+  void execute(engineio::effect action, const request_key& request);
+  void answer_poll(engineio::effect action);
+  [[nodiscard]] engineio::payload_form answer_form(engineio::effect action) const;
   void respond(std::string payload, engineio::payload_form form, bool compressible);
   std::size_t send_over_websocket(const shared_frame& frame);
   void drained();

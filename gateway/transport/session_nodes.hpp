@@ -36,7 +36,7 @@ class session_nodes {
   [[nodiscard]] virtual forward_result forward(const std::string& engine,
                                                session_request&& request) = 0;
   /// As session_owner::join, for a connection of lane `home`.
-  virtual void join(const std::string& engine, lane& home, http::connection& on,
+  virtual void join(const std::string& engine, lane& home, http::connection& connection,
                     websocket_request&& request) = 0;
   /// Sends an answer to the node where the request arrived.
   virtual void answer(const std::string& engine, std::uint64_t number,

@@ -27,7 +27,7 @@ class session_owner {
   /// False if no lane and no node can have the session.
   [[nodiscard]] virtual bool has_owner(const session_id& id) const = 0;
   /// Gives a WebSocket to the owner of its session. The owner must exist.
-  virtual void join(http::connection& on, websocket_request&& request) = 0;
+  virtual void join(http::connection& connection, websocket_request&& request) = 0;
 
  protected:
   ~session_owner() = default;

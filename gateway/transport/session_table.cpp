@@ -9,8 +9,9 @@ namespace gossamer::transport {
 
 session_driver* session_table::find(const session_id& id) const {
   if (buckets_.empty()) return nullptr;
-  for (session_driver* at = buckets_[bucket_of(id)]; at != nullptr; at = at->next_in_bucket_) {
-    if (at->id() == id) return at;
+  for (session_driver* session = buckets_[bucket_of(id)]; session != nullptr;
+       session = session->next_in_bucket_) {
+    if (session->id() == id) return session;
   }
   return nullptr;
 }
@@ -25,20 +26,20 @@ void session_table::insert(session_driver& session) {
 
 void session_table::erase(session_driver& session) {
   if (buckets_.empty()) return;
-  session_driver** at = &buckets_[bucket_of(session.id())];
-  while (*at != nullptr && *at != &session) at = &(*at)->next_in_bucket_;
-  if (*at == nullptr) return;
-  *at = std::exchange(session.next_in_bucket_, nullptr);
+  session_driver** link = &buckets_[bucket_of(session.id())];
+  while (*link != nullptr && *link != &session) link = &(*link)->next_in_bucket_;
+  if (*link == nullptr) return;
+  *link = std::exchange(session.next_in_bucket_, nullptr);
   --size_;
 }
 
 std::vector<session_driver*> session_table::all() const {
-  std::vector<session_driver*> found;
-  found.reserve(size_);
-  for (session_driver* at : buckets_) {
-    for (; at != nullptr; at = at->next_in_bucket_) found.push_back(at);
+  std::vector<session_driver*> sessions;
+  sessions.reserve(size_);
+  for (session_driver* session : buckets_) {
+    for (; session != nullptr; session = session->next_in_bucket_) sessions.push_back(session);
   }
-  return found;
+  return sessions;
 }
 
 std::size_t session_table::bucket_of(const session_id& id) const {
@@ -48,9 +49,9 @@ std::size_t session_table::bucket_of(const session_id& id) const {
 }
 
 void session_table::grow() {
-  const std::vector<session_driver*> moved = all();
+  const std::vector<session_driver*> sessions = all();
   buckets_.assign(std::max<std::size_t>(64, buckets_.size() * 2), nullptr);
-  for (session_driver* session : moved) {
+  for (session_driver* session : sessions) {
     session_driver*& bucket = buckets_[bucket_of(session->id())];
     session->next_in_bucket_ = bucket;
     bucket = session;

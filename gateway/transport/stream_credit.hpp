@@ -38,11 +38,11 @@ class credit_sender {
 class credit_receiver {
  public:
   void add(std::size_t size_bytes) { received_ += size_bytes; }
-  /// The total to report now, if it has grown by `step`. `held` bytes are not taken yet.
-  [[nodiscard]] std::optional<std::uint64_t> report(std::size_t held = 0,
+  /// The total to report now, if it has grown by `step`. `held_bytes` bytes are not taken yet.
+  [[nodiscard]] std::optional<std::uint64_t> report(std::size_t held_bytes = 0,
                                                     std::size_t step = stream_step_bytes) {
-    if (received_ < reported_ + held + step) return std::nullopt;
-    return reported_ = received_ - held;
+    if (received_ < reported_ + held_bytes + step) return std::nullopt;
+    return reported_ = received_ - held_bytes;
   }
 
  private:

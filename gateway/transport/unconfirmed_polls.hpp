@@ -32,40 +32,41 @@ class unconfirmed_polls {
   };
 
   /// Records a poll that the session has accepted.
-  void add(const session_id& session, const request_key& poll) { all_[session].poll = poll; }
+  void add(const session_id& session, const request_key& poll) { polls_[session].poll = poll; }
 
   /// Decides what happens to a request. Call it for each request of a session that has answered its
   /// last poll.
   [[nodiscard]] verdict judge(session_request& request) {
     using kind = session_request::kind;
-    const auto found = all_.find(*request.asked.sid);
-    if (found == all_.end()) return verdict::passes;
-    auto& [poll, held] = found->second;
-    if (request.from == poll) {
-      return request.what == kind::passed_on ? verdict::confirmed : verdict::lost;
+    const auto entry = polls_.find(*request.parameters.sid);
+    if (entry == polls_.end()) return verdict::passes;
+    auto& [poll, held_requests] = entry->second;
+    if (request.key == poll) {
+      return request.type == kind::passed_on ? verdict::confirmed : verdict::lost;
     }
-    const auto is_same = [&](const session_request& one) { return one.from == request.from; };
-    if (request.what != kind::poll && std::none_of(held.begin(), held.end(), is_same)) {
+    const auto is_same = [&](const session_request& earlier) { return earlier.key == request.key; };
+    if (request.type != kind::poll &&
+        std::none_of(held_requests.begin(), held_requests.end(), is_same)) {
       return verdict::passes;
     }
-    if (held.size() == held_max) return verdict::too_many;
-    held.push_back(std::move(request));
+    if (held_requests.size() == held_max) return verdict::too_many;
+    held_requests.push_back(std::move(request));
     return verdict::held;
   }
 
   /// Forgets the session's poll. Returns the requests that have waited, in their order.
   [[nodiscard]] std::vector<session_request> release(const session_id& session) {
-    auto found = all_.extract(session);
-    if (!found) return {};
-    return std::move(found.mapped().held);
+    auto entry = polls_.extract(session);
+    if (!entry) return {};
+    return std::move(entry.mapped().held_requests);
   }
 
  private:
   struct unconfirmed_poll {
     request_key poll;
-    std::vector<session_request> held;  // later polls, and their aborts
+    std::vector<session_request> held_requests;  // later polls, and their aborts
   };
-  std::unordered_map<session_id, unconfirmed_poll, short_id_hash> all_;
+  std::unordered_map<session_id, unconfirmed_poll, short_id_hash> polls_;
 };
 
 }  // namespace gossamer::transport

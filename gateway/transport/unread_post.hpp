@@ -19,11 +19,11 @@ namespace gossamer::transport {
 struct unread_post {
   static constexpr std::size_t later_max = 16;
 
-  request_key from;
+  request_key key;
   engineio::payload_form form = engineio::payload_form::separated;
   std::string body{};
   std::size_t read_bytes = 0;  // of `body`
-  std::vector<session_request> later{};
+  std::vector<session_request> later_requests{};
 
   [[nodiscard]] std::size_t size_bytes() const { return sizeof *this + body.capacity(); }
 };

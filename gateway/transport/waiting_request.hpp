@@ -21,23 +21,23 @@ class address_slot {
   address_slot(const address_slot&) = delete;
   address_slot& operator=(const address_slot&) = delete;
   ~address_slot() {
-    if (in_ != nullptr) in_->close_session(of_);
+    if (limits_ != nullptr) limits_->close_session(address_);
   }
-  void hold(std::shared_ptr<http::address_limits> in, const http::peer_address& of) {
-    in_ = std::move(in);
-    of_ = of;
+  void hold(std::shared_ptr<http::address_limits> limits, const http::peer_address& address) {
+    limits_ = std::move(limits);
+    address_ = address;
   }
-  void pass_to_session() { in_ = nullptr; }
+  void pass_to_session() { limits_ = nullptr; }
 
  private:
-  std::shared_ptr<http::address_limits> in_;
-  http::peer_address of_;
+  std::shared_ptr<http::address_limits> limits_;
+  http::peer_address address_;
 };
 
 struct waiting_request {
   std::shared_ptr<http::exchange> exchange;
-  engineio::request asked;
-  http::header_fields more;                               // for the answer
+  engineio::request parameters;
+  http::header_fields extra_fields;                       // for the answer
   std::shared_ptr<const handshake_info> handshake;        // while allow_request decides
   const middleware_list::version* middlewares = nullptr;  // null if there are none
   std::uint32_t middlewares_asked = 0;

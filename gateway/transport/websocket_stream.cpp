@@ -92,61 +92,61 @@ void websocket_stream::drained() {
   if (session_ != nullptr) session_->websocket_drained();
 }
 
-plain_websocket::plain_websocket(http::connection& below, std::size_t message_bytes_max,
+plain_websocket::plain_websocket(http::connection& connection, std::size_t message_bytes_max,
                                  bool deflate)
-    : websocket_stream(message_bytes_max, deflate), below_(below) {}
+    : websocket_stream(message_bytes_max, deflate), connection_(connection) {}
 
-plain_websocket& plain_websocket::put_on(http::connection& below, std::size_t message_bytes_max,
-                                         bool deflate) {
-  auto made = std::make_unique<plain_websocket>(below, message_bytes_max, deflate);
-  plain_websocket& websocket = *made;
-  below.become(std::move(made));
+plain_websocket& plain_websocket::put_on(http::connection& connection,
+                                         std::size_t message_bytes_max, bool deflate) {
+  auto owned_websocket = std::make_unique<plain_websocket>(connection, message_bytes_max, deflate);
+  plain_websocket& websocket = *owned_websocket;
+  connection.become(std::move(owned_websocket));
   return websocket;
 }
 
 std::size_t plain_websocket::send(const shared_frame& frame) {
-  below_.send(frame);
-  return below_.queued_bytes();
+  connection_.send(frame);
+  return connection_.queued_bytes();
 }
 
 std::size_t plain_websocket::queued_bytes() const {
-  return below_.queued_bytes();
+  return connection_.queued_bytes();
 }
 
 bool plain_websocket::unsent_from_earlier_turn() const {
-  return below_.unsent_from_earlier_turn();
+  return connection_.unsent_from_earlier_turn();
 }
 
 time_point plain_websocket::last_progress() const {
-  return below_.last_progress();
+  return connection_.last_progress();
 }
 
 void plain_websocket::charge_to(account_id account) {
-  below_.charge_to(account);
+  connection_.charge_to(account);
 }
 
 void plain_websocket::hold() {
-  below_.pause_reading();
+  connection_.pause_reading();
 }
 
 void plain_websocket::release() {
-  below_.resume_reading();
+  connection_.resume_reading();
 }
 
 bool plain_websocket::held() const {
-  return below_.open() && !below_.reading();
+  return connection_.open() && !connection_.reading();
 }
 
 void plain_websocket::hold_back(std::span<char> rest) {
-  below_.unread(rest);
+  connection_.unread(rest);
 }
 
 void plain_websocket::end() {
-  below_.close_after_flush(milliseconds(limits::polling_close_ms));
+  connection_.close_after_flush(milliseconds(limits::polling_close_ms));
 }
 
 void plain_websocket::abort() {
-  below_.abort();
+  connection_.abort();
 }
 
 void plain_websocket::on_closed(error_code) {

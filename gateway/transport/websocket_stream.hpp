@@ -42,8 +42,8 @@ class websocket_session : public engine_session {
   virtual void websocket_oversize() = 0;
   /// The kernel has taken everything queued.
   virtual void websocket_drained() = 0;
-  virtual void websocket_lost(websocket_stream& which, engineio::close_cause cause) = 0;
-  virtual void websocket_destroyed(websocket_stream& which) = 0;
+  virtual void websocket_lost(websocket_stream& stream, engineio::close_cause cause) = 0;
+  virtual void websocket_destroyed(websocket_stream& stream) = 0;
   /// See `http::protocol::takes_rest`.
   [[nodiscard]] virtual bool takes_rest() const { return false; }
 
@@ -111,9 +111,9 @@ class websocket_stream {
 /// A WebSocket whose connection lives on the session's lane.
 class plain_websocket final : public http::protocol, public websocket_stream {
  public:
-  plain_websocket(http::connection& below, std::size_t message_bytes_max, bool deflate);
+  plain_websocket(http::connection& connection, std::size_t message_bytes_max, bool deflate);
   /// Makes a new plain_websocket and sets it as the connection's protocol.
-  static plain_websocket& put_on(http::connection& below, std::size_t message_bytes_max,
+  static plain_websocket& put_on(http::connection& connection, std::size_t message_bytes_max,
                                  bool deflate);
 
   std::size_t send(const shared_frame& frame) override;
@@ -133,14 +133,14 @@ class plain_websocket final : public http::protocol, public websocket_stream {
     return false;
   }
   [[nodiscard]] bool takes_rest() const override { return session_takes_rest(); }
-  void on_closed(error_code why) override;
+  void on_closed(error_code reason) override;
   void on_drained() override;
 
  private:
   void hold_back(std::span<char> rest) override;
   [[nodiscard]] bool held() const override;
 
-  http::connection& below_;
+  http::connection& connection_;
 };
 static_assert(sizeof(plain_websocket) <= 48, "an idle client would take the next size class");
 

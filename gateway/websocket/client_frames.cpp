@@ -12,40 +12,40 @@ length_form shortest_for(std::size_t size) {
   return size <= 0xffff ? length_form::two_bytes : length_form::eight_bytes;
 }
 
-void append_big_endian(std::string& out, std::uint64_t value, int bytes) {
-  for (int i = bytes - 1; i >= 0; --i) out += static_cast<char>(value >> (8 * i) & 0xffU);
+void append_big_endian(std::string& output, std::uint64_t value, int bytes) {
+  for (int i = bytes - 1; i >= 0; --i) output += static_cast<char>(value >> (8 * i) & 0xffU);
 }
 
 std::uint64_t read_big_endian(std::string_view bytes) {
   std::uint64_t value = 0;
-  for (const char c : bytes) value = value << 8U | static_cast<std::uint8_t>(c);
+  for (const char byte : bytes) value = value << 8U | static_cast<std::uint8_t>(byte);
   return value;
 }
 
 }  // namespace
 
-void append_to(std::string& out, const client_frame& frame) {
+void append_to(std::string& output, const client_frame& frame) {
   const std::size_t size = frame.payload.size();
   const auto form = frame.length == length_form::shortest ? shortest_for(size) : frame.length;
   const unsigned mask_bit = frame.masked ? 0x80U : 0U;
-  out += static_cast<char>((frame.final ? 0x80U : 0U) | (frame.reserved_bits & 7U) << 4U |
-                           static_cast<unsigned>(frame.code));
+  output += static_cast<char>((frame.final ? 0x80U : 0U) | (frame.reserved_bits & 7U) << 4U |
+                              static_cast<unsigned>(frame.code));
   if (form == length_form::seven_bits) {
-    out += static_cast<char>(mask_bit | (size & 0x7fU));
+    output += static_cast<char>(mask_bit | (size & 0x7fU));
   } else {
-    const bool two = form == length_form::two_bytes;
-    out += static_cast<char>(mask_bit | (two ? 126U : 127U));
-    append_big_endian(out, size, two ? 2 : 8);
+    const bool has_two_bytes = form == length_form::two_bytes;
+    output += static_cast<char>(mask_bit | (has_two_bytes ? 126U : 127U));
+    append_big_endian(output, size, has_two_bytes ? 2 : 8);
   }
-  if (frame.masked) out.append(reinterpret_cast<const char*>(&frame.mask), sizeof(frame.mask));
-  out += frame.payload;
-  if (frame.masked) apply_mask(std::span(out).last(size), frame.mask);
+  if (frame.masked) output.append(reinterpret_cast<const char*>(&frame.mask), sizeof(frame.mask));
+  output += frame.payload;
+  if (frame.masked) apply_mask(std::span(output).last(size), frame.mask);
 }
 
 std::string encode(const client_frame& frame) {
-  std::string out;
-  append_to(out, frame);
-  return out;
+  std::string output;
+  append_to(output, frame);
+  return output;
 }
 
 std::string close_payload(std::uint16_t code, std::string_view reason) {

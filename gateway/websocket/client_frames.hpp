@@ -24,8 +24,8 @@ struct client_frame {
   length_form length = length_form::shortest;
 };
 
-/// Appends the frame's bytes to `out`.
-void append_to(std::string& out, const client_frame& frame);
+/// Appends the frame's bytes to `output`.
+void append_to(std::string& output, const client_frame& frame);
 [[nodiscard]] std::string encode(const client_frame& frame);
 
 /// The payload of a close frame.

@@ -16,17 +16,17 @@ Bytef* bytes_of(const char* text) {
 }
 
 /// Writes the header of a final frame with RSV1 set. Returns its size.
-std::size_t write_header(char* out, frame_kind kind, std::size_t size) {
+std::size_t write_header(char* output, frame_kind kind, std::size_t size) {
   const auto byte = [](std::uint64_t value) { return static_cast<char>(value & 0xffU); };
-  out[0] = byte(kind == frame_kind::text ? 0xc1 : 0xc2);
+  output[0] = byte(kind == frame_kind::text ? 0xc1 : 0xc2);
   if (size < 126) {
-    out[1] = byte(size);
+    output[1] = byte(size);
     return 2;
   }
   const std::size_t length_bytes = size <= 0xffff ? 2 : 8;
-  out[1] = byte(length_bytes == 2 ? 126 : 127);
+  output[1] = byte(length_bytes == 2 ? 126 : 127);
   for (std::size_t i = 0; i < length_bytes; ++i) {
-    out[2 + i] = byte(size >> (8 * (length_bytes - 1 - i)));
+    output[2 + i] = byte(size >> (8 * (length_bytes - 1 - i)));
   }
   return 2 + length_bytes;
 }
@@ -34,16 +34,16 @@ std::size_t write_header(char* out, frame_kind kind, std::size_t size) {
 }  // namespace
 
 struct deflater::stream {
-  z_stream z{};
+  z_stream zlib{};
   bool ready = false;
 
   explicit stream(const deflate_options& options)
-      : ready(::deflateInit2(&z, options.level, Z_DEFLATED, -options.server_max_window_bits,
+      : ready(::deflateInit2(&zlib, options.level, Z_DEFLATED, -options.server_max_window_bits,
                              options.memory_level, Z_DEFAULT_STRATEGY) == Z_OK) {}
   stream(const stream&) = delete;
   stream& operator=(const stream&) = delete;
   ~stream() {
-    if (ready) ::deflateEnd(&z);
+    if (ready) ::deflateEnd(&zlib);
   }
 };
 
@@ -57,35 +57,37 @@ shared_frame deflater::form_of(const shared_frame& plain) {
 }
 
 shared_frame deflater::deflated(const shared_frame& plain) {
-  shared_frame made;
+  shared_frame frame;
   if (compress(plain.payload())) {
     char header[10];
-    const std::size_t size = write_header(header, plain.kind(), out_.size());
-    if (size + out_.size() < plain.size_bytes()) {
-      made = shared_frame::make(frame_kind::raw, {{header, size}, {out_.data(), out_.size()}});
+    const std::size_t size = write_header(header, plain.kind(), output_.size());
+    if (size + output_.size() < plain.size_bytes()) {
+      frame =
+          shared_frame::make(frame_kind::raw, {{header, size}, {output_.data(), output_.size()}});
     }
   }
-  if (out_.capacity() > kept_bytes_max) release_memory(out_);
-  return made;
+  if (output_.capacity() > kept_bytes_max) release_memory(output_);
+  return frame;
 }
 
 /// Deflates to `out_`. False if zlib has no memory, or the result is too long to be of use.
 bool deflater::compress(std::string_view message) {
   if (message.size() > std::numeric_limits<uInt>::max() - flush_tail.size()) return false;
   if (stream_ == nullptr) stream_ = std::make_unique<stream>(options_);
-  z_stream& z = stream_->z;
-  if (!stream_->ready || ::deflateReset(&z) != Z_OK) return false;
+  z_stream& zlib = stream_->zlib;
+  if (!stream_->ready || ::deflateReset(&zlib) != Z_OK) return false;
   // A result longer than the message is useless. The extra byte detects an incomplete flush: only
   // if room is left has zlib written everything.
-  out_.resize(message.size() + flush_tail.size() + 1);
-  z.next_in = bytes_of(message.data());
-  z.avail_in = static_cast<uInt>(message.size());
-  z.next_out = bytes_of(out_.data());
-  z.avail_out = static_cast<uInt>(out_.size());
-  if (::deflate(&z, Z_SYNC_FLUSH) != Z_OK || z.avail_in != 0 || z.avail_out == 0) return false;
-  out_.resize(out_.size() - z.avail_out);
-  if (!std::string_view(out_.data(), out_.size()).ends_with(flush_tail)) return false;
-  out_.resize(out_.size() - flush_tail.size());
+  output_.resize(message.size() + flush_tail.size() + 1);
+  zlib.next_in = bytes_of(message.data());
+  zlib.avail_in = static_cast<uInt>(message.size());
+  zlib.next_out = bytes_of(output_.data());
+  zlib.avail_out = static_cast<uInt>(output_.size());
+  if (::deflate(&zlib, Z_SYNC_FLUSH) != Z_OK || zlib.avail_in != 0 || zlib.avail_out == 0)
+    return false;
+  output_.resize(output_.size() - zlib.avail_out);
+  if (!std::string_view(output_.data(), output_.size()).ends_with(flush_tail)) return false;
+  output_.resize(output_.size() - flush_tail.size());
   return true;
 }
 

@@ -37,7 +37,7 @@ class deflater {
 
   const deflate_options options_;
   std::unique_ptr<stream> stream_;
-  std::vector<char> out_;
+  std::vector<char> output_;
 };
 
 }  // namespace gossamer::websocket

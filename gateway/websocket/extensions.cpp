@@ -22,9 +22,9 @@ class field_reader {
     skip_space();
     return rest_.empty();
   }
-  bool take(char c) {
+  bool take(char character) {
     skip_space();
-    if (rest_.empty() || rest_.front() != c) return false;
+    if (rest_.empty() || rest_.front() != character) return false;
     rest_.remove_prefix(1);
     return true;
   }
@@ -32,22 +32,22 @@ class field_reader {
   std::string_view token() {
     skip_space();
     const auto end = std::ranges::find_if_not(rest_, is_token_char);
-    const auto found = rest_.substr(0, static_cast<std::size_t>(end - rest_.begin()));
-    rest_.remove_prefix(found.size());
-    return found;
+    const auto word = rest_.substr(0, static_cast<std::size_t>(end - rest_.begin()));
+    rest_.remove_prefix(word.size());
+    return word;
   }
   /// A token, bare or quoted. Quoted text must be a token too (RFC 6455, 9.1), so a backslash in it
   /// is always redundant. Empty if neither follows.
   std::string value() {
     if (!take('"')) return std::string(token());
-    std::string out;
+    std::string output;
     while (!rest_.empty() && rest_.front() != '"') {
       if (rest_.front() == '\\') rest_.remove_prefix(1);
       if (rest_.empty() || !is_token_char(rest_.front())) return {};
-      out += rest_.front();
+      output += rest_.front();
       rest_.remove_prefix(1);
     }
-    return take('"') ? out : std::string();
+    return take('"') ? output : std::string();
   }
 
  private:
@@ -64,9 +64,9 @@ class field_reader {
 std::optional<int> window_bits(std::string_view text) {
   if (text.empty() || text.size() > 2 || text.front() == '0') return {};
   int value = 0;
-  for (const char c : text) {
-    if (c < '0' || c > '9') return {};
-    value = value * 10 + (c - '0');
+  for (const char character : text) {
+    if (character < '0' || character > '9') return {};
+    value = value * 10 + (character - '0');
   }
   if (value < window_bits_min || value > window_bits_max) return {};
   return value;
@@ -84,11 +84,11 @@ struct offer {
   /// A parameter that is unknown, repeated or has a bad value makes the offer unusable (RFC 7692,
   /// 7.1).
   void add(std::string_view name, const std::optional<std::string>& value) {
-    usable = usable && understood(name, value);
+    usable = usable && read_parameter(name, value);
   }
 
  private:
-  bool understood(std::string_view name, const std::optional<std::string>& value) {
+  bool read_parameter(std::string_view name, const std::optional<std::string>& value) {
     if (name == "server_no_context_takeover") return set_flag(server_no_takeover, value);
     if (name == "client_no_context_takeover") return set_flag(client_no_takeover, value);
     if (name == "server_max_window_bits") {
@@ -108,53 +108,53 @@ struct offer {
 };
 
 /// False if the field breaks the grammar.
-bool read_parameters(field_reader& in, offer& out) {
-  while (in.take(';')) {
-    const auto name = in.token();
+bool read_parameters(field_reader& reader, offer& output) {
+  while (reader.take(';')) {
+    const auto name = reader.token();
     if (name.empty()) return false;
     std::optional<std::string> value;
-    if (in.take('=')) {
-      value = in.value();
+    if (reader.take('=')) {
+      value = reader.value();
       if (value->empty()) return false;
     }
-    out.add(name, value);
+    output.add(name, value);
   }
   return true;
 }
 
-std::string answer_to(const offer& asked, const deflate_options& options) {
-  std::string out = "permessage-deflate; server_no_context_takeover; client_no_context_takeover";
-  if (asked.server_window || options.server_max_window_bits < window_bits_max) {
-    out += "; server_max_window_bits=" + std::to_string(options.server_max_window_bits);
+std::string answer_to(const offer& client_offer, const deflate_options& options) {
+  std::string output = "permessage-deflate; server_no_context_takeover; client_no_context_takeover";
+  if (client_offer.server_window || options.server_max_window_bits < window_bits_max) {
+    output += "; server_max_window_bits=" + std::to_string(options.server_max_window_bits);
   }
-  if (asked.names_client_window && options.client_max_window_bits < window_bits_max) {
-    const int most = asked.client_window.value_or(window_bits_max);
-    out += "; client_max_window_bits=" +
-           std::to_string(std::min(most, options.client_max_window_bits));
+  if (client_offer.names_client_window && options.client_max_window_bits < window_bits_max) {
+    const int offered_bits = client_offer.client_window.value_or(window_bits_max);
+    output += "; client_max_window_bits=" +
+              std::to_string(std::min(offered_bits, options.client_max_window_bits));
   }
-  return out;
+  return output;
 }
 
 }  // namespace
 
 result<std::string> accept_deflate(std::string_view offers, const deflate_options& options) {
-  field_reader in(offers);
+  field_reader reader(offers);
   std::string answer;
   do {
-    if (in.take(',')) continue;  // lists may have empty elements (RFC 9110, 5.6.1.2)
-    if (in.at_end()) break;
-    const auto name = in.token();
+    if (reader.take(',')) continue;  // lists may have empty elements (RFC 9110, 5.6.1.2)
+    if (reader.at_end()) break;
+    const auto name = reader.token();
     if (name.empty()) return errc::bad_extensions;
-    offer asked;
-    asked.usable = name == "permessage-deflate";
-    if (!read_parameters(in, asked)) return errc::bad_extensions;
+    offer client_offer;
+    client_offer.usable = name == "permessage-deflate";
+    if (!read_parameters(reader, client_offer)) return errc::bad_extensions;
     // One deflated frame serves all receivers, so the window cannot shrink for a single client.
-    const int window = asked.server_window.value_or(window_bits_max);
-    if (answer.empty() && asked.usable && window >= options.server_max_window_bits) {
-      answer = answer_to(asked, options);
+    const int window = client_offer.server_window.value_or(window_bits_max);
+    if (answer.empty() && client_offer.usable && window >= options.server_max_window_bits) {
+      answer = answer_to(client_offer, options);
     }
-    if (in.at_end()) break;
-    if (!in.take(',')) return errc::bad_extensions;
+    if (reader.at_end()) break;
+    if (!reader.take(',')) return errc::bad_extensions;
   } while (true);
   return answer;
 }

@@ -19,9 +19,9 @@ std::string_view view_of(std::span<const char> bytes) {
 }
 
 std::span<char> take(std::span<char>& input, std::size_t size) {
-  const auto taken = input.first(size);
+  const auto prefix = input.first(size);
   input = input.subspan(size);
-  return taken;
+  return prefix;
 }
 
 /// The limit for the frames of a deflated message together. It is above that of the inflated
@@ -53,10 +53,10 @@ struct frame_decoder::partial_message {
 
   /// Appends `piece`. The capacity at most doubles, and never exceeds the end of the frame.
   void append(std::span<const char> piece) {
-    const std::size_t needed = message.size() + piece.size();
-    if (needed > message.capacity()) {
-      const std::size_t whole = needed + static_cast<std::size_t>(frame_left);
-      message.reserve(std::min(std::max(needed, 2 * message.capacity()), whole));
+    const std::size_t needed_bytes = message.size() + piece.size();
+    if (needed_bytes > message.capacity()) {
+      const std::size_t frame_end = needed_bytes + static_cast<std::size_t>(frame_left);
+      message.reserve(std::min(std::max(needed_bytes, 2 * message.capacity()), frame_end));
     }
     message.insert(message.end(), piece.begin(), piece.end());
   }
@@ -75,69 +75,69 @@ std::size_t frame_decoder::buffered_bytes() const {
 }
 
 std::optional<event> frame_decoder::next(std::span<char>& input) {
-  std::optional<event> out;
+  std::optional<event> output;
   if (pending_ != nullptr) free_delivered();
-  while (!out && !ended_ && !input.empty()) step(input, out);
-  if (ended_ && !out) input = {};
-  return out;
+  while (!output && !ended_ && !input.empty()) step(input, output);
+  if (ended_ && !output) input = {};
+  return output;
 }
 
-void frame_decoder::step(std::span<char>& input, std::optional<event>& out) {
+void frame_decoder::step(std::span<char>& input, std::optional<event>& output) {
   if (pending_ != nullptr && pending_->frame_left > 0) {
-    take_payload(input, out);
+    take_payload(input, output);
   } else if (pending_ != nullptr && pending_->raw_bytes > 0) {
-    collect(input, out);
+    collect(input, output);
   } else {
-    start_frame(input, out);
+    start_frame(input, output);
   }
 }
 
 /// Reads a frame that begins at the front of the input.
-void frame_decoder::start_frame(std::span<char>& input, std::optional<event>& out) {
+void frame_decoder::start_frame(std::span<char>& input, std::optional<event>& output) {
   frame_header header;
   const auto state = read_header(view_of(input), header, deflate_);
   if (state == header_state::illegal) {
-    out = fail(header.error);
+    output = fail(header.error);
     return;
   }
-  const bool whole =
+  const bool is_whole =
       state == header_state::complete && input.size() - header.bytes >= header.payload_bytes;
-  if (state == header_state::incomplete || (header.is_control() && !whole))
+  if (state == header_state::incomplete || (header.is_control() && !is_whole))
     return save_partial(input);
   take(input, header.bytes);
-  const bool in_place = whole && header.final && pending_ == nullptr;
+  const bool in_place = is_whole && header.final && pending_ == nullptr;
   if (header.is_control()) {
-    out = control(header, take(input, static_cast<std::size_t>(header.payload_bytes)));
+    output = control(header, take(input, static_cast<std::size_t>(header.payload_bytes)));
   } else if (in_place) {
-    whole_message(header, take(input, static_cast<std::size_t>(header.payload_bytes)), out);
+    whole_message(header, take(input, static_cast<std::size_t>(header.payload_bytes)), output);
   } else {
-    begin_data(header, input, out);
+    begin_data(header, input, output);
   }
 }
 
 /// Reads a message of one frame that lies whole in the input. This is the hot path: the event is
 /// filled in place, since copying it costs as much as decoding a small frame.
 void frame_decoder::whole_message(const frame_header& header, std::span<char> payload,
-                                  std::optional<event>& out) {
+                                  std::optional<event>& output) {
   if (const auto error = check_message_rules(header); error != errc::none) {
-    out = fail(error);
+    output = fail(error);
     return;
   }
   apply_mask(payload, header.mask);
-  const bool text = header.code == opcode::text;
+  const bool is_text = header.code == opcode::text;
   if (header.deflated) {
     pending_ = std::make_unique<partial_message>();
-    pending_->text = text;
-    out = deliver_inflated(view_of(payload));
+    pending_->text = is_text;
+    output = deliver_inflated(view_of(payload));
     return;
   }
-  if (text && !is_utf8(view_of(payload))) {
-    out = fail(errc::bad_utf8);
+  if (is_text && !is_utf8(view_of(payload))) {
+    output = fail(errc::bad_utf8);
     return;
   }
-  event& made = out.emplace();
-  made.kind = text ? event_kind::text : event_kind::binary;
-  made.payload = view_of(payload);
+  event& message = output.emplace();
+  message.kind = is_text ? event_kind::text : event_kind::binary;
+  message.payload = view_of(payload);
 }
 
 /// Saves the whole input, which is part of a header or of a control frame.
@@ -149,22 +149,22 @@ void frame_decoder::save_partial(std::span<char>& input) {
 }
 
 /// Adds one byte to a partial header or control frame. A longer step could read past its end.
-void frame_decoder::collect(std::span<char>& input, std::optional<event>& out) {
-  auto& p = *pending_;
-  p.raw[p.raw_bytes++] = take(input, 1).front();
-  const auto collected = std::span(p.raw).first(p.raw_bytes);
+void frame_decoder::collect(std::span<char>& input, std::optional<event>& output) {
+  auto& partial = *pending_;
+  partial.raw[partial.raw_bytes++] = take(input, 1).front();
+  const auto collected = std::span(partial.raw).first(partial.raw_bytes);
   frame_header header;
   const auto state = read_header(view_of(collected), header, deflate_);
   if (state == header_state::illegal) {
-    out = fail(header.error);
+    output = fail(header.error);
   } else if (state == header_state::incomplete) {
     return;
   } else if (!header.is_control()) {
-    p.raw_bytes = 0;
-    begin_data(header, input, out);
+    partial.raw_bytes = 0;
+    begin_data(header, input, output);
   } else if (collected.size() == header.bytes + header.payload_bytes) {
-    p.delivered = true;
-    out = control(header, collected.subspan(header.bytes));
+    partial.delivered = true;
+    output = control(header, collected.subspan(header.bytes));
   }
 }
 
@@ -174,10 +174,11 @@ errc frame_decoder::check_message_rules(const frame_header& header) const {
   if (continues != in_message) {
     return continues ? errc::unexpected_continuation : errc::expected_continuation;
   }
-  const std::uint64_t so_far = in_message ? pending_->message.size() : 0;
+  const std::uint64_t received_bytes = in_message ? pending_->message.size() : 0;
   const bool deflated = in_message ? pending_->deflated : header.deflated;
-  const std::uint64_t most = deflated ? deflated_bytes_max(message_bytes_max_) : message_bytes_max_;
-  if (header.payload_bytes > most - so_far) return errc::message_too_big;
+  const std::uint64_t bytes_max =
+      deflated ? deflated_bytes_max(message_bytes_max_) : message_bytes_max_;
+  if (header.payload_bytes > bytes_max - received_bytes) return errc::message_too_big;
   if (in_message && pending_->fragments >= limits::websocket_fragments_max) {
     return errc::too_many_fragments;
   }
@@ -186,61 +187,62 @@ errc frame_decoder::check_message_rules(const frame_header& header) const {
 
 /// Starts to collect the payload of a data frame whose header has been read.
 void frame_decoder::begin_data(const frame_header& header, std::span<char>& input,
-                               std::optional<event>& out) {
+                               std::optional<event>& output) {
   if (const auto error = check_message_rules(header); error != errc::none) {
-    out = fail(error);
+    output = fail(error);
     return;
   }
   if (pending_ == nullptr) pending_ = std::make_unique<partial_message>();
-  auto& p = *pending_;
-  if (!p.in_message) {
-    p.text = header.code == opcode::text;
-    p.deflated = header.deflated;
+  auto& partial = *pending_;
+  if (!partial.in_message) {
+    partial.text = header.code == opcode::text;
+    partial.deflated = header.deflated;
   }
-  p.in_message = true;
-  p.final = header.final;
-  p.mask = header.mask;
-  p.frame_left = header.payload_bytes;
-  ++p.fragments;
-  take_payload(input, out);
+  partial.in_message = true;
+  partial.final = header.final;
+  partial.mask = header.mask;
+  partial.frame_left = header.payload_bytes;
+  ++partial.fragments;
+  take_payload(input, output);
 }
 
-void frame_decoder::take_payload(std::span<char>& input, std::optional<event>& out) {
-  auto& p = *pending_;
-  const auto size = static_cast<std::size_t>(std::min<std::uint64_t>(p.frame_left, input.size()));
+void frame_decoder::take_payload(std::span<char>& input, std::optional<event>& output) {
+  auto& partial = *pending_;
+  const auto size =
+      static_cast<std::size_t>(std::min<std::uint64_t>(partial.frame_left, input.size()));
   const auto piece = take(input, size);
-  p.mask = apply_mask(piece, p.mask);
-  p.frame_left -= size;
-  if (p.text && !p.deflated && !p.utf8.feed(view_of(piece))) {
-    out = fail(errc::bad_utf8);
+  partial.mask = apply_mask(piece, partial.mask);
+  partial.frame_left -= size;
+  if (partial.text && !partial.deflated && !partial.utf8.feed(view_of(piece))) {
+    output = fail(errc::bad_utf8);
     return;
   }
-  p.append(piece);
-  if (p.frame_left == 0 && p.final) out = finish_message();
+  partial.append(piece);
+  if (partial.frame_left == 0 && partial.final) output = finish_message();
 }
 
 event frame_decoder::finish_message() {
-  auto& p = *pending_;
-  p.in_message = false;
-  if (p.deflated) {
-    const auto deflated = std::exchange(p.message, {});
+  auto& partial = *pending_;
+  partial.in_message = false;
+  if (partial.deflated) {
+    const auto deflated = std::exchange(partial.message, {});
     return deliver_inflated(view_of(deflated));
   }
-  if (!p.utf8.complete()) return fail(errc::bad_utf8);
-  p.delivered = true;
-  return event{.kind = p.text ? event_kind::text : event_kind::binary,
-               .payload = view_of(p.message)};
+  if (!partial.utf8.complete()) return fail(errc::bad_utf8);
+  partial.delivered = true;
+  return event{.kind = partial.text ? event_kind::text : event_kind::binary,
+               .payload = view_of(partial.message)};
 }
 
 /// Inflates to `pending_`, which holds the event's payload until the next call.
 event frame_decoder::deliver_inflated(std::string_view deflated) {
-  auto& p = *pending_;
-  const auto error = inflate_message(deflated, message_bytes_max_, p.message);
+  auto& partial = *pending_;
+  const auto error = inflate_message(deflated, message_bytes_max_, partial.message);
   if (error != errc::none) return fail(error);
-  const auto message = view_of(p.message);
-  if (p.text && !is_utf8(message)) return fail(errc::bad_utf8);
-  p.delivered = true;
-  return event{.kind = p.text ? event_kind::text : event_kind::binary, .payload = message};
+  const auto message = view_of(partial.message);
+  if (partial.text && !is_utf8(message)) return fail(errc::bad_utf8);
+  partial.delivered = true;
+  return event{.kind = partial.text ? event_kind::text : event_kind::binary, .payload = message};
 }
 
 event frame_decoder::control(const frame_header& header, std::span<char> payload) {
@@ -274,12 +276,12 @@ event frame_decoder::fail(errc error) {
 
 /// Frees the memory of the last event, and everything after `closed`.
 void frame_decoder::free_delivered() {
-  auto& p = *pending_;
-  if (ended_ || (p.delivered && !p.in_message)) {
+  auto& partial = *pending_;
+  if (ended_ || (partial.delivered && !partial.in_message)) {
     pending_.reset();
-  } else if (p.delivered) {  // a control frame inside a message
-    p.raw_bytes = 0;
-    p.delivered = false;
+  } else if (partial.delivered) {  // a control frame inside a message
+    partial.raw_bytes = 0;
+    partial.delivered = false;
   }
 }
 

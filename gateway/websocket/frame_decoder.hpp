@@ -79,14 +79,14 @@ class frame_decoder {
  private:
   struct partial_message;
 
-  // Each consumes some input and sets `out` if an event is complete.
-  void step(std::span<char>& input, std::optional<event>& out);
-  void start_frame(std::span<char>& input, std::optional<event>& out);
-  void collect(std::span<char>& input, std::optional<event>& out);
-  void begin_data(const frame_header& header, std::span<char>& input, std::optional<event>& out);
-  void take_payload(std::span<char>& input, std::optional<event>& out);
+  // Each consumes some input and sets `output` if an event is complete.
+  void step(std::span<char>& input, std::optional<event>& output);
+  void start_frame(std::span<char>& input, std::optional<event>& output);
+  void collect(std::span<char>& input, std::optional<event>& output);
+  void begin_data(const frame_header& header, std::span<char>& input, std::optional<event>& output);
+  void take_payload(std::span<char>& input, std::optional<event>& output);
   void whole_message(const frame_header& header, std::span<char> payload,
-                     std::optional<event>& out);
+                     std::optional<event>& output);
   event finish_message();
   event deliver_inflated(std::string_view deflated);
   event control(const frame_header& header, std::span<char> payload);

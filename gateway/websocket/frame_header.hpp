@@ -72,19 +72,19 @@ constexpr errc check_length(std::uint64_t length) {
 [[nodiscard]] inline header_state read_header(std::string_view bytes, frame_header& header,
                                               bool deflate = false) {
   if (bytes.size() < 2) return header_state::incomplete;
-  const auto at = [bytes](std::size_t i) { return static_cast<std::uint8_t>(bytes[i]); };
-  header.error = detail::check_flags(at(0), at(1), deflate);
+  const auto byte_at = [bytes](std::size_t i) { return static_cast<std::uint8_t>(bytes[i]); };
+  header.error = detail::check_flags(byte_at(0), byte_at(1), deflate);
   if (header.error != errc::none) return header_state::illegal;
-  header.final = (at(0) & 0x80U) != 0;
-  header.deflated = (at(0) & 0x40U) != 0;
-  header.code = static_cast<opcode>(at(0) & 0x0fU);
+  header.final = (byte_at(0) & 0x80U) != 0;
+  header.deflated = (byte_at(0) & 0x40U) != 0;
+  header.code = static_cast<opcode>(byte_at(0) & 0x0fU);
 
-  std::uint64_t length = at(1) & 0x7fU;
+  std::uint64_t length = byte_at(1) & 0x7fU;
   const std::size_t length_bytes = length < 126 ? 0 : length == 126 ? 2 : 8;
   if (length_bytes != 0) {
     if (bytes.size() < 2 + length_bytes) return header_state::incomplete;
     length = 0;
-    for (std::size_t i = 0; i < length_bytes; ++i) length = length << 8U | at(2 + i);
+    for (std::size_t i = 0; i < length_bytes; ++i) length = length << 8U | byte_at(2 + i);
     header.error = detail::check_length(length);
     if (header.error != errc::none) return header_state::illegal;
   }

@@ -46,18 +46,18 @@ result<void> check_upgrade(const upgrade_request& request) {
 }
 
 result<std::string_view> first_protocol(std::string_view offers) {
-  std::vector<std::string_view> found;
+  std::vector<std::string_view> protocols;
   for (std::size_t comma = 0; comma != std::string_view::npos;) {
     comma = offers.find(',');
-    found.push_back(trimmed(offers.substr(0, comma)));
-    if (found.back().empty() || !std::ranges::all_of(found.back(), is_token_char)) {
+    protocols.push_back(trimmed(offers.substr(0, comma)));
+    if (protocols.back().empty() || !std::ranges::all_of(protocols.back(), is_token_char)) {
       return errc::bad_protocols;
     }
     if (comma != std::string_view::npos) offers.remove_prefix(comma + 1);
   }
-  const std::string_view first = found.front();
-  std::ranges::sort(found);
-  if (std::ranges::adjacent_find(found) != found.end()) return errc::bad_protocols;
+  const std::string_view first = protocols.front();
+  std::ranges::sort(protocols);
+  if (std::ranges::adjacent_find(protocols) != protocols.end()) return errc::bad_protocols;
   return first;
 }
 
@@ -73,9 +73,9 @@ std::string accept_key(std::string_view key) {
   SHA1_Update(&state, text.data(), text.size());
   SHA1_Final(digest.data(), &state);
 #pragma GCC diagnostic pop
-  std::string accepted;
-  append_base64(accepted, {reinterpret_cast<const char*>(digest.data()), digest.size()});
-  return accepted;
+  std::string encoded_digest;
+  append_base64(encoded_digest, {reinterpret_cast<const char*>(digest.data()), digest.size()});
+  return encoded_digest;
 }
 
 shared_frame accept_response(std::string_view key, std::string_view more_fields) {

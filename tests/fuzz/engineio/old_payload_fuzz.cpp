@@ -38,10 +38,10 @@ std::vector<message> read(std::string_view body, payload_form form) {
     }
     GOSSAMER_CHECK(++count <= body.size() + 1);
     if (next->type != packet_type::message) continue;
-    if (next->as == packet::form::text) {
+    if (next->encoding == packet::form::text) {
       GOSSAMER_CHECK(is_utf8(next->data));
       found.push_back({false, std::string(next->data)});
-    } else if (next->as == packet::form::binary) {
+    } else if (next->encoding == packet::form::binary) {
       found.push_back({true, std::string(next->data)});
     } else if (const auto raw = decode_base64(next->data)) {
       found.push_back({true, std::string(raw->view())});

@@ -40,8 +40,8 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
       break;
     }
     ++count;
-    if (next->as == packet::form::base64) check_base64(next->data);
-    if (next->as == packet::form::text) writer.add(next->type, next->data);
+    if (next->encoding == packet::form::base64) check_base64(next->data);
+    if (next->encoding == packet::form::text) writer.add(next->type, next->data);
   }
   GOSSAMER_CHECK(count <= body.size() + 1);
   if (!broken && body.find('b') == std::string_view::npos) GOSSAMER_CHECK(writer.take() == body);

@@ -28,8 +28,8 @@ class two_nodes {
     switch (from_.ConsumeIntegralInRange(0, 7)) {
       case 0: return ask();
       case 1:
-        return take(bodies_.credited(peer(), {stream(), "/e", from_.ConsumeBool(), number()}));
-      case 2: return (void)bodies_.received(peer(), {stream(), "/e", from_.ConsumeBool(), data()});
+        return take(bodies_.on_credit(peer(), {stream(), "/e", from_.ConsumeBool(), number()}));
+      case 2: return (void)bodies_.on_part(peer(), {stream(), "/e", from_.ConsumeBool(), data()});
       case 3: return serve();
       case 4: return answer();
       case 5: return bodies_.lose(peer());
@@ -49,12 +49,13 @@ class two_nodes {
 
   void ask() {
     const auto to = stream();
-    if (!requests_.ask(to, {.engine = "/e",
-                            .body_bytes = from_.ConsumeIntegralInRange<std::size_t>(0, 1U << 20U),
-                            .is_posted = from_.ConsumeBool()})) {
+    if (!requests_.add_sent(to,
+                            {.engine = "/e",
+                             .body_bytes = from_.ConsumeIntegralInRange<std::size_t>(0, 1U << 20U),
+                             .is_posted = from_.ConsumeBool()})) {
       return;
     }
-    if (requests_.place(to, peer())) {
+    if (requests_.set_owner(to, peer())) {
       take(bodies_.send(peer(), cluster::forward_request{to, "/e", {}, {}, data()}));
     }
   }
@@ -80,8 +81,9 @@ class two_nodes {
     const cluster::forward_answer what{stream(), "/e", 200, true, bytes(text()), data()};
     (void)fields_in(what.head.view());
     (void)bodies_.complete(who, what);
-    if (const auto asked = requests_.answered(what.stream, who)) GOSSAMER_CHECK(asked->at == who);
-    GOSSAMER_CHECK(!requests_.answered(what.stream, who));  // an answer counts once
+    if (const auto asked = requests_.take_answered(what.stream, who))
+      GOSSAMER_CHECK(asked->owner == who);
+    GOSSAMER_CHECK(!requests_.take_answered(what.stream, who));  // an answer counts once
   }
   /// On a stream that nobody else uses.
   void whole_body() {
@@ -94,8 +96,8 @@ class two_nodes {
     auto parts = bodies_.send(there, cluster::forward_request{own, "/e", {}, {}, bytes(body)});
     for (std::size_t next = 0; next < parts.size(); ++next) {
       if (const auto* data = std::get_if<cluster::forward_data>(&parts[next])) {
-        const auto credit = other.received(here, *data);
-        for (auto& more : bodies_.credited(there, credit)) parts.push_back(std::move(more));
+        const auto credit = other.on_part(here, *data);
+        for (auto& more : bodies_.on_credit(there, credit)) parts.push_back(std::move(more));
         continue;
       }
       GOSSAMER_CHECK(next + 1 == parts.size());

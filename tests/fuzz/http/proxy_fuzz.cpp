@@ -13,12 +13,12 @@ extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size
   using state = proxy_header::state;
   const std::string_view input(reinterpret_cast<const char*>(data), size);
   const auto header = read_proxy_header(input);
-  GOSSAMER_CHECK(header.is != state::incomplete || size < proxy_header_bytes_max);
-  if (header.is == state::complete) {  // however the bytes arrive
+  GOSSAMER_CHECK(header.status != state::incomplete || size < proxy_header_bytes_max);
+  if (header.status == state::complete) {  // however the bytes arrive
     GOSSAMER_CHECK(header.size <= size);
     const auto alone = read_proxy_header(input.substr(0, header.size));
-    GOSSAMER_CHECK(alone.is == state::complete && alone.client == header.client);
-    GOSSAMER_CHECK(read_proxy_header(input.substr(0, header.size - 1)).is == state::incomplete);
+    GOSSAMER_CHECK(alone.status == state::complete && alone.client == header.client);
+    GOSSAMER_CHECK(read_proxy_header(input.substr(0, header.size - 1)).status == state::incomplete);
   }
 
   request forged;

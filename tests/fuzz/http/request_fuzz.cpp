@@ -22,7 +22,7 @@ class transcript {
       auto what = reader_->read(data);
       if (what == request_reader::progress::head) what = reader_->accept_body(body_bytes_max);
       if (what == request_reader::progress::refused) {
-        text_ += "refused " + std::string(text(reader_->why()));
+        text_ += "refused " + std::string(text(reader_->refusal_reason()));
         ended_ = true;
       } else if (what == request_reader::progress::complete) {
         finish(*reader_->take());

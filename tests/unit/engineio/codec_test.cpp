@@ -23,7 +23,7 @@ std::vector<std::string> read_all(std::string_view body) {
       found.emplace_back("!");
       continue;
     }
-    const char* form = next->as == packet::form::base64 ? "b" : "";
+    const char* form = next->encoding == packet::form::base64 ? "b" : "";
     found.push_back(form + std::string(1, type_character(next->type)) + std::string(next->data));
   }
   return found;
@@ -144,7 +144,7 @@ TEST(EngineioPayload, ReadsWhatItWrites) {
       const auto in = reader.next();
       ASSERT_TRUE(in);
       ASSERT_EQ(in->type, packet_type::message);
-      if (in->as == packet::form::base64) {
+      if (in->encoding == packet::form::base64) {
         ASSERT_EQ(decode_base64(in->data).value().view(), content);
       } else {
         ASSERT_EQ(in->data, content);

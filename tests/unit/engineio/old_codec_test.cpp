@@ -30,7 +30,7 @@ texts read_all(std::string_view body, payload_form form) {
       continue;
     }
     const char type = type_character(next->type);
-    switch (next->as) {
+    switch (next->encoding) {
       case packet::form::text: found.push_back(type + std::string(next->data)); break;
       case packet::form::base64: found.push_back(type + ("=" + std::string(next->data))); break;
       case packet::form::binary:

@@ -84,7 +84,7 @@ TEST(EngineioSession, AcceptsAnyPacketAsASignOfLife) {
   EXPECT_EQ(s.receive(channel::transport, text_message, t0 + 40s), effects{deliver});
   for (auto at = t0 + 59s; at < t0 + 200s; at += 19s) {
     EXPECT_TRUE(s.tick(at).empty());
-    s.heard(at);  // part of a long message; the pong follows it
+    s.bytes_arrived(at);  // part of a long message; the pong follows it
   }
   EXPECT_TRUE(s.open());
   const auto due = s.deadline();

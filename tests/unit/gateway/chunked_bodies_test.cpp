@@ -40,7 +40,7 @@ passed pass(chunked_bodies& sender, chunked_bodies& receiver, std::vector<messag
     std::vector<message> next;
     for (const message& m : now) {
       if (const auto* data = std::get_if<forward_data>(&m)) {
-        const auto more = sender.credited(far_node, receiver.received(near_node, *data));
+        const auto more = sender.on_credit(far_node, receiver.on_part(near_node, *data));
         next.insert(next.end(), more.begin(), more.end());
       } else if (const auto* asked = std::get_if<forward_request>(&m)) {
         result.body = receiver.complete(near_node, *asked);
@@ -70,10 +70,10 @@ TEST(ChunkedBodies, ArriveWholeAndNeverHoldTheLinkForLong) {
 
 TEST(ChunkedBodies, OfSeveralStreamsAndNodesStayApart) {
   chunked_bodies receiver;
-  (void)receiver.received(near_node, {1, "/", true, bytes("x")});
-  (void)receiver.received(near_node, {2, "/", true, bytes("y")});
-  (void)receiver.received(near_node, {1, "/", false, bytes("z")});
-  (void)receiver.received(far_node, {1, "/", true, bytes("w")});
+  (void)receiver.on_part(near_node, {1, "/", true, bytes("x")});
+  (void)receiver.on_part(near_node, {2, "/", true, bytes("y")});
+  (void)receiver.on_part(near_node, {1, "/", false, bytes("z")});
+  (void)receiver.on_part(far_node, {1, "/", true, bytes("w")});
   EXPECT_EQ(receiver.complete(near_node, forward_request{1, "/", {}, {}, bytes("!")}), "x!");
   EXPECT_EQ(receiver.complete(near_node, forward_answer{1, "/", 200, true, {}, bytes("!")}), "z!");
   EXPECT_EQ(receiver.complete(far_node, forward_request{1, "/", {}, {}, bytes("!")}), "w!");
@@ -86,12 +86,12 @@ TEST(ChunkedBodies, WaitForCreditThatIsTrue) {
   const auto first = sender.send(far_node, post_with(text_of(20 * part)));
   ASSERT_EQ(first.size(), transport::stream_window_bytes / part);
   EXPECT_TRUE(
-      sender.credited(near_node, {7, "/socket.io/", false, 1U << 30U}).empty());  // not its peer
+      sender.on_credit(near_node, {7, "/socket.io/", false, 1U << 30U}).empty());  // not its peer
   // Nobody can have read what was not sent.
-  EXPECT_EQ(sender.credited(far_node, {7, "/socket.io/", false, ~std::uint64_t{0}}).size(),
+  EXPECT_EQ(sender.on_credit(far_node, {7, "/socket.io/", false, ~std::uint64_t{0}}).size(),
             transport::stream_window_bytes / part);
   sender.lose(far_node);
-  EXPECT_TRUE(sender.credited(far_node, {7, "/socket.io/", false, 8 * part}).empty());
+  EXPECT_TRUE(sender.on_credit(far_node, {7, "/socket.io/", false, 8 * part}).empty());
 }
 
 /// A client may send several POSTs without waiting for their answers.
@@ -112,7 +112,7 @@ TEST(ChunkedBodies, ArriveBeforeLaterRequestsOfTheirSession) {
   const auto credit = [&](std::uint64_t stream) {
     std::vector<message> all;
     for (std::uint64_t total = part; total <= 10 * part; total += part) {
-      for (auto& m : sender.credited(far_node, {stream, "/socket.io/", false, total})) {
+      for (auto& m : sender.on_credit(far_node, {stream, "/socket.io/", false, total})) {
         all.push_back(std::move(m));
       }
     }
@@ -123,24 +123,26 @@ TEST(ChunkedBodies, ArriveBeforeLaterRequestsOfTheirSession) {
   auto large = request(3, session, 10 * part);
   auto last = request(4, session, 1);
   auto elsewhere = request(5, other, 1);
-  EXPECT_TRUE(sender.follow(far_node, next) && sender.follow(far_node, large) &&
-              sender.follow(far_node, last));
-  EXPECT_FALSE(sender.follow(far_node, elsewhere) || sender.follow(near_node, elsewhere));
+  EXPECT_TRUE(sender.queue_behind_body(far_node, next) &&
+              sender.queue_behind_body(far_node, large) &&
+              sender.queue_behind_body(far_node, last));
+  EXPECT_FALSE(sender.queue_behind_body(far_node, elsewhere) ||
+               sender.queue_behind_body(near_node, elsewhere));
   EXPECT_EQ(credit(1), (std::vector<std::uint64_t>{1, 2}));
-  EXPECT_EQ(streams(sender.forget_asked(far_node, 3)), (std::vector<std::uint64_t>{4}));
+  EXPECT_EQ(streams(sender.forget_sent(far_node, 3)), (std::vector<std::uint64_t>{4}));
 }
 
 /// Each node numbers its own requests, so two requests between the same nodes may have one number.
 TEST(ChunkedBodies, EndWithTheirOwnRequestOnly) {
   chunked_bodies both;
-  (void)both.received(far_node, {7, "/", true, bytes("of their request")});
+  (void)both.on_part(far_node, {7, "/", true, bytes("of their request")});
   EXPECT_FALSE(both.send(far_node, post_with(text_of(20 * part))).empty());
-  EXPECT_TRUE(both.forget_asked(far_node, 7).empty());
+  EXPECT_TRUE(both.forget_sent(far_node, 7).empty());
   EXPECT_EQ(both.complete(far_node, forward_request{7, "/", {}, {}, bytes("!")}),
             "of their request!");
   EXPECT_FALSE(both.send(far_node, post_with(text_of(20 * part))).empty());
   EXPECT_TRUE(both.forget_served(far_node, 7).empty());
-  EXPECT_FALSE(both.credited(far_node, {7, "/socket.io/", false, part}).empty());
+  EXPECT_FALSE(both.on_credit(far_node, {7, "/socket.io/", false, part}).empty());
 }
 
 TEST(ChunkedBodies, TakeTurnsSoThatTheReceiverHoldsThemAll) {
@@ -159,7 +161,7 @@ TEST(ChunkedBodies, TakeTurnsSoThatTheReceiverHoldsThemAll) {
   int whole = 0;
   for (; !link.empty(); link.pop_front()) {
     if (const auto* data = std::get_if<cluster::forward_data>(&link.front())) {
-      send(sender.credited(far_node, receiver.received(near_node, *data)));
+      send(sender.on_credit(far_node, receiver.on_part(near_node, *data)));
     } else if (receiver.complete(near_node, std::get<cluster::forward_answer>(link.front())) ==
                body.view()) {
       ++whole;
@@ -171,11 +173,11 @@ TEST(ChunkedBodies, TakeTurnsSoThatTheReceiverHoldsThemAll) {
 TEST(ChunkedBodies, ThatFloodTheReceiverAreDropped) {
   chunked_bodies receiver;
   const bytes much(text_of(chunked_bodies::held_max / 4));
-  for (int i = 0; i < 6; ++i) (void)receiver.received(near_node, {1, "/", true, much});
-  (void)receiver.received(near_node, {2, "/", true, bytes("x")});
+  for (int i = 0; i < 6; ++i) (void)receiver.on_part(near_node, {1, "/", true, much});
+  (void)receiver.on_part(near_node, {2, "/", true, bytes("x")});
   EXPECT_FALSE(receiver.complete(near_node, forward_request{1, "/", {}, {}, {}}));
   EXPECT_EQ(receiver.complete(near_node, forward_request{2, "/", {}, {}, {}}), "x");
-  (void)receiver.received(near_node, {3, "/", true, much});
+  (void)receiver.on_part(near_node, {3, "/", true, much});
   EXPECT_TRUE(receiver.complete(near_node, forward_request{3, "/", {}, {}, {}}));
 }
 

@@ -12,7 +12,7 @@ const node_id b{1, 2};
 constexpr forward_limits at_most{100, 1000};
 
 forwarded_requests::sent_request asked_of(const node_id& at, std::size_t body_bytes = 0) {
-  return {.engine = "/socket.io/", .body_bytes = body_bytes, .is_posted = true, .at = at};
+  return {.engine = "/socket.io/", .body_bytes = body_bytes, .is_posted = true, .owner = at};
 }
 
 TEST(ForwardedRequests, StreamsNameTheExchangeAndItsLane) {
@@ -22,39 +22,39 @@ TEST(ForwardedRequests, StreamsNameTheExchangeAndItsLane) {
 
 TEST(ForwardedRequests, TakeOneAnswerFromTheNodeThatWasAsked) {
   forwarded_requests all(at_most);
-  ASSERT_TRUE(all.ask(1, asked_of(a)));
-  EXPECT_FALSE(all.answered(1, b));
-  EXPECT_FALSE(all.answered(2, a));
-  EXPECT_TRUE(all.answered(1, a));
-  EXPECT_FALSE(all.answered(1, a));
+  ASSERT_TRUE(all.add_sent(1, asked_of(a)));
+  EXPECT_FALSE(all.take_answered(1, b));
+  EXPECT_FALSE(all.take_answered(2, a));
+  EXPECT_TRUE(all.take_answered(1, a));
+  EXPECT_FALSE(all.take_answered(1, a));
   EXPECT_FALSE(all.abort(1));
 }
 
 TEST(ForwardedRequests, HaveLimits) {
   forwarded_requests all(at_most);
   constexpr auto half = at_most.body_bytes / 2;
-  ASSERT_TRUE(all.ask(1, asked_of(a, half)));
-  ASSERT_TRUE(all.ask(1, asked_of(a, half)));  // another part of it
-  EXPECT_FALSE(all.ask(2, asked_of(a, 1)));
-  EXPECT_TRUE(all.ask(2, asked_of(a)));
-  EXPECT_TRUE(all.answered(1, a));
-  EXPECT_TRUE(all.ask(2, asked_of(a, half)));
+  ASSERT_TRUE(all.add_sent(1, asked_of(a, half)));
+  ASSERT_TRUE(all.add_sent(1, asked_of(a, half)));  // another part of it
+  EXPECT_FALSE(all.add_sent(2, asked_of(a, 1)));
+  EXPECT_TRUE(all.add_sent(2, asked_of(a)));
+  EXPECT_TRUE(all.take_answered(1, a));
+  EXPECT_TRUE(all.add_sent(2, asked_of(a, half)));
   for (std::uint64_t i = 3; i < 2 + at_most.requests; ++i) {
-    ASSERT_TRUE(all.ask(i, asked_of(b)));
+    ASSERT_TRUE(all.add_sent(i, asked_of(b)));
   }
-  EXPECT_FALSE(all.ask(1, asked_of(b)));
-  EXPECT_TRUE(all.ask(1, {.engine = "/socket.io/"}));  // a poll
+  EXPECT_FALSE(all.add_sent(1, asked_of(b)));
+  EXPECT_TRUE(all.add_sent(1, {.engine = "/socket.io/"}));  // a poll
   EXPECT_TRUE(all.abort(1));
-  EXPECT_FALSE(all.ask(1, asked_of(b)));  // the poll's end has made no room
+  EXPECT_FALSE(all.add_sent(1, asked_of(b)));  // the poll's end has made no room
 }
 
 TEST(ForwardedRequests, KeepRoomForAccountsThatHoldLittle) {
   forwarded_requests all(at_most);
   std::uint64_t count = 0;
-  while (all.ask(count, asked_of(a, 10))) ++count;
+  while (all.add_sent(count, asked_of(a, 10))) ++count;
   EXPECT_EQ(count, 100U);
-  while (all.ask(count,
-                 {.engine = "", .body_bytes = 10, .is_posted = true, .account = account_id{count}}))
+  while (all.add_sent(
+      count, {.engine = "", .body_bytes = 10, .is_posted = true, .account = account_id{count}}))
     ++count;
   EXPECT_EQ(count, 112U);
 }
@@ -66,14 +66,14 @@ TEST(ForwardedRequests, KnowARequestByItsNodeAndStream) {
   EXPECT_NE(all.serve({b, 7, "/socket.io/", {}}), number);
   const auto finished = all.finish(number);
   ASSERT_TRUE(finished);
-  EXPECT_EQ(finished->from, a);
+  EXPECT_EQ(finished->sender, a);
   EXPECT_EQ(finished->stream, 7U);
   EXPECT_FALSE(all.finish(number));
 }
 
 TEST(ForwardedRequests, ExpectPartsOnlyWhileTheyLast) {
   forwarded_requests all(at_most);
-  ASSERT_TRUE(all.ask(1, asked_of(a)));
+  ASSERT_TRUE(all.add_sent(1, asked_of(a)));
   EXPECT_TRUE(all.expects(a, 1, false));
   EXPECT_FALSE(all.expects(b, 1, false));
   EXPECT_FALSE(all.expects(a, 1, true));
@@ -87,16 +87,16 @@ TEST(ForwardedRequests, ExpectPartsOnlyWhileTheyLast) {
 
 TEST(ForwardedRequests, EndWithTheirNode) {
   forwarded_requests all(at_most);
-  ASSERT_TRUE(all.ask(1, asked_of(a)));
-  ASSERT_TRUE(all.ask(2, asked_of(b)));
+  ASSERT_TRUE(all.add_sent(1, asked_of(a)));
+  ASSERT_TRUE(all.add_sent(2, asked_of(b)));
   const auto from_a = all.serve({a, 1, "/socket.io/", {}});
   const auto from_b = all.serve({b, 1, "/socket.io/", {}});
   const auto lost = all.lose(a);
-  ASSERT_EQ(lost.at_it.size(), 1U);
-  EXPECT_EQ(lost.at_it[0].first, 1U);
-  ASSERT_EQ(lost.from_it.size(), 1U);
-  EXPECT_EQ(lost.from_it[0].first, from_a);
-  EXPECT_TRUE(all.answered(2, b));
+  ASSERT_EQ(lost.sent.size(), 1U);
+  EXPECT_EQ(lost.sent[0].first, 1U);
+  ASSERT_EQ(lost.served.size(), 1U);
+  EXPECT_EQ(lost.served[0].first, from_a);
+  EXPECT_TRUE(all.take_answered(2, b));
   EXPECT_TRUE(all.finish(from_b));
 }
 

@@ -32,15 +32,16 @@ forward_request request_for(const std::string& sid, std::uint64_t stream, kind w
                             std::string_view body = {}) {
   using engineio::http_method;
   transport::session_request made;
-  made.what = what;
+  made.type = what;
   made.is_confirmed_later = what == kind::poll;
-  made.asked = engineio::parse_request(what == kind::poll ? http_method::get : http_method::post,
-                                       engineio::request_form::http, url("polling", sid));
-  return {stream, path, *made.asked.sid, forwarding::parameters_of(made), bytes(body)};
+  made.parameters =
+      engineio::parse_request(what == kind::poll ? http_method::get : http_method::post,
+                              engineio::request_form::http, url("polling", sid));
+  return {stream, path, *made.parameters.sid, forwarding::parameters_of(made), bytes(body)};
 }
 
 kind kind_of(const forward_request& sent) {
-  return forwarding::request_with(sent.head.view()).value().what;
+  return forwarding::request_with(sent.head.view()).value().type;
 }
 
 class Forwarding : public ::testing::Test {
@@ -79,7 +80,7 @@ class Forwarding : public ::testing::Test {
   }
   std::uint64_t refused(forward_refusal why) {
     testing::on_lane(home(), [] {});
-    return forwarder->sent().at(played_member::id)->refused.at(static_cast<std::size_t>(why));
+    return forwarder->sent().at(played_member::id)->refusals.at(static_cast<std::size_t>(why));
   }
 
   seeded_random random{1};

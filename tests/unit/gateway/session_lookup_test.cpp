@@ -26,7 +26,7 @@ class SessionLookup : public testing::Test {
         engine, id_of(id), [this](std::optional<node_id> at) { found.push_back(at); }, now);
   }
   void execute(const session_lookup::outcome& what) {
-    for (const auto& then : what.waiting) then(what.at);
+    for (const auto& then : what.waiting) then(what.owner);
   }
   session_lookup all;
   std::vector<std::optional<node_id>> found;
@@ -35,22 +35,22 @@ class SessionLookup : public testing::Test {
 TEST_F(SessionLookup, AreAtTheNodeThatSaysSo) {
   EXPECT_EQ(seek('x'), 1U);
   EXPECT_EQ(seek('x'), 0U);  // it is asked already
-  execute(all.asked(1, {first_node, second_node}));
-  execute(all.answered(1, first_node, false));
+  execute(all.on_asked(1, {first_node, second_node}));
+  execute(all.on_answer(1, first_node, false));
   EXPECT_TRUE(found.empty());
-  execute(all.answered(1, second_node, true));
+  execute(all.on_answer(1, second_node, true));
   EXPECT_EQ(found, (std::vector<std::optional<node_id>>{second_node, second_node}));
-  EXPECT_EQ(all.known(id_of('x')), second_node);
+  EXPECT_EQ(all.known_owner(id_of('x')), second_node);
   EXPECT_TRUE(all.empty());
   (void)all.lose(second_node);
-  EXPECT_FALSE(all.known(id_of('x')));
+  EXPECT_FALSE(all.known_owner(id_of('x')));
 }
 
 TEST_F(SessionLookup, AreAskedForTwiceBeforeNobodyHasThem) {
   (void)seek('x');
-  EXPECT_EQ(all.asked(1, {}).ask_again, 1U);
-  EXPECT_EQ(all.asked(1, {first_node}).ask_again, 0U);
-  execute(all.answered(1, second_node, true));  // was not asked
+  EXPECT_EQ(all.on_asked(1, {}).ask_again, 1U);
+  EXPECT_EQ(all.on_asked(1, {first_node}).ask_again, 0U);
+  execute(all.on_answer(1, second_node, true));  // was not asked
   EXPECT_TRUE(found.empty());
   for (const auto& one : all.lose(first_node)) execute(one);
   EXPECT_EQ(found, (std::vector<std::optional<node_id>>{std::nullopt}));
@@ -59,7 +59,7 @@ TEST_F(SessionLookup, AreAskedForTwiceBeforeNobodyHasThem) {
 TEST_F(SessionLookup, EndWhenNobodyAnswers) {
   (void)seek('x');
   (void)seek('y', start + seconds(1));
-  (void)all.asked(1, {first_node});
+  (void)all.on_asked(1, {first_node});
   for (const auto& one : all.expire(start + session_lookup::timeout)) execute(one);
   EXPECT_EQ(found.size(), 1U);
   EXPECT_FALSE(all.empty());
@@ -77,20 +77,20 @@ TEST_F(SessionLookup, HaveALimit) {
 
 TEST(ForwardCodec, KeepsAllThatTheSessionNeeds) {
   transport::session_request r;
-  r.what = transport::session_request::kind::post_body;
+  r.type = transport::session_request::kind::post_body;
   r.octet_stream = r.is_confirmed_later = true;
-  r.asked.method = engineio::http_method::post;
-  r.asked.transport = engineio::transport_name::polling;
-  r.asked.revision = 4;
-  r.asked.base64 = r.asked.jsonp = r.asked.has_sid = true;
+  r.parameters.method = engineio::http_method::post;
+  r.parameters.transport = engineio::transport_name::polling;
+  r.parameters.revision = 4;
+  r.parameters.base64 = r.parameters.jsonp = r.parameters.has_sid = true;
   const auto read = request_with(parameters_of(r).view());
   ASSERT_TRUE(read);
-  EXPECT_EQ(read->what, r.what);
+  EXPECT_EQ(read->type, r.type);
   EXPECT_TRUE(read->octet_stream);
-  EXPECT_EQ(read->asked.method, r.asked.method);
-  EXPECT_EQ(read->asked.transport, r.asked.transport);
-  EXPECT_EQ(read->asked.revision, 4);
-  EXPECT_TRUE(read->asked.base64 && read->asked.jsonp && read->asked.has_sid);
+  EXPECT_EQ(read->parameters.method, r.parameters.method);
+  EXPECT_EQ(read->parameters.transport, r.parameters.transport);
+  EXPECT_EQ(read->parameters.revision, 4);
+  EXPECT_TRUE(read->parameters.base64 && read->parameters.jsonp && read->parameters.has_sid);
   EXPECT_TRUE(read->is_confirmed_later);
   const auto of_older_node = request_with(parameters_of(r).view().substr(0, 8));
   EXPECT_FALSE(of_older_node.value().is_confirmed_later);

@@ -71,10 +71,10 @@ TEST(ProxyHeader, NamesTheClientOnceItIsComplete) {
       {binary_header('\x21', '\0', ""), ""}};
   for (const auto& [header, client] : all) {
     for (std::size_t size = 0; size < header.size(); ++size) {
-      EXPECT_EQ(read_proxy_header(header.substr(0, size)).is, proxy_header::state::incomplete);
+      EXPECT_EQ(read_proxy_header(header.substr(0, size)).status, proxy_header::state::incomplete);
     }
     const auto read = read_proxy_header(header + "GET / HTTP/1.1\r\n");
-    ASSERT_EQ(read.is, proxy_header::state::complete) << header;
+    ASSERT_EQ(read.status, proxy_header::state::complete) << header;
     EXPECT_EQ(read.size, header.size());
     EXPECT_EQ(read.client ? read.client->ip() : "", client);
     EXPECT_EQ(read.client ? read.client->port() : 8080, 8080);
@@ -96,7 +96,7 @@ TEST(ProxyHeader, RefusesAllElse) {
         binary_header('\x21', '\x21', ipv4_addresses),
         binary_header('\x21', '\x11', ipv4_addresses + "\x20\0\5\1"s),
         "\r\n\r\n\0\r\nQUIT\n\x21\x11\xff\xff"s}) {
-    EXPECT_EQ(read_proxy_header(wrong).is, proxy_header::state::invalid) << wrong;
+    EXPECT_EQ(read_proxy_header(wrong).status, proxy_header::state::invalid) << wrong;
   }
 }
 

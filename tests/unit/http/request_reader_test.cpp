@@ -44,7 +44,7 @@ outcome read(const std::vector<std::string>& pieces, std::size_t head_max = 4096
       auto what = reader->read(rest);
       if (what == progress::head) what = reader->accept_body(body_max);
       if (what == progress::refused) {
-        got.why = reader->why();
+        got.why = reader->refusal_reason();
         return got;
       }
       if (what == progress::complete) {

@@ -30,7 +30,7 @@ TEST(AddressLimits, CountsAnIpv6NetworkAsOne) {
 TEST(AddressLimits, LeavesUnixSocketsAlone) {
   address_limits limits({.sessions_max = 1, .handshakes_per_second_max = 1});
   for (int i = 0; i < 20; ++i) EXPECT_FALSE(limits.open_session({}, start));
-  EXPECT_EQ(limits.now().addresses, 0U);
+  EXPECT_EQ(limits.current_stats().addresses, 0U);
 }
 
 TEST(AddressLimits, AllowsABurstAndThenTheRate) {
@@ -44,7 +44,7 @@ TEST(AddressLimits, AllowsABurstAndThenTheRate) {
   EXPECT_EQ(accepted(start + milliseconds(99)), 0);
   EXPECT_EQ(accepted(start + milliseconds(300)), 3);
   EXPECT_EQ(accepted(start + seconds(60)), 10);
-  EXPECT_EQ(limits.now().handshakes_refused, 377U);
+  EXPECT_EQ(limits.current_stats().handshakes_refused, 377U);
 }
 
 TEST(AddressLimits, BoundsNewConnectionsButNotThoseThatMove) {
@@ -53,7 +53,7 @@ TEST(AddressLimits, BoundsNewConnectionsButNotThoseThatMove) {
   EXPECT_FALSE(limits.open_connection(peer("10.0.0.1"), true));
   EXPECT_TRUE(limits.open_connection(peer("10.0.0.1"), false));
   for (int i = 0; i < 11; ++i) limits.close_connection(peer("10.0.0.1"));
-  EXPECT_EQ(limits.now().addresses, 0U);
+  EXPECT_EQ(limits.current_stats().addresses, 0U);
 }
 
 TEST(AddressLimits, AMillionAddressesNeitherGrowItNorFreeAFlooder) {
@@ -70,8 +70,8 @@ TEST(AddressLimits, AMillionAddressesNeitherGrowItNorFreeAFlooder) {
     if (i % 100 == 0 && !limits.open_session(flooder, now)) ++flooded;
   }
   EXPECT_EQ(flooded, 5 + 4);  // the burst, and one each 200 ms
-  EXPECT_EQ(limits.now().addresses, 1U);
-  EXPECT_EQ(limits.now().rates, address_limits::rates_max);
+  EXPECT_EQ(limits.current_stats().addresses, 1U);
+  EXPECT_EQ(limits.current_stats().rates, address_limits::rates_max);
 }
 
 }  // namespace

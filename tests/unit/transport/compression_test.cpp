@@ -323,7 +323,7 @@ TEST(EngineHooks, ReceiveRefusedRequests) {
   journal refused;
   test_server server(with([&refused](auto& o) {
     o.connection_error = [&refused](const transport::refused_request& r) {
-      refused.write(std::to_string(r.why.code) + ' ' + std::string(r.why.context) + ' ' +
+      refused.write(std::to_string(r.refusal.code) + ' ' + std::string(r.refusal.context) + ' ' +
                     std::string(r.sid) + ' ' +
                     (r.request != nullptr ? r.request->target : std::string("-")));
     };

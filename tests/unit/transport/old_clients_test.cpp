@@ -273,18 +273,18 @@ TEST(OldClients, ShareConvertedFrames) {
   transport::revision_3_frames frames;
   const auto data = shared_frame::make(frame_kind::binary, {"\1\2\3"s});
   const auto equal = shared_frame::make(frame_kind::binary, {"\1\2\3"s});
-  const auto first = frames.of(data, false);
+  const auto first = frames.form_of(data, false);
   EXPECT_EQ(first.payload(), "\4\1\2\3"s);
-  EXPECT_EQ(frames.of(data, false), first);
-  EXPECT_FALSE(frames.of(equal, false) == first);
-  EXPECT_EQ(frames.of(data, true).payload(), "b4AQID");
-  EXPECT_EQ(frames.of(data, false), first);
+  EXPECT_EQ(frames.form_of(data, false), first);
+  EXPECT_FALSE(frames.form_of(equal, false) == first);
+  EXPECT_EQ(frames.form_of(data, true).payload(), "b4AQID");
+  EXPECT_EQ(frames.form_of(data, false), first);
   for (std::size_t i = 0; i < transport::revision_3_frames::kept_max; ++i) {
     const auto more = shared_frame::make(frame_kind::binary, {std::to_string(i)});
-    EXPECT_EQ(frames.of(more, false).payload(), "\4" + std::to_string(i));
+    EXPECT_EQ(frames.form_of(more, false).payload(), "\4" + std::to_string(i));
   }
-  EXPECT_FALSE(frames.of(data, false) == first) << "the number of stored frames is limited";
-  EXPECT_EQ(frames.of(data, false).payload(), "\4\1\2\3"s);
+  EXPECT_FALSE(frames.form_of(data, false) == first) << "the number of stored frames is limited";
+  EXPECT_EQ(frames.form_of(data, false).payload(), "\4\1\2\3"s);
 }
 
 }  // namespace

@@ -186,7 +186,7 @@ TEST(TransportPolling, RefusesWithTheBodiesOfTheReferenceImplementation) {
     }
   }
   EXPECT_EQ(opener.post(url("polling", sid), "4alive").body, "ok");
-  EXPECT_EQ(server.stats().refused[5], 3U);
+  EXPECT_EQ(server.stats().refusals[5], 3U);
 }
 
 // Requests on one connection arrive in order, so a pipelined one finds the poll waiting.

@@ -62,7 +62,7 @@ class origin_policy {
  private:
   friend class cors_rules;
   struct rule;
-  explicit origin_policy(rule&& made);
+  explicit origin_policy(rule&& new_rule);
   [[nodiscard]] bool allows(std::string_view origin) const;
 
   std::shared_ptr<const rule> rule_;  // null: any origin
@@ -119,12 +119,13 @@ concept is_complete = requires {
 /// answers 400 with code 3.
 class middleware {
  public:
-  using decides_now = std::function<std::optional<response>(const request&, header_fields& more)>;
+  using decides_now =
+      std::function<std::optional<response>(const request&, header_fields& extra_fields)>;
   using may_wait = std::function<void(const request&, middleware_next)>;
 
   template <class Callable,
             class = std::enable_if_t<!std::is_same_v<std::decay_t<Callable>, middleware>>>
-  middleware(Callable what) {  // NOLINT: from a lambda
+  middleware(Callable callable) {  // NOLINT: from a lambda
     // Depends on the parameter, so that the compiler looks when somebody makes one.
     using answer = std::conditional_t<std::is_void_v<Callable>, void, response>;
     static_assert(is_complete<answer>,
@@ -132,13 +133,13 @@ class middleware {
     if constexpr (!is_complete<answer>) {
       return;
     } else if constexpr (std::is_invocable_v<Callable&, const request&, middleware_next>) {
-      waits_ = plain_function<void(const request&, middleware_next)>(std::move(what)).get();
+      waits_ = plain_function<void(const request&, middleware_next)>(std::move(callable)).get();
     } else {
       static_assert(
           std::is_invocable_r_v<std::optional<response>, Callable&, const request&, header_fields&>,
           "gossamer: an engine middleware is one of void(const http::request&, engine_next), "
           "std::optional<http::response>(const http::request&, http::header_fields&)");
-      decides_ = std::move(what);
+      decides_ = std::move(callable);
     }
   }
 

@@ -30,7 +30,7 @@ void each_list_item(std::string_view list, Visit&& visit) {
 /// others with ", ". Of fields that must be single (User-Agent, Authorization, Referer,
 /// Content-Type,
 /// ...) the first one counts.
-void add_repeated(std::string& so_far, std::string_view name, std::string_view value);
+void add_repeated(std::string& values, std::string_view name, std::string_view value);
 
 class header_fields {
  public:
@@ -41,7 +41,7 @@ class header_fields {
   /// Appends a field. Control characters become spaces, so that a value cannot add a line. An empty
   /// name is ignored.
   void add(std::string_view name, std::string_view value);
-  void append(const header_fields& more) { text_ += more.text_; }
+  void append(const header_fields& fields) { text_ += fields.text_; }
   /// Replaces all fields of that name.
   void set(std::string_view name, std::string_view value);
   void remove(std::string_view name);

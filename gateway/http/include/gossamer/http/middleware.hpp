@@ -28,14 +28,17 @@ class middleware_next {
       : shared_(std::make_shared<shared>(std::move(deliver))) {}
 
   /// The request continues with the next middleware, and then the engine.
-  void operator()(header_fields more = {}) const { give({{}, std::move(more), false}); }
-  void answer(response own) const { give({std::move(own), {}, false}); }
+  void operator()(header_fields extra_fields = {}) const {
+    give({{}, std::move(extra_fields), false});
+  }
+  void answer(response content) const { give({std::move(content), {}, false}); }
   /// Refuses with code 3, `Bad request`.
   void fail() const { give({{}, {}, true}); }
 
  private:
   struct shared {
-    explicit shared(std::function<void(middleware_outcome&&)> to) : deliver(std::move(to)) {}
+    explicit shared(std::function<void(middleware_outcome&&)> on_outcome)
+        : deliver(std::move(on_outcome)) {}
     std::function<void(middleware_outcome&&)> deliver;
     std::atomic_flag used;
   };

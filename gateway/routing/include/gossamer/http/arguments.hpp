@@ -25,7 +25,7 @@ namespace routing {
 /// A string literal as a template argument.
 template <std::size_t N>
 struct literal {
-  constexpr literal(const char (&given)[N]) { std::copy_n(given, N, letters); }  // NOLINT
+  constexpr literal(const char (&characters)[N]) { std::copy_n(characters, N, letters); }  // NOLINT
   [[nodiscard]] constexpr std::string_view text() const { return {letters, N - 1}; }
   char letters[N]{};
 };
@@ -67,12 +67,13 @@ class attached {
 namespace routing {
 
 enum class field_source : std::uint8_t { path, query, form };
-void read_field(const routed_request& from, field_source where, std::string_view name, void* out,
-                const socketio::value_reader& type);
-void read_json_body(const routed_request& from, void* out, const socketio::value_reader& type);
+void read_field(const routed_request& incoming, field_source origin, std::string_view name,
+                void* output, const socketio::value_reader& type);
+void read_json_body(const routed_request& incoming, void* output,
+                    const socketio::value_reader& type);
 /// A bearer token of `Authorization` is the member `token` of its auth payload.
-[[nodiscard]] handshake handshake_of(const routed_request& from);
-[[nodiscard]] error error_of(const routed_request& from);
+[[nodiscard]] handshake handshake_of(const routed_request& incoming);
+[[nodiscard]] error error_of(const routed_request& incoming);
 [[noreturn]] void throw_unattached();
 
 /// Any other type is the JSON body.
@@ -86,15 +87,15 @@ struct source {
                 "gossamer: a function of a router takes http::routed_request, http::responder and "
                 "http::error");
   static constexpr bool is_body = true;
-  static T take(const routed_request& from, const responder&) {
-    T out{};
-    read_json_body(from, &out, socketio::reader_of<T>);
-    return out;
+  static T take(const routed_request& incoming, const responder&) {
+    T output{};
+    read_json_body(incoming, &output, socketio::reader_of<T>);
+    return output;
   }
 };
 template <>
 struct source<routed_request> {
-  static routed_request take(const routed_request& from, const responder&) { return from; }
+  static routed_request take(const routed_request& incoming, const responder&) { return incoming; }
 };
 template <>
 struct source<responder> {
@@ -102,30 +103,34 @@ struct source<responder> {
 };
 template <>
 struct source<route_next> {
-  static route_next take(const routed_request& from, const responder&) { return route_next(from); }
+  static route_next take(const routed_request& incoming, const responder&) {
+    return route_next(incoming);
+  }
 };
 template <>
 struct source<handshake> {
-  static handshake take(const routed_request& from, const responder&) { return handshake_of(from); }
+  static handshake take(const routed_request& incoming, const responder&) {
+    return handshake_of(incoming);
+  }
 };
 template <>
 struct source<error> {
-  static error take(const routed_request& from, const responder&) { return error_of(from); }
+  static error take(const routed_request& incoming, const responder&) { return error_of(incoming); }
 };
 template <literal Name, class T>
 struct source<param<Name, T>> {
-  static param<Name, T> take(const routed_request& from, const responder&) {
-    param<Name, T> out;
-    read_field(from, field_source::path, Name.text(), &out.value, socketio::reader_of<T>);
-    return out;
+  static param<Name, T> take(const routed_request& incoming, const responder&) {
+    param<Name, T> output;
+    read_field(incoming, field_source::path, Name.text(), &output.value, socketio::reader_of<T>);
+    return output;
   }
 };
 template <literal Name, class T>
 struct source<query<Name, T>> {
-  static query<Name, T> take(const routed_request& from, const responder&) {
-    query<Name, T> out;
-    read_field(from, field_source::query, Name.text(), &out.value, socketio::reader_of<T>);
-    return out;
+  static query<Name, T> take(const routed_request& incoming, const responder&) {
+    query<Name, T> output;
+    read_field(incoming, field_source::query, Name.text(), &output.value, socketio::reader_of<T>);
+    return output;
   }
 };
 template <class T>
@@ -133,23 +138,23 @@ struct source<form<T>> {
   static_assert(socketio::described_struct<T>,
                 "gossamer: http::form takes a struct with BOOST_DESCRIBE_STRUCT");
   static constexpr bool is_body = true;
-  static form<T> take(const routed_request& from, const responder&) {
-    form<T> out;
+  static form<T> take(const routed_request& incoming, const responder&) {
+    form<T> output;
     boost::mp11::mp_for_each<socketio::members_of<T>>([&](auto member) {
-      auto& place = out.value.*member.pointer;
-      read_field(from, field_source::form, member.name, &place,
+      auto& place = output.value.*member.pointer;
+      read_field(incoming, field_source::form, member.name, &place,
                  socketio::reader_of<std::remove_reference_t<decltype(place)>>);
     });
-    return out;
+    return output;
   }
 };
 template <class T>
 struct source<attached<T>> {
-  static attached<T> take(const routed_request& from, const responder&) {
-    const T* found = from.find<T>();
-    if (found == nullptr) found = from.setting<T>();
-    if (found == nullptr) throw_unattached();
-    return attached<T>(*found);
+  static attached<T> take(const routed_request& incoming, const responder&) {
+    const T* attachment = incoming.find<T>();
+    if (attachment == nullptr) attachment = incoming.setting<T>();
+    if (attachment == nullptr) throw_unattached();
+    return attached<T>(*attachment);
   }
 };
 

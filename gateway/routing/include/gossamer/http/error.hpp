@@ -20,12 +20,12 @@ class error : public std::exception {
   error(unsigned status, std::string code, std::string message);
   /// 400, but 500 for `call_cycle`, 503 for `entity_unavailable` and `server_stopped`,
   /// and 504 for `outcome_unknown`.
-  explicit error(const failure& why);
+  explicit error(const failure& problem);
   /// An `error` as it was thrown. Any other exception becomes the cause of a 500 that does not
   /// mention it.
-  explicit error(const std::exception_ptr& thrown);
+  explicit error(const std::exception_ptr& exception);
   /// Like an exception, except for the last three codes, which a `system_error` may have too.
-  explicit error(const error_code& why);
+  explicit error(const error_code& problem);
 
   [[nodiscard]] unsigned status() const { return status_; }
   [[nodiscard]] const std::string& code() const { return code_; }
@@ -47,7 +47,8 @@ template <class T>
 using reply = boost::system::result<T, error>;
 
 /// `reply<T>::value()` throws this way if there is no value.
-[[noreturn]] void throw_exception_from_error(const error& why, const boost::source_location& where);
+[[noreturn]] void throw_exception_from_error(const error& problem,
+                                             const boost::source_location& location);
 
 /// For users' text in a page: replaces `& < > " '`.
 [[nodiscard]] std::string html_escaped(std::string_view text);

@@ -10,11 +10,11 @@
 namespace gossamer::http {
 
 /// As the `cors` package for Node: adds its fields to every answer, and answers preflights.
-[[nodiscard]] route_function cors(cors_options how = {});
+[[nodiscard]] route_function cors(cors_options options = {});
 
 /// Logs each answer at level `info`: method, path, status, bytes of the body, milliseconds and the
 /// client's address. The query is left out, because it may hold tokens.
-[[nodiscard]] route_function access_log(logger to = {log_level::info, stderr_sink()});
+[[nodiscard]] route_function access_log(logger log = {log_level::info, stderr_sink()});
 
 /// Reads the files of a directory now, and answers GET and HEAD for them as
 /// `server::serve_directory` does. Other requests pass on. Errors: throws
@@ -29,6 +29,6 @@ namespace gossamer::http {
 /// Compresses the answers of later functions with gzip or deflate, if they are text. Ranges, and
 /// files over 4 MiB, stay as they are. Errors: throws std::invalid_argument for a level outside 1
 /// to 9.
-[[nodiscard]] route_function compression(compression_options how = {});
+[[nodiscard]] route_function compression(compression_options options = {});
 
 }  // namespace gossamer::http

@@ -60,9 +60,9 @@ class routed_request {
   /// thread may use the request meanwhile.
   template <class T>
   T& attach(T value) const {
-    auto kept = std::make_shared<T>(std::move(value));
-    keep(detail::type_key<T>(), kept);
-    return *kept;
+    auto attachment = std::make_shared<T>(std::move(value));
+    keep(detail::type_key<T>(), attachment);
+    return *attachment;
   }
   /// The T that was attached. Null if there is none.
   template <class T>
@@ -98,12 +98,12 @@ class responder {
   responder& header(std::string_view name, std::string_view value);
   /// A media type, or a file's extension such as `html`.
   responder& type(std::string_view content_type);
-  /// Adds a cookie; `how.name` is not used. The value is percent-encoded. By default it has
+  /// Adds a cookie; `options.name` is not used. The value is percent-encoded. By default it has
   /// `Path=/; HttpOnly; SameSite=Lax`. Errors: throws std::invalid_argument if the name is no
   /// token.
-  responder& cookie(std::string_view name, std::string_view value, cookie_options how = {});
+  responder& cookie(std::string_view name, std::string_view value, cookie_options options = {});
   /// Tells the client to delete a cookie. Path and domain must be those it was set with.
-  responder& clear_cookie(std::string_view name, cookie_options how = {});
+  responder& clear_cookie(std::string_view name, cookie_options options = {});
   /// Sends text. The default type is `text/plain; charset=utf-8`.
   void send(std::string_view body);
   /// Sends JSON text.
@@ -149,18 +149,18 @@ class responder {
 /// thread; the next function runs on the request's lane.
 class route_next {
  public:
-  explicit route_next(routed_request from) : from_(std::move(from)) {}
+  explicit route_next(routed_request incoming) : request_(std::move(incoming)) {}
 
   /// To the next function that matches.
   void operator()() const;
   /// To the nearest error handler.
-  void operator()(error why) const;
+  void operator()(error problem) const;
   /// `co_await next` runs the later functions, error handlers included, and continues with their
   /// answer in the responder. That is sent when the middleware ends.
   [[nodiscard]] task<> operator co_await() const;
 
  private:
-  routed_request from_;
+  routed_request request_;
 };
 
 /// Makes the state of these handles for an exchange. Runs on: its lane.

@@ -50,15 +50,15 @@ namespace gossamer::http {
 
 namespace routing {
 
-// What follows the function that got `asked`. Any thread.
-void threw(const routed_request& asked, const std::exception_ptr& thrown) noexcept;
-void returned_nothing(const routed_request& asked);
-/// A responder whose copies also keep `owner` alive, which must hold `asked`.
-[[nodiscard]] responder responder_of(const routed_request& asked,
+// What follows the function that got `incoming`. Any thread.
+void threw(const routed_request& incoming, const std::exception_ptr& exception) noexcept;
+void returned_nothing(const routed_request& incoming);
+/// A responder whose copies also keep `owner` alive, which must hold `incoming`.
+[[nodiscard]] responder responder_of(const routed_request& incoming,
                                      const std::shared_ptr<void>& owner);
-void returned(const routed_request& asked, const admission& decided);
+void returned(const routed_request& incoming, const admission& decision);
 /// Sends the answer that `co_await next` has brought, if there is one.
-void coroutine_ended(const routed_request& asked);
+void coroutine_ended(const routed_request& incoming);
 
 template <class T>
 inline constexpr bool is_result = false;
@@ -76,25 +76,25 @@ template <class T>
 inline constexpr bool is_wrapper<std::vector<T>> = true;
 
 template <class T>
-void answer_with(const routed_request& asked, responder& answer, T value) {
+void answer_with(const routed_request& incoming, responder& answer, T value) {
   if constexpr (std::is_convertible_v<T, admission>) {
-    returned(asked, std::move(value));
+    returned(incoming, std::move(value));
   } else if constexpr (std::is_same_v<T, response>) {
     answer.respond(std::move(value));
   } else if constexpr (std::is_same_v<T, responder>) {
     value.end();
   } else if constexpr (std::is_same_v<T, error>) {
-    route_next{asked}(std::move(value));
+    route_next{incoming}(std::move(value));
   } else if constexpr (is_result<T>) {
-    if (!value) return route_next{asked}(error(value.error()));
+    if (!value) return route_next{incoming}(error(value.error()));
     if constexpr (std::is_void_v<typename T::value_type>) {
-      returned_nothing(asked);
+      returned_nothing(incoming);
     } else {
-      answer_with(asked, answer, std::move(*value));
+      answer_with(incoming, answer, std::move(*value));
     }
   } else if constexpr (socketio::is_optional<T>::value) {
-    if (!value) return route_next{asked}(error(404));
-    answer_with(asked, answer, std::move(*value));
+    if (!value) return route_next{incoming}(error(404));
+    answer_with(incoming, answer, std::move(*value));
   } else if constexpr (std::is_convertible_v<T, std::string_view> && !std::is_null_pointer_v<T>) {
     answer.send(value);
   } else {
@@ -123,33 +123,34 @@ requires(std::is_same_v<Ps, next> || ...) void call_typed(const std::shared_ptr<
 }
 
 template <class F, class... Ps>
-void call_typed(const std::shared_ptr<F>& handle, const routed_request& asked, responder& answer,
-                detail::types<Ps...>) {
+void call_typed(const std::shared_ptr<F>& handler, const routed_request& incoming,
+                responder& answer, detail::types<Ps...>) {
   static_assert((std::size_t{body_type<Ps>} + ... + 0) <= 1,
                 "gossamer: a request has one body, but this handler takes several");
   static_assert(std::is_invocable_v<F&, passed<Ps>...>,
                 "gossamer: a handler takes its parameters by value or as const references");
   using result = std::invoke_result_t<F&, passed<Ps>...>;
-  const auto call = [&](Ps&... values) { return (*handle)(static_cast<passed<Ps>>(values)...); };
-  constexpr bool acts = ((std::is_same_v<Ps, responder> || std::is_same_v<Ps, route_next>) || ...);
-  std::tuple<Ps...> values{source<Ps>::take(asked, answer)...};
+  const auto call = [&](Ps&... values) { return (*handler)(static_cast<passed<Ps>>(values)...); };
+  constexpr bool takes_handle =
+      ((std::is_same_v<Ps, responder> || std::is_same_v<Ps, route_next>) || ...);
+  std::tuple<Ps...> values{source<Ps>::take(incoming, answer)...};
   if constexpr (detail::is_task<result>::value) {
-    const auto ground = std::make_shared<std::pair<std::shared_ptr<F>, std::tuple<Ps...>>>(
-        handle, std::move(values));
-    auto done = [asked, answer](auto&&... value) mutable {
-      (answer_with(asked, answer, std::forward<decltype(value)>(value)), ...);
-      if constexpr (sizeof...(value) == 0 && !acts) returned_nothing(asked);
-      coroutine_ended(asked);
+    const auto kept_alive = std::make_shared<std::pair<std::shared_ptr<F>, std::tuple<Ps...>>>(
+        handler, std::move(values));
+    auto done = [incoming, answer](auto&&... value) mutable {
+      (answer_with(incoming, answer, std::forward<decltype(value)>(value)), ...);
+      if constexpr (sizeof...(value) == 0 && !takes_handle) returned_nothing(incoming);
+      coroutine_ended(incoming);
     };
-    detail::start(ground, std::apply(call, ground->second), std::move(done),
-                  [asked](const std::exception_ptr& thrown) { threw(asked, thrown); });
+    detail::start(kept_alive, std::apply(call, kept_alive->second), std::move(done),
+                  [incoming](const std::exception_ptr& exception) { threw(incoming, exception); });
   } else if constexpr (std::is_void_v<result>) {
     std::apply(call, values);
-    if constexpr (!acts) returned_nothing(asked);
+    if constexpr (!takes_handle) returned_nothing(incoming);
   } else {
     static_assert(!coroutine_result<result, Ps...>,
                   "gossamer: a coroutine that gossamer calls returns a gossamer::task");
-    answer_with(asked, answer, std::apply(call, values));
+    answer_with(incoming, answer, std::apply(call, values));
   }
 }
 
@@ -179,7 +180,7 @@ concept has_typed_parameters =
 /// that responder ends without one, which is at once if the function has kept none.
 template <class T>
 struct fallback_answer {
-  explicit fallback_answer(routed_request its_request) : asked(std::move(its_request)) {}
+  explicit fallback_answer(routed_request incoming) : asked(std::move(incoming)) {}
   fallback_answer(const fallback_answer&) = delete;
   fallback_answer& operator=(const fallback_answer&) = delete;
   ~fallback_answer() {
@@ -198,28 +199,31 @@ struct fallback_answer {
 };
 
 template <class F>
-void call_plain(const std::shared_ptr<F>& handle, const routed_request& asked, responder& answer) {
+void call_plain(const std::shared_ptr<F>& handler, const routed_request& incoming,
+                responder& answer) {
   using result = std::decay_t<std::invoke_result_t<F&, const routed_request&, responder&>>;
   if constexpr (is_plainly_an_answer<result>() && !detail::is_task<result>::value) {
-    const auto fallback = std::make_shared<fallback_answer<result>>(asked);
-    responder own = responder_of(asked, fallback);
-    fallback->value.emplace((*handle)(asked, own));
+    const auto fallback = std::make_shared<fallback_answer<result>>(incoming);
+    responder own_responder = responder_of(incoming, fallback);
+    fallback->value.emplace((*handler)(incoming, own_responder));
   } else if constexpr (is_plainly_an_answer<result>()) {
-    const auto fallback = std::make_shared<fallback_answer<typename result::value_type>>(asked);
-    const auto ground = std::make_shared<std::pair<std::shared_ptr<F>, responder>>(
-        handle, responder_of(asked, fallback));
+    const auto fallback = std::make_shared<fallback_answer<typename result::value_type>>(incoming);
+    const auto kept_alive = std::make_shared<std::pair<std::shared_ptr<F>, responder>>(
+        handler, responder_of(incoming, fallback));
     detail::start(
-        ground, (*handle)(fallback->asked, ground->second),
+        kept_alive, (*handler)(fallback->asked, kept_alive->second),
         [fallback](auto value) { fallback->value.emplace(std::move(value)); },
-        [asked](const std::exception_ptr& thrown) { threw(asked, thrown); });
+        [incoming](const std::exception_ptr& exception) { threw(incoming, exception); });
   } else if constexpr (coroutine_result<result, const routed_request&, responder&>) {
-    const auto ground = std::make_shared<std::tuple<std::shared_ptr<F>, routed_request, responder>>(
-        handle, asked, answer);
-    const std::function<void(const std::exception_ptr&)> failed =
-        [asked](const std::exception_ptr& thrown) { threw(asked, thrown); };
-    run_detached((*handle)(std::get<1>(*ground), std::get<2>(*ground)), ground, failed);
+    const auto kept_alive =
+        std::make_shared<std::tuple<std::shared_ptr<F>, routed_request, responder>>(
+            handler, incoming, answer);
+    const std::function<void(const std::exception_ptr&)> on_error =
+        [incoming](const std::exception_ptr& exception) { threw(incoming, exception); };
+    run_detached((*handler)(std::get<1>(*kept_alive), std::get<2>(*kept_alive)), kept_alive,
+                 on_error);
   } else {
-    (*handle)(asked, answer);
+    (*handler)(incoming, answer);
   }
 }
 
@@ -260,15 +264,16 @@ class route_function {
   requires(!std::is_same_v<F, route_function> &&
            (routing::answers_itself<F> || routing::has_typed_parameters<F> ||
             !std::is_same_v<Untyped, routing::middleware_parameters> || routing::routable<F>))
-      route_function(F handle, Untyped = {})  // NOLINT(google-explicit-constructor): from a lambda
-      : call_([kept = std::make_shared<F>(std::move(handle))](const routed_request& asked,
-                                                              responder& answer) {
+      route_function(F handler, Untyped = {})  // NOLINT(google-explicit-constructor): from a lambda
+      : call_([shared_handler = std::make_shared<F>(std::move(handler))](
+                  const routed_request& incoming, responder& answer) {
           if constexpr (routing::answers_itself<F>) {
-            routing::call_plain(kept, asked, answer);
+            routing::call_plain(shared_handler, incoming, answer);
           } else if constexpr (routing::has_typed_parameters<F>) {
-            routing::call_typed(kept, asked, answer, typename detail::signature<F>::parameters());
+            routing::call_typed(shared_handler, incoming, answer,
+                                typename detail::signature<F>::parameters());
           } else {
-            routing::call_typed(kept, asked, answer, Untyped());
+            routing::call_typed(shared_handler, incoming, answer, Untyped());
           }
         }) {}
 
@@ -281,7 +286,9 @@ class route_function {
     routing::explain_mistake<F>();
   }
 
-  void operator()(const routed_request& asked, responder& answer) const { call_(asked, answer); }
+  void operator()(const routed_request& incoming, responder& answer) const {
+    call_(incoming, answer);
+  }
 
  private:
   std::function<void(const routed_request&, responder&)> call_;

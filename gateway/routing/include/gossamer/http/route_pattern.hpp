@@ -35,15 +35,15 @@ class route_pattern {
   };
   /// Views of the pattern and of the path, not decoded.
   using captures = std::vector<std::pair<std::string_view, std::string_view>>;
-  /// The bytes of the path that it matches. Appends to `found` only then.
-  [[nodiscard]] std::optional<std::size_t> match(std::string_view path, const rules& how,
-                                                 captures& found) const;
+  /// The bytes of the path that it matches. Appends to `output` only then.
+  [[nodiscard]] std::optional<std::size_t> match(std::string_view path, const rules& match_rules,
+                                                 captures& output) const;
   [[nodiscard]] const std::vector<segment>& segments() const { return segments_; }
   /// True if it ends with `*`, which is not among the segments.
   [[nodiscard]] bool takes_rest() const { return rest_; }
 
  private:
-  [[nodiscard]] bool take(std::string_view& path, const rules& how, captures& found) const;
+  [[nodiscard]] bool take(std::string_view& path, const rules& match_rules, captures& output) const;
 
   std::vector<segment> segments_;
   bool rest_ = false;

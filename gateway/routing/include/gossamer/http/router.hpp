@@ -47,41 +47,41 @@ struct definition;
 class route_chain {
  public:
   template <class... More>
-  route_chain& get(route_function first, More... more) {
-    return add_all(method::get, {std::move(first), std::move(more)...});
+  route_chain& get(route_function first, More... rest) {
+    return add_all(method::get, {std::move(first), std::move(rest)...});
   }
   template <class... More>
-  route_chain& post(route_function first, More... more) {
-    return add_all(method::post, {std::move(first), std::move(more)...});
+  route_chain& post(route_function first, More... rest) {
+    return add_all(method::post, {std::move(first), std::move(rest)...});
   }
   template <class... More>
-  route_chain& put(route_function first, More... more) {
-    return add_all(method::put, {std::move(first), std::move(more)...});
+  route_chain& put(route_function first, More... rest) {
+    return add_all(method::put, {std::move(first), std::move(rest)...});
   }
   template <class... More>
-  route_chain& patch(route_function first, More... more) {
-    return add_all(method::patch, {std::move(first), std::move(more)...});
+  route_chain& patch(route_function first, More... rest) {
+    return add_all(method::patch, {std::move(first), std::move(rest)...});
   }
   template <class... More>
-  route_chain& del(route_function first, More... more) {
-    return add_all(method::delete_, {std::move(first), std::move(more)...});
+  route_chain& del(route_function first, More... rest) {
+    return add_all(method::delete_, {std::move(first), std::move(rest)...});
   }
   template <class... More>
-  route_chain& options(route_function first, More... more) {
-    return add_all(method::options, {std::move(first), std::move(more)...});
+  route_chain& options(route_function first, More... rest) {
+    return add_all(method::options, {std::move(first), std::move(rest)...});
   }
   template <class... More>
-  route_chain& any(route_function first, More... more) {
-    return add_all(std::nullopt, {std::move(first), std::move(more)...});
+  route_chain& any(route_function first, More... rest) {
+    return add_all(std::nullopt, {std::move(first), std::move(rest)...});
   }
 
  private:
   friend class router;
-  route_chain(std::shared_ptr<routing::definition> in, std::size_t layer)
-      : in_(std::move(in)), layer_(layer) {}
+  route_chain(std::shared_ptr<routing::definition> owner, std::size_t layer)
+      : definition_(std::move(owner)), layer_(layer) {}
   route_chain& add_all(std::optional<method> verb, std::vector<route_function> functions);
 
-  std::shared_ptr<routing::definition> in_;
+  std::shared_ptr<routing::definition> definition_;
   std::size_t layer_;
 };
 
@@ -100,49 +100,49 @@ class router : public route_table {
   // A route is one function or more: its own middleware, and its handler. `any` is for every
   // method.
   template <class... More>
-  void get(std::string_view pattern, function first, More... more) {
-    add_all(pattern, method::get, {std::move(first), std::move(more)...});
+  void get(std::string_view pattern, function first, More... rest) {
+    add_all(pattern, method::get, {std::move(first), std::move(rest)...});
   }
   template <class... More>
-  void post(std::string_view pattern, function first, More... more) {
-    add_all(pattern, method::post, {std::move(first), std::move(more)...});
+  void post(std::string_view pattern, function first, More... rest) {
+    add_all(pattern, method::post, {std::move(first), std::move(rest)...});
   }
   template <class... More>
-  void put(std::string_view pattern, function first, More... more) {
-    add_all(pattern, method::put, {std::move(first), std::move(more)...});
+  void put(std::string_view pattern, function first, More... rest) {
+    add_all(pattern, method::put, {std::move(first), std::move(rest)...});
   }
   template <class... More>
-  void patch(std::string_view pattern, function first, More... more) {
-    add_all(pattern, method::patch, {std::move(first), std::move(more)...});
+  void patch(std::string_view pattern, function first, More... rest) {
+    add_all(pattern, method::patch, {std::move(first), std::move(rest)...});
   }
   template <class... More>
-  void del(std::string_view pattern, function first, More... more) {
-    add_all(pattern, method::delete_, {std::move(first), std::move(more)...});
+  void del(std::string_view pattern, function first, More... rest) {
+    add_all(pattern, method::delete_, {std::move(first), std::move(rest)...});
   }
   template <class... More>
-  void options(std::string_view pattern, function first, More... more) {
-    add_all(pattern, method::options, {std::move(first), std::move(more)...});
+  void options(std::string_view pattern, function first, More... rest) {
+    add_all(pattern, method::options, {std::move(first), std::move(rest)...});
   }
   template <class... More>
-  void any(std::string_view pattern, function first, More... more) {
-    add_all(pattern, std::nullopt, {std::move(first), std::move(more)...});
+  void any(std::string_view pattern, function first, More... rest) {
+    add_all(pattern, std::nullopt, {std::move(first), std::move(rest)...});
   }
   /// Without `verb`, for every method. Without a limit, that of the application applies.
-  void add(std::optional<method> verb, std::string_view pattern, function handle,
+  void add(std::optional<method> verb, std::string_view pattern, function handler,
            std::optional<std::size_t> body_bytes_max = {});
   [[nodiscard]] route_chain route(std::string_view pattern);
 
   /// Adds middleware, routers and applications for a path and all below it. Errors: throws
   /// std::invalid_argument if a router would contain itself.
   template <class First, class... More>
-  void use(std::string_view path, First first, More... more) {
+  void use(std::string_view path, First first, More... rest) {
     use_one(path, std::move(first));
-    (use_one(path, std::move(more)), ...);
+    (use_one(path, std::move(rest)), ...);
   }
   /// The same for all paths.
   template <class First, class... More>
-  requires(!std::is_convertible_v<First, std::string_view>) void use(First first, More... more) {
-    use("/", std::move(first), std::move(more)...);
+  requires(!std::is_convertible_v<First, std::string_view>) void use(First first, More... rest) {
+    use("/", std::move(first), std::move(rest)...);
   }
   /// A middleware that runs before this router's routes and `use` paths with `:name`, once for each
   /// value.
@@ -185,9 +185,9 @@ class router : public route_table {
 /// A router with its own settings and not-found handler.
 class application final : public router {
  public:
-  explicit application(const application_settings& how = {}) { configure(how); }
+  explicit application(const application_settings& settings = {}) { configure(settings); }
 
-  void configure(const application_settings& how);
+  void configure(const application_settings& settings);
   /// Makes a value known to the functions in this application, as `request.setting<T>()` or
   /// `attached<T>`. Replaces an earlier T.
   template <class T>
