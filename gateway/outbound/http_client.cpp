@@ -31,7 +31,7 @@ std::string http_answer::status_text() const {
 }
 
 struct http_client::transfer {
-  explicit transfer(std::size_t its_bytes_max) : bytes_max(its_bytes_max) {}
+  explicit transfer(std::size_t body_bytes_max) : bytes_max(body_bytes_max) {}
   transfer(const transfer&) = delete;
   transfer& operator=(const transfer&) = delete;
   ~transfer() {
@@ -42,9 +42,9 @@ struct http_client::transfer {
 
   /// Null for a handle of libcurl's own.
   static transfer* of(CURL* easy) {
-    transfer* one = nullptr;
-    curl_easy_getinfo(easy, CURLINFO_PRIVATE, &one);
-    return one;
+    transfer* request = nullptr;
+    curl_easy_getinfo(easy, CURLINFO_PRIVATE, &request);
+    return request;
   }
   template <class Value>
   void set(CURLoption option, Value value) {
@@ -84,18 +84,18 @@ struct http_client::transfer {
 
 struct http_client::callbacks {
   // `mark` is null for a socket that is not in the set.
-  static int on_socket(CURL* easy, curl_socket_t fd, int wanted, void* context, void* mark) {
+  static int on_socket(CURL* easy, curl_socket_t fd, int events, void* context, void* mark) {
     auto& self = *static_cast<http_client*>(context);
-    if (wanted == CURL_POLL_REMOVE) {
+    if (events == CURL_POLL_REMOVE) {
       self.sockets_.forget(fd);
       return 0;
     }
-    const std::error_code refused = self.sockets_.watch(
-        {fd, (wanted & CURL_POLL_IN) != 0, (wanted & CURL_POLL_OUT) != 0}, mark == nullptr);
-    if (!refused) {
+    const std::error_code error = self.sockets_.watch(
+        {fd, (events & CURL_POLL_IN) != 0, (events & CURL_POLL_OUT) != 0}, mark == nullptr);
+    if (!error) {
       curl_multi_assign(self.multi_, fd, context);
-    } else if (transfer* const one = transfer::of(easy)) {
-      self.refused_.try_emplace(one, refused);  // libcurl allows no removal in a callback.
+    } else if (transfer* const request = transfer::of(easy)) {
+      self.watch_errors_.try_emplace(request, error);  // libcurl allows no removal in a callback.
     }
     return 0;
   }
@@ -118,7 +118,7 @@ http_client::http_client(std::string url, std::size_t body_bytes_max)
 }
 
 http_client::~http_client() {
-  for (const auto& one : transfers_) curl_multi_remove_handle(multi_, one->easy);
+  for (const auto& request : transfers_) curl_multi_remove_handle(multi_, request->easy);
   transfers_.clear();
   curl_multi_cleanup(multi_);
 }
@@ -130,33 +130,34 @@ http_client::transfer& http_client::idle_transfer() {
     closed_count_ = std::min(closed_count_, idle_.size());
     return last;
   }
-  transfer& made = *transfers_.emplace_back(std::make_unique<transfer>(body_bytes_max_));
-  made.set(CURLOPT_URL, url_.c_str());
-  made.set(CURLOPT_PROTOCOLS_STR, "http,https");
-  made.set(CURLOPT_PROXY, "");
-  made.set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
-  made.set(CURLOPT_USERAGENT, "gossamer");
-  made.set(CURLOPT_NOSIGNAL, 1L);
-  made.set(CURLOPT_QUICK_EXIT, 1L);  // a timeout does not wait for the resolver
-  made.set(CURLOPT_MAXAGE_CONN, idle_connection_limit());
-  made.set(CURLOPT_PRIVATE, &made);
-  made.set(CURLOPT_WRITEFUNCTION, &transfer::on_body);
-  made.set(CURLOPT_WRITEDATA, &made);
-  made.set(CURLOPT_PREREQFUNCTION, &transfer::before_sending);
-  made.set(CURLOPT_PREREQDATA, &made);
+  transfer& request = *transfers_.emplace_back(std::make_unique<transfer>(body_bytes_max_));
+  request.set(CURLOPT_URL, url_.c_str());
+  request.set(CURLOPT_PROTOCOLS_STR, "http,https");
+  request.set(CURLOPT_PROXY, "");
+  request.set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
+  request.set(CURLOPT_USERAGENT, "gossamer");
+  request.set(CURLOPT_NOSIGNAL, 1L);
+  request.set(CURLOPT_QUICK_EXIT, 1L);  // a timeout does not wait for the resolver
+  request.set(CURLOPT_MAXAGE_CONN, idle_connection_limit());
+  request.set(CURLOPT_PRIVATE, &request);
+  request.set(CURLOPT_WRITEFUNCTION, &transfer::on_body);
+  request.set(CURLOPT_WRITEDATA, &request);
+  request.set(CURLOPT_PREREQFUNCTION, &transfer::before_sending);
+  request.set(CURLOPT_PREREQDATA, &request);
   const char* authorities = std::getenv("SSL_CERT_FILE");
   if (authorities == nullptr || *authorities == '\0') {
-    curl_easy_getinfo(made.easy, CURLINFO_CAINFO, &authorities);
+    curl_easy_getinfo(request.easy, CURLINFO_CAINFO, &authorities);
     if (authorities != nullptr) {
-      if (const char* const other = authorities_instead_of({authorities})) authorities = other;
+      if (const char* const replacement = authorities_instead_of({authorities}))
+        authorities = replacement;
     }
   }
   // With a folder of authorities beside the file, libcurl parses the file for each connection.
   if (authorities != nullptr) {
-    made.set(CURLOPT_CAINFO, authorities);
-    made.set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+    request.set(CURLOPT_CAINFO, authorities);
+    request.set(CURLOPT_CAPATH, static_cast<const char*>(nullptr));
   }
-  return made;
+  return request;
 }
 
 time_point http_client::close_idle_connections() {
@@ -171,43 +172,45 @@ time_point http_client::close_idle_connections() {
 
 void http_client::start(std::string_view body, const std::vector<std::string>& headers,
                         milliseconds timeout, answer_handler done) {
-  transfer& one = idle_transfer();
-  one.open_pool();
-  curl_slist_free_all(std::exchange(one.headers, curl_slist_append(nullptr, "Expect:")));
-  for (const auto& line : headers) one.headers = curl_slist_append(one.headers, line.c_str());
-  one.set(CURLOPT_HTTPHEADER, one.headers);
-  one.set(CURLOPT_TIMEOUT_MS, std::max(1L, static_cast<long>(timeout.count())));
+  transfer& request = idle_transfer();
+  request.open_pool();
+  curl_slist_free_all(std::exchange(request.headers, curl_slist_append(nullptr, "Expect:")));
+  for (const auto& line : headers)
+    request.headers = curl_slist_append(request.headers, line.c_str());
+  request.set(CURLOPT_HTTPHEADER, request.headers);
+  request.set(CURLOPT_TIMEOUT_MS, std::max(1L, static_cast<long>(timeout.count())));
   if (body.empty()) {
-    one.set(CURLOPT_HTTPGET, 1L);
+    request.set(CURLOPT_HTTPGET, 1L);
   } else {
-    one.set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
-    one.set(CURLOPT_POSTFIELDS, body.data());
+    request.set(CURLOPT_POSTFIELDSIZE_LARGE, static_cast<curl_off_t>(body.size()));
+    request.set(CURLOPT_POSTFIELDS, body.data());
   }
-  one.sends_left = body.empty() ? 2 : 1;
-  one.done = std::move(done);
-  GOSSAMER_CHECK(curl_multi_add_handle(multi_, one.easy) == CURLM_OK);
+  request.sends_left = body.empty() ? 2 : 1;
+  request.done = std::move(done);
+  GOSSAMER_CHECK(curl_multi_add_handle(multi_, request.easy) == CURLM_OK);
 }
 
-void http_client::finish(transfer& one, int code) {
-  http_answer answer{0, std::exchange(one.body, {}), {}, code == CURLE_OPERATION_TIMEDOUT};
+void http_client::finish(transfer& request, int code) {
+  http_answer answer{0, std::exchange(request.body, {}), {}, code == CURLE_OPERATION_TIMEDOUT};
   if (code == CURLE_OK) {
-    curl_easy_getinfo(one.easy, CURLINFO_RESPONSE_CODE, &answer.status);
+    curl_easy_getinfo(request.easy, CURLINFO_RESPONSE_CODE, &answer.status);
     char* target = nullptr;
-    curl_easy_getinfo(one.easy, CURLINFO_REDIRECT_URL, &target);
+    curl_easy_getinfo(request.easy, CURLINFO_REDIRECT_URL, &target);
     if (target != nullptr) answer.redirect = url_for_log(target);
-  } else if (const auto refused = refused_.find(&one); refused != refused_.end()) {
-    answer.problem = "epoll refuses the connection: " + refused->second.message();
+  } else if (const auto failed_watch = watch_errors_.find(&request);
+             failed_watch != watch_errors_.end()) {
+    answer.problem = "epoll refuses the connection: " + failed_watch->second.message();
   } else {
     answer.problem = code == CURLE_WRITE_ERROR ? "the reply is too large"
                      : code == CURLE_ABORTED_BY_CALLBACK
                          ? "the connection closed without a reply"
                          : curl_easy_strerror(static_cast<CURLcode>(code));
   }
-  curl_multi_remove_handle(multi_, one.easy);
-  refused_.erase(&one);
-  one.idle_since = clock::now();
-  idle_.push_back(&one);
-  std::exchange(one.done, nullptr)(std::move(answer));
+  curl_multi_remove_handle(multi_, request.easy);
+  watch_errors_.erase(&request);
+  request.idle_since = clock::now();
+  idle_.push_back(&request);
+  std::exchange(request.done, nullptr)(std::move(answer));
 }
 
 bool http_client::advance(int fd, int events) {
@@ -218,8 +221,8 @@ bool http_client::advance(int fd, int events) {
     finish(*transfer::of(finished->easy_handle), finished->data.result);
     has_finished = true;
   }
-  for (; !refused_.empty(); has_finished = true)
-    finish(*refused_.begin()->first, CURLE_COULDNT_CONNECT);
+  for (; !watch_errors_.empty(); has_finished = true)
+    finish(*watch_errors_.begin()->first, CURLE_COULDNT_CONNECT);
   return has_finished;
 }
 
@@ -229,13 +232,14 @@ void http_client::run(time_point until) {
     timer_at_ = time_point::max();
     if (advance(CURL_SOCKET_TIMEOUT, 0)) until = time_point::min();
   }
-  for (const auto& one : sockets_.wait(std::min({until, timer_at_, closes_at})))
-    advance(one.fd, (one.reads ? CURL_CSELECT_IN : 0) | (one.writes ? CURL_CSELECT_OUT : 0));
+  for (const auto& ready_socket : sockets_.wait(std::min({until, timer_at_, closes_at})))
+    advance(ready_socket.fd, (ready_socket.reads ? CURL_CSELECT_IN : 0) |
+                                 (ready_socket.writes ? CURL_CSELECT_OUT : 0));
 }
 
 void http_client::abort() {
-  for (const auto& one : transfers_) {
-    if (one->done) finish(*one, CURLE_OPERATION_TIMEDOUT);
+  for (const auto& request : transfers_) {
+    if (request->done) finish(*request, CURLE_OPERATION_TIMEDOUT);
   }
 }
 

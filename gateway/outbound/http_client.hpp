@@ -64,7 +64,7 @@ class http_client {
   [[nodiscard]] transfer& idle_transfer();
   /// Returns when the next one is due.
   [[nodiscard]] time_point close_idle_connections();
-  void finish(transfer& one, int code);
+  void finish(transfer& request, int code);
   /// Lets libcurl act on a socket or on its timers. True if a request has ended.
   bool advance(int fd, int events);
 
@@ -77,7 +77,7 @@ class http_client {
   std::vector<transfer*> idle_;   // The last one has ended last, and is used next.
   std::size_t closed_count_ = 0;  // So many of the first ones have no connection.
   /// The open requests whose sockets epoll cannot watch.
-  std::map<transfer*, std::error_code> refused_;
+  std::map<transfer*, std::error_code> watch_errors_;
 };
 
 }  // namespace gossamer::outbound

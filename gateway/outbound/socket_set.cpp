@@ -32,9 +32,9 @@ socket_set::socket_set()
     throw std::system_error(errno, std::system_category(), "the epoll fd of an HTTP client");
 }
 
-std::error_code socket_set::watch(const socket_state& wanted, bool is_new) {
-  const std::uint32_t events = (wanted.reads ? EPOLLIN : 0U) | (wanted.writes ? EPOLLOUT : 0U);
-  if (control(epoll_.get(), is_new ? EPOLL_CTL_ADD : EPOLL_CTL_MOD, wanted.fd, events)) return {};
+std::error_code socket_set::watch(const socket_state& interest, bool is_new) {
+  const std::uint32_t events = (interest.reads ? EPOLLIN : 0U) | (interest.writes ? EPOLLOUT : 0U);
+  if (control(epoll_.get(), is_new ? EPOLL_CTL_ADD : EPOLL_CTL_MOD, interest.fd, events)) return {};
   return {errno, std::system_category()};
 }
 
@@ -49,11 +49,11 @@ std::span<const socket_set::socket_state> socket_set::wait(time_point until) {
   const int count = ::epoll_wait(epoll_.get(), events.data(), static_cast<int>(events.size()),
                                  static_cast<int>(limit.count()));
   ready_.clear();
-  for (const epoll_event& one : std::span(events).first(std::max(count, 0))) {
-    if (one.data.fd == wake_.get()) continue;
-    const bool has_failed = (one.events & (EPOLLERR | EPOLLHUP)) != 0;
-    ready_.push_back({one.data.fd, has_failed || (one.events & EPOLLIN) != 0,
-                      has_failed || (one.events & EPOLLOUT) != 0});
+  for (const epoll_event& event : std::span(events).first(std::max(count, 0))) {
+    if (event.data.fd == wake_.get()) continue;
+    const bool has_failed = (event.events & (EPOLLERR | EPOLLHUP)) != 0;
+    ready_.push_back({event.data.fd, has_failed || (event.events & EPOLLIN) != 0,
+                      has_failed || (event.events & EPOLLOUT) != 0});
   }
   return ready_;
 }

@@ -24,7 +24,7 @@ class socket_set {
   socket_set();
 
   /// Adds a socket, or changes one that was added. Errors: those of epoll_ctl.
-  [[nodiscard]] std::error_code watch(const socket_state& wanted, bool is_new);
+  [[nodiscard]] std::error_code watch(const socket_state& interest, bool is_new);
   void forget(int fd);
   /// Waits for a ready socket, for `wake`, or until that time. A socket with an error counts as
   /// ready in both directions. The result is valid until the next call.

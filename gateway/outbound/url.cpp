@@ -13,11 +13,11 @@ namespace {
 
 using url_ptr = std::unique_ptr<CURLU, void (*)(CURLU*)>;
 
-std::string part_of(CURLU* url, CURLUPart which) {
-  char* found = nullptr;
-  if (curl_url_get(url, which, &found, 0) != CURLUE_OK) return {};
-  const std::unique_ptr<char, void (*)(void*)> owner(found, &curl_free);
-  return found;
+std::string part_of(CURLU* url, CURLUPart part) {
+  char* text = nullptr;
+  if (curl_url_get(url, part, &text, 0) != CURLUE_OK) return {};
+  const std::unique_ptr<char, void (*)(void*)> owner(text, &curl_free);
+  return text;
 }
 
 bool is_loopback(const std::string& host) {
@@ -55,10 +55,10 @@ std::string url_for_log(const std::string& text) {
   if (curl_url_set(url.get(), CURLUPART_URL, text.c_str(), 0) != CURLUE_OK) return "an invalid URL";
   for (const auto part : {CURLUPART_USER, CURLUPART_PASSWORD, CURLUPART_QUERY, CURLUPART_FRAGMENT})
     curl_url_set(url.get(), part, nullptr, 0);
-  std::string shown = part_of(url.get(), CURLUPART_URL).substr(0, bytes_max);
+  std::string printable = part_of(url.get(), CURLUPART_URL).substr(0, bytes_max);
   std::ranges::replace_if(
-      shown, [](char c) { return c <= ' ' || c > '~'; }, '?');
-  return shown;
+      printable, [](char c) { return c <= ' ' || c > '~'; }, '?');
+  return printable;
 }
 
 }  // namespace gossamer::outbound

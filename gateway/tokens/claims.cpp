@@ -12,10 +12,10 @@
 namespace gossamer::tokens {
 namespace {
 
-bool read_id(json_reader& in, std::string& out) {
-  if (in.next() != json_kind::number) return in.string(out, "string or integer");
-  out = in.take();
-  return out.find_first_of(".eE") == std::string::npos || in.fail("must be an integer");
+bool read_id(json_reader& reader, std::string& id) {
+  if (reader.next() != json_kind::number) return reader.string(id, "string or integer");
+  id = reader.take();
+  return id.find_first_of(".eE") == std::string::npos || reader.fail("must be an integer");
 }
 
 struct registered_claims {
@@ -25,17 +25,17 @@ struct registered_claims {
   std::vector<std::string> aud;
   std::string_view client_id, azp;  // They stay JSON, because they count only without `aud`.
 
-  bool read(json_reader& in, std::string_view name, const token_options& rules) {
-    if (name == "exp") return read_exp(in, exp.emplace());
-    if (name == "iat") return read_iat(in, iat);
-    if (name == "nbf") return in.number(nbf);
-    if (name == "iss" && !rules.issuer.empty()) return in.string(iss);
+  bool read(json_reader& reader, std::string_view name, const token_options& rules) {
+    if (name == "exp") return read_exp(reader, exp.emplace());
+    if (name == "iat") return read_iat(reader, iat);
+    if (name == "nbf") return reader.number(nbf);
+    if (name == "iss" && !rules.issuer.empty()) return reader.string(iss);
     if (name == "aud" && !rules.audience.empty()) {
       aud.clear();
-      const auto read_one = [&](std::size_t) { return read_id(in, aud.emplace_back()); };
-      return in.next() == json_kind::array ? in.each_item(read_one) : read_one(0);
+      const auto read_one = [&](std::size_t) { return read_id(reader, aud.emplace_back()); };
+      return reader.next() == json_kind::array ? reader.each_item(read_one) : read_one(0);
     }
-    const std::string_view value = in.take();
+    const std::string_view value = reader.take();
     if (name == "client_id") client_id = value;
     if (name == "azp") azp = value;
     return true;
@@ -43,13 +43,13 @@ struct registered_claims {
 
   /// Null if the token is for one of these.
   [[nodiscard]] const char* audience_fault(const std::vector<std::string>& expected) const {
-    const auto is_expected = [&](const std::string& one) {
-      return std::ranges::count(expected, one) != 0;
+    const auto is_expected = [&](const std::string& audience) {
+      return std::ranges::count(expected, audience) != 0;
     };
     const auto is_other = [&](std::string_view json) {
-      json_reader in(json);
+      json_reader reader(json);
       std::string id;
-      return !json.empty() && !(read_id(in, id) && is_expected(id));
+      return !json.empty() && !(read_id(reader, id) && is_expected(id));
     };
     if (expected.empty() || std::ranges::any_of(aud, is_expected)) return nullptr;
     if (!aud.empty()) return "aud is not the expected audience";
@@ -61,25 +61,25 @@ struct registered_claims {
 
 }  // namespace
 
-bool read_user(json_reader& in, std::string& out) {
-  return read_id(in, out) &&
-         ((!out.empty() && out.size() <= user_bytes_max) || in.fail("must have 1 to 128 bytes"));
+bool read_user(json_reader& reader, std::string& user) {
+  return read_id(reader, user) && ((!user.empty() && user.size() <= user_bytes_max) ||
+                                   reader.fail("must have 1 to 128 bytes"));
 }
 
-bool read_exp(json_reader& in, double& out) {
-  if (!in.number(out)) return false;
+bool read_exp(json_reader& reader, double& exp) {
+  if (!reader.number(exp)) return false;
   // Today in milliseconds. Such a token would never expire.
-  if (out >= 1e12 && out < 5e12) return in.fail("must be in seconds, not milliseconds");
-  return std::isfinite(out) || in.fail("is too large");
+  if (exp >= 1e12 && exp < 5e12) return reader.fail("must be in seconds, not milliseconds");
+  return std::isfinite(exp) || reader.fail("is too large");
 }
 
-bool read_iat(json_reader& in, std::optional<double>& out) {
-  if (!json_reader(in.take()).number(out.emplace()) || !std::isfinite(*out)) out.reset();
+bool read_iat(json_reader& reader, std::optional<double>& iat) {
+  if (!json_reader(reader.take()).number(iat.emplace()) || !std::isfinite(*iat)) iat.reset();
   return true;
 }
 
-failure invalid_token(std::string_view why) {
-  return {"token_invalid", "the token is invalid: " + std::string(why)};
+failure invalid_token(std::string_view reason) {
+  return {"token_invalid", "the token is invalid: " + std::string(reason)};
 }
 
 failure expired_token() {
@@ -88,9 +88,9 @@ failure expired_token() {
 
 bool has_audience(std::string_view claims) {
   if (claims.find(R"("aud")") == std::string_view::npos) return false;
-  json_reader in(claims);
-  return !in.each_member([&](std::string_view name) {
-    return take_null(in) || (name != "aud" && !in.take().empty());
+  json_reader reader(claims);
+  return !reader.each_member([&](std::string_view name) {
+    return take_null(reader) || (name != "aud" && !reader.take().empty());
   });
 }
 
@@ -98,27 +98,27 @@ outcome<token> read_claims(std::string_view payload, const token_options& rules,
   const auto json = object_text(payload);
   if (!json) return invalid_token("its claims are no JSON object");
   std::string user;
-  registered_claims has;
-  json_reader in(*json);
-  const bool is_read = in.each_member([&](std::string_view name) {
-    if (take_null(in)) return true;
+  registered_claims claims;
+  json_reader reader(*json);
+  const bool is_read = reader.each_member([&](std::string_view name) {
+    if (take_null(reader)) return true;
     if (name == rules.user_claim) {
-      const auto begin = in.position();
-      if (!read_user(in, user)) return false;
-      in.rewind(begin);  // The claim may have a second meaning, as client_id has.
+      const auto begin = reader.position();
+      if (!read_user(reader, user)) return false;
+      reader.rewind(begin);  // The claim may have a second meaning, as client_id has.
     }
-    return has.read(in, name, rules);
+    return claims.read(reader, name, rules);
   });
-  if (!is_read) return invalid_token(in.take_error().message());
+  if (!is_read) return invalid_token(reader.take_error().message());
   if (user.empty() && rules.needs_user) return invalid_token(rules.user_claim + " is missing");
-  if (!has.exp) return invalid_token("exp is missing");
-  if (has.iss != rules.issuer) return invalid_token("iss is not the expected issuer");
-  if (const char* const fault = has.audience_fault(rules.audience)) return invalid_token(fault);
-  if (*has.exp <= now) return expired_token();
-  if (has.nbf > now + clock_leeway) return invalid_token("nbf is in the future");
+  if (!claims.exp) return invalid_token("exp is missing");
+  if (claims.iss != rules.issuer) return invalid_token("iss is not the expected issuer");
+  if (const char* const fault = claims.audience_fault(rules.audience)) return invalid_token(fault);
+  if (*claims.exp <= now) return expired_token();
+  if (claims.nbf > now + clock_leeway) return invalid_token("nbf is in the future");
   // An iat in milliseconds would be after every revocation.
-  if (has.iat > now + clock_leeway) has.iat.reset();
-  return token{std::move(user), *has.exp, has.iat, std::string(*json)};
+  if (claims.iat > now + clock_leeway) claims.iat.reset();
+  return token{std::move(user), *claims.exp, claims.iat, std::string(*json)};
 }
 
 std::string unchecked_claims(std::string_view text) {
@@ -132,9 +132,9 @@ std::string unchecked_claims(std::string_view text) {
 std::string unchecked_user(std::string_view text, std::string_view claim) {
   const std::string claims = unchecked_claims(text);
   std::string user;
-  json_reader in(claims);
-  const bool is_read = !claims.empty() && in.each_member([&](std::string_view name) {
-    return name == claim ? read_user(in, user) : !in.take().empty();
+  json_reader reader(claims);
+  const bool is_read = !claims.empty() && reader.each_member([&](std::string_view name) {
+    return name == claim ? read_user(reader, user) : !reader.take().empty();
   });
   return is_read ? user : std::string();
 }

@@ -24,12 +24,12 @@ inline constexpr double clock_leeway = 30;
                                          double now);
 
 /// Takes a string or an integer of 1 to 128 bytes.
-[[nodiscard]] bool read_user(json_reader& in, std::string& out);
-[[nodiscard]] bool read_exp(json_reader& in, double& out);
+[[nodiscard]] bool read_user(json_reader& reader, std::string& user);
+[[nodiscard]] bool read_exp(json_reader& reader, double& exp);
 /// Takes any value, and keeps it if it is a number.
-[[nodiscard]] bool read_iat(json_reader& in, std::optional<double>& out);
+[[nodiscard]] bool read_iat(json_reader& reader, std::optional<double>& iat);
 
-[[nodiscard]] failure invalid_token(std::string_view why);
+[[nodiscard]] failure invalid_token(std::string_view reason);
 [[nodiscard]] failure expired_token();
 
 /// True if valid claims say for which application they are.

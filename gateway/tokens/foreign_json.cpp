@@ -22,19 +22,19 @@ std::optional<std::string_view> object_text(std::string_view text) {
   text = bare_text(text);
   if (!is_utf8(text) || !is_json(text)) return std::nullopt;
   if (text.starts_with('{')) return text;
-  json_reader in(text);
-  return take_empty_array(in) ? std::optional<std::string_view>("{}") : std::nullopt;
+  json_reader reader(text);
+  return take_empty_array(reader) ? std::optional<std::string_view>("{}") : std::nullopt;
 }
 
-bool take_null(json_reader& in) {
-  return in.next() == json_kind::null && !in.take().empty();
+bool take_null(json_reader& reader) {
+  return reader.next() == json_kind::null && !reader.take().empty();
 }
 
-bool take_empty_array(json_reader& in) {
-  if (in.next() != json_kind::array) return false;
-  const auto begin = in.position();
-  if (in.each_item([](std::size_t) { return false; })) return true;
-  in.rewind(begin);
+bool take_empty_array(json_reader& reader) {
+  if (reader.next() != json_kind::array) return false;
+  const auto begin = reader.position();
+  if (reader.each_item([](std::size_t) { return false; })) return true;
+  reader.rewind(begin);
   return false;
 }
 
@@ -43,18 +43,18 @@ std::string place_of_fault(std::string_view text) {
   const std::string_view bare = bare_text(text);
   if (bare.empty()) return ": it is empty";
   std::size_t offset = bare.starts_with('{') ? socketio::json_fault_offset(bare) : 0;
-  const char* what = offset == 0             ? "expected {"
-                     : offset == bare.size() ? "unexpected end"
-                                             : "invalid JSON";
-  if (const std::string_view read = bare.substr(0, offset); !is_utf8(read)) {
-    const std::string repaired = repaired_utf8(read);
-    offset = static_cast<std::size_t>(std::ranges::mismatch(read, repaired).in1 - read.begin());
-    what = "invalid UTF-8";
+  const char* problem = offset == 0             ? "expected {"
+                        : offset == bare.size() ? "unexpected end"
+                                                : "invalid JSON";
+  if (const std::string_view prefix = bare.substr(0, offset); !is_utf8(prefix)) {
+    const std::string repaired = repaired_utf8(prefix);
+    offset = static_cast<std::size_t>(std::ranges::mismatch(prefix, repaired).in1 - prefix.begin());
+    problem = "invalid UTF-8";
   }
   const std::string_view before(text.data(), bare.data() + offset);
   const auto begins_character = [](unsigned char c) { return (c & 0xc0U) != 0x80U; };
   return fmt::format(
-      ": {} at line {}, column {}", what, 1 + std::ranges::count(before, '\n'),
+      ": {} at line {}, column {}", problem, 1 + std::ranges::count(before, '\n'),
       1 + std::ranges::count_if(before.substr(before.rfind('\n') + 1), begins_character));
 }
 

@@ -17,9 +17,9 @@ namespace gossamer::tokens {
 /// Plain JSON for this object. Empty unless the text is one object in UTF-8.
 [[nodiscard]] std::optional<std::string_view> object_text(std::string_view text);
 /// Takes the next value only if it is null.
-[[nodiscard]] bool take_null(json_reader& in);
+[[nodiscard]] bool take_null(json_reader& reader);
 /// Takes the next value only if it is `[]`.
-[[nodiscard]] bool take_empty_array(json_reader& in);
+[[nodiscard]] bool take_empty_array(json_reader& reader);
 
 /// For a text that `object_text` refuses, the end of a message, as in `: invalid JSON at line 2,
 /// column 7`. Columns count characters from 1.

@@ -20,38 +20,39 @@ failure too_many_keys() {
 }
 
 outcome<std::vector<verifying_key>> keys_in(std::string_view text) {
-  const auto read = from_json<boost::json::object>(bare_text(text));
-  if (!read && text.find("-----BEGIN ") != std::string_view::npos)
+  const auto document = from_json<boost::json::object>(bare_text(text));
+  if (!document && text.find("-----BEGIN ") != std::string_view::npos)
     return verifying_key::of_pem(text);
-  const auto* const list = read ? read->if_contains("keys") : nullptr;
+  const auto* const list = document ? document->if_contains("keys") : nullptr;
   if (list == nullptr || !list->is_array()) {
     return failure{"bad_jwks", R"(is no key set: it must be JSON as {"keys":[...]}, or PEM)"};
   }
   if (list->get_array().size() > key_set::public_keys_max) return too_many_keys();
-  std::vector<verifying_key> all;
-  for (const auto& one : list->get_array()) {
-    auto usable = one.is_object() ? verifying_key::of_jwk(one.get_object()) : std::nullopt;
-    if (usable) all.push_back(std::move(*usable));
+  std::vector<verifying_key> keys;
+  for (const auto& jwk : list->get_array()) {
+    auto usable = jwk.is_object() ? verifying_key::of_jwk(jwk.get_object()) : std::nullopt;
+    if (usable) keys.push_back(std::move(*usable));
   }
-  return all;
+  return keys;
 }
 
 /// RFC 8725, 3.11. Issuers give their logins many types, so only those that are known to be none
 /// are refused.
 bool is_other_type(std::string_view typ) {
-  constexpr std::array<std::string_view, 10> others{"logout+jwt",
-                                                    "secevent+jwt",
-                                                    "dpop+jwt",
-                                                    "oauth-authz-req+jwt",
-                                                    "token-introspection+jwt",
-                                                    "client-authentication+jwt",
-                                                    "entity-statement+jwt",
-                                                    "jwk-set+jwt",
-                                                    "kb+jwt",
-                                                    "statuslist+jwt"};
+  constexpr std::array<std::string_view, 10> other_types{"logout+jwt",
+                                                         "secevent+jwt",
+                                                         "dpop+jwt",
+                                                         "oauth-authz-req+jwt",
+                                                         "token-introspection+jwt",
+                                                         "client-authentication+jwt",
+                                                         "entity-statement+jwt",
+                                                         "jwk-set+jwt",
+                                                         "kb+jwt",
+                                                         "statuslist+jwt"};
   constexpr std::string_view prefix = "application/";
   const std::string name = lower_case(typ);
-  return std::ranges::count(others, name.substr(name.starts_with(prefix) ? prefix.size() : 0)) != 0;
+  return std::ranges::count(other_types,
+                            name.substr(name.starts_with(prefix) ? prefix.size() : 0)) != 0;
 }
 
 verification unknown_algorithm(std::string name) {
@@ -68,35 +69,35 @@ verification unknown_algorithm(std::string name) {
 }  // namespace
 
 key_set::key_set(std::span<const std::string> secrets) {
-  for (const auto& one : secrets) keys_.push_back(verifying_key::of_secret(one));
+  for (const auto& secret : secrets) keys_.push_back(verifying_key::of_secret(secret));
 }
 
 outcome<key_set> key_set::with_public_keys(std::string_view text) const {
-  const auto found = keys_in(text);
-  if (!found) return found.error();
-  if (found->size() > public_keys_max) return too_many_keys();
-  if (found->empty()) {
+  const auto public_keys = keys_in(text);
+  if (!public_keys) return public_keys.error();
+  if (public_keys->size() > public_keys_max) return too_many_keys();
+  if (public_keys->empty()) {
     return failure{"bad_jwks",
                    "has no key for signatures: a public key of RSA (2048 bits or more), P-256, "
                    "P-384, P-521, Ed25519 or Ed448"};
   }
-  key_set made = *this;
-  std::erase_if(made.keys_, [](const verifying_key& one) { return one.is_public(); });
-  made.keys_.insert(made.keys_.end(), found->begin(), found->end());
-  return made;
+  key_set combined = *this;
+  std::erase_if(combined.keys_, [](const verifying_key& key) { return key.is_public(); });
+  combined.keys_.insert(combined.keys_.end(), public_keys->begin(), public_keys->end());
+  return combined;
 }
 
-verification key_set::lack_of_key(const algorithm& used, const std::string& id) const {
-  if (std::ranges::any_of(keys_, [&id](const auto& one) { return one.id() == id; })) {
-    return {status::bad, fmt::format("the key with its kid does not allow alg {}", used.name)};
+verification key_set::lack_of_key(const algorithm& method, const std::string& id) const {
+  if (std::ranges::any_of(keys_, [&id](const auto& key) { return key.id() == id; })) {
+    return {status::bad, fmt::format("the key with its kid does not allow alg {}", method.name)};
   }
-  const bool may_come = used.key != key_kind::secret &&
+  const bool may_come = method.key != key_kind::secret &&
                         (!id.empty() || std::ranges::none_of(keys_, &verifying_key::is_public));
-  return {
-      may_come ? status::unknown_key : status::bad,
-      fmt::format("there is no key for its alg {}{}", used.name, id.empty() ? "" : " and its kid"),
-      {},
-      id};
+  return {may_come ? status::unknown_key : status::bad,
+          fmt::format("there is no key for its alg {}{}", method.name,
+                      id.empty() ? "" : " and its kid"),
+          {},
+          id};
 }
 
 verification key_set::verify(std::string_view token) const {
@@ -112,21 +113,21 @@ verification key_set::verify(std::string_view token) const {
   if (is_other_type(text_at(*header, "typ").value_or("")))
     return {status::bad, "its typ is not that of a login"};
   const std::string name = text_at(*header, "alg").value_or("");
-  const algorithm* const used = find_algorithm(name);
-  if (used == nullptr) return unknown_algorithm(name);
+  const algorithm* const method = find_algorithm(name);
+  if (method == nullptr) return unknown_algorithm(name);
   const auto payload = from_base64url(token.substr(first_dot + 1, last_dot - first_dot - 1));
   const auto signature = from_base64url(token.substr(last_dot + 1));
   if (!payload || !signature) return {};
   const std::string id = text_at(*header, "kid").value_or("");
   bool has_key = false;
-  for (const auto& one : keys_) {
-    if (!one.allows(*used) || (!id.empty() && one.id() && one.id() != id)) continue;
-    if (one.verifies(*used, token.substr(0, last_dot), signature->view()))
+  for (const auto& key : keys_) {
+    if (!key.allows(*method) || (!id.empty() && key.id() && key.id() != id)) continue;
+    if (key.verifies(*method, token.substr(0, last_dot), signature->view()))
       return {status::good, {}, *payload};
     has_key = true;
   }
   return has_key ? verification{status::bad, "its signature matches no key"}
-                 : lack_of_key(*used, id);
+                 : lack_of_key(*method, id);
 }
 
 }  // namespace gossamer::tokens

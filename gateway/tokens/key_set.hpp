@@ -21,7 +21,7 @@ struct verification {
     bad,
     unknown_key,  // it is for a public key that this set lacks
   };
-  status is = status::bad;
+  status verdict = status::bad;
   std::string problem = "it is no JWT";
   bytes payload{};
   std::string key_id{};  // of an unknown key
@@ -40,7 +40,7 @@ class key_set {
   [[nodiscard]] verification verify(std::string_view token) const;
 
  private:
-  [[nodiscard]] verification lack_of_key(const algorithm& used, const std::string& id) const;
+  [[nodiscard]] verification lack_of_key(const algorithm& method, const std::string& id) const;
 
   std::vector<verifying_key> keys_;
 };

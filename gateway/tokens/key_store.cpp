@@ -9,23 +9,23 @@
 
 namespace gossamer::tokens {
 
-key_store::key_store(token_options how)
-    : how_(std::move(how)), keys_(std::make_shared<const key_set>(how_.secrets)) {
-  if (outbound::is_url(how_.jwks)) {
-    http_.emplace(how_.jwks, text_file_bytes_max);
+key_store::key_store(token_options settings)
+    : options_(std::move(settings)), keys_(std::make_shared<const key_set>(options_.secrets)) {
+  if (outbound::is_url(options_.jwks)) {
+    http_.emplace(options_.jwks, text_file_bytes_max);
     is_loading_ = true;
-  } else if (!how_.jwks.empty()) {
+  } else if (!options_.jwks.empty()) {
     try {
       load();
-    } catch (const std::runtime_error& wrong) {
-      throw std::invalid_argument("jwks " + how_.jwks + ": " + wrong.what());
+    } catch (const std::runtime_error& error) {
+      throw std::invalid_argument("jwks " + options_.jwks + ": " + error.what());
     }
   }
 }
 
-std::shared_ptr<key_store> key_store::start(token_options how) {
-  auto store = std::make_shared<key_store>(std::move(how));
-  if (store->how_.jwks.empty()) return store;
+std::shared_ptr<key_store> key_store::start(token_options settings) {
+  auto store = std::make_shared<key_store>(std::move(settings));
+  if (store->options_.jwks.empty()) return store;
   store->thread_ = std::thread([store] { store->work(); });
   return {store.get(), [store](key_store*) { store->stop(); }};
 }
@@ -36,7 +36,7 @@ std::shared_ptr<const key_set> key_store::keys() const {
 }
 
 void key_store::reload(const std::string& key_id, std::function<void(bool)> done) {
-  bool is_lacking = false;
+  bool is_retired = false;
   {
     const std::lock_guard lock(mutex_);
     const time_point now = clock::now();
@@ -48,10 +48,10 @@ void key_store::reload(const std::string& key_id, std::function<void(bool)> done
     if (is_loading_ && !is_stopping_ && waiting_.size() < waiting_max) {
       return waiting_.push_back(std::move(done));
     }
-    is_lacking = lacking_.contains(key_id);
-    if (put_off_.size() < put_off_max) put_off_.insert(key_id);
+    is_retired = retired_ids_.contains(key_id);
+    if (deferred_ids_.size() < deferred_ids_max) deferred_ids_.insert(key_id);
   }
-  done(is_lacking);
+  done(is_retired);
 }
 
 void key_store::stop() {
@@ -74,14 +74,14 @@ void key_store::work() {
     try {
       if (!is_stopping_) load();
       is_loaded = true;
-    } catch (const std::runtime_error& wrong) {
-      if (!is_stopping_) how_.log.warn("auth_jwks not loaded reason={}", wrong.what());
+    } catch (const std::runtime_error& error) {
+      if (!is_stopping_) options_.log.warn("auth_jwks not loaded reason={}", error.what());
       is_loaded = false;
     }
     lock.lock();
     is_loading_ = false;
-    lacking_ = std::exchange(put_off_, {});
-    if (!is_loaded) lacking_.clear();
+    retired_ids_ = std::exchange(deferred_ids_, {});
+    if (!is_loaded) retired_ids_.clear();
     const auto waiting = std::exchange(waiting_, {});
     lock.unlock();
     for (const auto& done : waiting) done(is_loaded);
@@ -89,7 +89,7 @@ void key_store::work() {
 }
 
 void key_store::load() {
-  auto next = keys()->with_public_keys(http_ ? download() : read_text_file(how_.jwks));
+  auto next = keys()->with_public_keys(http_ ? download() : read_text_file(options_.jwks));
   if (!next) throw std::runtime_error(next.error().message);
   const std::lock_guard lock(mutex_);
   keys_ = std::make_shared<const key_set>(std::move(*next));
@@ -97,8 +97,8 @@ void key_store::load() {
 
 std::string key_store::download() {
   std::optional<outbound::http_answer> answer;
-  http_->start({}, {"accept: application/jwk-set+json, application/json"}, how_.timeout,
-               [&answer](outbound::http_answer got) { answer = std::move(got); });
+  http_->start({}, {"accept: application/jwk-set+json, application/json"}, options_.timeout,
+               [&answer](outbound::http_answer response) { answer = std::move(response); });
   while (!answer) is_stopping_ ? http_->abort() : http_->run(time_point::max());
   if (answer->status == 0) throw std::runtime_error(answer->problem);
   if (answer->status != 200) throw std::runtime_error(answer->status_text());

@@ -26,15 +26,15 @@ class key_store {
   /// Between reloads for unknown keys, and after a failure.
   static constexpr seconds retry_interval{10};
   static constexpr std::size_t waiting_max = 10'000;
-  static constexpr std::size_t put_off_max = 256;
+  static constexpr std::size_t deferred_ids_max = 256;
 
   /// The thread ends with the last copy of the result, which a handler of `reload` may own.
   /// Errors: throws std::invalid_argument if `jwks` is a bad file.
-  [[nodiscard]] static std::shared_ptr<key_store> start(token_options how);
+  [[nodiscard]] static std::shared_ptr<key_store> start(token_options settings);
   /// Only for `start`.
-  explicit key_store(token_options how);
+  explicit key_store(token_options settings);
 
-  [[nodiscard]] const token_options& options() const { return how_; }
+  [[nodiscard]] const token_options& options() const { return options_; }
   [[nodiscard]] std::shared_ptr<const key_set> keys() const;
   /// A token needs a key that the set lacks. Calls `done(true)` after a reload, and `done(false)`
   /// if that fails or there can be none now.
@@ -50,7 +50,7 @@ class key_store {
   void load();
   [[nodiscard]] std::string download();
 
-  const token_options how_;
+  const token_options options_;
   std::optional<outbound::http_client> http_;
   std::atomic<bool> is_stopping_{false};
 
@@ -60,8 +60,8 @@ class key_store {
   std::vector<std::function<void(bool)>> waiting_;
   bool is_loading_ = false;
   time_point next_request_{};
-  std::set<std::string> put_off_;  // the key ids since the last reload
-  std::set<std::string> lacking_;  // those before it, if it has succeeded
+  std::set<std::string> deferred_ids_;  // the key ids since the last reload
+  std::set<std::string> retired_ids_;   // those before it, if it has succeeded
 
   std::thread thread_;
 };

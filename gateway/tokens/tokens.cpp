@@ -24,69 +24,72 @@ std::string_view without_scheme(std::string_view text) {
              : text;
 }
 
-task<outcome<token>> check_with(std::shared_ptr<tokens::key_store> handle, std::string given) {
+task<outcome<token>> check_with(std::shared_ptr<tokens::key_store> handle, std::string credential) {
   using status = tokens::verification::status;
   // A parameter would outlive the result. The store's thread could then have the last handle, and
   // free the keys while the caller exits.
   const auto store = std::move(handle);
-  const std::string_view text = without_scheme(given);
+  const std::string_view text = without_scheme(credential);
   if (text.size() > token_bytes_max) co_return tokens::invalid_token("it has more than 8 KiB");
   tokens::verification checked = store->keys()->verify(text);
-  if (checked.is == status::unknown_key && !store->options().jwks.empty()) {
+  if (checked.verdict == status::unknown_key && !store->options().jwks.empty()) {
     const bool is_loaded = co_await completion<bool>(
         [&](auto done) { store->reload(checked.key_id, std::move(done)); });
     checked = store->keys()->verify(text);
-    if (checked.is == status::unknown_key && !is_loaded) {
+    if (checked.verdict == status::unknown_key && !is_loaded) {
       co_return failure{keys_unavailable,
                         "the token's key is unknown, and the keys cannot be loaded now"};
     }
   }
-  if (checked.is != status::good) co_return tokens::invalid_token(checked.problem);
+  if (checked.verdict != status::good) co_return tokens::invalid_token(checked.problem);
   co_return tokens::read_claims(checked.payload.view(), store->options(), wall_seconds());
 }
 
-refusal refusal_for(const failure& why) {
-  return {why.code, to_json(boost::json::object{{"code", why.code}, {"message", why.message}})};
+refusal refusal_for(const failure& error) {
+  return {error.code,
+          to_json(boost::json::object{{"code", error.code}, {"message", error.message}})};
 }
 
-task<> guard_socket(token_checker by, socket who, next proceed) {
-  const handshake asked = who.handshake();
+task<> guard_socket(token_checker checker, socket client, next proceed) {
+  const handshake greeting = client.handshake();
   // The clients of Engine.IO 3 have no `auth`.
-  auto text = who.revision() == 3 ? asked.query("token") : asked.auth<std::string>("token");
+  auto text =
+      client.revision() == 3 ? greeting.query("token") : greeting.auth<std::string>("token");
   if (!text) co_return proceed(refusal_for({"unauthorized", "there is no token in auth.token"}));
-  auto checking = by.check(std::move(*text));
+  auto checking = checker.check(std::move(*text));
   outcome<token> checked = co_await checking;
   if (checked) co_return proceed(admit(std::move(*checked)));
   if (checked.error().code != keys_unavailable) co_return proceed(refusal_for(checked.error()));
-  who.close_connection();
+  client.close_connection();
 }
 
-task<> guard_route(token_checker by, http::routed_request request, http::responder response,
+task<> guard_route(token_checker checker, http::routed_request request, http::responder response,
                    http::route_next pass_on) {
   auto text = request.header("authorization");
   if (!text) {
     response.header("WWW-Authenticate", "Bearer");
     co_return pass_on(http::error(401, "unauthorized", "there is no Authorization: Bearer TOKEN"));
   }
-  auto checking = by.check(std::move(*text));
+  auto checking = checker.check(std::move(*text));
   outcome<token> checked = co_await checking;
   if (checked) {
     request.attach(std::move(*checked));
     co_return pass_on();
   }
-  const failure why = checked.error();
-  if (why.code == keys_unavailable) co_return pass_on(http::error(503, why.code, why.message));
+  const failure error = checked.error();
+  if (error.code == keys_unavailable)
+    co_return pass_on(http::error(503, error.code, error.message));
   response.header("WWW-Authenticate", R"(Bearer error="invalid_token")");
-  pass_on(http::error(401, why.code, why.message));
+  pass_on(http::error(401, error.code, error.message));
 }
 
 }  // namespace
 
-token_checker::token_checker(token_options how) {
-  if (how.secrets.empty() && how.jwks.empty())
+token_checker::token_checker(token_options options) {
+  if (options.secrets.empty() && options.jwks.empty())
     throw std::invalid_argument("secrets or jwks: tokens need one of them");
-  if (const auto fault = tokens::fault_in(how, "")) throw std::invalid_argument(*fault);
-  keys_ = tokens::key_store::start(std::move(how));
+  if (const auto fault = tokens::fault_in(options, "")) throw std::invalid_argument(*fault);
+  keys_ = tokens::key_store::start(std::move(options));
 }
 
 task<outcome<token>> token_checker::check(std::string text) const {
@@ -94,8 +97,8 @@ task<outcome<token>> token_checker::check(std::string text) const {
 }
 
 std::function<task<>(socket, next)> token_checker::for_sockets() const {
-  return [self = *this](const socket& who, const next& proceed) {
-    return guard_socket(self, who, proceed);
+  return [self = *this](const socket& client, const next& proceed) {
+    return guard_socket(self, client, proceed);
   };
 }
 

@@ -112,20 +112,20 @@ EVP_PKEY* rsa_key_of(const boost::json::object& jwk) {
 }
 
 EVP_PKEY* ec_key_of(const boost::json::object& jwk) {
-  const auto* const on =
+  const auto* const key_curve =
       std::ranges::find(curves, text_at(jwk, "crv").value_or(""), &curve::jwk_name);
-  if (on == curves.end()) return nullptr;
+  if (key_curve == curves.end()) return nullptr;
   std::string point(1, POINT_CONVERSION_UNCOMPRESSED);
   for (const char* name : {"x", "y"}) {
     // Some issuers drop leading zeros, and some add one as a sign.
     std::string number = decoded_at(jwk, name);
     number.erase(0, number.find_first_not_of('\0'));
-    if (number.empty() || number.size() > on->number_bytes) return nullptr;
-    point.append(on->number_bytes - number.size(), '\0').append(number);
+    if (number.empty() || number.size() > key_curve->number_bytes) return nullptr;
+    point.append(key_curve->number_bytes - number.size(), '\0').append(number);
   }
   const auto builder = owned(OSSL_PARAM_BLD_new(), OSSL_PARAM_BLD_free);
   OSSL_PARAM_BLD_push_utf8_string(builder.get(), OSSL_PKEY_PARAM_GROUP_NAME,
-                                  on->openssl_name.data(), on->openssl_name.size());
+                                  key_curve->openssl_name.data(), key_curve->openssl_name.size());
   OSSL_PARAM_BLD_push_octet_string(builder.get(), OSSL_PKEY_PARAM_PUB_KEY, point.data(),
                                    point.size());
   return key_from("EC", builder.get());
@@ -176,20 +176,20 @@ std::string as_der(std::string_view numbers) {
   GOSSAMER_CHECK(ECDSA_SIG_set0(pair.get(), big_number(numbers.substr(0, half)).release(),
                                 big_number(numbers.substr(half)).release()) == 1);
   std::string der(static_cast<std::size_t>(i2d_ECDSA_SIG(pair.get(), nullptr)), '\0');
-  auto* out = reinterpret_cast<unsigned char*>(der.data());
-  i2d_ECDSA_SIG(pair.get(), &out);
+  auto* cursor = reinterpret_cast<unsigned char*>(der.data());
+  i2d_ECDSA_SIG(pair.get(), &cursor);
   return der;
 }
 
-bool is_signature(EVP_PKEY* key, const algorithm& used, std::string_view input,
+bool is_signature(EVP_PKEY* key, const algorithm& method, std::string_view input,
                   std::string_view signature) {
   const auto context = owned(EVP_MD_CTX_new(), EVP_MD_CTX_free);
   EVP_PKEY_CTX* options = nullptr;
-  if (EVP_DigestVerifyInit_ex(context.get(), &options, used.digest, nullptr, nullptr, key,
+  if (EVP_DigestVerifyInit_ex(context.get(), &options, method.digest, nullptr, nullptr, key,
                               nullptr) != 1)
     return false;
   // The salt may have any length, because some signers for Go take the longest one.
-  if (used.name.starts_with("PS") &&
+  if (method.name.starts_with("PS") &&
       EVP_PKEY_CTX_set_rsa_padding(options, RSA_PKCS1_PSS_PADDING) <= 0)
     return false;
   return EVP_DigestVerify(context.get(), octets(signature), signature.size(), octets(input),
@@ -208,117 +208,122 @@ std::optional<bytes> from_base64url(std::string_view text) {
   return decode_unpadded_base64(text);
 }
 
-std::optional<std::string> text_at(const boost::json::object& in, std::string_view name) {
-  const auto* const found = in.if_contains(name);
+std::optional<std::string> text_at(const boost::json::object& object, std::string_view name) {
+  const auto* const found = object.if_contains(name);
   if (found == nullptr || found->is_null()) return std::nullopt;
   return found->is_string() ? std::string(found->get_string()) : std::string();
 }
 
 verifying_key verifying_key::of_secret(const std::string& secret) {
-  verifying_key made;
+  verifying_key verifier;
   const openssl_error_scope errors;
-  for (const algorithm& one : algorithms) {
-    if (one.key == key_kind::secret) made.secrets_.try_emplace(&one, secret, one.digest);
+  for (const algorithm& method : algorithms) {
+    if (method.key == key_kind::secret)
+      verifier.secrets_.try_emplace(&method, secret, method.digest);
   }
-  return made;
+  return verifier;
 }
 
 std::optional<verifying_key> verifying_key::adopt(EVP_PKEY* key) {
-  verifying_key made;
-  made.key_.reset(key, EVP_PKEY_free);
+  verifying_key verifier;
+  verifier.key_.reset(key, EVP_PKEY_free);
   const auto kind = key == nullptr ? std::nullopt : kind_of(key);
   if (!kind) return std::nullopt;
-  made.kind_ = *kind;
-  return made;
+  verifier.kind_ = *kind;
+  return verifier;
 }
 
 std::optional<verifying_key> verifying_key::of_jwk(const boost::json::object& jwk) {
   const openssl_error_scope errors;
   if (text_at(jwk, "use").value_or("sig") != "sig") return std::nullopt;
   // Some issuers publish the operations of the private key.
-  const auto is_for_signatures = [](const boost::json::value& one) {
-    return one == "verify" || one == "sign";
+  const auto is_for_signatures = [](const boost::json::value& operation) {
+    return operation == "verify" || operation == "sign";
   };
   const auto* const operations = jwk.contains("key_ops") ? jwk.at("key_ops").if_array() : nullptr;
   if (operations != nullptr && !operations->empty() &&
       std::ranges::none_of(*operations, is_for_signatures))
     return std::nullopt;
-  auto made = adopt(key_of(jwk));
-  if (!made) return std::nullopt;
-  if (auto id = text_at(jwk, "kid"); id != "") made->id_ = std::move(id);
+  auto verifier = adopt(key_of(jwk));
+  if (!verifier) return std::nullopt;
+  if (auto id = text_at(jwk, "kid"); id != "") verifier->id_ = std::move(id);
   const auto name = text_at(jwk, "alg");
-  if (!name) return made;
-  made->only_ = find_algorithm(*name);
-  return made->only_ != nullptr && made->allows(*made->only_) ? made : std::nullopt;
+  if (!name) return verifier;
+  verifier->sole_algorithm_ = find_algorithm(*name);
+  return verifier->sole_algorithm_ != nullptr && verifier->allows(*verifier->sole_algorithm_)
+             ? verifier
+             : std::nullopt;
 }
 
 std::vector<verifying_key> verifying_key::of_pem(std::string_view text) {
   const openssl_error_scope errors;
-  std::vector<verifying_key> all;
+  std::vector<verifying_key> verifiers;
   auto last = owned(static_cast<X509*>(nullptr), X509_free);
   for (const auto& [label, der] : blocks_of(text)) {
-    const unsigned char* at = octets(der);
+    const unsigned char* cursor = octets(der);
     const auto size = static_cast<long>(der.size());
-    std::optional<verifying_key> made;
-    if (label == "PUBLIC KEY") made = adopt(d2i_PUBKEY(nullptr, &at, size));
-    if (label == "RSA PUBLIC KEY") made = adopt(d2i_PublicKey(EVP_PKEY_RSA, nullptr, &at, size));
+    std::optional<verifying_key> verifier;
+    if (label == "PUBLIC KEY") verifier = adopt(d2i_PUBKEY(nullptr, &cursor, size));
+    if (label == "RSA PUBLIC KEY")
+      verifier = adopt(d2i_PublicKey(EVP_PKEY_RSA, nullptr, &cursor, size));
     if (label == "CERTIFICATE") {
-      auto next = owned(d2i_X509(nullptr, &at, size), X509_free);
-      made = adopt(X509_get_pubkey(next.get()));
+      auto next = owned(d2i_X509(nullptr, &cursor, size), X509_free);
+      verifier = adopt(X509_get_pubkey(next.get()));
       const bool is_authority =
-          made && last != nullptr && X509_verify(last.get(), made->key_.get()) == 1;
-      if (is_authority) made.reset();
+          verifier && last != nullptr && X509_verify(last.get(), verifier->key_.get()) == 1;
+      if (is_authority) verifier.reset();
       last = std::move(next);
     }
-    if (made) all.push_back(std::move(*made));
+    if (verifier) verifiers.push_back(std::move(*verifier));
   }
-  return all;
+  return verifiers;
 }
 
 // RFC 9864 gives EdDSA a name for each curve, and both names mean the same for a key.
-bool verifying_key::allows(const algorithm& used) const {
+bool verifying_key::allows(const algorithm& method) const {
   if (kind_ == key_kind::ed25519 || kind_ == key_kind::ed448)
-    return used.key == kind_ || used.key == key_kind::edwards;
-  return used.key == kind_ && (only_ == nullptr || only_ == &used);
+    return method.key == kind_ || method.key == key_kind::edwards;
+  return method.key == kind_ && (sole_algorithm_ == nullptr || sole_algorithm_ == &method);
 }
 
-bool verifying_key::verifies(const algorithm& used, std::string_view input,
+bool verifying_key::verifies(const algorithm& method, std::string_view input,
                              std::string_view signature) const {
-  GOSSAMER_CHECK(allows(used));
+  GOSSAMER_CHECK(allows(method));
   const openssl_error_scope errors;
   if (!is_public()) {
-    const std::string mac = secrets_.at(&used).sign(input);
+    const std::string mac = secrets_.at(&method).sign(input);
     return !mac.empty() && signature.size() == mac.size() &&
            CRYPTO_memcmp(mac.data(), signature.data(), mac.size()) == 0;
   }
-  const auto* const on = std::ranges::find(curves, kind_, &curve::kind);
-  if (on == curves.end()) {
+  const auto* const key_curve = std::ranges::find(curves, kind_, &curve::kind);
+  if (key_curve == curves.end()) {
     return std::cmp_equal(signature.size(), EVP_PKEY_get_size(key_.get())) &&
-           is_signature(key_.get(), used, input, signature);
+           is_signature(key_.get(), method, input, signature);
   }
-  return signature.size() == 2 * on->number_bytes &&
-         is_signature(key_.get(), used, input, as_der(signature));
+  return signature.size() == 2 * key_curve->number_bytes &&
+         is_signature(key_.get(), method, input, as_der(signature));
 }
 
 bool is_public_key_text(std::string_view text) {
-  const auto has = [text](std::string_view part) {
+  const auto contains = [text](std::string_view part) {
     return text.find(part) != std::string_view::npos;
   };
-  if (has(" PUBLIC KEY-----") || has(" CERTIFICATE-----")) return true;
-  if (has(R"("kty")") && (has(R"("n")") || has(R"("x")")) && !has(R"("d")")) return true;
-  if ((has("ssh-") || has("ecdsa-sha2-")) && has(" AAAA")) return true;
+  if (contains(" PUBLIC KEY-----") || contains(" CERTIFICATE-----")) return true;
+  if (contains(R"("kty")") && (contains(R"("n")") || contains(R"("x")")) && !contains(R"("d")"))
+    return true;
+  if ((contains("ssh-") || contains("ecdsa-sha2-")) && contains(" AAAA")) return true;
 
   std::string digits(text);
   std::erase_if(digits, [](unsigned char c) { return c <= ' ' || c == '='; });
   const auto der = decode_unpadded_base64(digits);
   if (!der) return false;
   const openssl_error_scope errors;
-  std::array<const unsigned char*, 3> at{};
-  at.fill(octets(der->view()));
+  std::array<const unsigned char*, 3> cursors{};
+  cursors.fill(octets(der->view()));
   const auto size = static_cast<long>(der->size());
-  return owned(d2i_PUBKEY(nullptr, &at.at(0), size), EVP_PKEY_free) ||
-         owned(d2i_PublicKey(EVP_PKEY_RSA, nullptr, &at.at(1), size), EVP_PKEY_free) ||
-         owned(d2i_X509(nullptr, &at.at(2), size), X509_free);
+  return owned(d2i_PUBKEY(nullptr, &cursors.at(0), size), EVP_PKEY_free) ||
+         owned(d2i_PublicKey(EVP_PKEY_RSA, nullptr, &cursors.at(1), size), EVP_PKEY_free) ||
+         owned(d2i_X509(nullptr, &cursors.at(2), size), X509_free);
 }
 
 }  // namespace gossamer::tokens

@@ -46,7 +46,7 @@ struct algorithm {
 /// Empty unless the text is base64url without padding, of at least one byte.
 [[nodiscard]] std::optional<bytes> from_base64url(std::string_view text);
 /// A member of a JWK or a header. Absent for null, and empty for any other value that is no string.
-[[nodiscard]] std::optional<std::string> text_at(const boost::json::object& in,
+[[nodiscard]] std::optional<std::string> text_at(const boost::json::object& object,
                                                  std::string_view name);
 
 class verifying_key {
@@ -59,9 +59,9 @@ class verifying_key {
 
   [[nodiscard]] bool is_public() const { return kind_ != key_kind::secret; }
   [[nodiscard]] const std::optional<std::string>& id() const { return id_; }
-  [[nodiscard]] bool allows(const algorithm& used) const;
+  [[nodiscard]] bool allows(const algorithm& method) const;
   /// Call it only with an algorithm that the key `allows`.
-  [[nodiscard]] bool verifies(const algorithm& used, std::string_view input,
+  [[nodiscard]] bool verifies(const algorithm& method, std::string_view input,
                               std::string_view signature) const;
 
  private:
@@ -70,7 +70,7 @@ class verifying_key {
   [[nodiscard]] static std::optional<verifying_key> adopt(evp_pkey_st* key);
 
   key_kind kind_ = key_kind::secret;
-  const algorithm* only_ = nullptr;
+  const algorithm* sole_algorithm_ = nullptr;
   std::optional<std::string> id_;
   std::map<const algorithm*, hmac_key> secrets_;
   std::shared_ptr<evp_pkey_st> key_;

@@ -31,7 +31,7 @@ class token_checker {
  public:
   /// Does not wait for a URL. Errors: throws std::invalid_argument, whose message begins with the
   /// bad option's name.
-  explicit token_checker(token_options how);
+  explicit token_checker(token_options options);
 
   /// Checks a token of at most 8 KiB. Waits only if it needs a key that must be loaded.
   /// Errors: token_invalid and token_expired; keys_unavailable is temporary.

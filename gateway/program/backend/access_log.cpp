@@ -6,35 +6,35 @@
 
 namespace gossamer::backend {
 
-std::string id_for_log(const socket& who) {
-  return who.revision() == 3 ? log_alias(who.id()) : who.id();
+std::string id_for_log(const socket& client) {
+  return client.revision() == 3 ? log_alias(client.id()) : client.id();
 }
 
 std::optional<std::uint64_t> access_log::admit(const access_change& change) {
   const rate_limit limit(lines_per_second_max);
   const time_point now = clock::now();
   const std::lock_guard lock(mutex_);
-  line_rate& own = rates_[{change.what, change.cause}];
-  if (limit.allows_at(own.state) > now) return ++own.skipped_count, std::nullopt;
-  own.state = limit.spend(own.state, now);
-  return std::exchange(own.skipped_count, 0);
+  line_rate& rate = rates_[{change.action, change.cause}];
+  if (limit.allows_at(rate.state) > now) return ++rate.skipped_count, std::nullopt;
+  rate.state = limit.spend(rate.state, now);
+  return std::exchange(rate.skipped_count, 0);
 }
 
-void access_log::add(const access_change& change, const socket* who) {
+void access_log::add(const access_change& change, const socket* client) {
   constexpr std::size_t rooms_max = 8;
   constexpr std::size_t detail_bytes_max = 200;
   if (io_.is_traced()) {
     trace_note note{"access",
                     change.user,
-                    who == nullptr ? "" : who->id(),
+                    client == nullptr ? "" : client->id(),
                     change.rooms,
-                    {{"change", change.what}, {"cause", change.cause}}};
+                    {{"change", change.action}, {"cause", change.cause}}};
     if (!change.detail.empty()) note.details["detail"] = change.detail;
     io_.trace(note);
   }
   const auto skipped_count = log_.enabled(log_level::info) ? admit(change) : std::nullopt;
   if (!skipped_count) return;
-  std::string line = "access " + change.what + " user=" + log_field(change.user);
+  std::string line = "access " + change.action + " user=" + log_field(change.user);
   for (std::size_t i = 0; i < std::min(change.rooms.size(), rooms_max); ++i) {
     const std::string& room = change.rooms[i];
     line += (i == 0 ? " room=" : ",") +
@@ -42,7 +42,7 @@ void access_log::add(const access_change& change, const socket* who) {
   }
   if (change.rooms.size() > rooms_max) line += ",...";
   line += " cause=" + change.cause;
-  if (who != nullptr) line += " socket=" + id_for_log(*who);
+  if (client != nullptr) line += " socket=" + id_for_log(*client);
   if (!change.detail.empty())
     line += " detail=" + log_field(std::string_view(change.detail).substr(0, detail_bytes_max));
   if (*skipped_count != 0) line += fmt::format(" skipped={}", *skipped_count);

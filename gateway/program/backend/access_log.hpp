@@ -18,7 +18,7 @@ namespace gossamer::backend {
 
 struct access_change {
   /// These two are from fixed lists.
-  std::string what;
+  std::string action;
   std::string cause;
   std::string user{};
   names rooms{};
@@ -26,7 +26,7 @@ struct access_change {
 };
 
 /// The id of a client of Engine.IO 3 is secret. Runs on: the socket's lane.
-[[nodiscard]] std::string id_for_log(const socket& who);
+[[nodiscard]] std::string id_for_log(const socket& client);
 
 class access_log {
  public:
@@ -36,7 +36,7 @@ class access_log {
       : io_(io), log_(std::move(log)), has_secret_ids_(has_secret_ids) {}
 
   /// With a socket, it runs on that one's lane.
-  void add(const access_change& change, const socket* who = nullptr);
+  void add(const access_change& change, const socket* client = nullptr);
 
  private:
   struct line_rate {

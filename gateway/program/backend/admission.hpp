@@ -15,6 +15,6 @@ void serve_admission(const context_ptr& app);
 
 /// Repeats admission with a new token, and replaces the grant. Returns why nothing has changed, if
 /// so. `app` must outlive the task.
-[[nodiscard]] task<std::optional<denial>> refresh(context& app, socket who, std::string token);
+[[nodiscard]] task<std::optional<denial>> refresh(context& app, socket client, std::string token);
 
 }  // namespace gossamer::backend

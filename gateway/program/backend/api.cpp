@@ -23,32 +23,35 @@ namespace {
 
 constexpr std::size_t idempotency_key_bytes_max = 255;
 
-error_code send_command(context& app, const command& one) {
-  const broadcast_operator selected = selection_of(app.io, one);
-  switch (one.op) {
-    case route::join: return selected.sockets_join(one.rooms);
-    case route::leave: return selected.sockets_leave(one.rooms);
+error_code send_command(context& app, const command& instruction) {
+  const broadcast_operator selected = selection_of(app.io, instruction);
+  switch (instruction.op) {
+    case route::join: return selected.sockets_join(instruction.rooms);
+    case route::leave: return selected.sockets_leave(instruction.rooms);
     case route::disconnect:
-      return one.reconnect ? selected.close_connections() : selected.disconnect_sockets(true);
+      return instruction.reconnect ? selected.close_connections()
+                                   : selected.disconnect_sockets(true);
     default:
-      return (one.is_volatile ? selected.volatile_() : selected).emit(one.event, one.arguments);
+      return (instruction.is_volatile ? selected.volatile_() : selected)
+          .emit(instruction.event, instruction.arguments);
   }
 }
 
 /// A command may select nobody, or sessions that are away. The node of each connected socket also
 /// logs its removal.
-void note_command(context& app, const command& one) {
-  if (one.op == route::emit) return;
-  const std::string what =
-      !one.until ? fmt::format("{}_requested", route_names.at(static_cast<std::size_t>(one.op)))
-      : *one.until < wall_seconds() ? "unbarred"
-                                    : "barred";
-  if (one.all) app.access.add({what, "api", "", one.rooms, "to all"});
-  for (const std::string& target : one.to) {
+void note_command(context& app, const command& instruction) {
+  if (instruction.op == route::emit) return;
+  const std::string action =
+      !instruction.until
+          ? fmt::format("{}_requested", route_names.at(static_cast<std::size_t>(instruction.op)))
+      : *instruction.until < wall_seconds() ? "unbarred"
+                                            : "barred";
+  if (instruction.all) app.access.add({action, "api", "", instruction.rooms, "to all"});
+  for (const std::string& target : instruction.to) {
     if (is_user_room(target)) {
-      app.access.add({what, "api", std::string(user_of_room(target)), one.rooms});
+      app.access.add({action, "api", std::string(user_of_room(target)), instruction.rooms});
     } else {
-      app.access.add({what, "api", "", one.rooms,
+      app.access.add({action, "api", "", instruction.rooms,
                       "to " + (app.facts.allows_eio3 ? log_alias(target) : target)});
     }
   }
@@ -57,17 +60,18 @@ void note_command(context& app, const command& one) {
 /// The targets of a body that is refused, as far as they can be read.
 names names_in(const std::string& body) {
   error_code ignored;
-  const boost::json::value read = boost::json::parse(body, ignored);
-  names found;
-  const auto add = [&found](const boost::json::value& one) {
-    if (one.is_string()) found.emplace_back(one.get_string());
+  const boost::json::value document = boost::json::parse(body, ignored);
+  names targets;
+  const auto add = [&targets](const boost::json::value& target) {
+    if (target.is_string()) targets.emplace_back(target.get_string());
   };
   for (const char* const field : {"/to", "/room", "/rooms", "/user"}) {
-    const boost::json::value* const given = read.find_pointer(field, ignored);
-    if (given != nullptr)
-      given->is_array() ? void(std::ranges::for_each(given->get_array(), add)) : add(*given);
+    const boost::json::value* const member_json = document.find_pointer(field, ignored);
+    if (member_json != nullptr)
+      member_json->is_array() ? void(std::ranges::for_each(member_json->get_array(), add))
+                              : add(*member_json);
   }
-  return found;
+  return targets;
 }
 
 void trace_request(const context& app, std::string_view label, const std::string& body,
@@ -82,124 +86,130 @@ void trace_request(const context& app, std::string_view label, const std::string
          {},
          names_in(body),
          {{"route", label}, {"status", status}, {"reason", commands.error().message}}});
-  for (const command& one : *commands) {
+  for (const command& instruction : *commands) {
     trace_note note{
         "api",
-        one.user,
+        instruction.user,
         {},
-        one.to,
-        {{"route", route_names.at(static_cast<std::size_t>(one.op))}, {"status", status}}};
-    note.rooms.insert(note.rooms.end(), one.rooms.begin(), one.rooms.end());
-    if (!one.room.empty()) note.rooms.push_back(one.room);
-    if (!one.event.empty()) note.details["event"] = one.event;
+        instruction.to,
+        {{"route", route_names.at(static_cast<std::size_t>(instruction.op))}, {"status", status}}};
+    note.rooms.insert(note.rooms.end(), instruction.rooms.begin(), instruction.rooms.end());
+    if (!instruction.room.empty()) note.rooms.push_back(instruction.room);
+    if (!instruction.event.empty()) note.details["event"] = instruction.event;
     app.io.trace(note);
   }
 }
 
 /// The failure of a command; it may have reached some of its sockets.
-error_code execute(context& app, const command& one) {
-  note_command(app, one);
-  if (one.selects_nobody() || one.until == 0) return {};
-  error_code unannounced;
-  if (one.op == route::leave) unannounced = announce(app, {one.all, one.to, one.except, one.rooms});
-  if (one.op == route::disconnect) unannounced = announce(app, {one.all, one.to, one.except});
-  const error_code failed = send_command(app, one);
-  return failed ? failed : unannounced;
+error_code execute(context& app, const command& instruction) {
+  note_command(app, instruction);
+  if (instruction.selects_nobody() || instruction.until == 0) return {};
+  error_code announce_error;
+  if (instruction.op == route::leave)
+    announce_error =
+        announce(app, {instruction.all, instruction.to, instruction.except, instruction.rooms});
+  if (instruction.op == route::disconnect)
+    announce_error = announce(app, {instruction.all, instruction.to, instruction.except});
+  const error_code error = send_command(app, instruction);
+  return error ? error : announce_error;
 }
 
-error_code execute(context& app, std::span<const command> all) {
-  for (const auto& one : all) {
-    const error_code failed = execute(app, one);
-    if (failed && !(one.is_volatile && failed != errc::server_stopped)) return failed;
+error_code execute(context& app, std::span<const command> commands) {
+  for (const auto& instruction : commands) {
+    const error_code error = execute(app, instruction);
+    if (error && !(instruction.is_volatile && error != errc::server_stopped)) return error;
   }
   return {};
 }
 
-http::error unavailable(const std::string& why) {
-  return {503, "unavailable", why};
+http::error unavailable(const std::string& reason) {
+  return {503, "unavailable", reason};
 }
 
-http::error error_of_revoke(const failure& why) {
-  if (why.code != "too_many_revocations") return unavailable(why.message);
-  return {507, why.code, "revocations_max is reached: the user is disconnected, but not revoked"};
+http::error error_of_revoke(const failure& error) {
+  if (error.code != "too_many_revocations") return unavailable(error.message);
+  return {507, error.code, "revocations_max is reached: the user is disconnected, but not revoked"};
 }
 
 /// Returns the nodes that have not confirmed the revocation. The disconnect goes first, so that
 /// clients see it, and not the close that follows the revocation at each node.
-task<http::reply<names>> revoke(context& app, const command& asked) {
+task<http::reply<names>> revoke(context& app, const command& instruction) {
   constexpr double default_seconds = 86'400;
-  const std::chrono::duration<double> until(asked.until.value_or(wall_seconds() + default_seconds));
-  error_code failed;
-  if (asked.until != 0)
-    failed = execute(app, {.op = route::disconnect, .to = {room_of_user(asked.user)}});
-  auto revoking =
-      app.revoked.revoke(asked.user, std::chrono::sys_time<std::chrono::duration<double>>(until));
+  const std::chrono::duration<double> until(
+      instruction.until.value_or(wall_seconds() + default_seconds));
+  error_code error;
+  if (instruction.until != 0)
+    error = execute(app, {.op = route::disconnect, .to = {room_of_user(instruction.user)}});
+  auto revoking = app.revoked.revoke(instruction.user,
+                                     std::chrono::sys_time<std::chrono::duration<double>>(until));
   const outcome<names> unconfirmed = co_await revoking;
   app.access.add({until.count() < wall_seconds() ? "unbanned" : "banned",
                   "api",
-                  asked.user,
+                  instruction.user,
                   {},
                   unconfirmed ? "" : unconfirmed.error().message});
-  if (failed) co_return unavailable("it may be partly applied: " + failed.message());
+  if (error) co_return unavailable("it may be partly applied: " + error.message());
   if (unconfirmed) co_return *unconfirmed;
   co_return error_of_revoke(unconfirmed.error());
 }
 
 /// Returns the nodes that have not confirmed it. As in `revoke`, the removal has gone first.
-task<outcome<names>> bar_rooms(context& app, const command& asked) {
+task<outcome<names>> bar_rooms(context& app, const command& instruction) {
   names users;
-  for (const std::string& room : asked.to) users.emplace_back(user_of_room(room));
+  for (const std::string& room : instruction.to) users.emplace_back(user_of_room(room));
   using span = std::chrono::duration<double>;
-  return app.barred.revoke(users, asked.rooms, std::chrono::sys_time<span>(span(*asked.until)));
+  return app.barred.revoke(users, instruction.rooms,
+                           std::chrono::sys_time<span>(span(*instruction.until)));
 }
 
-http::error error_of_bar(const failure& why) {
-  if (why.code != "too_many_revocations") return unavailable(why.message);
-  return {507, why.code,
+http::error error_of_bar(const failure& error) {
+  if (error.code != "too_many_revocations") return unavailable(error.message);
+  return {507, error.code,
           "room_revocations_max is reached: the users have left, but their tokens "
           "may still give the rooms"};
 }
 
 /// Entries and bars take other paths than the other commands, so each kind waits for the other.
 /// Returns the nodes that have not confirmed a revocation.
-task<http::reply<names>> run_commands(context& app, route of, std::span<const command> rest,
+task<http::reply<names>> run_commands(context& app, route op, std::span<const command> rest,
                                       batch_publishes& publishes) {
-  if (of == route::revoke) co_return co_await revoke(app, rest.front());
+  if (op == route::revoke) co_return co_await revoke(app, rest.front());
   std::set<std::string> unconfirmed;
   while (!rest.empty()) {
-    const auto first_bar = std::ranges::find_if(
-        rest, [](const command& one) { return one.op == route::publish || one.bars_rooms(); });
+    const auto first_bar = std::ranges::find_if(rest, [](const command& instruction) {
+      return instruction.op == route::publish || instruction.bars_rooms();
+    });
     const std::span bars(
         first_bar, std::find_if_not(first_bar, rest.end(), std::mem_fn(&command::bars_rooms)));
     const auto others =
         rest.first(static_cast<std::size_t>(first_bar - rest.begin()) + bars.size());
-    const error_code failed = execute(app, others);
+    const error_code error = execute(app, others);
     std::vector<task<outcome<names>>> barring;
-    for (const command& one : bars) barring.push_back(bar_rooms(app, one));
-    for (auto& one : barring) {
-      const auto missing = co_await one;
+    for (const command& instruction : bars) barring.push_back(bar_rooms(app, instruction));
+    for (auto& pending_bar : barring) {
+      const auto missing = co_await pending_bar;
       if (!missing) co_return error_of_bar(missing.error());
       unconfirmed.insert(missing->begin(), missing->end());
     }
-    if (failed) co_return unavailable("it may be partly delivered: " + failed.message());
+    if (error) co_return unavailable("it may be partly delivered: " + error.message());
     rest = rest.subspan(others.size());
     if (rest.empty()) break;
     (void)co_await answer_when_applied(app, others);
     for (; !rest.empty() && rest.front().op == route::publish; rest = rest.subspan(1))
       publishes.begin(rest.front());
-    const auto refused = co_await publishes.finish();
-    if (refused) co_return *refused;
+    const auto publish_error = co_await publishes.finish();
+    if (publish_error) co_return *publish_error;
   }
   co_return names(unconfirmed.begin(), unconfirmed.end());
 }
 
-task<http::reply<names>> find_positions(const std::vector<command>& all,
+task<http::reply<names>> find_positions(const std::vector<command>& commands,
                                         batch_publishes& publishes) {
-  for (const command& one : all) {
-    if (one.op == route::publish) publishes.begin(one, true);
+  for (const command& instruction : commands) {
+    if (instruction.op == route::publish) publishes.begin(instruction, true);
   }
-  const auto refused = co_await publishes.finish();
-  if (refused) co_return *refused;
+  const auto publish_error = co_await publishes.finish();
+  if (publish_error) co_return *publish_error;
   co_return names();
 }
 
@@ -236,26 +246,26 @@ class api {
  public:
   api(context_ptr app, const std::vector<std::string>& keys)
       : app_(std::move(app)), repeats_(app_->io) {
-    for (const auto& one : keys) keys_.push_back(sha256(one));
+    for (const auto& key : keys) keys_.push_back(sha256(key));
   }
 
   [[nodiscard]] bool is_authorized(const http::request& request) const {
     constexpr std::string_view scheme = "bearer ";
-    const std::string given = request.headers.joined("authorization").value_or("");
-    return lower_case(given.substr(0, scheme.size())) == scheme &&
-           is_among(sha256(stripped(std::string_view(given).substr(scheme.size()))), keys_);
+    const std::string header = request.headers.joined("authorization").value_or("");
+    return lower_case(header.substr(0, scheme.size())) == scheme &&
+           is_among(sha256(stripped(std::string_view(header).substr(scheme.size()))), keys_);
   }
 
-  task<> answer(route of, const http::routed_request& request, http::responder& response) const {
-    const auto commands = read_commands(of, request.body());
+  task<> answer(route op, const http::routed_request& request, http::responder& response) const {
+    const auto commands = read_commands(op, request.body());
     if (!commands) throw http::error(commands.error());
-    check_history_commands(*app_, of, *commands);
+    check_history_commands(*app_, op, *commands);
     co_await require_cluster(*app_);
     if (!std::ranges::all_of(*commands, reaches_other_nodes) &&
         app_->io.cluster().members().size() > 1)
       throw http::error(
           failure{"bad_request", "event has over 4096 bytes, or args is nested over 512 deep"});
-    if (of > route::revoke && of < route::publish) {
+    if (op > route::revoke && op < route::publish) {
       const std::string json = co_await answer_query(*app_, commands->front());
       co_return response.json(json);
     }
@@ -263,26 +273,26 @@ class api {
     if (key && (key->empty() || key->size() > idempotency_key_bytes_max)) {
       throw http::error(400, "bad_request", "Idempotency-Key: must have 1 to 255 bytes");
     }
-    if (of >= route::publish)
+    if (op >= route::publish)
       co_return co_await answer_history_route(*app_, commands->front(), key, response);
     batch_publishes publishes(*app_, key);
     http::reply<names> unconfirmed = names();
     if (key) {
-      const auto id = identify(*key, route_names.at(static_cast<std::size_t>(of)), request.body());
+      const auto id = identify(*key, route_names.at(static_cast<std::size_t>(op)), request.body());
       const auto claimed = co_await repeats_.claim(id);
       if (is_granted(claimed)) {
-        unconfirmed = co_await run_commands(*app_, of, *commands, publishes);
+        unconfirmed = co_await run_commands(*app_, op, *commands, publishes);
         co_await repeats_.settle(id, *claimed, unconfirmed.has_value());
       } else {
         response.header("Idempotent-Replayed", "true");
         unconfirmed = co_await find_positions(*commands, publishes);
       }
     } else {
-      unconfirmed = co_await run_commands(*app_, of, *commands, publishes);
+      unconfirmed = co_await run_commands(*app_, op, *commands, publishes);
     }
     if (!unconfirmed) throw unconfirmed.error();
-    if (of == route::emit) co_return response.json(R"({"ok":true})");
-    auto answering = of == route::revoke || !unconfirmed->empty()
+    if (op == route::emit) co_return response.json(R"({"ok":true})");
+    auto answering = op == route::revoke || !unconfirmed->empty()
                          ? answer_when_revoked(*app_, *unconfirmed)
                          : answer_when_applied(*app_, *commands);
     std::string json = co_await answering;
@@ -297,24 +307,25 @@ class api {
 };
 
 std::string_view route_label(std::string_view path) {
-  const auto* const found = std::ranges::find(route_names, path.substr(path.empty() ? 0 : 1));
-  return found == route_names.end() ? "other" : *found;
+  const auto* const name = std::ranges::find(route_names, path.substr(path.empty() ? 0 : 1));
+  return name == route_names.end() ? "other" : *name;
 }
 
-void add_routes(http::application& to, const std::shared_ptr<const api>& served) {
-  to.read_body_if([served](const http::request& head) { return served->is_authorized(head); });
-  to.use([served](const http::routed_request& request, http::responder& response,
-                  const http::route_next& pass_on) {
-    if (served->is_authorized(request.raw())) return pass_on();
+void add_routes(http::application& routes, const std::shared_ptr<const api>& service) {
+  routes.read_body_if(
+      [service](const http::request& head) { return service->is_authorized(head); });
+  routes.use([service](const http::routed_request& request, http::responder& response,
+                       const http::route_next& pass_on) {
+    if (service->is_authorized(request.raw())) return pass_on();
     response.header("WWW-Authenticate", "Bearer");
     pass_on(http::error(401, "unauthorized",
                         "the API key is wrong, or not given as Authorization: Bearer KEY"));
   });
   for (std::size_t i = 0; i < route_names.size(); ++i) {
-    to.route("/" + std::string(route_names[i]))
-        .post([served, of = static_cast<route>(i)](const http::routed_request& request,
-                                                   http::responder& response) {
-          return served->answer(of, request, response);
+    routes.route("/" + std::string(route_names[i]))
+        .post([service, op = static_cast<route>(i)](const http::routed_request& request,
+                                                    http::responder& response) {
+          return service->answer(op, request, response);
         })
         .any([](http::responder& response, const http::route_next& pass_on) {
           response.header("Allow", "POST");
@@ -325,20 +336,21 @@ void add_routes(http::application& to, const std::shared_ptr<const api>& served)
 
 }  // namespace
 
-void run_as_api_command(context& app, const admin_command& what) {
-  const route op = what.action == admin_action::join    ? route::join
-                   : what.action == admin_action::leave ? route::leave
-                                                        : route::disconnect;
+void run_as_api_command(context& app, const admin_command& action) {
+  const route op = action.action == admin_action::join    ? route::join
+                   : action.action == admin_action::leave ? route::leave
+                                                          : route::disconnect;
   boost::json::object body;
-  what.target.empty() ? body["all"] = true : body["to"].emplace_array().emplace_back(what.target);
-  if (op != route::disconnect) body["rooms"].emplace_array().emplace_back(what.room);
+  action.target.empty() ? body["all"] = true
+                        : body["to"].emplace_array().emplace_back(action.target);
+  if (op != route::disconnect) body["rooms"].emplace_array().emplace_back(action.room);
   const auto commands = read_commands(op, to_json(body));
-  const error_code failed = commands ? execute(app, *commands) : error_code();
+  const error_code error = commands ? execute(app, *commands) : error_code();
   app.metrics.count_api(route_names.at(static_cast<std::size_t>(op)), !commands ? 400
-                                                                      : failed  ? 503
+                                                                      : error   ? 503
                                                                                 : 200);
-  if (!commands || failed)
-    throw std::runtime_error(failed ? failed.message() : commands.error().message);
+  if (!commands || error)
+    throw std::runtime_error(error ? error.message() : commands.error().message);
 }
 
 void serve_api(const context_ptr& app, const std::vector<std::string>& keys) {

@@ -15,34 +15,34 @@ constexpr std::size_t barred_pairs_max = 1'000;
 constexpr std::size_t ask_timeout_max = 60'000;
 constexpr std::size_t sockets_limit_max = 10'000;
 
-bool read_until(json_reader& in, double& out) {
+bool read_until(json_reader& reader, double& until) {
   // A duration or a time in milliseconds would silently mean something else.
-  return in.number(out) && (out == 0 || (out >= 1e9 && out < 1e12) ||
-                            in.fail("must be a time in seconds since 1970, or 0"));
+  return reader.number(until) && (until == 0 || (until >= 1e9 && until < 1e12) ||
+                                  reader.fail("must be a time in seconds since 1970, or 0"));
 }
 
 /// Takes the next value. False if it has more than `depth` levels of arrays and objects.
-bool fits_depth(json_reader& in, std::size_t depth) {
-  const json_kind kind = in.next();
-  if (kind != json_kind::array && kind != json_kind::object) return !in.take().empty();
+bool fits_depth(json_reader& reader, std::size_t depth) {
+  const json_kind kind = reader.next();
+  if (kind != json_kind::array && kind != json_kind::object) return !reader.take().empty();
   if (depth == 0) return false;
-  const auto fits = [&in, depth](auto) -> bool { return fits_depth(in, depth - 1); };
-  return kind == json_kind::array ? in.each_item(fits) : in.each_member(fits);
+  const auto fits = [&reader, depth](auto) -> bool { return fits_depth(reader, depth - 1); };
+  return kind == json_kind::array ? reader.each_item(fits) : reader.each_member(fits);
 }
 
 class command_reader {
  public:
-  command_reader(json_reader& in, command& into) : in_(in), into_(into) {}
+  command_reader(json_reader& reader, command& parsed) : reader_(reader), command_(parsed) {}
 
   bool read(bool is_in_batch) {
-    return in_.each_member([&](std::string_view name) {
-      return is_in_batch && name == "op" ? !in_.take().empty() : field(name);
+    return reader_.each_member([&](std::string_view name) {
+      return is_in_batch && name == "op" ? !reader_.take().empty() : field(name);
     }) && is_complete();
   }
 
  private:
   [[nodiscard]] bool has_field(std::string_view name) const {
-    const route op = into_.op;
+    const route op = command_.op;
     if (op == route::publish &&
         (name == "event" || name == "args" || name == "replaces" || name == "deletes"))
       return true;
@@ -59,34 +59,34 @@ class command_reader {
   }
 
   bool field(std::string_view name) {
-    if (into_.op == route::history && name != "room")
-      return read_range_field(in_, name, into_.range);
-    if (!has_field(name)) return in_.fail("unknown field");
-    if (take_null(in_)) return true;
+    if (command_.op == route::history && name != "room")
+      return read_range_field(reader_, name, command_.range);
+    if (!has_field(name)) return reader_.fail("unknown field");
+    if (take_null(reader_)) return true;
     if (name == "room") {
-      return in_.string(into_.room) &&
-             (is_room_name(into_.room) || in_.fail("must have 1 to 255 bytes"));
+      return reader_.string(command_.room) &&
+             (is_room_name(command_.room) || reader_.fail("must have 1 to 255 bytes"));
     }
     if (name == "replaces" || name == "deletes") {
-      if (into_.replaces && into_.is_deletion != (name == "deletes"))
-        return in_.fail("give only one of replaces and deletes");
-      into_.is_deletion = name == "deletes";
-      return in_.string(into_.replaces.emplace());
+      if (command_.replaces && command_.is_deletion != (name == "deletes"))
+        return reader_.fail("give only one of replaces and deletes");
+      command_.is_deletion = name == "deletes";
+      return reader_.string(command_.replaces.emplace());
     }
-    if (name == "user") return tokens::read_user(in_, into_.user);
-    if (name == "until") return read_until(in_, into_.until.emplace());
-    if (name == "to") return (has_to_ = read_rooms(in_, into_.to, true));
-    if (name == "except") return read_rooms(in_, into_.except, true);
-    if (name == "all") return in_.boolean(into_.all);
-    if (name == "event") return read_event(in_, into_.event);
-    if (name == "args") return read_arguments(in_, into_.arguments);
-    if (name == "volatile") return in_.boolean(into_.is_volatile);
-    if (name == "reconnect") return in_.boolean(into_.reconnect);
-    if (name == "rooms") return (has_rooms_ = read_rooms(in_, into_.rooms, false));
-    if (name == "limit") return read_integer(in_, into_.limit, 0, sockets_limit_max);
+    if (name == "user") return tokens::read_user(reader_, command_.user);
+    if (name == "until") return read_until(reader_, command_.until.emplace());
+    if (name == "to") return (has_to_ = read_rooms(reader_, command_.to, true));
+    if (name == "except") return read_rooms(reader_, command_.except, true);
+    if (name == "all") return reader_.boolean(command_.all);
+    if (name == "event") return read_event(reader_, command_.event);
+    if (name == "args") return read_arguments(reader_, command_.arguments);
+    if (name == "volatile") return reader_.boolean(command_.is_volatile);
+    if (name == "reconnect") return reader_.boolean(command_.reconnect);
+    if (name == "rooms") return (has_rooms_ = read_rooms(reader_, command_.rooms, false));
+    if (name == "limit") return read_integer(reader_, command_.limit, 0, sockets_limit_max);
     std::size_t timeout = 0;
-    if (!read_integer(in_, timeout, 1, ask_timeout_max)) return false;
-    into_.timeout = std::chrono::milliseconds(timeout);
+    if (!read_integer(reader_, timeout, 1, ask_timeout_max)) return false;
+    command_.timeout = std::chrono::milliseconds(timeout);
     return true;
   }
 
@@ -95,84 +95,86 @@ class command_reader {
       return is_user_room(room) && !user_of_room(room).empty() &&
              user_of_room(room).size() <= tokens::user_bytes_max;
     };
-    if (into_.all || !into_.except.empty() || !std::ranges::all_of(into_.to, is_of_user))
-      return in_.fail(
+    if (command_.all || !command_.except.empty() || !std::ranges::all_of(command_.to, is_of_user))
+      return reader_.fail(
           "with until, to must have only user:NAME, and all and except are not allowed");
-    return into_.to.size() * into_.rooms.size() <= barred_pairs_max ||
-           in_.fail("with until, users times rooms must be at most 1000");
+    return command_.to.size() * command_.rooms.size() <= barred_pairs_max ||
+           reader_.fail("with until, users times rooms must be at most 1000");
   }
 
   bool is_complete() {
-    const route op = into_.op;
-    if (op == route::publish && into_.event.empty()) return in_.fail("event is missing");
-    if (op >= route::presence) return !into_.room.empty() || in_.fail("room is missing");
-    if (op == route::revoke) return !into_.user.empty() || in_.fail("user is missing");
-    if (has_to_ == into_.all) return in_.fail(R"(give either "to" or "all":true)");
-    if (into_.until && !can_bar()) return false;
-    if (op == route::join || op == route::leave) return has_rooms_ || in_.fail("rooms is missing");
+    const route op = command_.op;
+    if (op == route::publish && command_.event.empty()) return reader_.fail("event is missing");
+    if (op >= route::presence) return !command_.room.empty() || reader_.fail("room is missing");
+    if (op == route::revoke) return !command_.user.empty() || reader_.fail("user is missing");
+    if (has_to_ == command_.all) return reader_.fail(R"(give either "to" or "all":true)");
+    if (command_.until && !can_bar()) return false;
+    if (op == route::join || op == route::leave)
+      return has_rooms_ || reader_.fail("rooms is missing");
     const bool has_event = op == route::emit || op == route::ask;
-    return !has_event || !into_.event.empty() || in_.fail("event is missing");
+    return !has_event || !command_.event.empty() || reader_.fail("event is missing");
   }
 
-  json_reader& in_;
-  command& into_;
+  json_reader& reader_;
+  command& command_;
   bool has_to_ = false;
   bool has_rooms_ = false;
 };
 
 // `op` may be the last member, and says which others there may be.
-bool read_batch_command(json_reader& in, command& into) {
-  const auto begin = in.position();
+bool read_batch_command(json_reader& reader, command& parsed) {
+  const auto begin = reader.position();
   std::string op;
-  const bool is_object = in.each_member(
-      [&](std::string_view name) { return name == "op" ? in.string(op) : !in.take().empty(); });
+  const bool is_object = reader.each_member([&](std::string_view name) {
+    return name == "op" ? reader.string(op) : !reader.take().empty();
+  });
   if (!is_object) return false;
-  into.op = static_cast<route>(std::ranges::find(route_names, op) - route_names.begin());
-  if (into.op >= route::batch && into.op != route::publish)
-    return in.fail("op must be emit, join, leave, disconnect or publish");
-  in.rewind(begin);
-  return command_reader(in, into).read(true);
+  parsed.op = static_cast<route>(std::ranges::find(route_names, op) - route_names.begin());
+  if (parsed.op >= route::batch && parsed.op != route::publish)
+    return reader.fail("op must be emit, join, leave, disconnect or publish");
+  reader.rewind(begin);
+  return command_reader(reader, parsed).read(true);
 }
 
-bool read_batch(json_reader& in, std::vector<command>& into) {
+bool read_batch(json_reader& reader, std::vector<command>& commands) {
   bool has_commands = false;
-  const bool is_read = in.each_member([&](std::string_view name) {
-    if (name != "commands") return in.fail("unknown field");
+  const bool is_read = reader.each_member([&](std::string_view name) {
+    if (name != "commands") return reader.fail("unknown field");
     has_commands = true;
-    into.clear();
-    return in.each_item([&](std::size_t index) {
-      if (index == batch_commands_max) return in.fail("a batch has at most 1000 commands");
-      return read_batch_command(in, into.emplace_back());
+    commands.clear();
+    return reader.each_item([&](std::size_t index) {
+      if (index == batch_commands_max) return reader.fail("a batch has at most 1000 commands");
+      return read_batch_command(reader, commands.emplace_back());
     });
   });
-  return is_read && (has_commands || in.fail("commands is missing"));
+  return is_read && (has_commands || reader.fail("commands is missing"));
 }
 
 }  // namespace
 
-bool reaches_other_nodes(const command& given) {
-  if (given.op != route::emit && given.op != route::ask) return true;
-  if (given.event.size() > limits::event_name_bytes_max) return false;
-  if (given.arguments.items().size() < 2 * limits::json_depth_max) return true;
-  json_reader in(given.arguments.items());
-  while (in.next() != json_kind::none) {
-    if (!fits_depth(in, limits::json_depth_max - 1)) return false;
+bool reaches_other_nodes(const command& instruction) {
+  if (instruction.op != route::emit && instruction.op != route::ask) return true;
+  if (instruction.event.size() > limits::event_name_bytes_max) return false;
+  if (instruction.arguments.items().size() < 2 * limits::json_depth_max) return true;
+  json_reader reader(instruction.arguments.items());
+  while (reader.next() != json_kind::none) {
+    if (!fits_depth(reader, limits::json_depth_max - 1)) return false;
   }
   return true;
 }
 
-outcome<std::vector<command>> read_commands(route of, std::string_view body) {
+outcome<std::vector<command>> read_commands(route op, std::string_view body) {
   const auto json = object_text(body);
   if (!json)
     return failure{"bad_request",
                    "the body must be a JSON object in UTF-8" + tokens::place_of_fault(body)};
-  json_reader in(*json);
-  std::vector<command> all;
-  const bool is_read = of == route::batch
-                           ? read_batch(in, all)
-                           : command_reader(in, all.emplace_back(command{of})).read(false);
-  if (!is_read) return failure{"bad_request", in.take_error().message()};
-  return all;
+  json_reader reader(*json);
+  std::vector<command> commands;
+  const bool is_read = op == route::batch
+                           ? read_batch(reader, commands)
+                           : command_reader(reader, commands.emplace_back(command{op})).read(false);
+  if (!is_read) return failure{"bad_request", reader.take_error().message()};
+  return commands;
 }
 
 }  // namespace gossamer::backend

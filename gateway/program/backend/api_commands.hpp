@@ -64,9 +64,9 @@ struct command {
 };
 
 /// Those of a batch, or else one. Errors: bad_request, with the place and the rule.
-[[nodiscard]] outcome<std::vector<command>> read_commands(route of, std::string_view body);
+[[nodiscard]] outcome<std::vector<command>> read_commands(route op, std::string_view body);
 
 /// False for an event that exceeds the limits for clients, which other nodes would drop.
-[[nodiscard]] bool reaches_other_nodes(const command& given);
+[[nodiscard]] bool reaches_other_nodes(const command& instruction);
 
 }  // namespace gossamer::backend

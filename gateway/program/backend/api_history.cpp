@@ -8,79 +8,84 @@
 namespace gossamer::backend {
 namespace {
 
-history_room room_for(const context& app, const command& one) {
-  history_room room = app.past->of(one.room);
-  if (!one.replaces) return room;
-  return one.is_deletion ? room.deletes(*one.replaces) : room.replaces(*one.replaces);
+history_room room_for(const context& app, const command& instruction) {
+  history_room room = app.histories->of(instruction.room);
+  if (!instruction.replaces) return room;
+  return instruction.is_deletion ? room.deletes(*instruction.replaces)
+                                 : room.replaces(*instruction.replaces);
 }
 
-http::error error_of_history(const failure& why) {
-  if (why.code == "unavailable" || why.code == "outcome_unknown")
-    return {503, why.code, why.message};
-  if (why.code == "not_found") return {404, why.code, why.message};
-  if (why.code == "already_replaced") return {409, why.code, why.message};
-  if (why.code == "key_reused") return {422, why.code, why.message};
-  if (why.code == "too_large") return {413, why.code, why.message};
-  return {400, why.code == "bad_arguments" ? "bad_request" : why.code, why.message};
+http::error error_of_history(const failure& error) {
+  if (error.code == "unavailable" || error.code == "outcome_unknown")
+    return {503, error.code, error.message};
+  if (error.code == "not_found") return {404, error.code, error.message};
+  if (error.code == "already_replaced") return {409, error.code, error.message};
+  if (error.code == "key_reused") return {422, error.code, error.message};
+  if (error.code == "too_large") return {413, error.code, error.message};
+  return {400, error.code == "bad_arguments" ? "bad_request" : error.code, error.message};
 }
 
 }  // namespace
 
-void check_history_commands(const context& app, route of, const std::vector<command>& all) {
-  for (const command& one : all) {
-    if (one.op < route::publish) continue;
-    auto wrong = check_history(app, one.room, one.range);
-    if (!wrong && one.replaces) wrong = room_for(app, one).check();
-    const std::size_t size = one.event.size() + one.arguments.items().size();
-    if (const std::size_t most = app.how.history.entry_bytes_max; !wrong && size > most)
-      wrong = {"too_large", fmt::format("the entry has {} bytes, and history_entry_bytes_max is {}",
-                                        size, most)};
-    if (!wrong) continue;
-    if (of == route::batch)
-      wrong->message = fmt::format("commands[{}]: {}", &one - all.data(), wrong->message);
-    throw error_of_history(*wrong);
+void check_history_commands(const context& app, route op, const std::vector<command>& commands) {
+  for (const command& instruction : commands) {
+    if (instruction.op < route::publish) continue;
+    auto error = check_history(app, instruction.room, instruction.range);
+    if (!error && instruction.replaces) error = room_for(app, instruction).check();
+    const std::size_t size = instruction.event.size() + instruction.arguments.items().size();
+    if (const std::size_t bytes_max = app.config.history.entry_bytes_max;
+        !error && size > bytes_max)
+      error = {"too_large", fmt::format("the entry has {} bytes, and history_entry_bytes_max is {}",
+                                        size, bytes_max)};
+    if (!error) continue;
+    if (op == route::batch)
+      error->message =
+          fmt::format("commands[{}]: {}", &instruction - commands.data(), error->message);
+    throw error_of_history(*error);
   }
 }
 
-task<> answer_history_route(const context& app, const command& asked,
+task<> answer_history_route(const context& app, const command& instruction,
                             const std::optional<std::string>& key, http::responder& response) {
-  if (asked.op == route::history) {
-    auto reading = read_history(app, asked.room, asked.range);
+  if (instruction.op == route::history) {
+    auto reading = read_history(app, instruction.room, instruction.range);
     const outcome<history_page> page = co_await reading;
     if (!page) throw error_of_history(page.error());
     co_return response.json(
         finish_page(object_writer().add("entries", raw_json{entries_json(*page)}), *page));
   }
-  history_room log = room_for(app, asked);
+  history_room log = room_for(app, instruction);
   if (key) log = log.key(*key);
-  auto writing =
-      asked.op == route::forget ? log.forget() : log.publish(asked.event, asked.arguments);
-  const outcome<history_receipt> stored = co_await writing;
-  if (!stored) throw error_of_history(stored.error());
-  if (stored->is_repeat) response.header("Idempotent-Replayed", "true");
-  object_writer out;
-  out.add("ok", true);
-  if (asked.op == route::publish) out.add("position", stored->position);
-  response.json(out.finish());
+  auto writing = instruction.op == route::forget
+                     ? log.forget()
+                     : log.publish(instruction.event, instruction.arguments);
+  const outcome<history_receipt> receipt = co_await writing;
+  if (!receipt) throw error_of_history(receipt.error());
+  if (receipt->is_repeat) response.header("Idempotent-Replayed", "true");
+  object_writer writer;
+  writer.add("ok", true);
+  if (instruction.op == route::publish) writer.add("position", receipt->position);
+  response.json(writer.finish());
 }
 
-void batch_publishes::begin(const command& one, bool is_repeat) {
-  history_room log = room_for(app_, one);
+void batch_publishes::begin(const command& instruction, bool is_repeat) {
+  history_room log = room_for(app_, instruction);
   is_repeat_ = is_repeat;
   // No header has a line break.
   if (key_) log = log.key(fmt::format("{}\n{}", *key_, positions_.size() + begun_.size()));
-  begun_.push_back(is_repeat ? log.receipt() : log.publish(one.event, one.arguments));
+  begun_.push_back(is_repeat ? log.receipt()
+                             : log.publish(instruction.event, instruction.arguments));
 }
 
 task<std::optional<http::error>> batch_publishes::finish() {
   auto begun = std::exchange(begun_, {});
-  for (auto& one : begun) {
-    const outcome<history_receipt> stored = co_await one;
-    if (!stored && !(is_repeat_ && stored.error().code == "not_found")) {
-      const auto& [code, message] = stored.error();
+  for (auto& publishing : begun) {
+    const outcome<history_receipt> receipt = co_await publishing;
+    if (!receipt && !(is_repeat_ && receipt.error().code == "not_found")) {
+      const auto& [code, message] = receipt.error();
       co_return error_of_history({code, "the batch may be partly applied: " + message});
     }
-    positions_.push_back(stored ? std::optional(stored->position) : std::nullopt);
+    positions_.push_back(receipt ? std::optional(receipt->position) : std::nullopt);
   }
   co_return std::nullopt;
 }

@@ -12,9 +12,9 @@
 namespace gossamer::backend {
 
 /// Errors: throws http::error for the first command whose room, position or size is wrong.
-void check_history_commands(const context& app, route of, const std::vector<command>& all);
+void check_history_commands(const context& app, route op, const std::vector<command>& commands);
 /// Errors: throws http::error.
-[[nodiscard]] task<> answer_history_route(const context& app, const command& asked,
+[[nodiscard]] task<> answer_history_route(const context& app, const command& instruction,
                                           const std::optional<std::string>& key,
                                           http::responder& response);
 
@@ -26,7 +26,7 @@ class batch_publishes {
       : app_(app), key_(key) {}
 
   /// With `is_repeat` it only looks for the earlier position.
-  void begin(const command& one, bool is_repeat = false);
+  void begin(const command& instruction, bool is_repeat = false);
   /// Waits for those that have begun, and returns the first failure.
   [[nodiscard]] task<std::optional<http::error>> finish();
   /// Adds `positions` to a JSON object, if there are any.

@@ -12,55 +12,56 @@ namespace gossamer::backend {
 namespace {
 
 template <class Found>
-std::string with_completeness(object_writer& out, const Found& found) {
-  return out.add("complete", found.complete)
-      .add("missing", found.missing)
-      .add("gone", found.gone)
+std::string with_completeness(object_writer& writer, const Found& summary) {
+  return writer.add("complete", summary.complete)
+      .add("missing", summary.missing)
+      .add("gone", summary.gone)
       .finish();
 }
 
 std::string list_of(const std::vector<std::string>& json_texts) {
   std::string text = "[";
-  for (const auto& one : json_texts) {
+  for (const auto& json : json_texts) {
     if (text.size() > 1) text += ',';
-    text += one;
+    text += json;
   }
   return text += ']';
 }
 
-std::string answer_of(const broadcast_answers& found) {
+std::string answer_of(const broadcast_answers& summary) {
   std::vector<std::string> responses;
-  responses.reserve(found.responses.size());
-  for (const auto& one : found.responses) responses.push_back(array_of(one));
-  return with_completeness(object_writer().add("responses", raw_json{list_of(responses)}), found);
+  responses.reserve(summary.responses.size());
+  for (const auto& response : summary.responses) responses.push_back(array_of(response));
+  return with_completeness(object_writer().add("responses", raw_json{list_of(responses)}), summary);
 }
 
-std::string answer_of(const counted_sockets& found) {
-  return with_completeness(object_writer().add("count", found.sockets), found);
+std::string answer_of(const counted_sockets& summary) {
+  return with_completeness(object_writer().add("count", summary.sockets), summary);
 }
 
-std::string answer_of(const found_sockets& found) {
+std::string answer_of(const found_sockets& summary) {
   std::vector<std::pair<std::string, const remote_socket*>> by_id;
-  by_id.reserve(found.size());
-  for (const auto& one : found) by_id.emplace_back(one.id(), &one);
+  by_id.reserve(summary.size());
+  for (const auto& remote : summary) by_id.emplace_back(remote.id(), &remote);
   std::ranges::sort(by_id);
-  std::vector<std::string> shown;
-  shown.reserve(by_id.size());
-  for (const auto& [id, one] : by_id) {
-    const auto profile = from_json<boost::json::object>(one->data_json());
-    shown.push_back(socket_json(id, profile ? *profile : boost::json::object(), one->rooms()));
+  std::vector<std::string> socket_texts;
+  socket_texts.reserve(by_id.size());
+  for (const auto& [id, remote] : by_id) {
+    const auto profile = from_json<boost::json::object>(remote->data_json());
+    socket_texts.push_back(
+        socket_json(id, profile ? *profile : boost::json::object(), remote->rooms()));
   }
   return with_completeness(object_writer()
-                               .add("count", found.size() + found.omitted)
-                               .add("sockets", raw_json{list_of(shown)}),
-                           found);
+                               .add("count", summary.size() + summary.omitted)
+                               .add("sockets", raw_json{list_of(socket_texts)}),
+                           summary);
 }
 
 std::string presence_of(const context& app, const std::string& room) {
-  if (!matches_room(app.how.presence_rooms, room)) {
+  if (!matches_room(app.config.presence_rooms, room)) {
     throw http::error(400, "bad_request", "room: is not among presence_rooms");
   }
-  std::string list = json_of(app.online->list(room));
+  std::string list = json_of(app.presence_lists->list(room));
   const auto missing = app.io.cluster().status().missing;
   if (missing.empty()) return list;
   list.back() = ',';  // The members of both objects become one.
@@ -73,64 +74,67 @@ std::string answer_for_nobody(route op) {
 }
 
 /// One selection that reaches each node and lane that the commands change.
-command concerned_by(const context& app, std::span<const command> sent) {
-  command all;
-  for (const command& one : sent) {
-    if (one.op == route::emit || one.selects_nobody()) continue;
-    all.to.insert(all.to.end(), one.to.begin(), one.to.end());
-    all.all = all.all || one.all || (one.op != route::join && announces_removals(app)) ||
-              all.to.size() > rooms_in_list_max;
+command concerned_by(const context& app, std::span<const command> commands) {
+  command combined;
+  for (const command& instruction : commands) {
+    if (instruction.op == route::emit || instruction.selects_nobody()) continue;
+    combined.to.insert(combined.to.end(), instruction.to.begin(), instruction.to.end());
+    combined.all = combined.all || instruction.all ||
+                   (instruction.op != route::join && announces_removals(app)) ||
+                   combined.to.size() > rooms_in_list_max;
   }
-  if (all.all) all.to.clear();
-  return all;
+  if (combined.all) combined.to.clear();
+  return combined;
 }
 
 }  // namespace
 
-task<std::string> answer_when_applied(context& app, std::span<const command> sent) {
-  applied_commands found;
-  if (const command concerned = concerned_by(app, sent); !concerned.selects_nobody()) {
+task<std::string> answer_when_applied(context& app, std::span<const command> commands) {
+  applied_commands summary;
+  if (const command concerned = concerned_by(app, commands); !concerned.selects_nobody()) {
     const broadcast_operator selected = selection_of(app.io, concerned);
-    const bool joins = std::ranges::count(sent, route::join, &command::op) != 0;
+    const bool joins = std::ranges::count(commands, route::join, &command::op) != 0;
     auto confirming = joins ? selected.when_published() : selected.when_applied();
-    found = co_await confirming;
+    summary = co_await confirming;
   }
-  co_return with_completeness(object_writer().add("ok", true), found);
+  co_return with_completeness(object_writer().add("ok", true), summary);
 }
 
 task<std::string> answer_when_revoked(context& app, const names& unconfirmed) {
   // Those nodes have had their time.
   const seconds timeout(unconfirmed.empty() ? 5 : 1);
   auto confirming = app.io.sockets().all().timeout(timeout).when_applied();
-  applied_commands found = co_await confirming;
+  applied_commands summary = co_await confirming;
   for (const auto& name : unconfirmed) {
-    if (std::ranges::count(found.gone, name) != 0) continue;
-    found.complete = false;
-    if (std::ranges::count(found.missing, name) == 0) found.missing.push_back(name);
+    if (std::ranges::count(summary.gone, name) != 0) continue;
+    summary.complete = false;
+    if (std::ranges::count(summary.missing, name) == 0) summary.missing.push_back(name);
   }
-  co_return with_completeness(object_writer().add("ok", true), found);
+  co_return with_completeness(object_writer().add("ok", true), summary);
 }
 
-broadcast_operator selection_of(server& io, const command& of) {
-  broadcast_operator selected = io.sockets().all().to(of.to);
-  return of.except.empty() ? selected : selected.except(of.except);
+broadcast_operator selection_of(server& io, const command& instruction) {
+  broadcast_operator selected = io.sockets().all().to(instruction.to);
+  return instruction.except.empty() ? selected : selected.except(instruction.except);
 }
 
-task<std::string> answer_query(context& app, const command& asked) {
-  if (asked.op == route::presence) co_return presence_of(app, asked.room);
-  if (asked.selects_nobody()) co_return answer_for_nobody(asked.op);
-  const broadcast_operator selected = selection_of(app.io, asked).timeout(asked.timeout);
-  if (asked.op == route::ask) {
-    const broadcast_answers found = co_await selected.emit_with_ack(asked.event, asked.arguments);
-    co_return answer_of(found);
+task<std::string> answer_query(context& app, const command& instruction) {
+  if (instruction.op == route::presence) co_return presence_of(app, instruction.room);
+  if (instruction.selects_nobody()) co_return answer_for_nobody(instruction.op);
+  const broadcast_operator selected =
+      selection_of(app.io, instruction).timeout(instruction.timeout);
+  if (instruction.op == route::ask) {
+    const broadcast_answers summary =
+        co_await selected.emit_with_ack(instruction.event, instruction.arguments);
+    co_return answer_of(summary);
   }
-  if (asked.op == route::count) {
-    const counted_sockets found = co_await selected.count_sockets();
-    co_return answer_of(found);
+  if (instruction.op == route::count) {
+    const counted_sockets summary = co_await selected.count_sockets();
+    co_return answer_of(summary);
   }
-  const fetch_options how{.limit = asked.limit, .with_handshakes = false};
-  const found_sockets found = co_await selected.fetch_sockets(how);
-  co_return answer_of(found);
+  const fetch_options fetching{.limit = instruction.limit, .with_handshakes = false};
+  const found_sockets summary = co_await selected.fetch_sockets(fetching);
+  co_return answer_of(summary);
 }
 
 }  // namespace gossamer::backend

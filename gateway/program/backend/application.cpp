@@ -12,43 +12,43 @@ namespace {
 
 // The notice is empty, so clients learn nothing about the nodes. If the queue of a lane is
 // full, the notice is repeated.
-void tell_of_gap(const context_ptr& app, const std::shared_ptr<bool>& will_repeat) {
+void notify_of_gap(const context_ptr& app, const std::shared_ptr<bool>& will_repeat) {
   if (app->io.local().emit("gossamer:gap", args("{}", 1)) != gossamer::errc::lane_full ||
       std::exchange(*will_repeat, true))
     return;
   (void)app->io.after(seconds(1), [app, will_repeat] {
     *will_repeat = false;
-    tell_of_gap(app, will_repeat);
+    notify_of_gap(app, will_repeat);
   });
 }
 
 void serve_gaps(const context_ptr& app) {
-  app->io.cluster().on_gap(
-      [weak = std::weak_ptr(app), will_repeat = std::make_shared<bool>(false)](const gap& lost) {
-        const auto alive = weak.lock();
-        if (alive != nullptr && lost.affects_clients) tell_of_gap(alive, will_repeat);
-      });
+  app->io.cluster().on_gap([weak_app = std::weak_ptr(app),
+                            will_repeat = std::make_shared<bool>(false)](const gap& report) {
+    const auto locked_app = weak_app.lock();
+    if (locked_app != nullptr && report.affects_clients) notify_of_gap(locked_app, will_repeat);
+  });
 }
 
 }  // namespace
 
-void prepare(options& how) {
-  if (!how.connection_state_recovery) return;
-  how.connection_state_recovery->skip_middlewares = false;
-  how.connection_state_recovery->revoke_when_away = true;
+void prepare(options& server_options) {
+  if (!server_options.connection_state_recovery) return;
+  server_options.connection_state_recovery->skip_middlewares = false;
+  server_options.connection_state_recovery->revoke_when_away = true;
 }
 
-application::application(server& io, const settings& how, const server_facts& facts) {
-  const secrets all = load_secrets(how);
-  context_ = std::make_shared<context>(io, how, facts, all);
+application::application(server& io, const settings& config, const server_facts& facts) {
+  const secrets keys = load_secrets(config);
+  context_ = std::make_shared<context>(io, config, facts, keys);
   io.add_metrics(context_->metrics.registry());
   io.add_metrics(revocation_gauges(context_->revoked, context_->barred));
   serve_admission(context_);
   serve_removals(context_);
   serve_client_events(context_);
   serve_gaps(context_);
-  if (context_->online) serve_presence(context_);
-  serve_api(context_, all.api_keys);
+  if (context_->presence_lists) serve_presence(context_);
+  serve_api(context_, keys.api_keys);
 }
 
 application::~application() {
@@ -56,11 +56,11 @@ application::~application() {
 }
 
 std::function<void(const admin_command&)> application::admin_commands() const {
-  return [app = context_](const admin_command& what) { run_as_api_command(*app, what); };
+  return [app = context_](const admin_command& action) { run_as_api_command(*app, action); };
 }
 
 void application::finish() {
-  if (context_->hooks) context_->hooks->stop(context_->how.hook_timeout);
+  if (context_->hooks) context_->hooks->stop(context_->config.hook_timeout);
 }
 
 }  // namespace gossamer::backend

@@ -13,12 +13,12 @@ namespace gossamer::backend {
 struct context;
 
 /// Sets the options that the rules of recovery depend on. Call it before the server is made.
-void prepare(options& how);
+void prepare(options& server_options);
 
 class application {
  public:
   /// Errors: throws std::invalid_argument for a bad file.
-  application(server& io, const settings& how, const server_facts& facts);
+  application(server& io, const settings& config, const server_facts& facts);
   application(const application&) = delete;
   application& operator=(const application&) = delete;
   /// Drops the hooks that wait.

@@ -33,8 +33,8 @@ class byte_budget {
   /// Counts an item while the result lives. It is null if the sum would pass the bound, or the
   /// account or the socket its share.
   [[nodiscard]] std::shared_ptr<void> reserve(std::size_t size_bytes, account_id account,
-                                              const share& of_socket = nullptr) const {
-    return reserve(size_bytes + overhead_bytes, account, of_socket, false);
+                                              const share& socket_share = nullptr) const {
+    return reserve(size_bytes + overhead_bytes, account, socket_share, false);
   }
   /// Optional items must also fit into half of the bound, which they share by the same rule.
   [[nodiscard]] std::shared_ptr<void> reserve_optional(std::size_t size_bytes,
@@ -53,12 +53,12 @@ class byte_budget {
   };
   struct totals {
     std::mutex mutex;  // also of all shares
-    usage all;
+    usage total;
     usage optional;
   };
 
   [[nodiscard]] std::shared_ptr<void> reserve(std::size_t cost, account_id account,
-                                              const share& of_socket, bool is_optional) const;
+                                              const share& socket_share, bool is_optional) const;
 
   std::size_t bytes_max_;
   std::shared_ptr<totals> totals_ = std::make_shared<totals>();

@@ -44,31 +44,31 @@ struct client_state {
 BOOST_DESCRIBE_STRUCT(client_state, (),
                       (allowed, tokens, removed_rooms, last_rooms, barred_rooms, given_back))
 
-[[nodiscard]] inline client_state& state_of(const socket& who) {
-  return who.data<client_state>();
+[[nodiscard]] inline client_state& state_of(const socket& client) {
+  return client.data<client_state>();
 }
 /// That of the user, or else of the socket's address.
-[[nodiscard]] account_id account_of(const socket& who, const std::optional<std::string>& user);
+[[nodiscard]] account_id account_of(const socket& client, const std::optional<std::string>& user);
 /// The same for all sockets that one connection has in turn.
-[[nodiscard]] std::uint64_t connection_key(const socket& who);
+[[nodiscard]] std::uint64_t connection_key(const socket& client);
 
 /// The socket as hooks show it.
-[[nodiscard]] std::string socket_json(const socket& who);
+[[nodiscard]] std::string socket_json(const socket& client);
 /// Those that `socket_rooms_max` counts.
-[[nodiscard]] names counted_rooms(const socket& who);
+[[nodiscard]] names counted_rooms(const socket& client);
 
-[[nodiscard]] bool is_in(const socket& who, std::string_view room);
-void send_initial_events(const socket& who, const initial_events& all);
+[[nodiscard]] bool is_in(const socket& client, std::string_view room);
+void send_initial_events(const socket& client, const initial_events& events);
 /// Sends `gossamer:left`.
-void tell_left(const socket& who, const std::string& room, const char* reason);
+void send_left_notice(const socket& client, const std::string& room, const char* reason);
 
 /// Adds a line about the socket to the `access_log`.
-void note_access(context& app, const socket& who, const char* what, const char* cause,
+void note_access(context& app, const socket& client, const char* action, const char* cause,
                  names rooms = {});
 /// Does so, and closes the connection, so that the client is checked again.
-void close_for(context& app, const socket& who, const char* cause, names rooms = {});
+void close_for(context& app, const socket& client, const char* cause, names rooms = {});
 
 /// Announces the socket's `exp` once, and closes its connection then. Call it after each change.
-void watch_expiry(context& app, const socket& who);
+void watch_expiry(context& app, const socket& client);
 
 }  // namespace gossamer::backend

@@ -3,9 +3,9 @@
 namespace gossamer::backend {
 namespace {
 
-prometheus::Family<prometheus::Counter>& family(prometheus::Registry& in, const char* name,
+prometheus::Family<prometheus::Counter>& family(prometheus::Registry& registry, const char* name,
                                                 const char* help) {
-  return prometheus::BuildCounter().Name(name).Help(help).Register(in);
+  return prometheus::BuildCounter().Name(name).Help(help).Register(registry);
 }
 
 prometheus::MetricFamily gauge_of(const char* name, const char* help, std::size_t value) {
@@ -43,12 +43,13 @@ counters::counters()
                              "Events of clients that were refused on arrival.")),
       refusals_(family(*registry_, "gossamer_access_refused_total",
                        "Connects, refreshes and joins that were refused.")) {
-  auto& all = family(*registry_, "gossamer_hook_requests_total", "Hook requests, with retries.");
+  auto& hook_family =
+      family(*registry_, "gossamer_hook_requests_total", "Hook requests, with retries.");
   for (std::size_t type = 0; type < hooks_.size(); ++type) {
     for (std::size_t result = 0; result < hooks_[type].size(); ++result) {
       hooks_[type][result] =
-          &all.Add({{"type", std::string(text(static_cast<hook_type>(type)))},
-                    {"result", std::string(text(static_cast<hook_result>(result)))}});
+          &hook_family.Add({{"type", std::string(text(static_cast<hook_type>(type)))},
+                            {"result", std::string(text(static_cast<hook_result>(result)))}});
     }
   }
 }

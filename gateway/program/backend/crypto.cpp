@@ -19,16 +19,17 @@ std::string signature_of(const tokens::hmac_key& key, std::string_view content) 
 }  // namespace
 
 digest sha256(std::string_view data) {
-  digest made{};
+  digest hash{};
   static EVP_MD* const kind = EVP_MD_fetch(nullptr, "SHA256", nullptr);  // SHA256() fetches anew
-  GOSSAMER_CHECK(EVP_Digest(data.data(), data.size(), made.data(), nullptr, kind, nullptr) == 1);
-  return made;
+  GOSSAMER_CHECK(EVP_Digest(data.data(), data.size(), hash.data(), nullptr, kind, nullptr) == 1);
+  return hash;
 }
 
-bool is_among(const digest& one, std::span<const digest> all) {
-  bool found = false;
-  for (const auto& other : all) found |= CRYPTO_memcmp(one.data(), other.data(), one.size()) == 0;
-  return found;
+bool is_among(const digest& candidate, std::span<const digest> digests) {
+  bool is_found = false;
+  for (const auto& other : digests)
+    is_found |= CRYPTO_memcmp(candidate.data(), other.data(), candidate.size()) == 0;
+  return is_found;
 }
 
 std::optional<std::string> from_base64(std::string_view text) {

@@ -16,7 +16,7 @@ using digest = std::array<unsigned char, 32>;
 
 [[nodiscard]] digest sha256(std::string_view data);
 /// Its time does not depend on the content.
-[[nodiscard]] bool is_among(const digest& one, std::span<const digest> all);
+[[nodiscard]] bool is_among(const digest& candidate, std::span<const digest> digests);
 /// Padding is optional. Empty if the text is no base64.
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
 

@@ -11,10 +11,10 @@ std::optional<std::size_t> event_sequence::waiting() const {
   return is_busy_ || !waiting_.empty() ? std::optional(waiting_.size()) : std::nullopt;
 }
 
-void event_sequence::push(step what) {
+void event_sequence::push(step action) {
   {
     const std::lock_guard lock(mutex_);
-    waiting_.push_back(std::move(what));
+    waiting_.push_back(std::move(action));
   }
   advance();
 }
@@ -22,7 +22,7 @@ void event_sequence::push(step what) {
 void event_sequence::close(std::string socket_json) {
   {
     const std::lock_guard lock(mutex_);
-    gone_ = std::move(socket_json);
+    final_socket_ = std::move(socket_json);
   }
   advance();
 }
@@ -36,9 +36,9 @@ void event_sequence::advance() {
     is_busy_ = true;
     step next = std::move(waiting_.front());
     waiting_.pop_front();
-    const std::string* const gone = gone_ ? &*gone_ : nullptr;
+    const std::string* const final_socket = final_socket_ ? &*final_socket_ : nullptr;
     lock.unlock();
-    std::exchange(next, nullptr)(gone, turn(this, [self](void*) { self->end_turn(); }));
+    std::exchange(next, nullptr)(final_socket, turn(this, [self](void*) { self->end_turn(); }));
     lock.lock();
   }
   is_advancing_ = false;
@@ -48,13 +48,13 @@ void event_sequence::end_turn() {
   std::unique_lock lock(mutex_);
   is_busy_ = false;
   if (is_advancing_ || waiting_.empty()) return;
-  const bool is_gone = gone_.has_value();
+  const bool is_gone = final_socket_.has_value();
   lock.unlock();
   if (is_gone) return advance();
   // Unlike `post`, this reaches a lane whose queue is full. If the socket goes first, `close`
   // continues.
   const auto go_on = [](event_sequence& self) -> task<> {
-    if (co_await switch_to(self.who_)) self.advance();
+    if (co_await switch_to(self.client_)) self.advance();
   };
   run_detached(go_on(*this), shared_from_this(), [](const std::exception_ptr&) {});
 }

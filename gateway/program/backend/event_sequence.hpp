@@ -24,11 +24,11 @@ class event_sequence : public std::enable_shared_from_this<event_sequence> {
  public:
   /// The next step begins when the last copy is destroyed.
   using turn = std::shared_ptr<void>;
-  /// `gone` is the socket as hooks show it, after its disconnect. If it is null, the step runs in a
-  /// handler of the socket.
-  using step = std::function<void(const std::string* gone, turn)>;
+  /// `final_socket` is the socket as hooks show it, after its disconnect. If it is null, the step
+  /// runs in a handler of the socket.
+  using step = std::function<void(const std::string* final_socket, turn)>;
 
-  explicit event_sequence(const socket& who) : who_(who) {}
+  explicit event_sequence(const socket& client) : client_(client) {}
 
   /// The steps that wait. Empty if a new one would begin at once.
   [[nodiscard]] std::optional<std::size_t> waiting() const;
@@ -40,7 +40,7 @@ class event_sequence : public std::enable_shared_from_this<event_sequence> {
   /// The rooms of the leaves that wait. Runs on: the socket's lane.
   [[nodiscard]] std::multiset<std::string>& rooms_to_leave() { return rooms_to_leave_; }
   /// Runs on: the socket's lane, until `close`.
-  void push(step what);
+  void push(step action);
   /// The socket disconnects. Runs on: its lane.
   void close(std::string socket_json);
 
@@ -48,12 +48,12 @@ class event_sequence : public std::enable_shared_from_this<event_sequence> {
   void advance();
   void end_turn();
 
-  const socket who_;
+  const socket client_;
   byte_budget::share share_;
   std::multiset<std::string> rooms_to_leave_;
   mutable std::mutex mutex_;
   std::list<step> waiting_;
-  std::optional<std::string> gone_;
+  std::optional<std::string> final_socket_;
   bool is_busy_ = false;
   bool is_advancing_ = false;
 };

@@ -42,12 +42,12 @@ struct grant : permissions {
 };
 
 /// Errors: token_invalid.
-[[nodiscard]] outcome<grant> grant_of(const token& checked);
+[[nodiscard]] outcome<grant> grant_of(const token& valid_token);
 /// Takes the value of one member of a token or a reply, and skips it unless it is a field of a
 /// grant. False for a wrong type or size.
-[[nodiscard]] bool read_grant_field(json_reader& in, std::string_view name, grant& into);
+[[nodiscard]] bool read_grant_field(json_reader& reader, std::string_view name, grant& granted);
 /// Takes a list of room names.
-[[nodiscard]] bool read_rooms(json_reader& in, names& out, bool allows_user_rooms);
+[[nodiscard]] bool read_rooms(json_reader& reader, names& rooms, bool allows_user_rooms);
 
 /// How many seconds before `exp` the client is told: 30, or a third of the grant's life. That
 /// begins at `iat`, or else now.
@@ -70,9 +70,9 @@ struct grant : permissions {
 }
 
 enum class join_rule : std::uint8_t { allowed, forbidden, up_to_the_hook };
-/// For a socket that is not in the room. `open` is the option `join_rooms`.
-[[nodiscard]] join_rule rule_for(std::string_view room, const permissions& of,
-                                 std::span<const std::string> open);
+/// For a socket that is not in the room. `open_rooms` is the option `join_rooms`.
+[[nodiscard]] join_rule rule_for(std::string_view room, const permissions& allowed,
+                                 std::span<const std::string> open_rooms);
 
 /// The rooms that the API has taken from a socket, although its grant or `join_rooms` allows them.
 struct removed_rooms {
@@ -83,7 +83,7 @@ struct removed_rooms {
   [[nodiscard]] bool add(const std::string& room);
   void allow(std::string_view room);
   /// Allows the rooms that a new grant allows by itself.
-  void allow_those_of(const permissions& granted);
+  void allow_granted(const permissions& granted);
 
   names sorted{};
 };
@@ -103,6 +103,7 @@ BOOST_DESCRIBE_STRUCT(presented_tokens, (), (by_exp))
 
 /// Those of `current` that only the old permissions allow.
 [[nodiscard]] names revoked_rooms(std::span<const std::string> current, const permissions& old,
-                                  const permissions& now, std::span<const std::string> open);
+                                  const permissions& renewed,
+                                  std::span<const std::string> open_rooms);
 
 }  // namespace gossamer::backend

@@ -27,7 +27,8 @@ struct history_range {
 };
 
 /// Takes the value of one member. False for an unknown name, a wrong value or a second start.
-[[nodiscard]] bool read_range_field(json_reader& in, std::string_view name, history_range& into);
+[[nodiscard]] bool read_range_field(json_reader& reader, std::string_view name,
+                                    history_range& range);
 /// Reads valid JSON, or an empty text. A start of a replay has only `last` or `since`.
 /// Errors: bad_arguments.
 [[nodiscard]] outcome<history_range> read_range(std::string_view json, bool is_start);

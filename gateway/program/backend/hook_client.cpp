@@ -24,31 +24,31 @@ BOOST_DESCRIBE_STRUCT(hook_subject, (), (socket, room, event))
 
 // It reads the body again, so that hooks carry nothing more while nobody traces.
 trace_note subject_of(const hook_request& request, const hook_reply& reply) {
-  const auto read = from_json<hook_subject>(request.body);
-  const hook_subject about = read ? *read : hook_subject();
-  grant granted{{about.socket.user}};
+  const auto parsed = from_json<hook_subject>(request.body);
+  const hook_subject subject = parsed ? *parsed : hook_subject();
+  grant granted{{subject.socket.user}};
   if (request.type == hook_type::connect && reply.result == hook_result::ok)
     apply_reply(reply, granted);
   trace_note line{
-      "hook", granted.user.value_or(""), about.socket.id, {}, {{"type", text(request.type)}}};
-  if (about.room) line.rooms.push_back(*about.room);
-  if (about.event) line.details["event"] = *about.event;
+      "hook", granted.user.value_or(""), subject.socket.id, {}, {{"type", text(request.type)}}};
+  if (subject.room) line.rooms.push_back(*subject.room);
+  if (subject.event) line.details["event"] = *subject.event;
   return line;
 }
 
 }  // namespace
 
-hook_client::hook_client(const settings& how, const secrets& all, std::size_t reply_bytes_max,
-                         byte_budget waiting, const counters& metrics, logger log, const server& io)
-    : how_(how),
-      signer_(all.hooks),
-      static_headers_(all.hook_headers),
+hook_client::hook_client(const settings& config, const secrets& keys, std::size_t reply_bytes_max,
+                         byte_budget budget, const counters& metrics, logger log, const server& io)
+    : config_(config),
+      signer_(keys.hooks),
+      static_headers_(keys.hook_headers),
       metrics_(metrics),
       log_(std::move(log)),
       io_(io),
-      waiting_(std::move(waiting)),
-      http_(how.hook_url, reply_bytes_max),
-      queue_(how.hook_requests_max, how.hook_timeout),
+      budget_(std::move(budget)),
+      http_(config.hook_url, reply_bytes_max),
+      queue_(config.hook_requests_max, config.hook_timeout),
       thread_([this] { work(); }) {}
 
 void hook_client::send(hook_request request) {
@@ -60,16 +60,16 @@ void hook_client::send(hook_request request) {
   const std::size_t size =
       request.body.capacity() + (type == hook_type::connect ? admission_bytes : 0);
   if (type == hook_type::disconnect) {
-    request.reserved = waiting_.reserve_optional(size, request.account);
+    request.reserved = budget_.reserve_optional(size, request.account);
   } else if (waits) {
-    request.reserved = waiting_.reserve(size, request.account);
+    request.reserved = budget_.reserve(size, request.account);
   }
   if (has_stopped_ || (waits && request.reserved == nullptr)) {
     const hook_reply dropped{hook_result::dropped,
                              has_stopped_ ? "" : "hook_queue_bytes_max is reached"};
     dropped_at_stop_ += has_stopped_ ? 1 : 0;
     lock.unlock();
-    note(request, dropped);
+    record_result(request, dropped);
     return request.done(dropped);
   }
   queue_.push(std::move(request), now);
@@ -78,19 +78,19 @@ void hook_client::send(hook_request request) {
   http_.wake();
 }
 
-void hook_client::stop(duration at_most) {
+void hook_client::stop(duration timeout) {
   if (!thread_.joinable()) return;
   is_stopping_ = true;
   {
     const std::lock_guard lock(mutex_);
-    stop_at_ = clock::now() + at_most;
+    stop_at_ = clock::now() + timeout;
     queue_.hurry();
   }
   http_.wake();
   thread_.join();
 }
 
-void hook_client::note(const hook_request& request, const hook_reply& reply, long status) {
+void hook_client::record_result(const hook_request& request, const hook_reply& reply, long status) {
   metrics_.count_hook(request.type, reply.result);
   warn(request.type, reply);
   // A hook may still be dropped while the server is destroyed.
@@ -118,13 +118,13 @@ void hook_client::work() {
   }
   http_.abort();
   std::unique_lock lock(mutex_);
-  auto left = queue_.take_all();
+  auto unsent = queue_.take_all();
   lock.unlock();
-  for (const auto& one : left) {
-    metrics_.count_hook(one.type, hook_result::dropped);
-    one.done({hook_result::dropped});
+  for (const auto& request : unsent) {
+    metrics_.count_hook(request.type, hook_result::dropped);
+    request.done({hook_result::dropped});
   }
-  const std::size_t count = std::exchange(left, {}).size();  // their sockets' next events follow
+  const std::size_t count = std::exchange(unsent, {}).size();  // their sockets' next events follow
   lock.lock();
   dropped_at_stop_ += count;
   if (dropped_at_stop_ != 0)
@@ -140,7 +140,7 @@ bool hook_client::turn() {
     lock.unlock();
     const hook_reply reply{hook_result::timeout,
                            "all of hook_requests_max were in use, or most of them by this user"};
-    note(*late, reply);
+    record_result(*late, reply);
     late->done(reply);
     return true;
   }
@@ -155,7 +155,7 @@ bool hook_client::turn() {
     start(std::move(*next), now);
     return true;
   }
-  const time_point until = std::min(queue_.wake(), stop_at_.value_or(time_point::max()));
+  const time_point until = std::min(queue_.next_deadline(), stop_at_.value_or(time_point::max()));
   is_woken_ = false;
   lock.unlock();
   http_.run(until);
@@ -182,7 +182,7 @@ void hook_client::end(hook_request request, const outbound::http_answer& answer)
   hook_reply reply{answer.is_timeout ? hook_result::timeout : hook_result::failed, answer.problem};
   if (answer.status != 0) reply = read_reply(request.type, answer.status, answer.body);
   if (!answer.redirect.empty()) reply.problem = answer.status_text();
-  note(request, reply, answer.status);
+  record_result(request, reply, answer.status);
   std::unique_lock lock(mutex_);
   const auto ended = queue_.end(std::move(request), reply.result != hook_result::ok, clock::now());
   is_woken_ = true;  // the next turn comes without a wait

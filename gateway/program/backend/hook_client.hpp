@@ -28,9 +28,9 @@ namespace gossamer::backend {
 
 class hook_client {
  public:
-  /// `how` and `metrics` must outlive it, and `io` must live until `stop`.
-  hook_client(const settings& how, const secrets& all, std::size_t reply_bytes_max,
-              byte_budget waiting, const counters& metrics, logger log, const server& io);
+  /// `config` and `metrics` must outlive it, and `io` must live until `stop`.
+  hook_client(const settings& config, const secrets& keys, std::size_t reply_bytes_max,
+              byte_budget budget, const counters& metrics, logger log, const server& io);
   hook_client(const hook_client&) = delete;
   hook_client& operator=(const hook_client&) = delete;
   ~hook_client() { stop({}); }
@@ -41,7 +41,7 @@ class hook_client {
   /// Logs the problem of a reply, but at most one in 5 s.
   void warn(hook_type type, const hook_reply& reply);
   /// Waits so long for the requests, and drops the rest. Not in a handler.
-  void stop(duration at_most);
+  void stop(duration timeout);
 
  private:
   void work();
@@ -50,15 +50,15 @@ class hook_client {
   void start(hook_request request, time_point now);
   void end(hook_request request, const outbound::http_answer& answer);
   /// `status` is 0 if there was no answer.
-  void note(const hook_request& request, const hook_reply& reply, long status = 0);
+  void record_result(const hook_request& request, const hook_reply& reply, long status = 0);
 
-  const settings& how_;
+  const settings& config_;
   const webhook_signer signer_;
   const std::vector<std::string> static_headers_;
   const counters& metrics_;
   const logger log_;
   const server& io_;
-  const byte_budget waiting_;
+  const byte_budget budget_;
   std::atomic<time_point> next_warning_{};
   std::atomic<bool> is_stopping_{false};
   outbound::http_client http_;

@@ -12,41 +12,41 @@
 namespace gossamer::backend {
 namespace {
 
-std::string headers_json(const handshake_info& of, std::span<const std::string> wanted,
+std::string headers_json(const handshake_info& greeting, std::span<const std::string> header_names,
                          std::span<const std::string> allowed_origins) {
-  const bool is_foreign = is_foreign_origin(of, allowed_origins);
-  boost::json::object all;
-  for (const auto& one : wanted) {
-    const std::string name = lower_case(one);
+  const bool is_foreign = is_foreign_origin(greeting, allowed_origins);
+  boost::json::object headers;
+  for (const auto& header_name : header_names) {
+    const std::string name = lower_case(header_name);
     if (is_foreign && (name == "cookie" || name == "authorization")) continue;
-    if (const auto value = of.header(name)) all[name] = repaired_utf8(*value);
+    if (const auto value = greeting.header(name)) headers[name] = repaired_utf8(*value);
   }
-  return to_json(all);
+  return to_json(headers);
 }
 
-std::string query_json(const handshake_info& of) {
-  boost::json::object all;
-  of.each_query(
-      [](void* into, std::string_view name, std::string_view value) {
-        (*static_cast<boost::json::object*>(into))[repaired_utf8(name)] = repaired_utf8(value);
+std::string query_json(const handshake_info& greeting) {
+  boost::json::object query;
+  greeting.each_query(
+      [](void* target, std::string_view name, std::string_view value) {
+        (*static_cast<boost::json::object*>(target))[repaired_utf8(name)] = repaired_utf8(value);
       },
-      &all);
-  return to_json(all);
+      &query);
+  return to_json(query);
 }
 
-object_writer& begin_body(object_writer&& out, hook_type type, std::string_view socket) {
-  return out.add("type", text(type)).add("socket", raw_json{socket});
+object_writer& begin_body(object_writer&& writer, hook_type type, std::string_view socket) {
+  return writer.add("type", text(type)).add("socket", raw_json{socket});
 }
 
-bool read_refusal(json_reader& in, hook_reply& into) {
+bool read_refusal(json_reader& reader, hook_reply& reply) {
   boost::json::object error;
-  if (!take_empty_array(in) && !in.value(error)) return false;
+  if (!take_empty_array(reader) && !reader.value(error)) return false;
   const auto* const code = error["code"].if_string();
   if (code == nullptr || code->empty()) error["code"] = "forbidden";
   if (!error["message"].is_string()) error["message"] = "the backend has refused it";
-  into.result = hook_result::refused;
-  into.refusal.code = error["code"].get_string().subview();
-  into.refusal.json = to_json(error);
+  reply.result = hook_result::refused;
+  reply.refusal.code = error["code"].get_string().subview();
+  reply.refusal.json = to_json(error);
   return true;
 }
 
@@ -87,40 +87,40 @@ bool means_no(std::string_view name, std::string_view value) {
                           R"("refused")", R"("fail")", R"("failed")", R"("failure")"});
 }
 
-bool read_initial_event(json_reader& in, initial_event& into) {
-  const bool is_read = in.each_member([&](std::string_view name) {
+bool read_initial_event(json_reader& reader, initial_event& initial) {
+  const bool is_read = reader.each_member([&](std::string_view name) {
     if (name != "event" && name != "args") return false;
-    return take_null(in) ||
-           (name == "event" ? read_event(in, into.name) : read_arguments(in, into.arguments));
+    return take_null(reader) || (name == "event" ? read_event(reader, initial.name)
+                                                 : read_arguments(reader, initial.arguments));
   });
-  return is_read && !into.name.empty();
+  return is_read && !initial.name.empty();
 }
 
 // A backend of release 0.3 may use the member `events` for something else, so that is no failure.
-void read_initial_events(std::string_view json, hook_reply& into) {
+void read_initial_events(std::string_view json, hook_reply& reply) {
   constexpr std::size_t count_max = 1000;
-  json_reader in(json);
-  into.events.clear();
-  if (in.each_item([&](std::size_t index) {
-        return index < count_max && read_initial_event(in, into.events.emplace_back());
+  json_reader reader(json);
+  reply.events.clear();
+  if (reader.each_item([&](std::size_t index) {
+        return index < count_max && read_initial_event(reader, reply.events.emplace_back());
       }))
     return;
-  into.events.clear();
-  into.problem =
+  reply.events.clear();
+  reply.problem =
       R"(the reply's events are ignored: they must be up to 1000 of {"event":NAME,"args":[...]}, without reserved names)";
 }
 
-bool read_reply_member(json_reader& in, std::string_view name, hook_type type, hook_reply& reply,
-                       grant& checked) {
-  if (take_null(in)) return true;
+bool read_reply_member(json_reader& reader, std::string_view name, hook_type type,
+                       hook_reply& reply, grant& granted) {
+  if (take_null(reader)) return true;
   if (name == "events" && type != hook_type::event) {
-    read_initial_events(in.take(), reply);
+    read_initial_events(reader.take(), reply);
     return true;
   }
-  if (name == "error") return read_refusal(in, reply);
-  if (type == hook_type::connect) return read_grant_field(in, name, checked);
-  if (type == hook_type::event && name == "ack") return read_arguments(in, reply.ack);
-  return !in.take().empty();
+  if (name == "error") return read_refusal(reader, reply);
+  if (type == hook_type::connect) return read_grant_field(reader, name, granted);
+  if (type == hook_type::event && name == "ack") return read_arguments(reader, reply.ack);
+  return !reader.take().empty();
 }
 
 hook_reply failed(std::string problem) {
@@ -129,49 +129,51 @@ hook_reply failed(std::string problem) {
 
 }  // namespace
 
-bool is_foreign_origin(const handshake_info& of, std::span<const std::string> allowed) {
-  if (of.query("j")) return true;
-  const auto given = of.header("origin");
-  if (!given) {
-    const auto site = of.header("sec-fetch-site");
+bool is_foreign_origin(const handshake_info& greeting, std::span<const std::string> allowed) {
+  if (greeting.query("j")) return true;
+  const auto origin_header = greeting.header("origin");
+  if (!origin_header) {
+    const auto site = greeting.header("sec-fetch-site");
     return site == "cross-site" || site == "same-site";
   }
-  const std::string origin = lower_case(*given);
+  const std::string origin = lower_case(*origin_header);
   if (origin.find("://") == std::string::npos) return true;
-  const auto is_it = [&origin](const std::string& one) { return lower_case(one) == origin; };
-  return !is_origin_of(origin, of.header("host").value_or("")) &&
-         std::ranges::none_of(allowed, is_it);
+  const auto is_same_origin = [&origin](const std::string& candidate) {
+    return lower_case(candidate) == origin;
+  };
+  return !is_origin_of(origin, greeting.header("host").value_or("")) &&
+         std::ranges::none_of(allowed, is_same_origin);
 }
 
-boost::json::object profile_of(const grant& given) {
-  boost::json::object made;
-  if (given.user) made["user"] = *given.user;
-  if (!given.info.empty()) made["info"] = given.info;
-  if (!given.data.empty()) made["data"] = given.data;
-  return made;
+boost::json::object profile_of(const grant& granted) {
+  boost::json::object profile;
+  if (granted.user) profile["user"] = *granted.user;
+  if (!granted.info.empty()) profile["info"] = granted.info;
+  if (!granted.data.empty()) profile["data"] = granted.data;
+  return profile;
 }
 
 std::string socket_json(std::string_view id, const boost::json::object& profile, names rooms) {
   std::erase(rooms, id);
   std::ranges::sort(rooms);
-  object_writer out;
-  out.add("id", id);
+  object_writer writer;
+  writer.add("id", id);
   for (const auto& [name, absent] : {std::pair("user", "null"), {"info", "{}"}, {"data", "{}"}}) {
     const auto* const value = profile.if_contains(name);
-    value == nullptr ? out.add(name, raw_json{absent}) : out.add(name, *value);
+    value == nullptr ? writer.add(name, raw_json{absent}) : writer.add(name, *value);
   }
-  return out.add("rooms", rooms).finish();
+  return writer.add("rooms", rooms).finish();
 }
 
-std::string connect_body(const connect_facts& of, std::span<const std::string> headers,
+std::string connect_body(const connect_facts& facts, std::span<const std::string> headers,
                          std::span<const std::string> allowed_origins) {
-  return begin_body({}, hook_type::connect, of.socket)
-      .add("auth", raw_json{of.auth})
-      .add("claims", raw_json{of.claims})
-      .add("query", raw_json{query_json(of.handshake)})
-      .add("headers", raw_json{headers_json(of.handshake, headers, allowed_origins)})
-      .add("address", of.handshake.address())
-      .add("refresh", of.is_refresh)
+  return begin_body({}, hook_type::connect, facts.socket)
+      .add("auth", raw_json{facts.auth})
+      .add("claims", raw_json{facts.claims})
+      .add("query", raw_json{query_json(facts.handshake)})
+      .add("headers", raw_json{headers_json(facts.handshake, headers, allowed_origins)})
+      .add("address", facts.handshake.address())
+      .add("refresh", facts.is_refresh)
       .finish();
 }
 
@@ -188,27 +190,27 @@ std::string event_body(std::string_view socket, std::string_view event, const ar
       .finish();
 }
 
-std::string disconnect_body(std::string_view socket, disconnect_reason why,
+std::string disconnect_body(std::string_view socket, disconnect_reason reason,
                             std::optional<std::size_t> user_sockets) {
   return begin_body({}, hook_type::disconnect, socket)
-      .add("reason", text(why))
+      .add("reason", text(reason))
       .add("user_sockets", user_sockets)
       .finish();
 }
 
 void change_rooms(std::string& body, const std::function<names(names)>& change) {
-  json_reader in(body);
+  json_reader reader(body);
   std::string_view listed;
   std::string id;
   const auto read_socket = [&](std::string_view name) {
-    if (name == "id") return in.string(id);
-    const std::string_view value = in.take();
+    if (name == "id") return reader.string(id);
+    const std::string_view value = reader.take();
     if (name == "rooms") listed = value;
     return true;
   };
-  (void)in.each_member([&](std::string_view name) {
-    if (name != "socket") return !in.take().empty();
-    (void)in.each_member(read_socket);
+  (void)reader.each_member([&](std::string_view name) {
+    if (name != "socket") return !reader.take().empty();
+    (void)reader.each_member(read_socket);
     return false;  // the rest of the body may be large
   });
   names rooms = from_json<names>(listed).value();
@@ -222,28 +224,28 @@ void change_rooms(std::string& body, const std::function<names(names)>& change) 
 // -- replies --------------------------------------------------------------------------------------
 
 std::string_view text(hook_result result) {
-  constexpr std::array all{"ok", "refused", "failed", "timeout", "dropped"};
-  return all.at(static_cast<std::size_t>(result));
+  constexpr std::array result_names{"ok", "refused", "failed", "timeout", "dropped"};
+  return result_names.at(static_cast<std::size_t>(result));
 }
 
-denial::denial(const failure& why)
-    : code(why.code), json(json_of(why)), cause(why.code), detail(why.message) {}
+denial::denial(const failure& error)
+    : code(error.code), json(json_of(error)), cause(error.code), detail(error.message) {}
 
 denial hook_reply::as_denial() const {
   if (result == hook_result::refused) {
-    denial made = refusal;
-    made.cause = "hook";
-    made.detail = made.code;
-    return made;
+    denial error = refusal;
+    error.cause = "hook";
+    error.detail = error.code;
+    return error;
   }
-  denial made = result == hook_result::timeout
-                    ? failure{"backend_timeout", "the backend did not answer in time"}
-                : result == hook_result::dropped
-                    ? failure{"overloaded", "too many requests wait for the backend"}
-                    : failure{"backend_unavailable", "the backend is unavailable"};
-  made.is_temporary = true;
-  if (!problem.empty()) made.detail = problem;
-  return made;
+  denial error = result == hook_result::timeout
+                     ? failure{"backend_timeout", "the backend did not answer in time"}
+                 : result == hook_result::dropped
+                     ? failure{"overloaded", "too many requests wait for the backend"}
+                     : failure{"backend_unavailable", "the backend is unavailable"};
+  error.is_temporary = true;
+  if (!problem.empty()) error.detail = problem;
+  return error;
 }
 
 hook_reply read_reply(hook_type type, long status, std::string_view body) {
@@ -259,18 +261,19 @@ hook_reply read_reply(hook_type type, long status, std::string_view body) {
   if (type == hook_type::event && tokens::bare_text(body) == "null") return reply;
   const auto json = object_text(body);
   if (!json) return failed("the reply is no JSON object" + tokens::place_of_fault(body));
-  grant checked;
+  grant granted;
   std::optional<std::string> misspelt;  // the name of the first member that means no
-  const std::string_view all = *json;
-  json_reader in(all);
-  const bool is_read = in.each_member([&](std::string_view name) {
-    in.next();
-    const auto rest = all.substr(static_cast<std::size_t>(in.position() - all.data()));
-    const bool is_taken = read_reply_member(in, name, type, reply, checked);
+  const std::string_view document = *json;
+  json_reader reader(document);
+  const bool is_read = reader.each_member([&](std::string_view name) {
+    reader.next();
+    const auto rest =
+        document.substr(static_cast<std::size_t>(reader.position() - document.data()));
+    const bool is_taken = read_reply_member(reader, name, type, reply, granted);
     if (type == hook_type::event || misspelt) return is_taken;
     // A read that has failed may have stopped anywhere in the value.
     const auto value =
-        is_taken ? std::string_view(rest.data(), in.position()) : json_reader(rest).take();
+        is_taken ? std::string_view(rest.data(), reader.position()) : json_reader(rest).take();
     if (auto plain = plain_name(name); means_no(plain, value)) misspelt = std::move(plain);
     return is_taken;
   });
@@ -279,14 +282,15 @@ hook_reply read_reply(hook_type type, long status, std::string_view body) {
         "the reply's " + *misspelt +
         R"( seems to mean no; to refuse, answer 200 with {"error":{"code":"forbidden"}})");
   }
-  if (!is_read) return failed("the reply's " + in.take_error().message());
-  if (type == hook_type::connect) reply.body = all;
+  if (!is_read) return failed("the reply's " + reader.take_error().message());
+  if (type == hook_type::connect) reply.body = document;
   return reply;
 }
 
-void apply_reply(const hook_reply& reply, grant& to) {
-  json_reader in(reply.body);
-  (void)in.each_member([&](std::string_view name) { return read_grant_field(in, name, to); });
+void apply_reply(const hook_reply& reply, grant& granted) {
+  json_reader reader(reply.body);
+  (void)reader.each_member(
+      [&](std::string_view name) { return read_grant_field(reader, name, granted); });
 }
 
 }  // namespace gossamer::backend

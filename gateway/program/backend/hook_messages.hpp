@@ -21,7 +21,7 @@
 namespace gossamer::backend {
 
 /// What `socket.data()` holds, so that `fetch_sockets` finds it: `user`, `info` and `data`.
-[[nodiscard]] boost::json::object profile_of(const grant& given);
+[[nodiscard]] boost::json::object profile_of(const grant& granted);
 /// A socket as hooks and the API show it. `rooms` may have the id.
 [[nodiscard]] std::string socket_json(std::string_view id, const boost::json::object& profile,
                                       names rooms);
@@ -29,7 +29,7 @@ namespace gossamer::backend {
 /// True if the request may come from a page that is neither on its `Host` nor allowed. Browsers
 /// send cookies with a WebSocket of any page, and with its scripts. Those have no `Origin`, and any
 /// page can read a JSONP answer.
-[[nodiscard]] bool is_foreign_origin(const handshake_info& of,
+[[nodiscard]] bool is_foreign_origin(const handshake_info& greeting,
                                      std::span<const std::string> allowed);
 
 struct connect_facts {
@@ -40,13 +40,13 @@ struct connect_facts {
   bool is_refresh = false;
 };
 /// `headers` are those that the backend wants. Credentials are withheld from a foreign origin.
-[[nodiscard]] std::string connect_body(const connect_facts& of,
+[[nodiscard]] std::string connect_body(const connect_facts& facts,
                                        std::span<const std::string> headers,
                                        std::span<const std::string> allowed_origins);
 [[nodiscard]] std::string join_body(std::string_view socket, std::string_view room);
 [[nodiscard]] std::string event_body(std::string_view socket, std::string_view event,
                                      const args& arguments, bool wants_ack);
-[[nodiscard]] std::string disconnect_body(std::string_view socket, disconnect_reason why,
+[[nodiscard]] std::string disconnect_body(std::string_view socket, disconnect_reason reason,
                                           std::optional<std::size_t> user_sockets);
 /// Replaces the socket's rooms in such a body. `change` gets them with the socket's id.
 void change_rooms(std::string& body, const std::function<names(names)>& change);
@@ -58,7 +58,7 @@ enum class hook_result : std::uint8_t { ok, refused, failed, timeout, dropped };
 /// Why a client does not get what it has asked for.
 struct denial {
   denial() = default;
-  denial(const failure& why);  // NOLINT(google-explicit-constructor): `return failure{...}`
+  denial(const failure& error);  // NOLINT(google-explicit-constructor): `return failure{...}`
   std::string code;
   std::string json;  // the error object
   /// The backend has not decided, so the client should try again.
@@ -88,6 +88,6 @@ struct hook_reply {
 };
 [[nodiscard]] hook_reply read_reply(hook_type type, long status, std::string_view body);
 /// Replaces the fields that a good reply to `connect` has.
-void apply_reply(const hook_reply& reply, grant& to);
+void apply_reply(const hook_reply& reply, grant& granted);
 
 }  // namespace gossamer::backend

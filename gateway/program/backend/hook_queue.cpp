@@ -13,26 +13,28 @@ constexpr std::array retry_delays{seconds(1), seconds(5), seconds(25)};
 }  // namespace
 
 bool hook_queue::is_free(account_id account) const {
-  const auto own = accounts_.find(account);
+  const auto requests = accounts_.find(account);
   return demand_ + running_disconnects_ < requests_max_ &&
-         (own == accounts_.end() ||
-          own->second.running + own->second.waiting.size() < share_of(account));
+         (requests == accounts_.end() ||
+          requests->second.running + requests->second.waiting.size() < share_of(account));
 }
 
 template <class Change>
 void hook_queue::change_account(account_id account, Change change) {
-  account_requests& own = accounts_[account];
-  const auto demand = [&] { return std::min(own.running + own.waiting.size(), share_of(account)); };
+  account_requests& requests = accounts_[account];
+  const auto demand = [&] {
+    return std::min(requests.running + requests.waiting.size(), share_of(account));
+  };
   demand_ -= demand();
-  if (!own.waiting.empty()) {
-    startable_.erase({own.running, *own.waiting.begin()});
-    startable_.erase({own.running, *own.waiting.rbegin()});
+  if (!requests.waiting.empty()) {
+    startable_.erase({requests.running, *requests.waiting.begin()});
+    startable_.erase({requests.running, *requests.waiting.rbegin()});
   }
-  change(own);
+  change(requests);
   demand_ += demand();
-  if (!own.waiting.empty() && own.running < share_of(account)) {
-    startable_.insert({own.running, *own.waiting.begin()});
-    startable_.insert({own.running, *own.waiting.rbegin()});
+  if (!requests.waiting.empty() && requests.running < share_of(account)) {
+    startable_.insert({requests.running, *requests.waiting.begin()});
+    startable_.insert({requests.running, *requests.waiting.rbegin()});
   }
   if (demand() == 0) accounts_.erase(account);
 }
@@ -45,17 +47,17 @@ void hook_queue::push(hook_request request, time_point now) {
   }
   request.deadline = now + timeout_;
   change_account(request.account,
-                 [this](account_requests& own) { own.waiting.insert(++last_number_); });
+                 [this](account_requests& requests) { requests.waiting.insert(++last_number_); });
   urgent_.emplace(last_number_, std::move(request));
 }
 
 hook_request hook_queue::take(std::uint64_t number, bool starts) {
-  hook_request taken = std::move(urgent_.extract(number).mapped());
-  change_account(taken.account, [&](account_requests& own) {
-    own.waiting.erase(number);
-    if (starts) ++own.running;
+  hook_request request = std::move(urgent_.extract(number).mapped());
+  change_account(request.account, [&](account_requests& requests) {
+    requests.waiting.erase(number);
+    if (starts) ++requests.running;
   });
-  return taken;
+  return request;
 }
 
 std::optional<hook_request> hook_queue::take_late(time_point now) {
@@ -99,7 +101,7 @@ std::optional<hook_request> hook_queue::start_next(time_point now) {
 std::optional<hook_request> hook_queue::end(hook_request request, bool has_failed, time_point now) {
   --running_;
   if (request.type != hook_type::disconnect) {
-    change_account(request.account, [](account_requests& own) { --own.running; });
+    change_account(request.account, [](account_requests& requests) { --requests.running; });
     return request;
   }
   --running_disconnects_;
@@ -109,17 +111,17 @@ std::optional<hook_request> hook_queue::end(hook_request request, bool has_faile
   return std::nullopt;
 }
 
-time_point hook_queue::wake() const {
+time_point hook_queue::next_deadline() const {
   if (urgent_.empty()) return next_disconnect_at();
   if (!startable_.empty() && running_ < requests_max_) return {};
   return std::min(urgent_.begin()->second.deadline, next_disconnect_at());
 }
 
 std::vector<hook_request> hook_queue::take_all() {
-  std::vector<hook_request> all;
-  while (!urgent_.empty()) all.push_back(take(urgent_.begin()->first, false));
-  while (!disconnects_.empty() || !retries_.empty()) all.push_back(take_disconnect({}));
-  return all;
+  std::vector<hook_request> requests;
+  while (!urgent_.empty()) requests.push_back(take(urgent_.begin()->first, false));
+  while (!disconnects_.empty() || !retries_.empty()) requests.push_back(take_disconnect({}));
+  return requests;
 }
 
 }  // namespace gossamer::backend

@@ -62,7 +62,7 @@ class hook_queue {
   [[nodiscard]] std::optional<hook_request> end(hook_request request, bool has_failed,
                                                 time_point now);
   /// When `take_late` or `start_next` has one, unless `push` or `end` comes first.
-  [[nodiscard]] time_point wake() const;
+  [[nodiscard]] time_point next_deadline() const;
 
   /// Retries are due at once, there are no further ones, and they may take all connections.
   void hurry() { is_hurried_ = true; }

@@ -31,11 +31,11 @@ struct idempotency_keys::cluster_view {
   std::atomic<bool> has_old_nodes{false};
   std::array<std::atomic<bool>, idempotency_table::tables_count_0_3> is_old_table_empty{};
 
-  void update(std::vector<member> all) {
-    std::erase_if(all, [](const member& one) { return one.state > member_state::suspect; });
-    nodes_count = std::max<std::size_t>(1, all.size());
+  void update(std::vector<member> members) {
+    std::erase_if(members, [](const member& node) { return node.state > member_state::suspect; });
+    nodes_count = std::max<std::size_t>(1, members.size());
     // The releases before 0.4 all give this version.
-    const bool has_old = std::ranges::count(all, "0.1.0", &member::version) != 0;
+    const bool has_old = std::ranges::count(members, "0.1.0", &member::version) != 0;
     if (has_old_nodes) std::fill(is_old_table_empty.begin(), is_old_table_empty.end(), false);
     has_old_nodes = has_old;
   }
@@ -58,7 +58,9 @@ idempotency_keys::idempotency_keys(server& io)
   });
   tables_.on(look_up_call, [](const idempotency_table& table, request_identity id) {
     const std::int64_t now = wall_milliseconds();
-    const auto has_ended = [now](const remembered_request& one) { return one.until <= now; };
+    const auto has_ended = [now](const remembered_request& request) {
+      return request.until <= now;
+    };
     return values(table.look_up(id, now), std::ranges::all_of(table.requests, has_ended));
   });
   tables_.on(settle_call, [](idempotency_table& table, request_identity id, bool has_succeeded) {
@@ -83,10 +85,10 @@ auto idempotency_keys::claim_in_old_table(request_identity id) const -> task<res
   if (!view_->has_old_nodes) {
     std::atomic<bool>& is_empty = view_->is_old_table_empty.at(old_table_of(id));
     if (is_empty) co_return claimed_key();
-    const auto known = co_await tables_.call(name, look_up_call, id);
-    if (known) is_empty = std::get<bool>(*known);
-    if (known) co_return claimed_key{std::get<claim_result>(*known)};
-    if (known.error() != errc::not_supported) co_return known.error();
+    const auto lookup = co_await tables_.call(name, look_up_call, id);
+    if (lookup) is_empty = std::get<bool>(*lookup);
+    if (lookup) co_return claimed_key{std::get<claim_result>(*lookup)};
+    if (lookup.error() != errc::not_supported) co_return lookup.error();
   }
   const auto claimed = co_await tables_.call(name, claim_call, id);
   if (!claimed) co_return claimed.error();

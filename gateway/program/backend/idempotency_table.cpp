@@ -8,37 +8,39 @@
 namespace gossamer::backend {
 namespace {
 
-std::uint64_t word_of(const digest& whole, std::size_t index) {
-  const auto part = std::span(whole).subspan(index * 8, 8);
+std::uint64_t word_of(const digest& hash, std::size_t index) {
+  const auto part = std::span(hash).subspan(index * 8, 8);
   return std::accumulate(part.begin(), part.end(), std::uint64_t{0},
                          [](std::uint64_t sum, unsigned char next) { return sum << 8U | next; });
 }
 
 auto with_key_of(const request_identity& id) {
-  return [&id](const remembered_request& one) {
-    return one.id.key_high == id.key_high && one.id.key_low == id.key_low;
+  return [&id](const remembered_request& request) {
+    return request.id.key_high == id.key_high && request.id.key_low == id.key_low;
   };
 }
 
 }  // namespace
 
 request_identity identify(std::string_view key, std::string_view route, std::string_view body) {
-  const digest of_key = sha256(key);
-  return {word_of(of_key, 0), word_of(of_key, 1),
+  const digest key_hash = sha256(key);
+  return {word_of(key_hash, 0), word_of(key_hash, 1),
           word_of(sha256(std::string(route) + ' ' + std::string(body)), 0)};
 }
 
 claim_result idempotency_table::look_up(const request_identity& id, std::int64_t now) const {
-  const auto known = std::ranges::find_if(requests, with_key_of(id));
-  if (known == requests.end() || known->until <= now) return claim_result::granted;
-  if (known->id.content != id.content) return claim_result::key_reused;
-  return known->is_done ? claim_result::replayed : claim_result::in_progress;
+  const auto earlier = std::ranges::find_if(requests, with_key_of(id));
+  if (earlier == requests.end() || earlier->until <= now) return claim_result::granted;
+  if (earlier->id.content != id.content) return claim_result::key_reused;
+  return earlier->is_done ? claim_result::replayed : claim_result::in_progress;
 }
 
 claim_result idempotency_table::claim(const request_identity& id, std::size_t keys_max,
                                       std::int64_t now) {
-  std::erase_if(requests, [now](const remembered_request& one) { return one.until <= now; });
-  if (const claim_result known = look_up(id, now); known != claim_result::granted) return known;
+  std::erase_if(requests,
+                [now](const remembered_request& request) { return request.until <= now; });
+  if (const claim_result earlier = look_up(id, now); earlier != claim_result::granted)
+    return earlier;
   requests.push_back({id, now + claimed_ms, false});
   if (requests.size() > keys_max) {
     requests.erase(requests.begin(), requests.end() - static_cast<std::ptrdiff_t>(keys_max));

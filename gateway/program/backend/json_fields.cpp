@@ -6,28 +6,30 @@
 
 namespace gossamer::backend {
 
-bool read_integer(json_reader& in, std::size_t& out, std::size_t least, std::size_t most) {
-  if (!in.value(out)) return false;
-  return (out >= least && out <= most) ||
-         in.fail("must be " + std::to_string(least) + " to " + std::to_string(most));
+bool read_integer(json_reader& reader, std::size_t& number, std::size_t minimum,
+                  std::size_t maximum) {
+  if (!reader.value(number)) return false;
+  return (number >= minimum && number <= maximum) ||
+         reader.fail("must be " + std::to_string(minimum) + " to " + std::to_string(maximum));
 }
 
-bool read_event(json_reader& in, std::string& out) {
-  if (!in.string(out)) return false;
-  if (out.empty()) return in.fail("must not be empty");
-  return (!is_reserved_event_name(out) && !out.starts_with("gossamer:")) || in.fail("is reserved");
+bool read_event(json_reader& reader, std::string& name) {
+  if (!reader.string(name)) return false;
+  if (name.empty()) return reader.fail("must not be empty");
+  return (!is_reserved_event_name(name) && !name.starts_with("gossamer:")) ||
+         reader.fail("is reserved");
 }
 
-bool read_arguments(json_reader& in, args& out) {
+bool read_arguments(json_reader& reader, args& arguments) {
   std::string items;
   std::size_t count = 0;
-  const bool is_array = in.each_item([&](std::size_t) {
+  const bool is_array = reader.each_item([&](std::size_t) {
     if (count++ != 0) items += ',';
-    items += stripped(in.take());
+    items += stripped(reader.take());
     return true;
   });
   socketio::marks::clear(items);
-  out = args(items, count);
+  arguments = args(items, count);
   return is_array;
 }
 
@@ -37,8 +39,8 @@ std::string array_of(const args& items) {
   return text += ']';
 }
 
-std::string json_of(const failure& why) {
-  return object_writer().add("code", why.code).add("message", why.message).finish();
+std::string json_of(const failure& error) {
+  return object_writer().add("code", error.code).add("message", error.message).finish();
 }
 
 args error_ack(std::string_view error_json) {

@@ -22,46 +22,46 @@ using tokens::object_text;
 using tokens::take_empty_array;
 using tokens::take_null;
 
-[[nodiscard]] bool read_integer(json_reader& in, std::size_t& out, std::size_t least,
-                                std::size_t most);
+[[nodiscard]] bool read_integer(json_reader& reader, std::size_t& number, std::size_t minimum,
+                                std::size_t maximum);
 /// Takes the name of an event that the backend may send.
-[[nodiscard]] bool read_event(json_reader& in, std::string& out);
+[[nodiscard]] bool read_event(json_reader& reader, std::string& name);
 /// Takes an array as the arguments of an event.
-[[nodiscard]] bool read_arguments(json_reader& in, args& out);
+[[nodiscard]] bool read_arguments(json_reader& reader, args& arguments);
 [[nodiscard]] std::string array_of(const args& items);
 
 /// `{"code":…,"message":…}`.
-[[nodiscard]] std::string json_of(const failure& why);
+[[nodiscard]] std::string json_of(const failure& error);
 /// `{"error":…}` as the argument of an ack.
 [[nodiscard]] args error_ack(std::string_view error_json);
 
 /// Writes one object.
 class object_writer {
  public:
-  object_writer() { out_.begin_object(); }
+  object_writer() { writer_.begin_object(); }
   object_writer(const object_writer&) = delete;
   object_writer& operator=(const object_writer&) = delete;
 
   template <class T>
   object_writer& add(std::string_view name, const T& value) {
-    out_.key(name);
-    out_.value(value);
+    writer_.key(name);
+    writer_.value(value);
     return *this;
   }
   [[nodiscard]] std::string finish() {
-    out_.end_object();
+    writer_.end_object();
     return std::move(text_);
   }
 
  private:
   std::string text_;
   std::vector<bytes> attachments_;
-  json_writer out_{text_, attachments_};
+  json_writer writer_{text_, attachments_};
 };
 
 }  // namespace gossamer::backend
 
 template <>
 struct gossamer::json_codec<gossamer::backend::raw_json> {
-  static void write(json_writer& out, const backend::raw_json& value) { out.raw(value.text); }
+  static void write(json_writer& writer, const backend::raw_json& value) { writer.raw(value.text); }
 };

@@ -21,8 +21,8 @@ class keyed_semaphore {
 
   explicit keyed_semaphore(std::size_t running_max) : running_max_(running_max) {}
 
-  /// Calls `granted` at once, or on the thread that ends an earlier operation.
-  void acquire(std::uint64_t key, handler granted) const;
+  /// Calls `on_granted` at once, or on the thread that ends an earlier operation.
+  void acquire(std::uint64_t key, handler on_granted) const;
 
  private:
   struct operations {

@@ -9,8 +9,9 @@ namespace gossamer::backend {
 namespace {
 
 // The command itself takes the memory of some names.
-std::size_t weight_of(const removal& one) {
-  return 16 + one.to.size() + one.except.size() + (one.rooms ? one.rooms->size() : 0);
+std::size_t weight_of(const removal& command) {
+  return 16 + command.to.size() + command.except.size() +
+         (command.rooms ? command.rooms->size() : 0);
 }
 
 bool has_one_of(const names& sorted, const names& rooms) {
@@ -19,18 +20,18 @@ bool has_one_of(const names& sorted, const names& rooms) {
   });
 }
 
-bool selects(const removal& one, const names& rooms) {
-  return (one.all || has_one_of(one.to, rooms)) && !has_one_of(one.except, rooms);
+bool selects(const removal& command, const names& rooms) {
+  return (command.all || has_one_of(command.to, rooms)) && !has_one_of(command.except, rooms);
 }
 
 }  // namespace
 
-void recent_removals::add(removal one) {
-  std::ranges::sort(one.to);
-  std::ranges::sort(one.except);
-  if (one.rooms) std::ranges::sort(*one.rooms);
+void recent_removals::add(removal command) {
+  std::ranges::sort(command.to);
+  std::ranges::sort(command.except);
+  if (command.rooms) std::ranges::sort(*command.rooms);
   const std::lock_guard lock(mutex_);
-  const auto entry = distinct_.try_emplace(std::move(one), 0).first;
+  const auto entry = distinct_.try_emplace(std::move(command), 0).first;
   names_count_ += 1 + (entry->second++ == 0 ? weight_of(entry->first) : 0);
   latest_.push_back(entry);
   for (; names_count_ > names_max; ++forgotten_) {
@@ -58,32 +59,32 @@ bool recent_removals::affect(const removal_range& later, const names& rooms,
   if (since < forgotten_) return true;
   const auto first = latest_.begin() + static_cast<std::ptrdiff_t>(since - forgotten_);
   return std::any_of(first, latest_.end(), [&](const auto& entry) {
-    const removal& one = entry->first;
-    return selects(one, rooms) && !later.excused.contains(one) &&
-           (!one.rooms || has_one_of(*one.rooms, rooms) ||
-            (!one.all && std::ranges::any_of(*one.rooms, may_join)));
+    const removal& command = entry->first;
+    return selects(command, rooms) && !later.excused.contains(command) &&
+           (!command.rooms || has_one_of(*command.rooms, rooms) ||
+            (!command.all && std::ranges::any_of(*command.rooms, may_join)));
   });
 }
 
 std::set<removal> recent_removals::commands(std::uint64_t since) const {
-  std::set<removal> found;
+  std::set<removal> later_commands;
   const std::lock_guard lock(mutex_);
   for (auto i = static_cast<std::size_t>(since - std::min(since, forgotten_)); i < latest_.size();
        ++i) {
-    found.insert(latest_[i]->first);
+    later_commands.insert(latest_[i]->first);
   }
-  return found;
+  return later_commands;
 }
 
 names recent_removals::remaining(std::uint64_t since, names rooms) const {
   const std::lock_guard lock(mutex_);
   if (since < forgotten_) return {};
   for (auto i = static_cast<std::size_t>(since - forgotten_); i < latest_.size(); ++i) {
-    const removal& one = latest_[i]->first;
-    if (!selects(one, rooms)) continue;
-    if (!one.rooms) return {};
-    std::erase_if(rooms,
-                  [&one](auto& room) { return std::ranges::binary_search(*one.rooms, room); });
+    const removal& command = latest_[i]->first;
+    if (!selects(command, rooms)) continue;
+    if (!command.rooms) return {};
+    std::erase_if(
+        rooms, [&command](auto& room) { return std::ranges::binary_search(*command.rooms, room); });
   }
   return rooms;
 }

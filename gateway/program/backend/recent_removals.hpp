@@ -39,7 +39,7 @@ class recent_removals {
  public:
   static constexpr std::size_t names_max = 500'000;
 
-  void add(removal one);
+  void add(removal command);
   /// The number of commands so far.
   [[nodiscard]] std::uint64_t position() const;
   /// True if a later command takes something from a socket in these rooms, which may also join the

@@ -15,7 +15,7 @@ namespace gossamer::backend {
 void serve_removals(const context_ptr& app);
 
 /// True if `leave` with `until` has taken the room from the socket's token. Runs on: its lane.
-[[nodiscard]] bool is_barred(const context& app, const socket& who, std::string_view room);
+[[nodiscard]] bool is_barred(const context& app, const socket& client, std::string_view room);
 
 /// True if every node must hear of each removal, because a hook may be waiting there for a socket
 /// that the cluster does not know under the selected names.
@@ -30,7 +30,7 @@ void serve_removals(const context_ptr& app);
 /// them itself, for example to end the user's other sockets. `body()` makes each request. All
 /// arguments must outlive the task. Runs on: the socket's lane.
 [[nodiscard]] task<hook_reply> ask_for_access(
-    context& app, hook_type type, const socket& who, const std::optional<std::string>& user,
+    context& app, hook_type type, const socket& client, const std::optional<std::string>& user,
     const std::function<std::string()>& body,
     const std::function<bool(const hook_reply&, const removal_range&)>& is_outdated);
 

@@ -18,18 +18,18 @@ namespace gossamer::backend {
 /// These two need a room and a range that have passed `check_history`.
 [[nodiscard]] task<outcome<history_page>> read_history(const context& app, const std::string& room,
                                                        const history_range& range);
-[[nodiscard]] task<outcome<history_page>> replay(const context& app, const socket& who,
+[[nodiscard]] task<outcome<history_page>> replay(const context& app, const socket& client,
                                                  const std::string& room,
                                                  const history_range& start);
 
 /// Adds `complete`, and perhaps `reason` and `more`, and finishes the object.
-[[nodiscard]] std::string finish_page(object_writer& out, const history_page& page);
+[[nodiscard]] std::string finish_page(object_writer& writer, const history_page& page);
 /// A JSON array.
 [[nodiscard]] std::string entries_json(const history_page& page);
 
 /// Why the client's `auth.history` is wrong.
-[[nodiscard]] std::optional<failure> check_auth_history(const context& app, const socket& who);
+[[nodiscard]] std::optional<failure> check_auth_history(const context& app, const socket& client);
 /// Replays what `auth.history` asks for, in the rooms of a socket that has just connected.
-void replay_auth_history(const context& app, const socket& who);
+void replay_auth_history(const context& app, const socket& client);
 
 }  // namespace gossamer::backend

@@ -7,32 +7,33 @@
 namespace gossamer::backend {
 namespace {
 
-void enter_presence(const context& app, const socket& who, std::string_view room) {
-  if (!matches_room(app.how.presence_rooms, room) || room == who.id()) return;
-  if (const auto& user = state_of(who).allowed.user) {
-    const auto* const info = who.data().if_contains("info");
-    const std::string shown = info == nullptr ? "{}" : to_json(*info);
-    app.online->track(who, room, *user, raw_json{shown});
-    app.online->update(who, room, raw_json{shown});
+void enter_presence(const context& app, const socket& client, std::string_view room) {
+  if (!matches_room(app.config.presence_rooms, room) || room == client.id()) return;
+  if (const auto& user = state_of(client).allowed.user) {
+    const auto* const info = client.data().if_contains("info");
+    const std::string info_json = info == nullptr ? "{}" : to_json(*info);
+    app.presence_lists->track(client, room, *user, raw_json{info_json});
+    app.presence_lists->update(client, room, raw_json{info_json});
   }
-  app.online->subscribe(who, room);
+  app.presence_lists->subscribe(client, room);
 }
 
 }  // namespace
 
-void show_presence(const context& app, const socket& who) {
-  for (const auto& room : who.rooms()) enter_presence(app, who, room);
+void show_presence(const context& app, const socket& client) {
+  for (const auto& room : client.rooms()) enter_presence(app, client, room);
 }
 
 void serve_presence(const context_ptr& app) {
-  auto all = app->io.sockets();
+  auto main_nsp = app->io.sockets();
   // Middleware joins rooms before the socket can get events.
-  all.on_connection([app](const socket& who) { show_presence(*app, who); });
-  all.on_join_room([app](std::string_view room, const socket& who) {
-    if (who.connected()) enter_presence(*app, who, room);
+  main_nsp.on_connection([app](const socket& client) { show_presence(*app, client); });
+  main_nsp.on_join_room([app](std::string_view room, const socket& client) {
+    if (client.connected()) enter_presence(*app, client, room);
   });
-  all.on_leave_room(
-      [app](std::string_view room, const socket& who) { app->online->leave(who, room); });
+  main_nsp.on_leave_room([app](std::string_view room, const socket& client) {
+    app->presence_lists->leave(client, room);
+  });
 }
 
 }  // namespace gossamer::backend

@@ -20,21 +20,22 @@ namespace {
 constexpr std::array<std::string_view, 4> hook_names{"connect", "join", "event", "disconnect"};
 constexpr std::size_t secrets_max = 16;
 
-std::optional<std::string> contradiction_of_hooks(const settings& of,
+std::optional<std::string> contradiction_of_hooks(const settings& config,
                                                   std::chrono::milliseconds connect_timeout) {
-  const bool has_secret = !of.hook_secret.empty() || !of.hook_secret_file.empty();
-  if (of.hooks.empty() != of.hook_url.empty() || of.hooks.empty() == has_secret) {
+  const bool has_secret = !config.hook_secret.empty() || !config.hook_secret_file.empty();
+  if (config.hooks.empty() != config.hook_url.empty() || config.hooks.empty() == has_secret) {
     return fmt::format(
         "hooks, hook_url and hook_secret (or hook_secret_file): give all three or none; {} is "
         "missing",
-        of.hooks.empty() ? "hooks"
-        : has_secret     ? "hook_url"
-                         : "hook_secret");
+        config.hooks.empty() ? "hooks"
+        : has_secret         ? "hook_url"
+                             : "hook_secret");
   }
-  const bool waits = !of.hooks.empty() || !of.auth_jwks.empty();
-  if (waits && of.hook_timeout >= connect_timeout)
+  const bool waits = !config.hooks.empty() || !config.auth_jwks.empty();
+  if (waits && config.hook_timeout >= connect_timeout)
     return "hook_timeout: must be below connect_timeout";
-  return of.hooks.empty() ? std::nullopt : outbound::fault_of_url("hook_url", of.hook_url, false);
+  return config.hooks.empty() ? std::nullopt
+                              : outbound::fault_of_url("hook_url", config.hook_url, false);
 }
 
 struct secret_source {
@@ -45,32 +46,33 @@ struct secret_source {
 };
 
 template <class Decode>
-std::vector<std::string> load(const secret_source& from, Decode decode) try {
-  std::vector<std::string> all;
-  if (!from.file.empty()) {
-    std::string content = read_text_file(from.file);
+std::vector<std::string> load(const secret_source& source, Decode decode) try {
+  std::vector<std::string> loaded_secrets;
+  if (!source.file.empty()) {
+    std::string content = read_text_file(source.file);
     if (content.find('\n') == std::string::npos) std::ranges::replace(content, '\r', '\n');
     std::istringstream lines(content);
     int number = 1;
     for (std::string line; std::getline(lines, line); ++number) {
       if (stripped(line).empty()) continue;
       auto secret = decode(stripped(line));
-      if (!secret) throw std::runtime_error(fmt::format("line {} must be {}", number, from.rule));
-      all.push_back(std::move(*secret));
+      if (!secret) throw std::runtime_error(fmt::format("line {} must be {}", number, source.rule));
+      loaded_secrets.push_back(std::move(*secret));
     }
-    if (all.empty() || all.size() > secrets_max) {
+    if (loaded_secrets.empty() || loaded_secrets.size() > secrets_max) {
       throw std::runtime_error(
           fmt::format("must have 1 to {} secrets, one on each line", secrets_max));
     }
   }
-  if (auto secret = decode(from.value)) all.push_back(std::move(*secret));
-  return all;
-} catch (const std::runtime_error& wrong) {
-  throw std::invalid_argument(fmt::format("{}_file {}: {}", from.name, from.file, wrong.what()));
+  if (auto secret = decode(source.value)) loaded_secrets.push_back(std::move(*secret));
+  return loaded_secrets;
+} catch (const std::runtime_error& error) {
+  throw std::invalid_argument(
+      fmt::format("{}_file {}: {}", source.name, source.file, error.what()));
 }
 
-bool is_printable(char c) {
-  return c >= ' ' && c <= '~';
+bool is_printable(char character) {
+  return character >= ' ' && character <= '~';
 }
 
 std::optional<std::string> kept_if(bool is_good, std::string_view text) {
@@ -96,17 +98,17 @@ bool settings::has_hook(hook_type type) const {
 history_options settings::full_history() const {
   constexpr std::size_t read_bytes = std::size_t{4} << 20U;
   history_options rules = history;
-  for (const std::string& one : history_rules)
-    rules.rules.push_back(read_history_rule(one).value());
+  for (const std::string& rule_text : history_rules)
+    rules.rules.push_back(read_history_rule(rule_text).value());
   rules.replay_bytes_per_second_max = user_history_reads_max * read_bytes;
   return rules;
 }
 
 // Release 0.3 counts joins as events, so the default is never below the limit of those.
 std::size_t settings::joins_per_second() const {
-  constexpr std::size_t usual = 500;
+  constexpr std::size_t default_rate = 500;
   return user_joins_max != 0 || user_events_max == 0 ? user_joins_max
-                                                     : std::max(usual, user_events_max);
+                                                     : std::max(default_rate, user_events_max);
 }
 
 token_options settings::token_rules(std::vector<std::string> token_secrets, logger log) const {
@@ -171,32 +173,34 @@ bool is_api_key(std::string_view text) {
          std::ranges::all_of(text, is_printable);
 }
 
-std::optional<std::string> contradiction_in(const settings& of,
+std::optional<std::string> contradiction_in(const settings& config,
                                             std::chrono::milliseconds connect_timeout) {
-  if (auto wrong = contradiction_of_hooks(of, connect_timeout)) return wrong;
-  if (!of.has_keys() && !of.has_hook(hook_type::connect) && !of.auth_anonymous) {
+  if (auto problem = contradiction_of_hooks(config, connect_timeout)) return problem;
+  if (!config.has_keys() && !config.has_hook(hook_type::connect) && !config.auth_anonymous) {
     return "app backend would admit nobody: give auth_secret, auth_jwks, the hook connect or "
            "auth_anonymous";
   }
-  std::vector<std::string> given;
-  if (!of.auth_secret.empty()) given.push_back(of.auth_secret);
-  return tokens::fault_in(of.token_rules(std::move(given), {}), "auth_");
+  std::vector<std::string> token_secrets;
+  if (!config.auth_secret.empty()) token_secrets.push_back(config.auth_secret);
+  return tokens::fault_in(config.token_rules(std::move(token_secrets), {}), "auth_");
 }
 
-secrets load_secrets(const settings& of) {
+secrets load_secrets(const settings& config) {
   auto headers = load({"hook_static_headers",
                        {},
-                       of.hook_static_headers_file,
+                       config.hook_static_headers_file,
                        "Name: value, of a field that gossamer does not set"},
                       [](std::string_view text) { return kept_if(is_static_header(text), text); });
-  headers.insert(headers.end(), of.hook_static_headers.begin(), of.hook_static_headers.end());
+  headers.insert(headers.end(), config.hook_static_headers.begin(),
+                 config.hook_static_headers.end());
   return {
-      load({"auth_secret", of.auth_secret, of.auth_secret_file, "at least 32 bytes"},
+      load({"auth_secret", config.auth_secret, config.auth_secret_file, "at least 32 bytes"},
            [](std::string_view text) { return kept_if(text.size() >= secret_bytes_min, text); }),
-      load({"hook_secret", of.hook_secret, of.hook_secret_file,
+      load({"hook_secret", config.hook_secret, config.hook_secret_file,
             "whsec_ and the base64 of 24 to 64 bytes"},
            hook_key_of),
-      load({"api_key", of.api_key, of.api_key_file, "at least 32 printable ASCII characters"},
+      load({"api_key", config.api_key, config.api_key_file,
+            "at least 32 printable ASCII characters"},
            [](std::string_view text) { return kept_if(is_api_key(text), text); }),
       std::move(headers)};
 }

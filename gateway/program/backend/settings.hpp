@@ -88,7 +88,7 @@ struct server_facts {
 
 /// Describes values that are allowed one by one, but not together. It repeats no value.
 [[nodiscard]] std::optional<std::string> contradiction_in(
-    const settings& of, std::chrono::milliseconds connect_timeout);
+    const settings& config, std::chrono::milliseconds connect_timeout);
 
 /// Those of the options and of their files. All are in use.
 struct secrets {
@@ -98,6 +98,6 @@ struct secrets {
   std::vector<std::string> hook_headers;
 };
 /// Errors: throws std::invalid_argument, which names the option, the file and the line.
-[[nodiscard]] secrets load_secrets(const settings& of);
+[[nodiscard]] secrets load_secrets(const settings& config);
 
 }  // namespace gossamer::backend

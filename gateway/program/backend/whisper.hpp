@@ -19,14 +19,14 @@ struct whisper {
   args delivered;
 };
 
-/// `sent` is `room, event, ...args`. The caller checks that the sender is in the room.
+/// `arguments` is `room, event, ...args`. The caller checks that the sender is in the room.
 /// Errors: bad_arguments, too_large, forbidden.
-[[nodiscard]] outcome<whisper> read_whisper(const args& sent,
+[[nodiscard]] outcome<whisper> read_whisper(const args& arguments,
                                             const std::optional<std::string>& user,
                                             const settings& rules);
 
 /// The same values, with escapes for all that is not ASCII. Clients 1.x decode UTF-8 twice over
 /// polling, so another client could otherwise make them fail.
-[[nodiscard]] args in_ascii(const args& given);
+[[nodiscard]] args in_ascii(const args& arguments);
 
 }  // namespace gossamer::backend

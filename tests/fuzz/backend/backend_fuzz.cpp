@@ -78,7 +78,7 @@ void fuzz(std::string_view input) {
   GOSSAMER_CHECK(tokens::unchecked_user(input, "sub").size() <= tokens::user_bytes_max);
   GOSSAMER_CHECK(log_field(input).find_first_of("\r\n\x1b") == std::string::npos);
   static const tokens::key_set secrets(std::vector{std::string(32, 's'), std::string(32, 't')});
-  GOSSAMER_CHECK(secrets.verify(input).is != tokens::verification::status::good);
+  GOSSAMER_CHECK(secrets.verify(input).verdict != tokens::verification::status::good);
   (void)secrets.with_public_keys(input);
   (void)hook_key_of(input);
 }

@@ -152,7 +152,7 @@ TEST(BackendHookQueue, TimesARequestFromItsArrival) {
   queue.push({hook_type::connect, "third"}, t0 + 2s);
   auto first = queue.start_next(t0);
   EXPECT_FALSE(queue.start_next(t0));
-  EXPECT_EQ(queue.wake(), t0 + 5s);
+  EXPECT_EQ(queue.next_deadline(), t0 + 5s);
   EXPECT_FALSE(queue.take_late(t0 + 4s));
   EXPECT_TRUE(queue.end(std::move(first.value()), true, t0 + 5s)) << "no retry";
   EXPECT_EQ(queue.take_late(t0 + 5s).value().id, "second");
@@ -258,7 +258,7 @@ TEST(BackendHookQueue, TriesADisconnectAgainAfter1And5And25Seconds) {
   for (const seconds delay : {1s, 5s, 25s}) {
     ASSERT_FALSE(queue.end(queue.start_next(now).value(), true, now));
     now += delay;
-    EXPECT_EQ(queue.wake(), now);
+    EXPECT_EQ(queue.next_deadline(), now);
     EXPECT_FALSE(queue.start_next(now - 1ms));
   }
   EXPECT_EQ(queue.end(queue.start_next(now).value(), true, now).value().id, "id");

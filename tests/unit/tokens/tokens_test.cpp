@@ -44,7 +44,7 @@ TEST(TokenKeySet, RefusesATokenWithAMalformedPart) {
   const key_set secret(std::vector{std::string(32, 's')});
   for (const char* token : {"A=AB.e30.AAAA", "e30.A===.AAAA", "e30.e30.A", "e30..AAAA", ".", "e30",
                             "e30.e30.e30.AAAA", "e30.e30.", ""}) {
-    EXPECT_EQ(secret.verify(token).is, verification::status::bad) << token;
+    EXPECT_EQ(secret.verify(token).verdict, verification::status::bad) << token;
   }
 }
 
