@@ -16,21 +16,22 @@ namespace gossamer::admin_ui {
 class endpoint final : public std::enable_shared_from_this<endpoint> {
  public:
   /// Any thread, as is `serve`.
-  endpoint(server& io, std::shared_ptr<reporter> nodes, const admin_ui_options& how, logger log);
+  endpoint(server& io, std::shared_ptr<reporter> service, const admin_ui_options& options,
+           logger log);
   void serve();
-  void on_report(const node_id& from, const bytes& encoded);
+  void on_report(const node_id& sender, const bytes& encoded);
 
  private:
-  [[nodiscard]] admission admit_admin(const handshake& asked);
+  [[nodiscard]] admission admit_admin(const handshake& request);
   void on_connection(const socket& admin);
   void on_disconnect();
-  void on_command(const socket& admin, admin_action action, const args& given);
+  void on_command(const socket& admin, admin_action action, const args& arguments);
   void ask_nodes();
   void emit(const std::vector<ui_event>& events) const;
 
   server& io_;
   nsp admins_;
-  const std::shared_ptr<reporter> nodes_;
+  const std::shared_ptr<reporter> service_;
   const bool may_write_;
   const std::size_t sockets_max_;
   const logger log_;
@@ -38,7 +39,7 @@ class endpoint final : public std::enable_shared_from_this<endpoint> {
   login login_;
   std::size_t admin_count_ = 0;
   std::optional<overview> overview_;  // while an admin is connected
-  pending_call rounds_;
+  pending_call round_timer_;
   bool will_send_changes_ = false;
 };
 

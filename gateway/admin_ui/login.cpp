@@ -33,20 +33,23 @@ std::string login::signature_of(std::string_view text) const {
   return fmt::format("{:02x}", fmt::join(mac, ""));
 }
 
-login::verdict login::decide(budgets& of, std::string_view given, std::string_view expected,
-                             std::string_view address, time_point now) const {
-  time_point& whole_at = of.at(std::hash<std::string>()(signature_of(address)) % of.size());
-  if (whole_at > now + (burst - 1) * interval) return verdict::throttled;
-  const std::string wanted = signature_of(expected);
-  if (::CRYPTO_memcmp(signature_of(given).data(), wanted.data(), wanted.size()) == 0)
+login::verdict login::decide(budgets& address_budgets, std::string_view attempt,
+                             std::string_view expected, std::string_view address,
+                             time_point now) const {
+  time_point& refilled_at =
+      address_budgets.at(std::hash<std::string>()(signature_of(address)) % address_budgets.size());
+  if (refilled_at > now + (burst - 1) * interval) return verdict::throttled;
+  const std::string expected_signature = signature_of(expected);
+  if (::CRYPTO_memcmp(signature_of(attempt).data(), expected_signature.data(),
+                      expected_signature.size()) == 0)
     return verdict::admitted;
-  whole_at = std::max(whole_at, now) + interval;
+  refilled_at = std::max(refilled_at, now) + interval;
   return verdict::refused;
 }
 
 login::verdict login::check_password(std::string_view user, std::string_view password,
                                      std::string_view address, time_point now) {
-  return decide(passwords_, credentials_of(user, password), credentials_, address, now);
+  return decide(password_budgets_, credentials_of(user, password), credentials_, address, now);
 }
 
 seconds login::expiry_of(std::string_view session) {
@@ -57,15 +60,15 @@ seconds login::expiry_of(std::string_view session) {
 
 // A forged session tests a guess of the password, so sessions are throttled too.
 login::verdict login::check_session(std::string_view session, std::string_view address,
-                                    time_point now, seconds wall) {
+                                    time_point now, seconds wall_time) {
   const seconds expiry = expiry_of(session);
-  if (expiry <= wall) return verdict::refused;
+  if (expiry <= wall_time) return verdict::refused;
   if (std::ranges::count(remembered_, signature_of(session)) != 0) return verdict::admitted;
-  return decide(sessions_, session, make_session(expiry - session_time), address, now);
+  return decide(session_budgets_, session, make_session(expiry - session_time), address, now);
 }
 
-std::string login::make_session(seconds wall) const {
-  const std::string expiry = std::to_string((wall + session_time).count());
+std::string login::make_session(seconds wall_time) const {
+  const std::string expiry = std::to_string((wall_time + session_time).count());
   return expiry + "." + signature_of("session " + expiry);
 }
 

@@ -30,10 +30,10 @@ class login {
   [[nodiscard]] verdict check_password(std::string_view user, std::string_view password,
                                        std::string_view address, time_point now);
   [[nodiscard]] verdict check_session(std::string_view session, std::string_view address,
-                                      time_point now, seconds wall);
+                                      time_point now, seconds wall_time);
   /// 0 if it is malformed.
   [[nodiscard]] static seconds expiry_of(std::string_view session);
-  [[nodiscard]] std::string make_session(seconds wall) const;
+  [[nodiscard]] std::string make_session(seconds wall_time) const;
   /// Exempts the session of an admitted admin from the throttle, so that nobody locks it out. It
   /// keeps the last 256.
   void remember(std::string_view session);
@@ -41,14 +41,15 @@ class login {
  private:
   /// For each group of addresses, the time at which it has its whole burst again.
   using budgets = std::array<time_point, 256>;
-  [[nodiscard]] verdict decide(budgets& of, std::string_view given, std::string_view expected,
-                               std::string_view address, time_point now) const;
+  [[nodiscard]] verdict decide(budgets& address_budgets, std::string_view attempt,
+                               std::string_view expected, std::string_view address,
+                               time_point now) const;
   [[nodiscard]] std::string signature_of(std::string_view text) const;
 
   std::array<unsigned char, 32> key_{};
   std::string credentials_;
-  budgets passwords_{};
-  budgets sessions_{};  // Wrong passwords do not lock out an admin who has a session.
+  budgets password_budgets_{};
+  budgets session_budgets_{};  // Wrong passwords do not lock out an admin who has a session.
   std::deque<std::string> remembered_;  // their signatures
 };
 

@@ -60,41 +60,43 @@ struct node_report {
 
 /// Goes to one node that has the namespace, which runs it for the whole cluster.
 struct command_request {
-  admin_command what;
+  admin_command command;
   std::uint64_t until_ms = 0;  // since 1970; a node that was paused must not run it later
 };
 
 using message = std::variant<report_request, node_report, command_request>;
 
 template <class Io>
-void fields(Io& io, report_request& m) {
-  io(m.sockets_max, m.traced_after);
+void fields(Io& io, report_request& request) {
+  io(request.sockets_max, request.traced_after);
 }
 
 template <class Io>
-void fields(Io& io, listed_socket& m) {
-  io(m.nsp, m.id, m.rooms, m.details);
+void fields(Io& io, listed_socket& socket) {
+  io(socket.nsp, socket.id, socket.rooms, socket.details);
 }
 
 template <class Io>
-void fields(Io& io, trace& m) {
-  io(m.number, m.kind, m.time_ms, m.nsp, m.id, m.text);
+void fields(Io& io, trace& entry) {
+  io(entry.number, entry.kind, entry.time_ms, entry.nsp, entry.id, entry.text);
 }
 
 template <class Io>
-void fields(Io& io, named_count& m) {
-  io(m.name, m.count);
+void fields(Io& io, named_count& entry) {
+  io(entry.name, entry.count);
 }
 
 template <class Io>
-void fields(Io& io, node_report& m) {
-  io(m.name, m.hostname, m.pid, m.uptime_s, m.clients, m.polling_clients, m.namespaces, m.totals,
-     m.has_secret_ids, m.sockets, m.last_trace, m.traces);
+void fields(Io& io, node_report& report) {
+  io(report.name, report.hostname, report.pid, report.uptime_s, report.clients,
+     report.polling_clients, report.namespaces, report.totals, report.has_secret_ids,
+     report.sockets, report.last_trace, report.traces);
 }
 
 template <class Io>
-void fields(Io& io, command_request& m) {
-  io(m.what.action, m.what.nsp, m.what.target, m.what.room, m.until_ms);
+void fields(Io& io, command_request& request) {
+  io(request.command.action, request.command.nsp, request.command.target, request.command.room,
+     request.until_ms);
 }
 
 }  // namespace gossamer::admin_ui

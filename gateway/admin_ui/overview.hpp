@@ -36,10 +36,10 @@ class overview {
   explicit overview(std::size_t sockets_max) : sockets_max_(sockets_max) {}
 
   /// Begins a round with the nodes that there are now, of which this one is the first.
-  [[nodiscard]] std::map<node_id, report_request> requests(const std::vector<node_id>& nodes);
+  [[nodiscard]] std::map<node_id, report_request> begin_round(const std::vector<node_id>& nodes);
   /// Returns the node's statistics and traces.
-  [[nodiscard]] std::vector<ui_event> take(const node_id& from, node_report report,
-                                           std::uint64_t now);
+  [[nodiscard]] std::vector<ui_event> on_report(const node_id& sender, node_report report,
+                                                std::uint64_t now);
   /// What has changed in the lists since the last call.
   [[nodiscard]] std::vector<ui_event> changes(std::uint64_t now);
   [[nodiscard]] ui_event all_sockets() const;
@@ -49,15 +49,15 @@ class overview {
  private:
   using socket_key = std::pair<std::string, std::string>;  // the namespace and the id
   struct node_state {
-    std::optional<node_report> last;
+    std::optional<node_report> last_report;
     int silent_rounds = 0;
     std::size_t most_namespaces = 0;
   };
-  [[nodiscard]] std::string server_id(const node_id& of, const node_report& report) const;
-  [[nodiscard]] std::string shown(std::string_view name) const;
-  [[nodiscard]] boost::json::object json_of(const listed_socket& one) const;
+  [[nodiscard]] std::string server_id(const node_id& owner, const node_report& report) const;
+  [[nodiscard]] std::string display_name(std::string_view name) const;
+  [[nodiscard]] boost::json::object json_of(const listed_socket& socket) const;
   void add_changes(const listed_socket& before, const listed_socket& after, const std::string& time,
-                   std::vector<ui_event>& to) const;
+                   std::vector<ui_event>& events) const;
 
   std::size_t sockets_max_;
   node_id self_;

@@ -18,13 +18,14 @@ namespace json = boost::json;
 
 constexpr const char* hidden_text = "[hidden]";
 
-bool is_secret_field(std::string_view lower) {
+bool is_secret_field(std::string_view lower_name) {
   constexpr std::array parts{"cookie",     "token", "authoriz", "session", "secret", "passw",
                              "credential", "jwt",   "apikey",   "api-key", "api_key"};
   constexpr std::array names{"auth", "sid", "pid", "pin", "otp"};
-  return std::ranges::count(names, lower) != 0 ||
-         std::ranges::any_of(
-             parts, [lower](const char* one) { return lower.find(one) != std::string_view::npos; });
+  return std::ranges::count(names, lower_name) != 0 ||
+         std::ranges::any_of(parts, [lower_name](const char* part) {
+           return lower_name.find(part) != std::string_view::npos;
+         });
 }
 
 }  // namespace
@@ -39,38 +40,39 @@ std::string alias_of(std::string_view secret) {
 
 std::string shown_name(std::string_view name, bool has_secret_ids) {
   bool is_secret = name.find('.', name.find("eyJ")) != std::string_view::npos;
-  std::size_t run = 0;
-  for (const char c : name) {
-    run = is_alphanumeric(c) || c == '-' || c == '_' ? run + 1 : 0;
-    is_secret |= has_secret_ids && run >= short_id::length;
+  std::size_t run_length = 0;
+  for (const char character : name) {
+    run_length =
+        is_alphanumeric(character) || character == '-' || character == '_' ? run_length + 1 : 0;
+    is_secret |= has_secret_ids && run_length >= short_id::length;
   }
   return is_secret ? alias_of(name) : std::string(name);
 }
 
 redaction::redaction(const std::vector<std::string>& shown_fields, bool has_secret_ids)
-    : shown_{"accept",
-             "accept-encoding",
-             "accept-language",
-             "connection",
-             "host",
-             "origin",
-             "upgrade",
-             "user-agent",
-             "x-forwarded-for",
-             "x-forwarded-proto",
-             "eio",
-             "transport",
-             "name",
-             "user",
-             "username",
-             "role",
-             "room",
-             "type"},
+    : shown_fields_{"accept",
+                    "accept-encoding",
+                    "accept-language",
+                    "connection",
+                    "host",
+                    "origin",
+                    "upgrade",
+                    "user-agent",
+                    "x-forwarded-for",
+                    "x-forwarded-proto",
+                    "eio",
+                    "transport",
+                    "name",
+                    "user",
+                    "username",
+                    "role",
+                    "room",
+                    "type"},
       has_secret_ids_(has_secret_ids) {
-  for (const std::string& one : shown_fields) {
-    if (is_secret_field(lower_case(one)))
-      throw std::invalid_argument("option admin_ui_shown_fields: '" + one + "' is never shown");
-    shown_.insert(lower_case(one));
+  for (const std::string& field : shown_fields) {
+    if (is_secret_field(lower_case(field)))
+      throw std::invalid_argument("option admin_ui_shown_fields: '" + field + "' is never shown");
+    shown_fields_.insert(lower_case(field));
   }
 }
 
@@ -79,49 +81,49 @@ std::string redaction::shortened(std::string_view text) const {
                                       : shown_name(text, has_secret_ids_);
 }
 
-json::object redaction::redacted(const json::object& given, std::size_t& left) const {
-  json::object made;
-  for (const auto& [key, one] : given) {
-    if (left == 0) return made["..."] = nullptr, made;
-    --left;
+json::object redaction::redacted(const json::object& members, std::size_t& values_left) const {
+  json::object output;
+  for (const auto& [key, value] : members) {
+    if (values_left == 0) return output["..."] = nullptr, output;
+    --values_left;
     const std::string field = lower_case(std::string_view(key).substr(0, text_bytes_max));
-    made[shortened(key)] =
-        is_secret_field(field) ? json::value(hidden_text) : redacted(one, field, left);
+    output[shortened(key)] =
+        is_secret_field(field) ? json::value(hidden_text) : redacted(value, field, values_left);
   }
-  return made;
+  return output;
 }
 
-json::value redaction::redacted(const json::value& given, std::string_view field,
-                                std::size_t& left) const {
-  if (const auto* text = given.if_string())
-    return json::string(shown_.contains(field) ? shortened(*text) : hidden_text);
-  if (const auto* members = given.if_object()) return redacted(*members, left);
-  if (!given.is_array()) return given;
-  json::array made;
-  for (const json::value& one : given.get_array()) {
-    if (left == 0) return made.emplace_back("..."), made;
-    made.push_back(redacted(one, field, --left));
+json::value redaction::redacted(const json::value& input, std::string_view field,
+                                std::size_t& values_left) const {
+  if (const auto* text = input.if_string())
+    return json::string(shown_fields_.contains(field) ? shortened(*text) : hidden_text);
+  if (const auto* members = input.if_object()) return redacted(*members, values_left);
+  if (!input.is_array()) return input;
+  json::array output;
+  for (const json::value& value : input.get_array()) {
+    if (values_left == 0) return output.emplace_back("..."), output;
+    output.push_back(redacted(value, field, --values_left));
   }
-  return made;
+  return output;
 }
 
 json::value redaction::of(const json::object& members) const {
-  std::size_t left = values_max;
-  return redacted(members, left);
+  std::size_t values_left = values_max;
+  return redacted(members, values_left);
 }
 
 json::value redaction::of_event(std::string_view name, std::string_view arguments) const {
   if (is_secret_field(lower_case(name))) return json::array{shortened(name), hidden_text};
-  json::value given;
+  json::value values;
   if (json::error_code ignored; arguments.size() <= parsed_bytes_max)
-    given = json::parse(fmt::format("[{}]", arguments), ignored);
-  if (!given.is_array())
+    values = json::parse(fmt::format("[{}]", arguments), ignored);
+  if (!values.is_array())
     return json::array{shortened(name), fmt::format("[{} bytes]", arguments.size())};
-  std::size_t left = values_max;
+  std::size_t values_left = values_max;
   // The arguments of an event count as a field with its name.
-  json::array made = redacted(given, lower_case(name), left).as_array();
-  made.emplace(made.begin(), shortened(name));
-  return made;
+  json::array event = redacted(values, lower_case(name), values_left).as_array();
+  event.emplace(event.begin(), shortened(name));
+  return event;
 }
 
 }  // namespace gossamer::admin_ui

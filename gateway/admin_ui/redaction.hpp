@@ -36,13 +36,13 @@ class redaction {
                                             std::string_view arguments) const;
 
  private:
-  [[nodiscard]] boost::json::value redacted(const boost::json::value& given, std::string_view field,
-                                            std::size_t& left) const;
-  [[nodiscard]] boost::json::object redacted(const boost::json::object& given,
-                                             std::size_t& left) const;
+  [[nodiscard]] boost::json::value redacted(const boost::json::value& input, std::string_view field,
+                                            std::size_t& values_left) const;
+  [[nodiscard]] boost::json::object redacted(const boost::json::object& members,
+                                             std::size_t& values_left) const;
   [[nodiscard]] std::string shortened(std::string_view text) const;
 
-  std::set<std::string, std::less<>> shown_;
+  std::set<std::string, std::less<>> shown_fields_;
   bool has_secret_ids_;
 };
 

@@ -31,18 +31,18 @@ class reporter final : public node::service_driver {
     std::function<std::string()> node_name;
     std::function<void(const admin_command&)> execute;
     /// Gets an encoded `node_report`.
-    std::function<void(const node_id& from, const bytes& report)> on_report;
+    std::function<void(const node_id& sender, const bytes& report)> on_report;
   };
 
-  /// `table`, `events` and `counters` must live until `close`. Errors: as `redaction`.
-  reporter(detail::server_core& table, tracing::recorder& events, const ops::sources& counters,
-           const admin_ui_options& how, bool has_secret_ids);
+  /// `server`, `events` and `counters` must live until `close`. Errors: as `redaction`.
+  reporter(detail::server_core& server, tracing::recorder& events, const ops::sources& counters,
+           const admin_ui_options& options, bool has_secret_ids);
 
   void open(host owner);
   /// The nodes with the service, beginning with this one.
   [[nodiscard]] std::vector<node_id> nodes() const;
-  /// `to` may be this node.
-  void post(const node_id& to, const message& what);
+  /// `target` may be this node.
+  void post(const node_id& target, const message& outgoing);
   /// Call it while the lanes run.
   void close();
 
@@ -50,15 +50,15 @@ class reporter final : public node::service_driver {
   struct collection;
 
   [[nodiscard]] time_point turn(time_point now) override;
-  void on_roster(const cluster::roster& now) override;
-  void on_message(const node_id& from, bytes encoded) override;
+  void on_roster(const cluster::roster& roster) override;
+  void on_message(const node_id& sender, bytes encoded) override;
   void on_lost(const node_id&) override {}
-  [[nodiscard]] node_report counted() const;
-  void begin_report(const node_id& to, const report_request& wanted);
-  void continue_report(const std::shared_ptr<collection>& made);
-  void list_some(collection& into) const;
+  [[nodiscard]] node_report read_counters() const;
+  void begin_report(const node_id& requester, const report_request& request);
+  void continue_report(const std::shared_ptr<collection>& draft);
+  void list_some(collection& draft) const;
 
-  detail::server_core& table_;
+  detail::server_core& server_;
   tracing::recorder& events_;
   const ops::sources& counters_;
   const redaction rules_;

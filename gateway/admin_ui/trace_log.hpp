@@ -28,7 +28,7 @@ class trace_log final : public detail::event_tracer {
         recent_(2 * (events_max + disconnects_max)) {}
 
   /// Adds the traces after that number.
-  void add_to(node_report& report, std::uint64_t after) const;
+  void add_to(node_report& report, std::uint64_t last_number) const;
 
   void on_received(const detail::socket_core& socket, const socketio::packet& event) override;
   bool on_sent(const detail::socket_core& socket, const socketio::frame_set& event) override;
@@ -47,7 +47,7 @@ class trace_log final : public detail::event_tracer {
   budget disconnects_{rate_limit(disconnects_max)};
   mutable std::mutex mutex_;
   boost::circular_buffer<trace> recent_;
-  std::uint64_t last_ = 0;
+  std::uint64_t last_number_ = 0;
 };
 
 }  // namespace gossamer::admin_ui

@@ -18,20 +18,21 @@ namespace {
 
 constexpr unsigned only_owner = 0600;
 
-bool has_made(const membership::member_record& who, const session_id& id) {
-  const auto& former = who.former_tags;
-  return who.tag == id.tag() || std::find(former.begin(), former.end(), id.tag()) != former.end();
+bool has_made(const membership::member_record& record, const session_id& id) {
+  const auto& former_tags = record.former_tags;
+  return record.tag == id.tag() ||
+         std::find(former_tags.begin(), former_tags.end(), id.tag()) != former_tags.end();
 }
 
 /// Whose session has this id, as a sentence.
-std::string owner_text(std::string_view sid, const node::cluster_view& now) {
+std::string owner_text(std::string_view sid, const node::cluster_view& view) {
   const auto id = session_id::parse(sid);
   if (!id) return "this is no id of a session: it must have 20 characters of A-Z a-z 0-9 - _\n";
   std::string owners;
-  for (const auto& each : now.members) {
-    const auto& record = each.record;
+  for (const auto& peer : view.members) {
+    const auto& record = peer.record;
     if (!has_made(record, *id)) continue;
-    const bool is_self = &each == &now.members.front();
+    const bool is_self = &peer == &view.members.front();
     owners += fmt::format("{}{}, lane {}{}", owners.empty() ? "" : "; or ", record.name,
                           static_cast<unsigned>(id->lane()), is_self ? " (this node)" : "");
   }
@@ -45,7 +46,7 @@ std::string owner_text(std::string_view sid, const node::cluster_view& now) {
 using change = result<void> (*)(node::socket_network&, const membership::aead_key&);
 
 /// With `with_all_line_ends`, the change is applied first to the other spellings of the secret.
-void change_keys(node::socket_network& network, change what, bool with_all_line_ends,
+void change_keys(node::socket_network& network, change apply, bool with_all_line_ends,
                  const http::routed_request& request, http::responder& response) {
   constexpr unsigned bad_request = 400;
   constexpr unsigned conflict = 409;
@@ -57,32 +58,33 @@ void change_keys(node::socket_network& network, change what, bool with_all_line_
     return response.status(bad_request)
         .send(fmt::format("a secret must have at least {} bytes\n", links::secret_bytes_min));
   }
-  const auto others =
+  const auto spellings =
       with_all_line_ends ? with_other_line_ends(secret) : std::vector<std::string>();
-  for (const auto& other : others) {
-    const auto changed = what(network, links::cluster_key(other));
-    if (changed || changed.error() == membership::errc::unknown_key) continue;
-    return response.status(conflict).send(changed.error().message() + "\n");
+  for (const auto& spelling : spellings) {
+    const auto outcome = apply(network, links::cluster_key(spelling));
+    if (outcome || outcome.error() == membership::errc::unknown_key) continue;
+    return response.status(conflict).send(outcome.error().message() + "\n");
   }
-  const auto changed = what(network, links::cluster_key(secret));
-  if (!changed) return response.status(conflict).send(changed.error().message() + "\n");
+  const auto outcome = apply(network, links::cluster_key(secret));
+  if (!outcome) return response.status(conflict).send(outcome.error().message() + "\n");
   response.send(network.key_names() + "\n");
 }
 
 }  // namespace
 
 std::optional<std::string> make_private_folder(const std::string& folder) {
-  const auto because = [&](int error) {
+  const auto describe = [&](int error) {
     return fmt::format("{}: {}", folder, std::strerror(error));
   };
-  const int not_made = ::mkdir(folder.c_str(), S_IRWXU) == 0 ? 0 : errno;
-  struct stat found {};
-  if (::lstat(folder.c_str(), &found) != 0) return because(not_made != 0 ? not_made : errno);
-  if (!S_ISDIR(found.st_mode) || found.st_uid != ::geteuid() ||
-      (found.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
+  const int mkdir_error = ::mkdir(folder.c_str(), S_IRWXU) == 0 ? 0 : errno;
+  struct stat status {};
+  if (::lstat(folder.c_str(), &status) != 0)
+    return describe(mkdir_error != 0 ? mkdir_error : errno);
+  if (!S_ISDIR(status.st_mode) || status.st_uid != ::geteuid() ||
+      (status.st_mode & (S_IWGRP | S_IWOTH)) != 0) {
     return folder + " must be a folder that only this user can change";
   }
-  if (::access(folder.c_str(), W_OK) != 0) return because(errno);
+  if (::access(folder.c_str(), W_OK) != 0) return describe(errno);
   return std::nullopt;
 }
 
@@ -91,30 +93,30 @@ control_socket::control_socket(lane_group& lanes, const server_source& servers, 
       server_(lanes, routes_,
               http::server_options{.connections_max = 16, .on_service_lane = true, .log = log}) {
   routes_.post("/trace", [servers](const auto& request, auto& response) {
-    const auto what = from_json<tracing::trace_filter>(request.body());
-    if (!what || !what->is_valid())
+    const auto filter = from_json<tracing::trace_filter>(request.body());
+    if (!filter || !filter->is_valid())
       return response.status(400).send(
           "give --user, --room or --socket, with 1 to 1024 bytes of UTF-8\n");
     std::string lines;
-    for (const server& one : servers()) {
-      const auto more = one.has.trace(*what);
-      if (!more) return response.status(409).send("the node stops, or 8 traces run already\n");
-      lines += *more;
+    for (const server& each_server : servers()) {
+      const auto new_lines = each_server.contents.trace(*filter);
+      if (!new_lines) return response.status(409).send("the node stops, or 8 traces run already\n");
+      lines += *new_lines;
     }
     response.send(lines);
   });
   routes_.get("/application", [servers](const auto&, auto& response) {
-    const auto all = servers();
-    response.send(all.empty() ? "" : all.front().has.application->identity);
+    const auto all_servers = servers();
+    response.send(all_servers.empty() ? "" : all_servers.front().contents.application->identity);
   });
   routes_.post("/emit", [servers](const auto& request, auto& response) {
-    const auto what = from_json<emit_request>(request.body());
-    if (!what) return response.status(400).send(what.error().message() + "\n");
-    const auto all = servers();
-    if (all.empty()) return response.status(409).send("the node has no server yet\n");
-    const inventory& first = all.front().has;
+    const auto event = from_json<emit_request>(request.body());
+    if (!event) return response.status(400).send(event.error().message() + "\n");
+    const auto all_servers = servers();
+    if (all_servers.empty()) return response.status(409).send("the node has no server yet\n");
+    const inventory& first = all_servers.front().contents;
     const emit_function& emit = first.application->emit ? first.application->emit : first.emit;
-    emit(*what, [response](const outcome<std::size_t>& count) mutable {
+    emit(*event, [response](const outcome<std::size_t>& count) mutable {
       if (!count) return response.status(409).send(count.error().message + "\n");
       response.send(fmt::format("sent to {} socket{}\n", *count, *count == 1 ? "" : "s"));
     });
@@ -122,41 +124,45 @@ control_socket::control_socket(lane_group& lanes, const server_source& servers, 
 }
 
 control_socket::control_socket(lane_group& lanes, node::socket_network& network,
-                               const view_source& latest, const server_source& servers)
+                               const view_source& latest_view, const server_source& servers)
     : control_socket(lanes, servers, lanes.options().log) {
   is_single_ = false;
-  add_routes(network, latest);
-  add_explanations(latest, servers);
+  add_routes(network, latest_view);
+  add_explanations(latest_view, servers);
   routes_.post("/rebalance", [servers](const auto& request, auto& response) {
-    auto wanted = from_json<clients_by_node>(request.body());
-    if (!wanted) return response.status(400).send(wanted.error().message() + "\n");
-    const auto all = servers();
-    if (all.empty()) return response.status(409).send("the node has no server yet\n");
-    all.front().has.shed(*wanted, [response](const auto& nodes) mutable { response.json(nodes); });
+    auto close_counts = from_json<clients_by_node>(request.body());
+    if (!close_counts) return response.status(400).send(close_counts.error().message() + "\n");
+    const auto all_servers = servers();
+    if (all_servers.empty()) return response.status(409).send("the node has no server yet\n");
+    all_servers.front().contents.shed(
+        *close_counts, [response](const auto& nodes) mutable { response.json(nodes); });
   });
 }
 
-void control_socket::add_routes(node::socket_network& network, const view_source& latest) {
-  routes_.get("/members", [latest](const auto& request, auto& response) {
-    const auto view = latest();
-    std::vector<member> all;
-    for (const auto& each : view->members) all.push_back(public_member(each));
-    if (request.query("json")) return response.json(members_json(all) + "\n");
-    response.send(members_table(all, std::chrono::system_clock::now()));
+void control_socket::add_routes(node::socket_network& network, const view_source& latest_view) {
+  routes_.get("/members", [latest_view](const auto& request, auto& response) {
+    const auto view = latest_view();
+    std::vector<member> members;
+    for (const auto& peer : view->members) members.push_back(public_member(peer));
+    if (request.query("json")) return response.json(members_json(members) + "\n");
+    response.send(members_table(members, std::chrono::system_clock::now()));
   });
   routes_.get("/keys", [&network](const auto&, auto& response) {
     response.send(network.key_names() + "\n");
   });
-  const auto add_change = [&](const std::string& path, bool with_all_line_ends, change what) {
-    routes_.post(path, [&network, what, with_all_line_ends](const auto& request, auto& response) {
-      change_keys(network, what, with_all_line_ends, request, response);
+  const auto add_change = [&](const std::string& path, bool with_all_line_ends, change apply) {
+    routes_.post(path, [&network, apply, with_all_line_ends](const auto& request, auto& response) {
+      change_keys(network, apply, with_all_line_ends, request, response);
     });
   };
-  add_change("/keys/install", true, [](auto& of, const auto& key) { return of.keys().add(key); });
-  add_change("/keys/use", false, [](auto& of, const auto& key) { return of.keys().use(key); });
-  add_change("/keys/remove", true, [](auto& of, const auto& key) { return of.remove_key(key); });
-  routes_.post("/leave", [latest](const auto&, auto& response) {
-    const auto view = latest();
+  add_change("/keys/install", true,
+             [](auto& target, const auto& key) { return target.keys().add(key); });
+  add_change("/keys/use", false,
+             [](auto& target, const auto& key) { return target.keys().use(key); });
+  add_change("/keys/remove", true,
+             [](auto& target, const auto& key) { return target.remove_key(key); });
+  routes_.post("/leave", [latest_view](const auto&, auto& response) {
+    const auto view = latest_view();
     const auto& self = view->members.front().record;
     response.send(self.name + " leaves the cluster and ends\n");
     // A second signal would end the process at once.
@@ -164,49 +170,53 @@ void control_socket::add_routes(node::socket_network& network, const view_source
   });
 }
 
-void control_socket::add_explanations(const view_source& latest, const server_source& servers) {
-  const auto rooms_in = [](const std::vector<server>& all) {
+void control_socket::add_explanations(const view_source& latest_view,
+                                      const server_source& servers) {
+  const auto rooms_in = [](const std::vector<server>& all_servers) {
     std::vector<room_entry> rooms;
-    for (const server& one : all) {
-      auto more = one.has.rooms();
-      std::move(more.begin(), more.end(), std::back_inserter(rooms));
+    for (const server& each_server : all_servers) {
+      auto server_rooms = each_server.contents.rooms();
+      std::move(server_rooms.begin(), server_rooms.end(), std::back_inserter(rooms));
     }
     return rooms;
   };
-  routes_.get("/counts", [servers, latest](const auto& request, auto& response) {
-    std::vector<nsp_entry> all;
-    for (const server& one : servers()) {
-      auto more = one.has.namespaces();
-      std::move(more.begin(), more.end(), std::back_inserter(all));
+  routes_.get("/counts", [servers, latest_view](const auto& request, auto& response) {
+    std::vector<nsp_entry> namespaces;
+    for (const server& each_server : servers()) {
+      auto server_namespaces = each_server.contents.namespaces();
+      std::move(server_namespaces.begin(), server_namespaces.end(), std::back_inserter(namespaces));
     }
-    response.send(
-        counts_text(all, latest()->members.front().record.name, request.query("json").has_value()));
+    response.send(counts_text(namespaces, latest_view()->members.front().record.name,
+                              request.query("json").has_value()));
   });
-  routes_.get("/rooms", [servers, latest, rooms_in](const auto& request, auto& response) {
-    response.send(rooms_text(rooms_in(servers()), latest()->members.front().record.name,
+  routes_.get("/rooms", [servers, latest_view, rooms_in](const auto& request, auto& response) {
+    response.send(rooms_text(rooms_in(servers()), latest_view()->members.front().record.name,
                              request.query("json").has_value()));
   });
   routes_.post("/explain/emit", [=](const auto& request, auto& response) {
     constexpr unsigned bad_request = 400;
-    const auto what = read_emitted(request.body());
-    if (!what) return response.status(bad_request).send("the body must be JSON\n");
-    const auto all = servers();
-    const auto self = latest()->members.front().record;
-    auto here = what->to.empty() ? std::vector<room_entry>() : rooms_in(all);
-    for (const auto& name : what->to) {  // a socket is alone in the room of its id
+    const auto target = read_broadcast_target(request.body());
+    if (!target) return response.status(bad_request).send("the body must be JSON\n");
+    const auto all_servers = servers();
+    const auto self = latest_view()->members.front().record;
+    auto local_rooms = target->rooms.empty() ? std::vector<room_entry>() : rooms_in(all_servers);
+    for (const auto& name : target->rooms) {  // a socket is alone in the room of its id
       const auto id = session_id::parse(name);
       if (!id || !has_made(self, *id)) continue;
-      here.push_back({what->nsp, name, 1, {static_cast<std::size_t>(id->lane())}});
+      local_rooms.push_back({target->nsp, name, 1, {static_cast<std::size_t>(id->lane())}});
     }
-    for (const server& one : what->to.empty() ? all : std::vector<server>()) {
-      for (const auto& nsp : one.has.namespaces()) here.push_back({nsp.name, "", nsp.sockets, {}});
+    for (const server& each_server : target->rooms.empty() ? all_servers : std::vector<server>()) {
+      for (const auto& nsp : each_server.contents.namespaces())
+        local_rooms.push_back({nsp.name, "", nsp.sockets, {}});
     }
-    std::vector<node::node_port::routing_reason> others;
-    if (!all.empty()) others = all.front().port->explain(what->nsp, what->to);
-    response.send(explain_emit(*what, self.name, here, others, request.query("json").has_value()));
+    std::vector<node::node_port::routing_reason> peer_reasons;
+    if (!all_servers.empty())
+      peer_reasons = all_servers.front().port->explain(target->nsp, target->rooms);
+    response.send(explain_emit(*target, self.name, local_rooms, peer_reasons,
+                               request.query("json").has_value()));
   });
-  routes_.get("/explain/sid/:sid", [latest](const auto& request, auto& response) {
-    const auto text = owner_text(request.param("sid"), *latest());
+  routes_.get("/explain/sid/:sid", [latest_view](const auto& request, auto& response) {
+    const auto text = owner_text(request.param("sid"), *latest_view());
     if (!session_id::parse(request.param("sid"))) response.status(400);
     response.send(text);
   });
@@ -217,15 +227,16 @@ void control_socket::listen(const std::string& folder, const std::string& name,
   const auto& log = lanes_.options().log;
   // A single server needs no folder that it can write, so it does not warn.
   const log_level level = is_single_ ? log_level::info : log_level::warn;
-  if (const auto why = make_private_folder(folder)) {
-    return log.write(level, "cluster: no control socket: {}; set cluster_control_dir", *why);
+  if (const auto problem = make_private_folder(folder)) {
+    return log.write(level, "cluster: no control socket: {}; set cluster_control_dir", *problem);
   }
-  http::listen_options where;
-  where.address = fmt::format("unix:{}/{}.{}", folder, name, is_single_ ? "single" : "sock");
-  where.unix_mode = only_owner;
-  where.waits_if_in_use = is_replacement;
-  if (const auto bound = server_.listen(where); !bound) {
-    log.write(level, "cluster: no control socket: {}: {}", where.address, bound.error().message());
+  http::listen_options options;
+  options.address = fmt::format("unix:{}/{}.{}", folder, name, is_single_ ? "single" : "sock");
+  options.unix_mode = only_owner;
+  options.waits_if_in_use = is_replacement;
+  if (const auto bound = server_.listen(options); !bound) {
+    log.write(level, "cluster: no control socket: {}: {}", options.address,
+              bound.error().message());
   }
 }
 

@@ -41,7 +41,7 @@ class control_socket {
   using view_source = std::function<std::shared_ptr<const node::cluster_view>()>;
   /// The servers of the node, with their ports. Called on the service lane.
   struct server {
-    inventory has;
+    inventory contents;
     std::shared_ptr<const node::node_port> port;
   };
   using server_source = std::function<std::vector<server>()>;
@@ -49,7 +49,7 @@ class control_socket {
   control_socket(lane_group& lanes, const server_source& servers,
                  const logger& log = logger::none());
   /// `network` must outlive the connections, which `close` ends.
-  control_socket(lane_group& lanes, node::socket_network& network, const view_source& latest,
+  control_socket(lane_group& lanes, node::socket_network& network, const view_source& latest_view,
                  const server_source& servers);
 
   /// Makes `folder/NAME.sock`, and the folder if there is none. What fails is logged: the node
@@ -57,11 +57,11 @@ class control_socket {
   void listen(const std::string& folder, const std::string& name, bool is_replacement);
   void close();
   /// After `close`. Runs on: the service lane.
-  void clear_lane(const lane& here) { server_.clear_lane(here); }
+  void clear_lane(const lane& current_lane) { server_.clear_lane(current_lane); }
 
  private:
-  void add_routes(node::socket_network& network, const view_source& latest);
-  void add_explanations(const view_source& latest, const server_source& servers);
+  void add_routes(node::socket_network& network, const view_source& latest_view);
+  void add_explanations(const view_source& latest_view, const server_source& servers);
 
   lane_group& lanes_;
   bool is_single_ = true;

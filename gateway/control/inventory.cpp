@@ -16,8 +16,8 @@ namespace gossamer::control {
 namespace {
 
 using cause = directory::room_directory::cause;
-std::string_view reason_of(cause why) {
-  switch (why) {
+std::string_view reason_of(cause reason) {
+  switch (reason) {
     case cause::none: return "it has no sockets there";
     case cause::interest: return "it has sockets or actors there";
     case cause::tag: return "it made the id of that socket";
@@ -30,17 +30,18 @@ std::string_view reason_of(cause why) {
 struct explanation {
   std::string node;
   bool gets_it = false;
-  std::string why;
+  std::string reason;
 };
 
-explanation of_this_node(const broadcast_target& what, const std::string& self,
-                         std::span<const room_entry> here) {
+explanation explain_this_node(const broadcast_target& target, const std::string& self,
+                              std::span<const room_entry> local_rooms) {
   std::vector<std::size_t> lanes;
   std::size_t sockets = 0;
-  for (const room_entry& room : here) {
+  for (const room_entry& room : local_rooms) {
     const bool is_meant =
-        room.nsp == what.nsp &&
-        (what.to.empty() || std::find(what.to.begin(), what.to.end(), room.name) != what.to.end());
+        room.nsp == target.nsp &&
+        (target.rooms.empty() ||
+         std::find(target.rooms.begin(), target.rooms.end(), room.name) != target.rooms.end());
     if (!is_meant) continue;
     lanes.insert(lanes.end(), room.lanes.begin(), room.lanes.end());
     sockets += room.sockets;
@@ -49,66 +50,67 @@ explanation of_this_node(const broadcast_target& what, const std::string& self,
   lanes.erase(std::unique(lanes.begin(), lanes.end()), lanes.end());
   if (lanes.empty() && sockets == 0) return {self, false, "this node has no sockets there"};
   // A socket may be in several of the rooms.
-  const char* const at_most = what.to.size() > 1 ? "up to " : "";
-  auto why = fmt::format("this node has {}{} sockets there", at_most, sockets);
+  const char* const qualifier = target.rooms.size() > 1 ? "up to " : "";
+  auto reason = fmt::format("this node has {}{} sockets there", qualifier, sockets);
   if (!lanes.empty()) {
-    why += fmt::format(", on lane{} {}", lanes.size() == 1 ? "" : "s", fmt::join(lanes, ", "));
+    reason += fmt::format(", on lane{} {}", lanes.size() == 1 ? "" : "s", fmt::join(lanes, ", "));
   }
-  return {self, true, std::move(why)};
+  return {self, true, std::move(reason)};
 }
 
 }  // namespace
 
-std::string counts_text(std::span<const nsp_entry> all, const std::string& self, bool json) {
-  if (json) {
+std::string counts_text(std::span<const nsp_entry> namespaces, const std::string& self,
+                        bool as_json) {
+  if (as_json) {
     boost::json::array list;
-    for (const nsp_entry& one : all) {
-      list.push_back({{"namespace", one.name},
-                      {"sockets", one.sockets + one.elsewhere},
-                      {"sockets_here", one.sockets},
-                      {"rooms_here", one.rooms}});
+    for (const nsp_entry& nsp : namespaces) {
+      list.push_back({{"namespace", nsp.name},
+                      {"sockets", nsp.sockets + nsp.elsewhere},
+                      {"sockets_here", nsp.sockets},
+                      {"rooms_here", nsp.rooms}});
     }
     return boost::json::serialize(list) + "\n";
   }
   std::vector<std::vector<std::string>> rows{
       {"NAMESPACE", "SOCKETS", "ON " + self, "ROOMS ON " + self}};
-  for (const nsp_entry& one : all) {
-    rows.push_back({links::printable(one.name), std::to_string(one.sockets + one.elsewhere),
-                    std::to_string(one.sockets), std::to_string(one.rooms)});
+  for (const nsp_entry& nsp : namespaces) {
+    rows.push_back({links::printable(nsp.name), std::to_string(nsp.sockets + nsp.elsewhere),
+                    std::to_string(nsp.sockets), std::to_string(nsp.rooms)});
   }
   return table_of(rows);
 }
 
-std::string rooms_text(std::vector<room_entry> all, const std::string& self, bool json) {
-  const auto count = std::min(all.size(), rooms_shown_max);
-  std::partial_sort(all.begin(), all.begin() + static_cast<std::ptrdiff_t>(count), all.end(),
+std::string rooms_text(std::vector<room_entry> rooms, const std::string& self, bool as_json) {
+  const auto count = std::min(rooms.size(), rooms_shown_max);
+  std::partial_sort(rooms.begin(), rooms.begin() + static_cast<std::ptrdiff_t>(count), rooms.end(),
                     [](const room_entry& a, const room_entry& b) {
                       return std::tie(b.sockets, a.nsp, a.name) <
                              std::tie(a.sockets, b.nsp, b.name);
                     });
-  const auto left_out = all.size() - count;
-  all.resize(count);
-  if (json) {
+  const auto left_out = rooms.size() - count;
+  rooms.resize(count);
+  if (as_json) {
     boost::json::array list;
-    for (const room_entry& one : all) {
-      list.push_back({{"namespace", one.nsp}, {"room", one.name}, {"sockets", one.sockets}});
+    for (const room_entry& room : rooms) {
+      list.push_back({{"namespace", room.nsp}, {"room", room.name}, {"sockets", room.sockets}});
     }
     return boost::json::serialize(list) + "\n";
   }
   std::vector<std::vector<std::string>> rows{{"NAMESPACE", "ROOM", "SOCKETS ON " + self}};
-  for (const room_entry& one : all) {
+  for (const room_entry& room : rooms) {
     rows.push_back(
-        {links::printable(one.nsp), links::printable(one.name), std::to_string(one.sockets)});
+        {links::printable(room.nsp), links::printable(room.name), std::to_string(room.sockets)});
   }
-  auto out = table_of(rows);
-  if (left_out != 0) out += fmt::format("and {} smaller ones\n", left_out);
-  return out;
+  auto text = table_of(rows);
+  if (left_out != 0) text += fmt::format("and {} smaller ones\n", left_out);
+  return text;
 }
 
-std::optional<broadcast_target> read_emitted(std::string_view json) {
-  boost::system::error_code failed;
-  const auto read = boost::json::parse(json, failed);
-  const auto* const object = failed ? nullptr : read.if_object();
+std::optional<broadcast_target> read_broadcast_target(std::string_view json) {
+  boost::system::error_code error;
+  const auto document = boost::json::parse(json, error);
+  const auto* const object = error ? nullptr : document.if_object();
   if (object == nullptr) return std::nullopt;
   const auto texts = [&](std::string_view name) {
     const auto* const list = object->if_contains(name);
@@ -116,39 +118,41 @@ std::optional<broadcast_target> read_emitted(std::string_view json) {
     const auto items = boost::json::try_value_to<std::vector<std::string>>(*list);
     return items ? *items : std::vector<std::string>();
   };
-  broadcast_target what;
+  broadcast_target target;
   if (const auto* nsp = object->if_contains("nsp"); nsp != nullptr && nsp->is_string()) {
-    what.nsp = std::string(nsp->get_string());
+    target.nsp = std::string(nsp->get_string());
   }
-  if (!what.nsp.starts_with('/')) what.nsp.insert(0, 1, '/');
-  what.to = texts("to");
-  what.except = texts("except");
-  return what;
+  if (!target.nsp.starts_with('/')) target.nsp.insert(0, 1, '/');
+  target.rooms = texts("to");
+  target.except = texts("except");
+  return target;
 }
 
-std::string explain_emit(const broadcast_target& what, const std::string& self,
-                         std::span<const room_entry> here,
-                         std::span<const node::node_port::routing_reason> others, bool json) {
-  std::vector<explanation> all{of_this_node(what, self, here)};
-  for (const auto& each : others) {
-    all.push_back({each.name, each.cause != cause::none, std::string(reason_of(each.cause))});
+std::string explain_emit(const broadcast_target& target, const std::string& self,
+                         std::span<const room_entry> local_rooms,
+                         std::span<const node::node_port::routing_reason> peer_reasons,
+                         bool as_json) {
+  std::vector<explanation> explanations{explain_this_node(target, self, local_rooms)};
+  for (const auto& peer : peer_reasons) {
+    explanations.push_back(
+        {peer.name, peer.cause != cause::none, std::string(reason_of(peer.cause))});
   }
-  if (json) {
+  if (as_json) {
     boost::json::array list;
-    for (const explanation& one : all) {
-      list.push_back({{"node", one.node}, {"gets_it", one.gets_it}, {"why", one.why}});
+    for (const explanation& entry : explanations) {
+      list.push_back({{"node", entry.node}, {"gets_it", entry.gets_it}, {"why", entry.reason}});
     }
     return boost::json::serialize(list) + "\n";
   }
   std::vector<std::vector<std::string>> rows{{"NODE", "GETS IT", "WHY"}};
-  for (const explanation& one : all) {
-    rows.push_back({links::printable(one.node), one.gets_it ? "yes" : "no", one.why});
+  for (const explanation& entry : explanations) {
+    rows.push_back({links::printable(entry.node), entry.gets_it ? "yes" : "no", entry.reason});
   }
-  auto out = table_of(rows);
-  if (!what.except.empty()) {
-    out += "Each node leaves out its sockets in the rooms of --except.\n";
+  auto text = table_of(rows);
+  if (!target.except.empty()) {
+    text += "Each node leaves out its sockets in the rooms of --except.\n";
   }
-  return out;
+  return text;
 }
 
 }  // namespace gossamer::control

@@ -79,24 +79,24 @@ inline constexpr milliseconds shed_time{1000};
 inline constexpr std::size_t rooms_shown_max = 1000;
 
 /// `self` is the name of this node.
-[[nodiscard]] std::string counts_text(std::span<const nsp_entry> all, const std::string& self,
-                                      bool json);
+[[nodiscard]] std::string counts_text(std::span<const nsp_entry> namespaces,
+                                      const std::string& self, bool as_json);
 /// The rooms with the most sockets first, at most `rooms_shown_max`.
-[[nodiscard]] std::string rooms_text(std::vector<room_entry> all, const std::string& self,
-                                     bool json);
+[[nodiscard]] std::string rooms_text(std::vector<room_entry> rooms, const std::string& self,
+                                     bool as_json);
 
 /// A broadcast, as `gossamer explain emit` describes it.
 struct broadcast_target {
   std::string nsp = "/";
-  std::vector<std::string> to;
+  std::vector<std::string> rooms;
   std::vector<std::string> except;
 };
 /// Reads `{"nsp":"/","to":["a"],"except":[]}`. Empty if it is something else.
-[[nodiscard]] std::optional<broadcast_target> read_emitted(std::string_view json);
-/// Which nodes get it, and why. `here` are the rooms of this node; a namespace has no name.
-[[nodiscard]] std::string explain_emit(const broadcast_target& what, const std::string& self,
-                                       std::span<const room_entry> here,
-                                       std::span<const node::node_port::routing_reason> others,
-                                       bool json);
+[[nodiscard]] std::optional<broadcast_target> read_broadcast_target(std::string_view json);
+/// Which nodes get it, and why. `local_rooms` are the rooms of this node; a namespace has no name.
+[[nodiscard]] std::string explain_emit(
+    const broadcast_target& target, const std::string& self,
+    std::span<const room_entry> local_rooms,
+    std::span<const node::node_port::routing_reason> peer_reasons, bool as_json);
 
 }  // namespace gossamer::control

@@ -15,19 +15,19 @@ namespace gossamer::control {
 namespace {
 
 std::string in_quotes(std::string_view text) {
-  std::string out;
-  append_json_string(out, text);
-  return out;
+  std::string output;
+  append_json_string(output, text);
+  return output;
 }
 
-std::string json_of(const member& m) {
+std::string json_of(const member& peer) {
   const auto since =
-      std::chrono::duration_cast<std::chrono::milliseconds>(m.since.time_since_epoch());
+      std::chrono::duration_cast<std::chrono::milliseconds>(peer.since.time_since_epoch());
   return fmt::format(
       R"({{"name":{},"id":"{}","address":"{}","state":"{}","leaving":{},"link":{},"since":{},"version":{},)"
       R"("round_trip_us":{},"queued_bytes":{}}})",
-      in_quotes(m.name), m.id, m.address, text(m.state), m.leaving, m.linked, since.count(),
-      in_quotes(m.version), m.round_trip.count(), m.queued_bytes);
+      in_quotes(peer.name), peer.id, peer.address, text(peer.state), peer.leaving, peer.linked,
+      since.count(), in_quotes(peer.version), peer.round_trip.count(), peer.queued_bytes);
 }
 
 std::string bytes_text(std::size_t bytes) {
@@ -41,23 +41,24 @@ std::string round_trip_text(std::chrono::microseconds time) {
   return fmt::format("{:.1f} ms", static_cast<double>(time.count()) / 1000);
 }
 
-std::vector<std::string> row_of_member(const member& m, std::chrono::system_clock::time_point now,
-                                       bool is_self) {
-  const bool lives = m.state == member_state::up || m.state == member_state::suspect;
-  const auto age = std::chrono::duration_cast<std::chrono::seconds>(now - m.since);
-  const std::string link = is_self ? "this node" : m.linked ? "open" : lives ? "none" : "-";
-  return {links::printable(m.name),
-          m.address,
-          m.leaving && m.state == member_state::up ? "leaving" : std::string(text(m.state)),
-          node::rough_time(std::max(age, std::chrono::seconds(0))),
-          links::printable(m.version),
-          round_trip_text(m.round_trip),
-          link,
-          is_self || (!lives && m.queued_bytes == 0) ? "-" : bytes_text(m.queued_bytes)};
+std::vector<std::string> row_of_member(const member& peer,
+                                       std::chrono::system_clock::time_point now, bool is_self) {
+  const bool is_alive = peer.state == member_state::up || peer.state == member_state::suspect;
+  const auto age = std::chrono::duration_cast<std::chrono::seconds>(now - peer.since);
+  const std::string link = is_self ? "this node" : peer.linked ? "open" : is_alive ? "none" : "-";
+  return {
+      links::printable(peer.name),
+      peer.address,
+      peer.leaving && peer.state == member_state::up ? "leaving" : std::string(text(peer.state)),
+      node::rough_time(std::max(age, std::chrono::seconds(0))),
+      links::printable(peer.version),
+      round_trip_text(peer.round_trip),
+      link,
+      is_self || (!is_alive && peer.queued_bytes == 0) ? "-" : bytes_text(peer.queued_bytes)};
 }
 
-member_state state_of(membership::status s) {
-  switch (s) {
+member_state state_of(membership::status status) {
+  switch (status) {
     case membership::status::alive: return member_state::up;
     case membership::status::suspect: return member_state::suspect;
     case membership::status::dead: return member_state::down;
@@ -68,32 +69,34 @@ member_state state_of(membership::status s) {
 
 }  // namespace
 
-member public_member(const node::member_view& from) {
+member public_member(const node::member_view& view) {
   const auto age =
-      std::chrono::duration_cast<std::chrono::system_clock::duration>(clock::now() - from.since);
-  return {from.record.name,
-          from.record.id.text(),
-          from.record.endpoint.text(),
-          state_of(from.state),
+      std::chrono::duration_cast<std::chrono::system_clock::duration>(clock::now() - view.since);
+  return {view.record.name,
+          view.record.id.text(),
+          view.record.endpoint.text(),
+          state_of(view.state),
           std::chrono::system_clock::now() - age,
-          std::string(node::version_in(from.record.metadata)),
-          from.linked,
-          from.queued_bytes,
-          std::chrono::duration_cast<std::chrono::microseconds>(from.round_trip),
-          from.record.leaving};
+          std::string(node::version_in(view.record.metadata)),
+          view.linked,
+          view.queued_bytes,
+          std::chrono::duration_cast<std::chrono::microseconds>(view.round_trip),
+          view.record.leaving};
 }
 
-std::string members_json(std::span<const member> all) {
-  if (all.empty()) return R"({"self":null,"members":[]})";
+std::string members_json(std::span<const member> members) {
+  if (members.empty()) return R"({"self":null,"members":[]})";
   std::string list;
-  for (const member& each : all) list += (list.empty() ? "" : ",") + json_of(each);
-  return fmt::format(R"({{"self":{},"members":[{}]}})", json_of(all.front()), list);
+  for (const member& peer : members) list += (list.empty() ? "" : ",") + json_of(peer);
+  return fmt::format(R"({{"self":{},"members":[{}]}})", json_of(members.front()), list);
 }
 
-std::string members_table(std::span<const member> all, std::chrono::system_clock::time_point now) {
+std::string members_table(std::span<const member> members,
+                          std::chrono::system_clock::time_point now) {
   std::vector<std::vector<std::string>> rows{
       {"NAME", "ADDRESS", "STATE", "SINCE", "VERSION", "ROUND TRIP", "LINK", "QUEUED"}};
-  for (const member& each : all) rows.push_back(row_of_member(each, now, &each == &all.front()));
+  for (const member& peer : members)
+    rows.push_back(row_of_member(peer, now, &peer == &members.front()));
   return table_of(rows);
 }
 

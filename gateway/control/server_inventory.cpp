@@ -6,50 +6,52 @@ namespace gossamer::control {
 namespace {
 
 // It runs on a lane, because a broadcast may call the application's parser and handlers.
-void emit_and_count(const detail::server_core& of, const emit_request& what,
+void emit_and_count(const detail::server_core& server, const emit_request& request,
                     const std::function<void(outcome<std::size_t>)>& done) {
-  const detail::nsp_ref nsp = of.find_ref(what.nsp.starts_with('/') ? what.nsp : '/' + what.nsp);
+  const detail::nsp_ref nsp =
+      server.find_ref(request.nsp.starts_with('/') ? request.nsp : '/' + request.nsp);
   if (nsp.core == nullptr) return done(failure{"not_found", "the node has no such namespace"});
-  const args values = socketio::args_in(bytes(what.values), {});
-  if (values.empty() && what.values != "[]")
+  const args values = socketio::args_in(bytes(request.values), {});
+  if (values.empty() && request.values != "[]")
     return done(failure{"bad_arguments", "the values must be a JSON array"});
-  detail::recipients to;
-  to.sockets.rooms = what.to;
-  to.sockets.except = what.except;
-  if (const error_code failed = detail::broadcast(nsp, to, what.event, values))
-    return done(failure(failed));
-  detail::count_sockets(nsp, to, [done](const auto& found) { done(found.sockets); });
+  detail::recipients receivers;
+  receivers.sockets.rooms = request.to;
+  receivers.sockets.except = request.except;
+  if (const error_code error = detail::broadcast(nsp, receivers, request.event, values))
+    return done(failure(error));
+  detail::count_sockets(nsp, receivers, [done](const auto& count) { done(count.sockets); });
 }
 
 }  // namespace
 
-inventory inventory_of(const detail::server_core& of, std::size_t lanes) {
-  const auto namespaces = [&of] {
-    std::vector<nsp_entry> all;
-    of.each_namespace([&](const detail::nsp_core& one) {
-      const auto here = one.socket_count();
-      const auto everywhere = one.cluster_socket_count();
-      all.push_back({one.name(), here, everywhere - here, one.rooms().populated()});
+inventory inventory_of(const detail::server_core& server, std::size_t lane_count) {
+  const auto namespaces = [&server] {
+    std::vector<nsp_entry> entries;
+    server.each_namespace([&](const detail::nsp_core& nsp) {
+      const auto local_count = nsp.socket_count();
+      const auto cluster_count = nsp.cluster_socket_count();
+      entries.push_back(
+          {nsp.name(), local_count, cluster_count - local_count, nsp.rooms().populated()});
     });
-    return all;
+    return entries;
   };
-  const auto rooms = [&of, lanes] {
-    std::vector<room_entry> all;
-    of.each_namespace([&](const detail::nsp_core& one) {
-      for (const auto& room : one.rooms().all()) {
-        room_entry found{one.name(), std::string(room->name()), room->member_count(), {}};
-        for (std::size_t i = 0; i < lanes; ++i) {
-          if (!room->idle_on(lane_index(i))) found.lanes.push_back(i);
+  const auto rooms = [&server, lane_count] {
+    std::vector<room_entry> entries;
+    server.each_namespace([&](const detail::nsp_core& nsp) {
+      for (const auto& room : nsp.rooms().all()) {
+        room_entry entry{nsp.name(), std::string(room->name()), room->member_count(), {}};
+        for (std::size_t i = 0; i < lane_count; ++i) {
+          if (!room->idle_on(lane_index(i))) entry.lanes.push_back(i);
         }
-        if (!found.lanes.empty()) all.push_back(std::move(found));
+        if (!entry.lanes.empty()) entries.push_back(std::move(entry));
       }
     });
-    return all;
+    return entries;
   };
-  const auto emit = [&of](const emit_request& what, const auto& done) {
-    (void)of.lanes().at(std::size_t{0}).post([&of, what, done](lane& here) {
-      const detail::callback_scope scope(here);
-      emit_and_count(of, what, done);
+  const auto emit = [&server](const emit_request& request, const auto& done) {
+    (void)server.lanes().at(std::size_t{0}).post([&server, request, done](lane& current_lane) {
+      const detail::callback_scope scope(current_lane);
+      emit_and_count(server, request, done);
     });
   };
   return {.namespaces = namespaces, .rooms = rooms, .emit = emit};

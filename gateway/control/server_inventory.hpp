@@ -8,7 +8,7 @@
 
 namespace gossamer::control {
 
-/// `of` must outlive the calls of the result, which any thread may make.
-[[nodiscard]] inventory inventory_of(const detail::server_core& of, std::size_t lanes);
+/// `server` must outlive the calls of the result, which any thread may make.
+[[nodiscard]] inventory inventory_of(const detail::server_core& server, std::size_t lane_count);
 
 }  // namespace gossamer::control

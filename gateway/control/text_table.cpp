@@ -21,9 +21,9 @@ std::vector<std::string> lines_of(const std::vector<std::vector<std::string>>& r
 }
 
 std::string table_of(const std::vector<std::vector<std::string>>& rows) {
-  std::string out;
-  for (const auto& line : lines_of(rows)) out += line + "\n";
-  return out;
+  std::string text;
+  for (const auto& line : lines_of(rows)) text += line + "\n";
+  return text;
 }
 
 }  // namespace gossamer::control

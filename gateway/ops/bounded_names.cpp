@@ -5,11 +5,11 @@
 namespace gossamer::ops {
 
 std::string bounded_names::admit(std::string_view name) {
-  auto shown = is_utf8(name) ? std::string(name) : repaired_utf8(name);
+  auto label = is_utf8(name) ? std::string(name) : repaired_utf8(name);
   const std::lock_guard lock(mutex_);
-  if (known_.contains(shown)) return shown;
-  if (known_.size() >= most_) return std::string(other_names);
-  return *known_.insert(std::move(shown)).first;
+  if (labels_.contains(label)) return label;
+  if (labels_.size() >= count_max_) return std::string(other_names);
+  return *labels_.insert(std::move(label)).first;
 }
 
 }  // namespace gossamer::ops

@@ -16,14 +16,14 @@ inline constexpr std::string_view other_names = "(other)";
 
 class bounded_names {
  public:
-  explicit bounded_names(std::size_t most) : most_(most) {}
+  explicit bounded_names(std::size_t count_max) : count_max_(count_max) {}
   /// The label value for `name`.
   [[nodiscard]] std::string admit(std::string_view name);
 
  private:
-  const std::size_t most_;
+  const std::size_t count_max_;
   std::mutex mutex_;
-  std::set<std::string, std::less<>> known_;
+  std::set<std::string, std::less<>> labels_;
 };
 
 }  // namespace gossamer::ops

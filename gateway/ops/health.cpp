@@ -10,13 +10,14 @@
 
 namespace gossamer::ops {
 
-health check_health(const sources& of) {
-  return {of.draining(), hanging_lanes(of.lanes, of.lane_hangs_after)};
+health check_health(const sources& inputs) {
+  return {inputs.draining(), hanging_lanes(inputs.lanes, inputs.lane_hangs_after)};
 }
 
-readiness check_readiness(const sources& of) {
-  if (auto missing = of.not_ready(); !missing.empty()) return {std::move(missing)};
-  if (!hanging_lanes(of.lanes, of.lane_hangs_after).empty()) return {"a handler holds a lane"};
+readiness check_readiness(const sources& inputs) {
+  if (auto reason = inputs.not_ready(); !reason.empty()) return {std::move(reason)};
+  if (!hanging_lanes(inputs.lanes, inputs.lane_hangs_after).empty())
+    return {"a handler holds a lane"};
   return {};
 }
 
@@ -28,11 +29,11 @@ std::string readiness::json() const {
 std::string health::json() const {
   if (hanging.empty()) return draining ? R"({"status":"draining"})" : R"({"status":"ok"})";
   boost::json::array lanes;
-  for (const auto& one : hanging) {
-    const auto held = std::chrono::duration_cast<milliseconds>(one.blocked_for).count();
-    lanes.push_back(boost::json::object{{"lane", static_cast<unsigned>(one.index)},
-                                        {"handler", repaired_utf8(one.handler)},
-                                        {"held_ms", held}});
+  for (const auto& lane : hanging) {
+    const auto held_ms = std::chrono::duration_cast<milliseconds>(lane.blocked_for).count();
+    lanes.push_back(boost::json::object{{"lane", static_cast<unsigned>(lane.index)},
+                                        {"handler", repaired_utf8(lane.handler)},
+                                        {"held_ms", held_ms}});
   }
   return boost::json::serialize(boost::json::object{{"status", "hanging"}, {"lanes", lanes}});
 }

@@ -24,7 +24,7 @@ struct health {
 };
 
 /// Any thread.
-[[nodiscard]] health check_health(const sources& of);
+[[nodiscard]] health check_health(const sources& inputs);
 
 /// Whether a load balancer may send new clients: the server accepts them, has found its cluster and
 /// does not leave.
@@ -36,6 +36,6 @@ struct readiness {
 };
 
 /// Any thread.
-[[nodiscard]] readiness check_readiness(const sources& of);
+[[nodiscard]] readiness check_readiness(const sources& inputs);
 
 }  // namespace gossamer::ops

@@ -10,52 +10,55 @@ namespace {
 
 class history_collector final : public prometheus::Collectable {
  public:
-  explicit history_collector(std::function<std::vector<history_status>()> read)
-      : read_(std::move(read)) {}
+  explicit history_collector(std::function<std::vector<history_status>()> read_statuses)
+      : read_statuses_(std::move(read_statuses)) {}
 
   std::vector<prometheus::MetricFamily> Collect() const override {
-    std::vector<prometheus::MetricFamily> all;
-    for (const history_status& one : read_()) {
-      auto add = [&all, index = std::size_t{0}](const std::string& name, const char* help,
-                                                std::uint64_t value) mutable {
+    std::vector<prometheus::MetricFamily> families;
+    for (const history_status& status : read_statuses_()) {
+      auto add = [&families, index = std::size_t{0}](const std::string& name, const char* help,
+                                                     std::uint64_t value) mutable {
         const auto type = name.ends_with("_total") ? prometheus::MetricType::Counter
                                                    : prometheus::MetricType::Gauge;
-        if (index == all.size()) all.push_back({name, help, type, {prometheus::ClientMetric()}});
-        prometheus::ClientMetric& sum = all[index++].metric.front();
+        if (index == families.size())
+          families.push_back({name, help, type, {prometheus::ClientMetric()}});
+        prometheus::ClientMetric& sum = families[index++].metric.front();
         sum.counter.value = sum.gauge.value += static_cast<double>(value);
       };
-      add("gossamer_history_shards", "Shards that this node serves.", one.shards);
+      add("gossamer_history_shards", "Shards that this node serves.", status.shards);
       add("gossamer_history_shards_underreplicated", "Shards of this node that lack copies.",
-          one.underreplicated);
+          status.underreplicated);
       add("gossamer_history_shards_confined",
-          "Shards of this node whose copies share one of several hosts.", one.confined);
-      add("gossamer_history_rooms", "Rooms that this node holds, with copies.", one.stored.rooms);
-      add("gossamer_history_bytes", "The memory of these rooms.", one.stored.size_bytes);
+          "Shards of this node whose copies share one of several hosts.", status.confined);
+      add("gossamer_history_rooms", "Rooms that this node holds, with copies.",
+          status.stored.rooms);
+      add("gossamer_history_bytes", "The memory of these rooms.", status.stored.size_bytes);
       add("gossamer_history_published_total", "Entries that this node has numbered.",
-          one.stored.published);
+          status.stored.published);
       add("gossamer_history_evicted_total", "Entries dropped at a bound of bytes.",
-          one.stored.evicted);
+          status.stored.evicted);
       add("gossamer_history_lost_total", "Answered entries discarded after a partition.",
-          one.stored.lost);
+          status.stored.lost);
       add("gossamer_history_shards_emptied_total", "Shards of which no copy was reachable.",
-          one.emptied);
-      add("gossamer_history_resets_total", "Resets sent to readers.", one.resets);
+          status.emptied);
+      add("gossamer_history_resets_total", "Resets sent to readers.", status.resets);
       add("gossamer_history_fetches_total", "Requests to owners for this node's readers.",
-          one.fetches);
-      add("gossamer_history_members_without", "Members that have no history.", one.members_without);
+          status.fetches);
+      add("gossamer_history_members_without", "Members that have no history.",
+          status.members_without);
     }
-    return all;
+    return families;
   }
 
  private:
-  const std::function<std::vector<history_status>()> read_;
+  const std::function<std::vector<history_status>()> read_statuses_;
 };
 
 }  // namespace
 
 std::shared_ptr<prometheus::Collectable> history_metrics(
-    std::function<std::vector<history_status>()> read) {
-  return std::make_shared<history_collector>(std::move(read));
+    std::function<std::vector<history_status>()> read_statuses) {
+  return std::make_shared<history_collector>(std::move(read_statuses));
 }
 
 }  // namespace gossamer::detail

@@ -10,8 +10,8 @@
 
 namespace gossamer::detail {
 
-/// `read` is called for each scrape, on any thread.
+/// `read_statuses` is called for each scrape, on any thread.
 [[nodiscard]] std::shared_ptr<prometheus::Collectable> history_metrics(
-    std::function<std::vector<history_status>()> read);
+    std::function<std::vector<history_status>()> read_statuses);
 
 }  // namespace gossamer::detail

@@ -31,21 +31,21 @@ inline constexpr std::string_view metrics_content_type = "text/plain; version=0.
 
 class metrics {
  public:
-  explicit metrics(sources from);
+  explicit metrics(sources inputs);
   metrics(const metrics&) = delete;
   metrics& operator=(const metrics&) = delete;
   ~metrics();
 
   /// Adds the metrics of the application.
-  void add(std::shared_ptr<prometheus::Collectable> more);
+  void add(std::shared_ptr<prometheus::Collectable> extra_collector);
   [[nodiscard]] std::string text() const;
-  [[nodiscard]] const sources& from() const;
+  [[nodiscard]] const sources& inputs() const;
 
  private:
   class collector;
   std::unique_ptr<collector> collector_;
   mutable std::mutex mutex_;
-  std::vector<std::shared_ptr<prometheus::Collectable>> more_;
+  std::vector<std::shared_ptr<prometheus::Collectable>> extra_collectors_;
 };
 
 }  // namespace gossamer::ops

@@ -29,229 +29,236 @@ using prometheus::MetricFamily;
 constexpr std::array<std::string_view, transport::refusal_codes> refusals{
     "unknown_transport", "unknown_sid", "bad_method", "bad_request", "forbidden", "bad_version"};
 
-void collect_http(scrape& to, const http::server_stats& now) {
-  to.gauge("gossamer_connections", "TCP and Unix connections of clients.",
-           number(now.connections()));
-  to.counter("gossamer_connections_opened_total", "Connections that lanes have accepted.",
-             number(now.connections_opened));
-  to.counter("gossamer_received_bytes_total", "Bytes read from connections, as on the wire.",
-             number(now.bytes_in));
-  to.counter("gossamer_sent_bytes_total", "Bytes written to connections, as on the wire.",
-             number(now.bytes_out));
-  to.counter("gossamer_writes_total", "System calls that wrote to connections.",
-             number(now.writes));
-  to.counter("gossamer_http_requests_total", "HTTP requests with a complete head.",
-             number(now.requests));
-  auto& refused = to.counter("gossamer_http_refusals_total",
-                             "Requests that HTTP refused before a handler saw them.");
+void collect_http(scrape& output, const http::server_stats& stats) {
+  output.gauge("gossamer_connections", "TCP and Unix connections of clients.",
+               number(stats.connections()));
+  output.counter("gossamer_connections_opened_total", "Connections that lanes have accepted.",
+                 number(stats.connections_opened));
+  output.counter("gossamer_received_bytes_total", "Bytes read from connections, as on the wire.",
+                 number(stats.bytes_in));
+  output.counter("gossamer_sent_bytes_total", "Bytes written to connections, as on the wire.",
+                 number(stats.bytes_out));
+  output.counter("gossamer_writes_total", "System calls that wrote to connections.",
+                 number(stats.writes));
+  output.counter("gossamer_http_requests_total", "HTTP requests with a complete head.",
+                 number(stats.requests));
+  auto& refused_requests = output.counter("gossamer_http_refusals_total",
+                                          "Requests that HTTP refused before a handler saw them.");
   for (std::size_t i = 0; i < http::refusal_count; ++i) {
-    const auto why = text(static_cast<http::refusal>(i));
-    refused.add(number(now.refusals[i]), {{"reason", with_underscores(why)}});
+    const auto reason = text(static_cast<http::refusal>(i));
+    refused_requests.add(number(stats.refusals[i]), {{"reason", with_underscores(reason)}});
   }
-  to.counter("gossamer_address_refusals_total",
-             "Handshakes and TCP connections that were over a limit of their address.")
-      .add(number(now.addresses.sessions_refused), {{"limit", "connections"}})
-      .add(number(now.addresses.handshakes_refused), {{"limit", "handshakes"}})
-      .add(number(now.addresses.connections_refused), {{"limit", "tcp"}});
-  to.gauge("gossamer_addresses", "Client addresses that connections_per_address_max counts.",
-           number(now.addresses.addresses));
-  to.counter("gossamer_accept_pauses_total",
-             "Times that accepting had to wait for free descriptors.", number(now.accept_pauses));
-  to.counter("gossamer_tls_failures_total", "TLS handshakes and records that failed.",
-             number(now.tls_failures));
+  output
+      .counter("gossamer_address_refusals_total",
+               "Handshakes and TCP connections that were over a limit of their address.")
+      .add(number(stats.addresses.sessions_refused), {{"limit", "connections"}})
+      .add(number(stats.addresses.handshakes_refused), {{"limit", "handshakes"}})
+      .add(number(stats.addresses.connections_refused), {{"limit", "tcp"}});
+  output.gauge("gossamer_addresses", "Client addresses that connections_per_address_max counts.",
+               number(stats.addresses.addresses));
+  output.counter("gossamer_accept_pauses_total",
+                 "Times that accepting had to wait for free descriptors.",
+                 number(stats.accept_pauses));
+  output.counter("gossamer_tls_failures_total", "TLS handshakes and records that failed.",
+                 number(stats.tls_failures));
 }
 
-void collect_sessions(scrape& to, const transport::engine_stats& now) {
-  to.gauge("gossamer_sessions", "Open Engine.IO sessions by transport.")
-      .add(number(now.polling), {{"transport", "polling"}})
-      .add(number(now.websocket), {{"transport", "websocket"}});
-  auto& handshakes = to.counter("gossamer_handshakes_total",
-                                "Engine.IO handshakes that were accepted, and requests that were "
-                                "refused with an error code, by result.");
-  handshakes.add(number(now.opened), {{"result", "ok"}});
+void collect_sessions(scrape& output, const transport::engine_stats& stats) {
+  output.gauge("gossamer_sessions", "Open Engine.IO sessions by transport.")
+      .add(number(stats.polling), {{"transport", "polling"}})
+      .add(number(stats.websocket), {{"transport", "websocket"}});
+  auto& handshakes =
+      output.counter("gossamer_handshakes_total",
+                     "Engine.IO handshakes that were accepted, and requests that were "
+                     "refused with an error code, by result.");
+  handshakes.add(number(stats.opened), {{"result", "ok"}});
   for (std::size_t i = 0; i < refusals.size(); ++i) {
-    handshakes.add(number(now.refusals[i]), {{"result", std::string(refusals[i])}});
+    handshakes.add(number(stats.refusals[i]), {{"result", std::string(refusals[i])}});
   }
-  to.counter("gossamer_throttles_total",
-             "Times that a client had to wait because of events_per_second_max.",
-             number(now.throttled));
-  auto& closed =
-      to.counter("gossamer_sessions_closed_total", "Engine.IO sessions that ended, by reason.");
+  output.counter("gossamer_throttles_total",
+                 "Times that a client had to wait because of events_per_second_max.",
+                 number(stats.throttled));
+  auto& closed_sessions =
+      output.counter("gossamer_sessions_closed_total", "Engine.IO sessions that ended, by reason.");
   for (std::size_t i = 1; i < engineio::close_cause_count; ++i) {
-    const auto why = engineio::text(static_cast<engineio::close_cause>(i));
-    closed.add(number(now.closed[i]), {{"reason", std::string(why)}});
+    const auto reason = engineio::text(static_cast<engineio::close_cause>(i));
+    closed_sessions.add(number(stats.closed[i]), {{"reason", std::string(reason)}});
   }
-  to.counter("gossamer_upgrades_total", "Upgrades from polling to WebSocket, by result.")
-      .add(number(now.upgraded), {{"result", "ok"}})
-      .add(number(now.upgrades_failed), {{"result", "failed"}});
-  to.counter("gossamer_packets_received_total", "Engine.IO packets from clients.",
-             number(now.packets_received));
-  to.counter("gossamer_packets_sent_total", "Engine.IO packets queued for clients.",
-             number(now.packets_sent));
-  to.counter("gossamer_forwarded_requests_total",
-             "Requests of sessions that live on another lane than their connection.",
-             number(now.forwarded));
-  to.counter("gossamer_slow_client_dropped_bytes_total",
-             "Unsent bytes of clients that were closed because they read too slowly.",
-             number(now.slow_client_bytes));
+  output.counter("gossamer_upgrades_total", "Upgrades from polling to WebSocket, by result.")
+      .add(number(stats.upgraded), {{"result", "ok"}})
+      .add(number(stats.upgrades_failed), {{"result", "failed"}});
+  output.counter("gossamer_packets_received_total", "Engine.IO packets from clients.",
+                 number(stats.packets_received));
+  output.counter("gossamer_packets_sent_total", "Engine.IO packets queued for clients.",
+                 number(stats.packets_sent));
+  output.counter("gossamer_forwarded_requests_total",
+                 "Requests of sessions that live on another lane than their connection.",
+                 number(stats.forwarded));
+  output.counter("gossamer_slow_client_dropped_bytes_total",
+                 "Unsent bytes of clients that were closed because they read too slowly.",
+                 number(stats.slow_client_bytes));
 }
 
 std::vector<std::pair<std::string, lane*>> all_lanes(lane_group& lanes) {
-  std::vector<std::pair<std::string, lane*>> all;
-  for (std::size_t i = 0; i < lanes.size(); ++i) all.emplace_back(std::to_string(i), &lanes.at(i));
-  all.emplace_back("service", &lanes.service());
-  return all;
+  std::vector<std::pair<std::string, lane*>> named_lanes;
+  for (std::size_t i = 0; i < lanes.size(); ++i)
+    named_lanes.emplace_back(std::to_string(i), &lanes.at(i));
+  named_lanes.emplace_back("service", &lanes.service());
+  return named_lanes;
 }
 
-void collect_turns(scrape& to, lane_group& lanes) {
+void collect_turns(scrape& output, lane_group& lanes) {
   auto& times =
-      to.histogram("gossamer_lane_turn_seconds", "How long turns of the clients' lanes took.");
+      output.histogram("gossamer_lane_turn_seconds", "How long turns of the clients' lanes took.");
   auto& sum = times.metric.emplace_back().histogram;
-  for (std::size_t b = 0; b < turn_times::buckets; ++b) {
+  for (std::size_t bucket = 0; bucket < turn_times::buckets; ++bucket) {
     for (std::size_t i = 0; i < lanes.size(); ++i) {
-      sum.sample_count += turns_of(lanes.at(i)).count(b);
+      sum.sample_count += turns_of(lanes.at(i)).count(bucket);
     }
-    const bool last = b + 1 == turn_times::buckets;
-    sum.bucket.push_back({sum.sample_count, last ? std::numeric_limits<double>::infinity()
-                                                 : in_seconds(turn_times::upper_bound(b))});
+    const bool is_last = bucket + 1 == turn_times::buckets;
+    sum.bucket.push_back({sum.sample_count, is_last ? std::numeric_limits<double>::infinity()
+                                                    : in_seconds(turn_times::upper_bound(bucket))});
   }
   for (std::size_t i = 0; i < lanes.size(); ++i) {
     sum.sample_sum += in_seconds(turns_of(lanes.at(i)).sum());
   }
 }
 
-void collect_lanes(scrape& to, lane_group& lanes) {
-  auto& bytes = to.gauge("gossamer_lane_queue_bytes", "Bytes of deliveries that wait for a lane.");
-  auto& delivered = to.counter("gossamer_lane_deliveries_total",
-                               "Deliveries from other lanes and threads that a lane has run.");
-  auto& pauses = to.counter("gossamer_lane_pauses_total",
-                            "Times that a lane stopped reading because it fed a full queue.");
-  auto& busy = to.counter("gossamer_lane_busy_seconds_total",
-                          "Time that a lane has spent in turns. Its rate is the utilisation.");
+void collect_lanes(scrape& output, lane_group& lanes) {
+  auto& bytes =
+      output.gauge("gossamer_lane_queue_bytes", "Bytes of deliveries that wait for a lane.");
+  auto& deliveries = output.counter("gossamer_lane_deliveries_total",
+                                    "Deliveries from other lanes and threads that a lane has run.");
+  auto& pauses = output.counter("gossamer_lane_pauses_total",
+                                "Times that a lane stopped reading because it fed a full queue.");
+  auto& busy = output.counter("gossamer_lane_busy_seconds_total",
+                              "Time that a lane has spent in turns. Its rate is the utilisation.");
   auto& longest =
-      to.gauge("gossamer_lane_longest_turn_seconds", "The longest turn since the start.");
-  auto& exceptions =
-      to.counter("gossamer_lane_exceptions_total", "Exceptions that the lane itself had to catch.");
-  for (const auto& [name, which] : all_lanes(lanes)) {
-    const auto now = which->stats();
-    bytes.add(number(now.queue_bytes), {{"lane", name}});
-    delivered.add(number(now.delivered), {{"lane", name}});
-    pauses.add(number(now.pauses), {{"lane", name}});
-    busy.add(in_seconds(turns_of(*which).sum()), {{"lane", name}});
-    longest.add(in_seconds(now.longest_turn), {{"lane", name}});
-    exceptions.add(number(now.exceptions), {{"lane", name}});
+      output.gauge("gossamer_lane_longest_turn_seconds", "The longest turn since the start.");
+  auto& exceptions = output.counter("gossamer_lane_exceptions_total",
+                                    "Exceptions that the lane itself had to catch.");
+  for (const auto& [name, each_lane] : all_lanes(lanes)) {
+    const auto stats = each_lane->stats();
+    bytes.add(number(stats.queue_bytes), {{"lane", name}});
+    deliveries.add(number(stats.delivered), {{"lane", name}});
+    pauses.add(number(stats.pauses), {{"lane", name}});
+    busy.add(in_seconds(turns_of(*each_lane).sum()), {{"lane", name}});
+    longest.add(in_seconds(stats.longest_turn), {{"lane", name}});
+    exceptions.add(number(stats.exceptions), {{"lane", name}});
   }
 }
 
-void collect_slow(scrape& to, lane_group& lanes, bounded_names& names) {
+void collect_slow(scrape& output, lane_group& lanes, bounded_names& names) {
   std::map<std::string, std::uint64_t> by_name;
   by_name[std::string(other_names)] = 0;
-  for (const auto& [lane_name, which] : all_lanes(lanes)) {
-    for (const auto& [name, count] : slow_handlers_of(*which)) {
+  for (const auto& [lane_name, each_lane] : all_lanes(lanes)) {
+    for (const auto& [name, count] : slow_handlers_of(*each_lane)) {
       by_name[name.empty() ? std::string(other_names) : names.admit(name)] += count;
     }
   }
-  auto& slow = to.counter("gossamer_slow_handlers_total",
-                          "Turns in which a handler ran longer than slow_handler allows.");
-  for (const auto& [name, count] : by_name) slow.add(number(count), {{"handler", name}});
+  auto& slow_handlers =
+      output.counter("gossamer_slow_handlers_total",
+                     "Turns in which a handler ran longer than slow_handler allows.");
+  for (const auto& [name, count] : by_name) slow_handlers.add(number(count), {{"handler", name}});
 }
 
-void collect_process(scrape& to) {
-  to.counter("gossamer_log_lines_dropped_total",
-             "Lines for stderr that were lost, because its reader was too slow or gone.",
-             number(line_output::standard_error().dropped_count()));
-  const auto now = read_process_stats();
-  to.gauge("process_resident_memory_bytes", "Resident memory size in bytes.",
-           number(now.resident_bytes));
-  to.gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.",
-           number(now.virtual_bytes));
-  to.counter("process_cpu_seconds_total", "User and system CPU time spent in seconds.",
-             now.cpu_seconds);
-  to.gauge("process_start_time_seconds", "Start time of the process since 1970 in seconds.",
-           now.start_time_seconds);
-  to.gauge("process_open_fds", "Open file descriptors.", number(now.open_fds));
-  to.gauge("process_max_fds", "Limit of open file descriptors.", number(now.fds_max));
+void collect_process(scrape& output) {
+  output.counter("gossamer_log_lines_dropped_total",
+                 "Lines for stderr that were lost, because its reader was too slow or gone.",
+                 number(line_output::standard_error().dropped_count()));
+  const auto stats = read_process_stats();
+  output.gauge("process_resident_memory_bytes", "Resident memory size in bytes.",
+               number(stats.resident_bytes));
+  output.gauge("process_virtual_memory_bytes", "Virtual memory size in bytes.",
+               number(stats.virtual_bytes));
+  output.counter("process_cpu_seconds_total", "User and system CPU time spent in seconds.",
+                 stats.cpu_seconds);
+  output.gauge("process_start_time_seconds", "Start time of the process since 1970 in seconds.",
+               stats.start_time_seconds);
+  output.gauge("process_open_fds", "Open file descriptors.", number(stats.open_fds));
+  output.gauge("process_max_fds", "Limit of open file descriptors.", number(stats.fds_max));
 }
 
 }  // namespace
 
 std::string with_underscores(std::string_view words) {
   std::string joined(words);
-  for (char& c : joined) {
-    if (c == ' ') c = '_';
+  for (char& character : joined) {
+    if (character == ' ') character = '_';
   }
   return joined;
 }
 
 class metrics::collector final : public prometheus::Collectable {
  public:
-  explicit collector(sources source) : from(std::move(source)) {}
+  explicit collector(sources source) : inputs(std::move(source)) {}
 
   [[nodiscard]] std::vector<MetricFamily> Collect() const override {
-    scrape to;
-    to.gauge("gossamer_build_info", "1, with the version as a label.")
+    scrape output;
+    output.gauge("gossamer_build_info", "1, with the version as a label.")
         .add(1, {{"version", GOSSAMER_VERSION}});
-    const auto http = from.http();
-    const auto engines = from.engines();
-    collect_http(to, http);
-    collect_sessions(to, engines);
-    to.gauge("gossamer_send_queue_bytes", "Bytes that wait for clients to take them.")
+    const auto http = inputs.http();
+    const auto engines = inputs.engines();
+    collect_http(output, http);
+    collect_sessions(output, engines);
+    output.gauge("gossamer_send_queue_bytes", "Bytes that wait for clients to take them.")
         .add(number(http.queued_bytes), {{"queue", "connections"}})
         .add(number(engines.outbox_bytes), {{"queue", "polls"}});
-    to.gauge("gossamer_buffer_bytes", "Memory that counts towards buffer_bytes_max.",
-             number(http.buffer_bytes));
-    to.counter(
-          "gossamer_pressure_evictions_total",
-          "Connections closed because their user or address held most of a resource that ran out.")
+    output.gauge("gossamer_buffer_bytes", "Memory that counts towards buffer_bytes_max.",
+                 number(http.buffer_bytes));
+    output
+        .counter("gossamer_pressure_evictions_total",
+                 "Connections closed because their user or address held most of a resource that "
+                 "ran out.")
         .add(number(http.buffer_evictions), {{"resource", "buffers"}})
         .add(number(http.connection_evictions), {{"resource", "connections"}});
-    collect_sockets(to, from, namespaces_);
-    collect_cluster(to, from);
-    if (from.clock_skew && from.cluster() != nullptr) {
-      to.gauge("gossamer_cluster_clock_skew_seconds",
-               "The largest difference between this node's wall clock and that of a member.",
-               in_seconds(std::chrono::abs(from.clock_skew())));
+    collect_sockets(output, inputs, namespaces_);
+    collect_cluster(output, inputs);
+    if (inputs.clock_skew && inputs.cluster() != nullptr) {
+      output.gauge("gossamer_cluster_clock_skew_seconds",
+                   "The largest difference between this node's wall clock and that of a member.",
+                   in_seconds(std::chrono::abs(inputs.clock_skew())));
     }
-    collect_redis(to, from);
-    collect_turns(to, from.lanes);
-    collect_lanes(to, from.lanes);
-    collect_slow(to, from.lanes, handlers_);
-    collect_process(to);
-    return to.take();
+    collect_redis(output, inputs);
+    collect_turns(output, inputs.lanes);
+    collect_lanes(output, inputs.lanes);
+    collect_slow(output, inputs.lanes, handlers_);
+    collect_process(output);
+    return output.take();
   }
 
-  const sources from;
+  const sources inputs;
 
  private:
   mutable bounded_names namespaces_{namespaces_max};
   mutable bounded_names handlers_{handlers_max};
 };
 
-metrics::metrics(sources from) : collector_(std::make_unique<collector>(std::move(from))) {}
+metrics::metrics(sources inputs) : collector_(std::make_unique<collector>(std::move(inputs))) {}
 metrics::~metrics() = default;
 
-void metrics::add(std::shared_ptr<prometheus::Collectable> more) {
+void metrics::add(std::shared_ptr<prometheus::Collectable> extra_collector) {
   const std::lock_guard lock(mutex_);
-  more_.push_back(std::move(more));
+  extra_collectors_.push_back(std::move(extra_collector));
 }
 
 std::string metrics::text() const {
-  std::vector<std::shared_ptr<prometheus::Collectable>> more;
+  std::vector<std::shared_ptr<prometheus::Collectable>> extra_collectors;
   {
     const std::lock_guard lock(mutex_);
-    more = more_;
+    extra_collectors = extra_collectors_;
   }
-  auto all = collector_->Collect();
-  for (const auto& one : more) {
-    for (auto& family : one->Collect()) all.push_back(std::move(family));
+  auto families = collector_->Collect();
+  for (const auto& extra_collector : extra_collectors) {
+    for (auto& family : extra_collector->Collect()) families.push_back(std::move(family));
   }
-  std::ostringstream out;
-  prometheus::TextSerializer().Serialize(out, all);
-  return std::move(out).str();
+  std::ostringstream output;
+  prometheus::TextSerializer().Serialize(output, families);
+  return std::move(output).str();
 }
 
-const sources& metrics::from() const {
-  return collector_->from;
+const sources& metrics::inputs() const {
+  return collector_->inputs;
 }
 
 }  // namespace gossamer::ops

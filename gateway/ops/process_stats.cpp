@@ -27,17 +27,17 @@ double boot_time() {
 
 // Newer kernels give the count as the size of the folder. Older ones need a look at each entry.
 std::uint64_t count_open_fds() {
-  struct stat about {};
-  if (::stat("/proc/self/fd", &about) == 0 && about.st_size > 0) {
-    return static_cast<std::uint64_t>(about.st_size);
+  struct stat status {};
+  if (::stat("/proc/self/fd", &status) == 0 && status.st_size > 0) {
+    return static_cast<std::uint64_t>(status.st_size);
   }
   const std::unique_ptr<DIR, int (*)(DIR*)> folder(::opendir("/proc/self/fd"), &::closedir);
   if (folder == nullptr) return 0;
-  std::uint64_t found = 0;
+  std::uint64_t count = 0;
   while (const auto* entry = ::readdir(folder.get())) {
-    if (entry->d_name[0] != '.') ++found;
+    if (entry->d_name[0] != '.') ++count;
   }
-  return found - 1;  // without the fd of opendir()
+  return count - 1;  // without the fd of opendir()
 }
 
 }  // namespace
@@ -55,31 +55,35 @@ std::optional<proc_stat> parse_proc_stat(std::string_view line) {
   }
   constexpr std::size_t last = 24;
   if (fields.size() <= last - 3) return std::nullopt;
-  bool fine = true;
+  bool is_valid = true;
   const auto number = [&](std::size_t field) {  // counted from 1, as proc(5) does
     const auto text = fields[field - 3];
     std::uint64_t value = 0;
-    fine = fine && std::from_chars(text.data(), text.data() + text.size(), value).ec == std::errc();
+    is_valid = is_valid &&
+               std::from_chars(text.data(), text.data() + text.size(), value).ec == std::errc();
     return value;
   };
-  const proc_stat read{number(14), number(15), number(22), number(23), number(24)};
-  return fine ? std::optional(read) : std::nullopt;
+  const proc_stat usage{number(14), number(15), number(22), number(23), number(24)};
+  return is_valid ? std::optional(usage) : std::nullopt;
 }
 
 process_stats read_process_stats() {
-  process_stats now;
-  const auto per_second = static_cast<double>(::sysconf(_SC_CLK_TCK));
+  process_stats stats;
+  const auto ticks_per_second = static_cast<double>(::sysconf(_SC_CLK_TCK));
   const auto line = read_whole_file("/proc/self/stat");
-  if (const auto read = line ? parse_proc_stat(*line) : std::nullopt) {
-    now.cpu_seconds = static_cast<double>(read->user_ticks + read->system_ticks) / per_second;
-    now.start_time_seconds = boot_time() + static_cast<double>(read->start_ticks) / per_second;
-    now.virtual_bytes = read->virtual_bytes;
-    now.resident_bytes = read->resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+  if (const auto usage = line ? parse_proc_stat(*line) : std::nullopt) {
+    stats.cpu_seconds =
+        static_cast<double>(usage->user_ticks + usage->system_ticks) / ticks_per_second;
+    stats.start_time_seconds =
+        boot_time() + static_cast<double>(usage->start_ticks) / ticks_per_second;
+    stats.virtual_bytes = usage->virtual_bytes;
+    stats.resident_bytes =
+        usage->resident_pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
   }
-  now.open_fds = count_open_fds();
+  stats.open_fds = count_open_fds();
   rlimit limit{};
-  if (::getrlimit(RLIMIT_NOFILE, &limit) == 0) now.fds_max = limit.rlim_cur;
-  return now;
+  if (::getrlimit(RLIMIT_NOFILE, &limit) == 0) stats.fds_max = limit.rlim_cur;
+  return stats;
 }
 
 }  // namespace gossamer::ops

@@ -4,32 +4,32 @@
 
 namespace gossamer::ops {
 
-void add_routes(http::router& to, const std::string& prefix,
-                const std::shared_ptr<const metrics>& what) {
-  to.get(prefix + "/healthz", [what](const auto&, auto& response) {
-    const auto now = check_health(what->from());
-    response.status(now.http_status()).header("Cache-Control", "no-store").json(now.json());
+void add_routes(http::router& router, const std::string& prefix,
+                const std::shared_ptr<const metrics>& server_metrics) {
+  router.get(prefix + "/healthz", [server_metrics](const auto&, auto& response) {
+    const auto state = check_health(server_metrics->inputs());
+    response.status(state.http_status()).header("Cache-Control", "no-store").json(state.json());
   });
-  to.get(prefix + "/readyz", [what](const auto&, auto& response) {
-    const auto now = check_readiness(what->from());
-    response.status(now.http_status()).header("Cache-Control", "no-store").json(now.json());
+  router.get(prefix + "/readyz", [server_metrics](const auto&, auto& response) {
+    const auto state = check_readiness(server_metrics->inputs());
+    response.status(state.http_status()).header("Cache-Control", "no-store").json(state.json());
   });
-  to.get(prefix + "/metrics", [what](const auto&, auto& response) {
-    response.type(metrics_content_type).send(what->text());
+  router.get(prefix + "/metrics", [server_metrics](const auto&, auto& response) {
+    response.type(metrics_content_type).send(server_metrics->text());
   });
 }
 
-void add_public_probes(http::router& to, const std::shared_ptr<const metrics>& what) {
+void add_public_probes(http::router& router, const std::shared_ptr<const metrics>& server_metrics) {
   const auto answer = [](http::responder& response, unsigned status) {
     response.status(status)
         .header("Cache-Control", "no-store")
         .json(status == 200 ? R"({"status":"ok"})" : R"({"status":"unavailable"})");
   };
-  to.get("/healthz", [=](const auto&, auto& response) {
-    answer(response, check_health(what->from()).http_status());
+  router.get("/healthz", [=](const auto&, auto& response) {
+    answer(response, check_health(server_metrics->inputs()).http_status());
   });
-  to.get("/readyz", [=](const auto&, auto& response) {
-    answer(response, check_readiness(what->from()).http_status());
+  router.get("/readyz", [=](const auto&, auto& response) {
+    answer(response, check_readiness(server_metrics->inputs()).http_status());
   });
 }
 

@@ -10,9 +10,9 @@
 namespace gossamer::ops {
 
 /// `/healthz` and `/readyz` for everybody. Their bodies name no handlers and no nodes.
-void add_public_probes(http::router& to, const std::shared_ptr<const metrics>& what);
+void add_public_probes(http::router& router, const std::shared_ptr<const metrics>& server_metrics);
 /// GET (and HEAD) of `<prefix>/healthz`, `<prefix>/readyz` and `<prefix>/metrics`.
-void add_routes(http::router& to, const std::string& prefix,
-                const std::shared_ptr<const metrics>& what);
+void add_routes(http::router& router, const std::string& prefix,
+                const std::shared_ptr<const metrics>& server_metrics);
 
 }  // namespace gossamer::ops

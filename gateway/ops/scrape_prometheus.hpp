@@ -18,11 +18,11 @@
 
 namespace gossamer::ops {
 
-[[nodiscard]] inline double in_seconds(duration d) {
-  return std::chrono::duration<double>(d).count();
+[[nodiscard]] inline double in_seconds(duration time) {
+  return std::chrono::duration<double>(time).count();
 }
-[[nodiscard]] inline double number(std::uint64_t n) {
-  return static_cast<double>(n);
+[[nodiscard]] inline double number(std::uint64_t count) {
+  return static_cast<double>(count);
 }
 [[nodiscard]] std::string with_underscores(std::string_view words);
 
@@ -30,31 +30,31 @@ namespace gossamer::ops {
 class family {
  public:
   family(prometheus::MetricType type, std::string_view name, std::string_view help) {
-    made.name = name;
-    made.help = help;
-    made.type = type;
+    content.name = name;
+    content.help = help;
+    content.type = type;
   }
   family& add(double value, std::initializer_list<prometheus::ClientMetric::Label> labels = {}) {
-    auto& one = made.metric.emplace_back();
-    one.label = labels;
-    if (made.type == prometheus::MetricType::Counter) {
-      one.counter.value = value;
+    auto& sample = content.metric.emplace_back();
+    sample.label = labels;
+    if (content.type == prometheus::MetricType::Counter) {
+      sample.counter.value = value;
     } else {
-      one.gauge.value = value;
+      sample.gauge.value = value;
     }
     return *this;
   }
-  prometheus::MetricFamily made;
+  prometheus::MetricFamily content;
 };
 
 /// The families of one scrape.
 class scrape {
  public:
   family& counter(std::string_view name, std::string_view help) {
-    return all_.emplace_back(prometheus::MetricType::Counter, name, help);
+    return families_.emplace_back(prometheus::MetricType::Counter, name, help);
   }
   family& gauge(std::string_view name, std::string_view help) {
-    return all_.emplace_back(prometheus::MetricType::Gauge, name, help);
+    return families_.emplace_back(prometheus::MetricType::Gauge, name, help);
   }
   void counter(std::string_view name, std::string_view help, double value) {
     counter(name, help).add(value);
@@ -63,24 +63,24 @@ class scrape {
     gauge(name, help).add(value);
   }
   prometheus::MetricFamily& histogram(std::string_view name, std::string_view help) {
-    return all_.emplace_back(prometheus::MetricType::Histogram, name, help).made;
+    return families_.emplace_back(prometheus::MetricType::Histogram, name, help).content;
   }
   [[nodiscard]] std::vector<prometheus::MetricFamily> take() {
-    std::vector<prometheus::MetricFamily> made;
-    made.reserve(all_.size());
-    for (auto& one : all_) made.push_back(std::move(one.made));
-    return made;
+    std::vector<prometheus::MetricFamily> families;
+    families.reserve(families_.size());
+    for (auto& each_family : families_) families.push_back(std::move(each_family.content));
+    return families;
   }
 
  private:
-  std::deque<family> all_;  // a deque, so that references to its elements stay valid
+  std::deque<family> families_;  // a deque, so that references to its elements stay valid
 };
 
 /// Nothing without the option `redis`.
-void collect_redis(scrape& to, const sources& from);
+void collect_redis(scrape& output, const sources& inputs);
 /// Socket.IO: events, acks, sockets, recovery, namespaces. `names` limits the values of the label.
-void collect_sockets(scrape& to, const sources& from, bounded_names& names);
+void collect_sockets(scrape& output, const sources& inputs, bounded_names& names);
 /// Nothing without a cluster.
-void collect_cluster(scrape& to, const sources& from);
+void collect_cluster(scrape& output, const sources& inputs);
 
 }  // namespace gossamer::ops

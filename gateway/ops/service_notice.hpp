@@ -31,7 +31,7 @@ struct process_state {
 /// The next notice. Pure.
 class service_notices {
  public:
-  [[nodiscard]] std::string next(const process_state& now);
+  [[nodiscard]] std::string next(const process_state& state);
 
  private:
   bool was_ready_ = false;

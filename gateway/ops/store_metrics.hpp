@@ -9,6 +9,6 @@
 namespace gossamer::detail {
 
 [[nodiscard]] std::shared_ptr<prometheus::Collectable> store_metrics(
-    std::shared_ptr<const store_service> of);
+    std::shared_ptr<const store_service> store);
 
 }  // namespace gossamer::detail

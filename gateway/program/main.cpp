@@ -56,8 +56,8 @@ namespace {
 
 /// systemd separates several folders by colons.
 std::string state_folder() {
-  const std::string all = gossamer::detail::environment_value("STATE_DIRECTORY").value_or("");
-  return all.substr(0, all.find(':'));
+  const std::string folders = gossamer::detail::environment_value("STATE_DIRECTORY").value_or("");
+  return folders.substr(0, folders.find(':'));
 }
 
 namespace cli = gossamer::cli;
@@ -67,49 +67,50 @@ constexpr int cannot_start = 1;
 constexpr int bad_configuration = 2;
 constexpr int lost_copies = 3;
 
-gossamer::options server_options(const config::settings& from, const gossamer::logger& log) {
-  auto how = from.server;
-  how.log = log;
-  if (how.cluster.control_dir.empty()) how.cluster.control_dir = cli::control_folder();
-  if (!from.connection_state_recovery) how.connection_state_recovery.reset();
-  if (!from.per_message_deflate) how.per_message_deflate.reset();
-  if (!from.http_compression) how.http_compression.reset();
-  if (!from.cookie) how.cookie.reset();
-  if (from.parser == "msgpack") how.parser = gossamer::msgpack_parser();
-  if (!from.cors_origins.empty()) {
+gossamer::options server_options(const config::settings& settings, const gossamer::logger& log) {
+  auto options = settings.server;
+  options.log = log;
+  if (options.cluster.control_dir.empty()) options.cluster.control_dir = cli::control_folder();
+  if (!settings.connection_state_recovery) options.connection_state_recovery.reset();
+  if (!settings.per_message_deflate) options.per_message_deflate.reset();
+  if (!settings.http_compression) options.http_compression.reset();
+  if (!settings.cookie) options.cookie.reset();
+  if (settings.parser == "msgpack") options.parser = gossamer::msgpack_parser();
+  if (!settings.cors_origins.empty()) {
     gossamer::http::cors_options cors;
-    const auto& all = from.cors_origins;
-    const bool any = std::find(all.begin(), all.end(), "*") != all.end();
-    cors.origin = any ? gossamer::http::origin_policy::any()
-                      : gossamer::http::origin_policy::list(from.cors_origins);
-    cors.credentials = from.cors_credentials;
-    how.cors = cors;
+    const auto& origins = settings.cors_origins;
+    const bool allows_any = std::find(origins.begin(), origins.end(), "*") != origins.end();
+    cors.origin = allows_any ? gossamer::http::origin_policy::any()
+                             : gossamer::http::origin_policy::list(settings.cors_origins);
+    cors.credentials = settings.cors_credentials;
+    options.cors = cors;
   }
-  if (from.app == "backend") gossamer::backend::prepare(how);
-  return how;
+  if (settings.app == "backend") gossamer::backend::prepare(options);
+  return options;
 }
 
-gossamer::listen_options listen_options(const config::settings& from, const config::address& at) {
-  gossamer::listen_options where{at.host, at.port};
-  if (!from.unix_mode.empty()) {
-    where.unix_mode = static_cast<unsigned>(std::stoul(from.unix_mode, nullptr, 8));
+gossamer::listen_options listen_options(const config::settings& settings,
+                                        const config::address& address) {
+  gossamer::listen_options listener{address.host, address.port};
+  if (!settings.unix_mode.empty()) {
+    listener.unix_mode = static_cast<unsigned>(std::stoul(settings.unix_mode, nullptr, 8));
   }
-  if (!from.tls_cert.empty()) where.tls = {{{{from.tls_cert, from.tls_key}}, ""}};
-  return where;
+  if (!settings.tls_cert.empty()) listener.tls = {{{{settings.tls_cert, settings.tls_key}}, ""}};
+  return listener;
 }
 
 // The URL for a browser on this machine.
-std::string url_of(const config::settings& from, const config::address& at,
+std::string url_of(const config::settings& settings, const config::address& address,
                    const gossamer::bound_address& bound) {
-  if (at.host.starts_with("unix:")) return at.host;
+  if (address.host.starts_with("unix:")) return address.host;
   auto host = bound.host;
   if (host == "0.0.0.0" || host == "::") host = "127.0.0.1";
   if (host.find(':') != std::string::npos) host = "[" + host + "]";
-  return fmt::format("{}://{}:{}", from.tls_cert.empty() ? "http" : "https", host, bound.port);
+  return fmt::format("{}://{}:{}", settings.tls_cert.empty() ? "http" : "https", host, bound.port);
 }
 
-int fail(int code, const std::string& what) {
-  gossamer::line_output::standard_error().write(fmt::format("gossamer: {}\n", what));
+int fail(int code, const std::string& message) {
+  gossamer::line_output::standard_error().write(fmt::format("gossamer: {}\n", message));
   config::flush_log();
   return code;
 }
@@ -117,57 +118,60 @@ int fail(int code, const std::string& what) {
 // Another program may already use the default address. Only a configured address must be free.
 std::optional<std::string> listen_ops(const config::effective_settings& effective,
                                       gossamer::server& io, const gossamer::logger& log) {
-  const auto& from = effective.values();
-  if (from.ops_listen.empty()) return std::nullopt;
-  const auto at = *config::read_address(from.ops_listen);
-  const auto bound = io.listen_ops({at.host, at.port});
+  const auto& settings = effective.values();
+  if (settings.ops_listen.empty()) return std::nullopt;
+  const auto address = *config::read_address(settings.ops_listen);
+  const auto bound = io.listen_ops({address.host, address.port});
   if (bound) return std::nullopt;
-  const auto why = fmt::format("cannot listen on {} for operators: {}", from.ops_listen,
-                               bound.error().message());
-  if (effective.is_given("ops_listen")) return why;
-  log.warn("{}", why);
+  const auto problem = fmt::format("cannot listen on {} for operators: {}", settings.ops_listen,
+                                   bound.error().message());
+  if (effective.is_given("ops_listen")) return problem;
+  log.warn("{}", problem);
   return std::nullopt;
 }
 
 std::atomic<bool> has_other_store{false};
 
-std::shared_ptr<gossamer::detail::database> store_of(const config::settings& from) {
-  if (!from.has_store()) return nullptr;
-  auto opened = gossamer::open_store([from] { return config::store_url_of(from); });
-  opened->on_other_store = [] {
+std::shared_ptr<gossamer::detail::database> store_of(const config::settings& settings) {
+  if (!settings.has_store()) return nullptr;
+  auto store = gossamer::open_store([settings] { return config::store_url_of(settings); });
+  store->on_other_store = [] {
     has_other_store = true;
     ::kill(::getpid(), SIGTERM);
   };
-  return opened;
+  return store;
 }
 
-void serve_admin_ui(const config::settings& from, gossamer::server& io,
+void serve_admin_ui(const config::settings& settings, gossamer::server& io,
                     const std::optional<gossamer::backend::application>& backend,
                     const gossamer::logger& log) {
-  gossamer::admin_ui_options how = from.admin_ui;
-  how.password = config::admin_password_of(from);
-  if (how.password.empty() && (how.write || how.events_max != 0 || !from.admin_ui_listen.empty()))
+  gossamer::admin_ui_options options = settings.admin_ui;
+  options.password = config::admin_password_of(settings);
+  if (options.password.empty() &&
+      (options.write || options.events_max != 0 || !settings.admin_ui_listen.empty()))
     log.warn("the Admin UI is off, because admin_ui_password is not set");
-  if (how.password.empty()) return;
-  if (const auto at = config::read_address(from.admin_ui_listen))
-    how.listen = listen_options(from, *at);
-  if (!how.listen && from.ops_listen.empty())
+  if (options.password.empty()) return;
+  if (const auto address = config::read_address(settings.admin_ui_listen))
+    options.listen = listen_options(settings, *address);
+  if (!options.listen && settings.ops_listen.empty())
     throw std::invalid_argument(
         "admin_ui_password: the Admin UI needs ops_listen or admin_ui_listen");
-  if (backend) how.execute = backend->admin_commands();
-  if (how.listen && how.listen->port != 0 && from.admin_ui_listen == from.ops_listen)
-    how.listen.reset();
-  io.serve_admin_ui(how);
-  log.info("admin ui at {}/admin/ write={}", how.listen ? from.admin_ui_listen : from.ops_listen,
-           how.write);
+  if (backend) options.execute = backend->admin_commands();
+  if (options.listen && options.listen->port != 0 &&
+      settings.admin_ui_listen == settings.ops_listen)
+    options.listen.reset();
+  io.serve_admin_ui(options);
+  log.info("admin ui at {}/admin/ write={}",
+           options.listen ? settings.admin_ui_listen : settings.ops_listen, options.write);
 }
 
-void warn_of_ignored_address(const config::effective_settings& effective, int passed,
+void warn_of_ignored_address(const config::effective_settings& effective, int passed_fd,
                              const gossamer::logger& log) {
-  const auto& from = effective.values();
-  const auto bound = gossamer::http::bound_endpoint(passed);
-  const bool other_port = effective.is_given("port") && from.port != 0 && from.port != bound.port;
-  const bool other_host = effective.is_given("host") && from.host != bound.address;
+  const auto& settings = effective.values();
+  const auto bound = gossamer::http::bound_endpoint(passed_fd);
+  const bool other_port =
+      effective.is_given("port") && settings.port != 0 && settings.port != bound.port;
+  const bool other_host = effective.is_given("host") && settings.host != bound.address;
   if (!other_port && !other_host) return;
   log.warn(
       "port and host are ignored: systemd or `gossamer cluster` has passed a socket at {} port {}",
@@ -183,52 +187,54 @@ void warn_of_ignored_address(const config::effective_settings& effective, int pa
 
 int serve(const config::effective_settings& effective, const gossamer::logger& log,
           const gossamer::stop_signals& signals) {
-  const auto& from = effective.values();
+  const auto& settings = effective.values();
   gossamer::detail::raise_fd_limit(log);
-  auto how = server_options(from, log);
+  auto options = server_options(settings, log);
   // Whatever cannot be saved there is logged later.
-  if (std::error_code ignored; !how.cluster.state_dir.empty())
-    std::filesystem::create_directories(how.cluster.state_dir, ignored);
-  how.store = store_of(from);
-  std::optional<int> passed;  // a socket from systemd or `gossamer cluster`
-  gossamer::detail::take_over(how.notify, passed);
-  gossamer::server io(how);
+  if (std::error_code ignored; !options.cluster.state_dir.empty())
+    std::filesystem::create_directories(options.cluster.state_dir, ignored);
+  options.store = store_of(settings);
+  std::optional<int> passed_fd;  // a socket from systemd or `gossamer cluster`
+  gossamer::detail::take_over(options.notify, passed_fd);
+  gossamer::server io(options);
   std::optional<chat::chat_app> chat;
   std::optional<gossamer::backend::application> backend;
-  if (from.app == "backend") {
-    backend.emplace(io, from.backend,
-                    gossamer::backend::server_facts{how.max_http_buffer_size, from.cors_origins,
-                                                    log, state_folder(), how.allow_eio3});
+  if (settings.app == "backend") {
+    backend.emplace(
+        io, settings.backend,
+        gossamer::backend::server_facts{options.max_http_buffer_size, settings.cors_origins, log,
+                                        state_folder(), options.allow_eio3});
   } else {
     chat.emplace(io);
   }
-  if (!from.web_dir.empty()) {
-    const auto files = io.serve_directory("/", from.web_dir);
+  if (!settings.web_dir.empty()) {
+    const auto files = io.serve_directory("/", settings.web_dir);
     if (!files) {
-      return fail(bad_configuration, "web_dir " + from.web_dir + ": " + files.error().message());
+      return fail(bad_configuration,
+                  "web_dir " + settings.web_dir + ": " + files.error().message());
     }
-    log.info("web files={} dir={}", *files, from.web_dir);
+    log.info("web files={} dir={}", *files, settings.web_dir);
   }
-  serve_admin_ui(from, io, backend, log);
-  if (const auto failed = listen_ops(effective, io, log)) return fail(cannot_start, *failed);
+  serve_admin_ui(settings, io, backend, log);
+  if (const auto error = listen_ops(effective, io, log)) return fail(cannot_start, *error);
   if (const auto joined = io.cluster().join(); !joined) {  // the log has the details
     return fail(cannot_start, "cannot take part in the cluster: " + joined.error().message());
   }
   std::string listening;
-  auto addresses = config::addresses(from);
+  auto addresses = config::addresses(settings);
   // It takes the place of host and port. What `listen` names is served as well.
-  if (passed) warn_of_ignored_address(effective, *passed, log);
-  if (passed) addresses.resize(from.listen.size());
-  if (passed) addresses.insert(addresses.begin(), {"the socket that was passed", 0});
-  for (const auto& at : addresses) {
-    auto where = listen_options(from, at);
-    where.fd = std::exchange(passed, std::nullopt);
-    const auto bound = io.listen(where);
+  if (passed_fd) warn_of_ignored_address(effective, *passed_fd, log);
+  if (passed_fd) addresses.resize(settings.listen.size());
+  if (passed_fd) addresses.insert(addresses.begin(), {"the socket that was passed", 0});
+  for (const auto& address : addresses) {
+    auto listener = listen_options(settings, address);
+    listener.fd = std::exchange(passed_fd, std::nullopt);
+    const auto bound = io.listen(listener);
     if (!bound) {
-      return fail(cannot_start, fmt::format("cannot listen on {} port {}: {}", at.host, at.port,
-                                            bound.error().message()));
+      return fail(cannot_start, fmt::format("cannot listen on {} port {}: {}", address.host,
+                                            address.port, bound.error().message()));
     }
-    listening += fmt::format("listening {}\n", url_of(from, at, *bound));
+    listening += fmt::format("listening {}\n", url_of(settings, address, *bound));
   }
   gossamer::line_output::standard_output().write_through(listening);
   signals.wait();
@@ -241,15 +247,15 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
 }
 
 int run(int argc, char** argv) {
-  if (const auto done = cli::run_cluster_command(argc, argv)) return *done;
-  if (const auto done = cli::run_bench_command(argc, argv)) return *done;
-  if (const auto done = cli::run_doctor(argc, argv)) return *done;
-  if (const auto done = cli::run_compat_check(argc, argv)) return *done;
-  if (const auto done = cli::run_emit_command(argc, argv)) return *done;
-  if (const auto done = cli::run_init_command(argc, argv)) return *done;
-  if (const auto done = cli::run_token_command(argc, argv)) return *done;
-  if (const auto done = cli::run_trace_command(argc, argv)) return *done;
-  if (const auto done = cli::run_node_command(argc, argv)) return *done;
+  if (const auto exit_code = cli::run_cluster_command(argc, argv)) return *exit_code;
+  if (const auto exit_code = cli::run_bench_command(argc, argv)) return *exit_code;
+  if (const auto exit_code = cli::run_doctor(argc, argv)) return *exit_code;
+  if (const auto exit_code = cli::run_compat_check(argc, argv)) return *exit_code;
+  if (const auto exit_code = cli::run_emit_command(argc, argv)) return *exit_code;
+  if (const auto exit_code = cli::run_init_command(argc, argv)) return *exit_code;
+  if (const auto exit_code = cli::run_token_command(argc, argv)) return *exit_code;
+  if (const auto exit_code = cli::run_trace_command(argc, argv)) return *exit_code;
+  if (const auto exit_code = cli::run_node_command(argc, argv)) return *exit_code;
   std::vector<std::string> arguments(argv + 1, argv + argc);
   const auto child = gossamer::npm_child::take_arguments(arguments);
   const auto line = cli::read_command_line(arguments);
@@ -258,17 +264,17 @@ int run(int argc, char** argv) {
     fmt::print("{}", line.config.print());
     return 0;
   }
-  const auto& from = line.config.values();
+  const auto& settings = line.config.values();
   std::optional<gossamer::stop_signals> signals;
   if (!child) signals.emplace();
   (void)std::signal(SIGHUP, SIG_IGN);   // a terminal has closed, or `gossamer cluster` is meant
   (void)std::signal(SIGPIPE, SIG_IGN);  // Libraries write to stderr by themselves.
   const gossamer::logger log(
-      *config::read_level(from.log_level),
-      config::stderr_log(from.log_format == "json" ? config::log_format::json
-                                                   : config::log_format::text));
+      *config::read_level(settings.log_level),
+      config::stderr_log(settings.log_format == "json" ? config::log_format::json
+                                                       : config::log_format::text));
   std::at_quick_exit(config::flush_log);  // so that the log says why a node exits when unwell
-  if (child) gossamer::npm_child::serve(*child, server_options(from, log), from.ops_listen);
+  if (child) gossamer::npm_child::serve(*child, server_options(settings, log), settings.ops_listen);
   const int code = serve(line.config, log, *signals);
   config::flush_log();
   return code;
@@ -279,9 +285,9 @@ int run(int argc, char** argv) {
 int main(int argc, char** argv) {
   try {
     return run(argc, argv);
-  } catch (const std::invalid_argument& wrong) {
-    return fail(bad_configuration, wrong.what());
-  } catch (const std::exception& failed) {
-    return fail(cannot_start, failed.what());
+  } catch (const std::invalid_argument& error) {
+    return fail(bad_configuration, error.what());
+  } catch (const std::exception& error) {
+    return fail(cannot_start, error.what());
   }
 }

@@ -118,7 +118,7 @@ std::optional<bound_address> server::serve_admin_ui(const admin_ui_options& opti
   auto admins = std::make_unique<server>(admin_server_options(main_parts.settings, options));
   serve_admin_page(admins->http(), main_parts.settings, options);
   const auto reporter = std::make_shared<admin_ui::reporter>(
-      main_parts.core.table(), main_parts.traces->events, main_parts.metrics->from(), options,
+      main_parts.core.table(), main_parts.traces->events, main_parts.metrics->inputs(), options,
       main_parts.settings.allow_eio3);
   const auto endpoint =
       std::make_shared<admin_ui::endpoint>(*admins, reporter, options, main_parts.settings.log);

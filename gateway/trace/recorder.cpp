@@ -19,40 +19,43 @@ std::string_view user_in_data(const socket_core& socket) {
 }
 
 bool is_in_room(const socket_core& socket, const std::string& room) {
-  return !room.empty() && std::ranges::any_of(socket.memberships(), [&room](const auto& one) {
-    return one.joined_room->name() == room;
-  });
+  return !room.empty() &&
+         std::ranges::any_of(socket.memberships(), [&room](const auto& membership) {
+           return membership.joined_room->name() == room;
+         });
 }
 
-void add_payload(trace_note& to, const watch& of, std::string_view name, std::string_view items) {
-  to.details["event"] = name;
-  to.details["bytes"] = items.size();
-  if (!of.filter.shows_payloads) return;
-  to.details["payload"] =
+void add_payload(trace_note& note, const watch& trace, std::string_view name,
+                 std::string_view items) {
+  note.details["event"] = name;
+  note.details["bytes"] = items.size();
+  if (!trace.filter.shows_payloads) return;
+  note.details["payload"] =
       name == "gossamer:refresh" ? "[hidden]" : fmt::format("[{}]", items.substr(0, 2048));
 }
 
-void add_event(trace_note& to, const watch& of, const nsp_core& in,
+void add_event(trace_note& note, const watch& trace, const nsp_core& nsp,
                const socketio::frame_set& frames) {
   // A Node application has encoded its events itself, most often as JSON.
-  const auto read =
-      socketio::read_back(frames, in.server().ack_id_in ? nullptr : in.address().parser);
-  if (read && read->type == socketio::packet_type::event)
-    add_payload(to, of, read->name(), read->args.items());
+  const auto packet =
+      socketio::read_back(frames, nsp.server().ack_id_in ? nullptr : nsp.address().parser);
+  if (packet && packet->type == socketio::packet_type::event)
+    add_payload(note, trace, packet->name(), packet->args.items());
 }
 
-void add_delivery(watch& to, const socket_core& socket, const socketio::frame_set& frames,
+void add_delivery(watch& trace, const socket_core& socket, const socketio::frame_set& frames,
                   std::string_view drop_reason) {
-  if (!to.follows(socket) || !to.admits(true)) return;
-  trace_note note = to.note_about(socket, drop_reason.empty() ? "send" : "drop");
-  add_event(note, to, socket.nsp, frames);
+  if (!trace.follows(socket) || !trace.admits(true)) return;
+  trace_note note = trace.note_about(socket, drop_reason.empty() ? "send" : "drop");
+  add_event(note, trace, socket.nsp, frames);
   if (!drop_reason.empty()) note.details["reason"] = drop_reason;
-  to.add(note);
+  trace.add(note);
 }
 
-trace_note connection_note(const watch& of, const socket_core& socket, const char* kind) {
-  trace_note note = of.note_about(socket, kind);
-  for (const auto& one : socket.memberships()) note.rooms.emplace_back(one.joined_room->name());
+trace_note connection_note(const watch& trace, const socket_core& socket, const char* kind) {
+  trace_note note = trace.note_about(socket, kind);
+  for (const auto& membership : socket.memberships())
+    note.rooms.emplace_back(membership.joined_room->name());
   note.details["address"] = socket.session->handshake()->address();
   note.details["transport"] =
       socket.session->transport() == transport_kind::polling ? "polling" : "websocket";
@@ -64,44 +67,46 @@ trace_note connection_note(const watch& of, const socket_core& socket, const cha
 
 class broadcast_trace final : public detail::emit_trace {
  public:
-  broadcast_trace(watch_list all, const nsp_core& in, const detail::recipients& to)
-      : watches_(std::move(all)),
-        nsp_(in.name()),
-        rooms_(to.sockets.rooms),
-        is_local_(to.local),
-        is_volatile_(to.flags.is_volatile) {}
+  broadcast_trace(watch_list watches, const nsp_core& nsp, const detail::recipients& receivers)
+      : watches_(std::move(watches)),
+        nsp_(nsp.name()),
+        rooms_(receivers.sockets.rooms),
+        is_local_(receivers.local),
+        is_volatile_(receivers.flags.is_volatile) {}
 
   // Only a lack of memory throws.
   // NOLINTNEXTLINE(bugprone-exception-escape)
   ~broadcast_trace() override {
     constexpr std::size_t rooms_max = 100;
-    for (auto& [to, note] : notes_) {
+    for (auto& [trace, note] : notes_) {
       note.kind = is_source_ ? "emit" : "deliver";
       note.details["receivers"] = sent_count_;
       if (dropped_count_ != 0) note.details["dropped"] = dropped_count_;
-      if (const std::string why = reason(); !why.empty()) note.details["reason"] = why;
+      if (const std::string explanation = reason(); !explanation.empty())
+        note.details["reason"] = explanation;
       trace_line line{time_us_, fields_of(note)};
-      if (is_source_ && !is_local_ && !failed_ && rooms_.size() <= rooms_max)
+      if (is_source_ && !is_local_ && !error_ && rooms_.size() <= rooms_max)
         std::tie(line.nsp, line.rooms) = std::tie(nsp_, rooms_);
-      to->add(std::move(line));
+      trace->add(std::move(line));
     }
   }
 
-  void on_source(const nsp_core& in, const socketio::frame_set& event, error_code failed) override {
+  void on_source(const nsp_core& nsp, const socketio::frame_set& event, error_code error) override {
     const std::lock_guard lock(mutex_);
-    begin_notes(in, event);
+    begin_notes(nsp, event);
     is_source_ = true;
-    failed_ = failed;
+    error_ = error;
   }
 
-  void on_lane(const detail::selection_job& job, lane_index here, const socketio::frame_set& event,
-               std::size_t sent_count, std::size_t dropped_count) override {
+  void on_lane(const detail::selection_job& job, lane_index current_lane,
+               const socketio::frame_set& event, std::size_t sent_count,
+               std::size_t dropped_count) override {
     const std::lock_guard lock(mutex_);
     begin_notes(job.nsp, event);
     sent_count_ += sent_count;
     dropped_count_ += dropped_count;
     for (const auto& room : job.rooms)
-      has_absent_ |= !room->idle_on(here) && room->member_count(here) == 0;
+      has_absent_ |= !room->idle_on(current_lane) && room->member_count(current_lane) == 0;
     const auto leave_out = [&](const socket_core* socket) {
       if (socket == nullptr ||
           !(job.whole_nsp || std::ranges::any_of(job.rooms, [socket](const auto& room) {
@@ -109,27 +114,29 @@ class broadcast_trace final : public detail::emit_trace {
             })))
         return;
       has_excepted_ = true;
-      for (const auto& one : watches_) add_delivery(*one, *socket, event, "except");
+      for (const auto& trace : watches_) add_delivery(*trace, *socket, event, "except");
     };
     for (const auto& room : job.except)
-      room->each(here, [&](rooms::member& who) { leave_out(&static_cast<socket_core&>(who)); });
-    for (const auto& own : job.except_ids) leave_out(job.nsp.find(here, own.id));
-    if (job.sender && job.sender->home == here) leave_out(job.nsp.server().find(*job.sender));
+      room->each(current_lane,
+                 [&](rooms::member& member) { leave_out(&static_cast<socket_core&>(member)); });
+    for (const auto& excepted : job.except_ids) leave_out(job.nsp.find(current_lane, excepted.id));
+    if (job.sender && job.sender->home == current_lane)
+      leave_out(job.nsp.server().find(*job.sender));
   }
 
  private:
-  void begin_notes(const nsp_core& in, const socketio::frame_set& event) {
+  void begin_notes(const nsp_core& nsp, const socketio::frame_set& event) {
     if (std::exchange(has_event_, true)) return;
-    for (const auto& one : watches_) {
-      if (!one->filter.matches_rooms(rooms_) || !one->admits(true)) continue;
-      trace_note& note = notes_.emplace_back(one.get(), trace_note{{}, {}, {}, rooms_}).second;
+    for (const auto& trace : watches_) {
+      if (!trace->filter.matches_rooms(rooms_) || !trace->admits(true)) continue;
+      trace_note& note = notes_.emplace_back(trace.get(), trace_note{{}, {}, {}, rooms_}).second;
       if (nsp_ != "/") note.details["nsp"] = nsp_;
-      add_event(note, *one, in, event);
+      add_event(note, *trace, nsp, event);
     }
   }
 
   [[nodiscard]] std::string reason() const {
-    if (failed_) return failed_.message();
+    if (error_) return error_.message();
     if (dropped_count_ != 0) return "volatile";
     if (sent_count_ != 0) return {};
     return has_excepted_ ? "except"
@@ -147,7 +154,7 @@ class broadcast_trace final : public detail::emit_trace {
   std::vector<std::pair<watch*, trace_note>> notes_;
   std::size_t sent_count_ = 0;
   std::size_t dropped_count_ = 0;
-  error_code failed_;
+  error_code error_;
   bool has_event_ = false;
   bool is_source_ = false;
   bool has_excepted_ = false;
@@ -158,8 +165,8 @@ class broadcast_trace final : public detail::emit_trace {
 
 // -- one trace ------------------------------------------------------------------------------------
 
-watch::watch(trace_filter its_filter)
-    : filter(std::move(its_filter)), account_(user_account(filter.user)) {}
+watch::watch(trace_filter criteria)
+    : filter(std::move(criteria)), account_(user_account(filter.user)) {}
 
 bool watch::follows(const socket_core& socket) const {
   if (filter.matches_socket(socket.id.text())) return true;
@@ -200,29 +207,30 @@ std::vector<trace_line> watch::take() {
 
 // -- all traces -----------------------------------------------------------------------------------
 
-void recorder::set_watches(const watch_list& all) {
-  for (watch_copy& one : copies_) {
-    const std::lock_guard lock(one.mutex);
-    one.all = all;
+void recorder::set_watches(const watch_list& watches) {
+  for (watch_copy& copy : copies_) {
+    const std::lock_guard lock(copy.mutex);
+    copy.watches = watches;
   }
-  has_watches_ = !all.empty();
+  has_watches_ = !watches.empty();
   set_admin_log(admin_log_);
 }
 
 void recorder::set_admin_log(detail::event_tracer* log) {
   admin_log_ = log;
-  table_.tracer = log != nullptr || has_watches_ ? this : nullptr;
+  server_.tracer = log != nullptr || has_watches_ ? this : nullptr;
 }
 
 template <class Visit>
 void recorder::each_watch(const Visit& visit) {
   if (!has_watches_) return;
-  const lane* const here = lane::current();
-  watch_copy& own = here == nullptr
-                        ? copies_.back()
-                        : copies_.at(static_cast<std::size_t>(here->index()) % copies_.size());
-  const std::lock_guard lock(own.mutex);
-  for (const auto& one : own.all) visit(one);
+  const lane* const current_lane = lane::current();
+  watch_copy& copy =
+      current_lane == nullptr
+          ? copies_.back()
+          : copies_.at(static_cast<std::size_t>(current_lane->index()) % copies_.size());
+  const std::lock_guard lock(copy.mutex);
+  for (const auto& trace : copy.watches) visit(trace);
 }
 
 bool recorder::follows(const socket_core& socket) {
@@ -232,29 +240,30 @@ bool recorder::follows(const socket_core& socket) {
 }
 
 void recorder::add(const trace_note& note) {
-  each_watch([&](const auto& one) {
-    if (one->filter.matches(note) && one->admits(note.details.contains("event"))) one->add(note);
+  each_watch([&](const auto& trace) {
+    if (trace->filter.matches(note) && trace->admits(note.details.contains("event")))
+      trace->add(note);
   });
 }
 
-void recorder::list_sockets(watch& to, lane_index here) const {
+void recorder::list_sockets(watch& trace, lane_index current_lane) const {
   constexpr std::size_t listed_max = 20;
   std::vector<std::string> names;
-  table_.each_namespace([&names](const nsp_core& one) { names.push_back(one.name()); });
+  server_.each_namespace([&names](const nsp_core& nsp) { names.push_back(nsp.name()); });
   std::size_t count = 0;
   for (const std::string& name : names) {
-    const detail::nsp_ref nsp = table_.find_ref(name);
-    const detail::nsp_use use(nsp);
-    if (!use) continue;
-    for (const socket_core* const socket : nsp.core->shard(here).sockets) {
-      const bool is_listed =
-          to.follows(*socket) || (is_in_room(*socket, to.filter.room) && ++count <= listed_max);
-      if (is_listed && socket->is_open() && to.admits(false))
-        to.add(connection_note(to, *socket, "present"));
+    const detail::nsp_ref nsp = server_.find_ref(name);
+    const detail::nsp_use pinned_nsp(nsp);
+    if (!pinned_nsp) continue;
+    for (const socket_core* const socket : nsp.core->shard(current_lane).sockets) {
+      const bool is_listed = trace.follows(*socket) ||
+                             (is_in_room(*socket, trace.filter.room) && ++count <= listed_max);
+      if (is_listed && socket->is_open() && trace.admits(false))
+        trace.add(connection_note(trace, *socket, "present"));
     }
   }
   if (count > listed_max)
-    to.add({"present", {}, {}, {to.filter.room}, {{"more", count - listed_max}}});
+    trace.add({"present", {}, {}, {trace.filter.room}, {{"more", count - listed_max}}});
 }
 
 void recorder::on_received(const socket_core& socket, const socketio::packet& event) {
@@ -264,81 +273,84 @@ void recorder::on_received(const socket_core& socket, const socketio::packet& ev
 
 void recorder::add_received(const socket_core& socket, std::string_view name,
                             std::string_view items, std::size_t size_bytes) {
-  each_watch([&](const auto& one) {
-    if (!one->follows(socket) || !one->admits(true)) return;
-    trace_note note = one->note_about(socket, "receive");
-    add_payload(note, *one, name, items);
+  each_watch([&](const auto& trace) {
+    if (!trace->follows(socket) || !trace->admits(true)) return;
+    trace_note note = trace->note_about(socket, "receive");
+    add_payload(note, *trace, name, items);
     note.details["bytes"] = size_bytes;
-    one->add(note);
+    trace->add(note);
   });
 }
 
 bool recorder::on_sent(const socket_core& socket, const socketio::frame_set& event) {
   detail::event_tracer* const log = admin_log_;
   bool wants_more = log != nullptr && log->on_sent(socket, event);
-  each_watch([&](const auto& one) {
-    wants_more |= !one->filter.user.empty() || !one->filter.socket.empty();
-    add_delivery(*one, socket, event, {});
+  each_watch([&](const auto& trace) {
+    wants_more |= !trace->filter.user.empty() || !trace->filter.socket.empty();
+    add_delivery(*trace, socket, event, {});
   });
   return wants_more;
 }
 
 void recorder::on_dropped(const socket_core& socket, const socketio::frame_set& event,
                           std::string_view reason) {
-  each_watch([&](const auto& one) { add_delivery(*one, socket, event, reason); });
+  each_watch([&](const auto& trace) { add_delivery(*trace, socket, event, reason); });
 }
 
-void recorder::on_step(const socket_core& socket, detail::socket_step what, std::string_view text) {
+void recorder::on_step(const socket_core& socket, detail::socket_step step, std::string_view text) {
   using detail::socket_step;
   constexpr std::array kinds{"connect", "refusal", "present", "join", "leave"};
-  const char* const kind = kinds.at(static_cast<std::size_t>(what));
-  const bool is_about_room = what >= socket_step::join;
+  const char* const kind = kinds.at(static_cast<std::size_t>(step));
+  const bool is_about_room = step >= socket_step::join;
   // The line of the connect has the rooms that the socket has got before it.
   if (is_about_room && socket.state == detail::socket_state::connecting) return;
-  each_watch([&](const auto& one) {
-    const std::string& room = one->filter.room;
-    if (!(one->follows(socket) ||
+  each_watch([&](const auto& trace) {
+    const std::string& room = trace->filter.room;
+    if (!(trace->follows(socket) ||
           (is_about_room ? !room.empty() && text == room : is_in_room(socket, room))) ||
-        !one->admits(false))
+        !trace->admits(false))
       return;
     trace_note note =
-        is_about_room ? one->note_about(socket, kind) : connection_note(*one, socket, kind);
+        is_about_room ? trace->note_about(socket, kind) : connection_note(*trace, socket, kind);
     if (is_about_room) note.rooms.emplace_back(text);
-    if (what == socket_step::refusal) note.details["reason"] = text;
-    one->add(note);
+    if (step == socket_step::refusal) note.details["reason"] = text;
+    trace->add(note);
   });
 }
 
 void recorder::on_disconnect(const socket_core& socket, disconnect_reason reason) {
   if (detail::event_tracer* const log = admin_log_) log->on_disconnect(socket, reason);
-  each_watch([&](const auto& one) {
-    if (!(one->follows(socket) || is_in_room(socket, one->filter.room)) || !one->admits(false))
+  each_watch([&](const auto& trace) {
+    if (!(trace->follows(socket) || is_in_room(socket, trace->filter.room)) ||
+        !trace->admits(false))
       return;
-    trace_note note = one->note_about(socket, "disconnect");
+    trace_note note = trace->note_about(socket, "disconnect");
     note.details["reason"] = gossamer::text(reason);
-    one->add(note);
+    trace->add(note);
   });
 }
 
-void recorder::on_entry(const nsp_core& in, const std::string& room,
+void recorder::on_entry(const nsp_core& nsp, const std::string& room,
                         const socketio::frame_set& event, std::size_t reader_count) {
-  each_watch([&](const auto& one) {
-    if (one->filter.room != room || event.empty() || !one->admits(true)) return;
+  each_watch([&](const auto& trace) {
+    if (trace->filter.room != room || event.empty() || !trace->admits(true)) return;
     trace_note note{"entry", {}, {}, {room}};
-    add_event(note, *one, in, event);
+    add_event(note, *trace, nsp, event);
     note.details["receivers"] = reader_count;
-    one->add(note);
+    trace->add(note);
   });
 }
 
-std::shared_ptr<detail::emit_trace> recorder::begin_emit(const nsp_core& in,
-                                                         const detail::recipients& to) {
-  watch_list all;
-  each_watch([&](const auto& one) {
-    if (to.sender || !to.sockets.except.empty() || one->filter.matches_rooms(to.sockets.rooms))
-      all.push_back(one);
+std::shared_ptr<detail::emit_trace> recorder::begin_emit(const nsp_core& nsp,
+                                                         const detail::recipients& receivers) {
+  watch_list watches;
+  each_watch([&](const auto& trace) {
+    if (receivers.sender || !receivers.sockets.except.empty() ||
+        trace->filter.matches_rooms(receivers.sockets.rooms))
+      watches.push_back(trace);
   });
-  return all.empty() ? nullptr : std::make_shared<broadcast_trace>(std::move(all), in, to);
+  return watches.empty() ? nullptr
+                         : std::make_shared<broadcast_trace>(std::move(watches), nsp, receivers);
 }
 
 }  // namespace gossamer::tracing

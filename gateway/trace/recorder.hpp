@@ -32,7 +32,7 @@ class watch {
   static constexpr std::size_t lines_per_second_max = 200;
   static constexpr std::size_t waiting_max = 1000;
 
-  explicit watch(trace_filter its_filter);
+  explicit watch(trace_filter criteria);
   const trace_filter filter;
 
   /// True for the socket with the filter's id, and for those of its user.
@@ -57,10 +57,10 @@ using watch_list = std::vector<std::shared_ptr<watch>>;
 
 class recorder final : public detail::socket_tracer {
  public:
-  /// `table` must outlive the calls of the next two functions, which run on the service lane.
-  explicit recorder(detail::server_core& table) : table_(table) {}
+  /// `server` must outlive the calls of the next two functions, which run on the service lane.
+  explicit recorder(detail::server_core& server) : server_(server) {}
   virtual ~recorder() = default;
-  void set_watches(const watch_list& all);
+  void set_watches(const watch_list& watches);
   /// It may be null, and must outlive the sockets.
   void set_admin_log(detail::event_tracer* log);
 
@@ -72,8 +72,8 @@ class recorder final : public detail::socket_tracer {
   /// arguments, and all have `size_bytes`. Runs on: the socket's lane.
   void add_received(const detail::socket_core& socket, std::string_view name,
                     std::string_view items, std::size_t size_bytes);
-  /// Adds a line for each socket of this lane that the new trace follows. Runs on: `here`.
-  void list_sockets(watch& to, lane_index here) const;
+  /// Adds a line for each socket of this lane that the new trace follows. Runs on: `current_lane`.
+  void list_sockets(watch& trace, lane_index current_lane) const;
 
  private:
   template <class Visit>
@@ -83,21 +83,21 @@ class recorder final : public detail::socket_tracer {
   bool on_sent(const detail::socket_core& socket, const socketio::frame_set& event) override;
   void on_dropped(const detail::socket_core& socket, const socketio::frame_set& event,
                   std::string_view reason) override;
-  void on_step(const detail::socket_core& socket, detail::socket_step what,
+  void on_step(const detail::socket_core& socket, detail::socket_step step,
                std::string_view text) override;
   void on_disconnect(const detail::socket_core& socket, disconnect_reason reason) override;
-  void on_entry(const detail::nsp_core& in, const std::string& room,
+  void on_entry(const detail::nsp_core& nsp, const std::string& room,
                 const socketio::frame_set& event, std::size_t reader_count) override;
-  std::shared_ptr<detail::emit_trace> begin_emit(const detail::nsp_core& in,
-                                                 const detail::recipients& to) override;
+  std::shared_ptr<detail::emit_trace> begin_emit(const detail::nsp_core& nsp,
+                                                 const detail::recipients& receivers) override;
 
-  detail::server_core& table_;
+  detail::server_core& server_;
   std::atomic<detail::event_tracer*> admin_log_{nullptr};
   std::atomic<bool> has_watches_{false};
   /// Each lane locks only its own copy, and all other threads share the last one.
   struct alignas(64) watch_copy {
     std::mutex mutex;
-    watch_list all;
+    watch_list watches;
   };
   std::array<watch_copy, lane_count_max + 1> copies_;
 };

@@ -14,32 +14,33 @@ namespace {
 boost::json::string cut_text(std::string_view text, std::size_t& bytes_left) {
   constexpr std::size_t text_bytes_min = 32;
   constexpr std::size_t text_bytes_max = 1024;
-  const std::string_view kept =
+  const std::string_view prefix =
       text.substr(0, std::clamp(bytes_left, text_bytes_min, text_bytes_max));
-  bytes_left -= std::min(bytes_left, kept.size());
-  return boost::json::string(repaired_utf8(kept) + (kept.size() == text.size() ? "" : "..."));
+  bytes_left -= std::min(bytes_left, prefix.size());
+  return boost::json::string(repaired_utf8(prefix) + (prefix.size() == text.size() ? "" : "..."));
 }
 
-boost::json::value cut_value(const boost::json::value& given, std::size_t& bytes_left) {
+boost::json::value cut_value(const boost::json::value& input, std::size_t& bytes_left) {
   constexpr std::size_t items_max = 20;
   constexpr std::size_t value_bytes = 8;
   bytes_left -= std::min(bytes_left, value_bytes);
-  if (const auto* text = given.if_string()) return cut_text(*text, bytes_left);
-  if (!given.is_structured()) return given;
+  if (const auto* text = input.if_string()) return cut_text(*text, bytes_left);
+  if (!input.is_structured()) return input;
   if (bytes_left == 0) return "...";
-  if (const auto* members = given.if_object()) {
-    boost::json::object made;
-    for (const auto& [key, one] : *members) {
-      if (made.size() < items_max) made[cut_text(key, bytes_left)] = cut_value(one, bytes_left);
+  if (const auto* members = input.if_object()) {
+    boost::json::object output;
+    for (const auto& [key, value] : *members) {
+      if (output.size() < items_max)
+        output[cut_text(key, bytes_left)] = cut_value(value, bytes_left);
     }
-    return made;
+    return output;
   }
-  boost::json::array made;
-  for (const auto& one : given.get_array()) {
-    if (made.size() == items_max) return made.emplace_back("..."), made;
-    made.push_back(cut_value(one, bytes_left));
+  boost::json::array output;
+  for (const auto& value : input.get_array()) {
+    if (output.size() == items_max) return output.emplace_back("..."), output;
+    output.push_back(cut_value(value, bytes_left));
   }
-  return made;
+  return output;
 }
 
 }  // namespace
@@ -49,19 +50,19 @@ bool trace_filter::is_valid() const {
          std::max({id.size(), user.size(), room.size(), socket.size()}) <= name_bytes_max;
 }
 
-bool trace_filter::matches_socket(std::string_view its_id) const {
+bool trace_filter::matches_socket(std::string_view candidate) const {
   // A client of Engine.IO 3 knows its id as `NAMESPACE#ID`.
   const auto bare = [](std::string_view text) { return text.substr(text.rfind('#') + 1); };
   return !socket.empty() &&
-         bare(socket) ==
-             (socket.starts_with('~') ? std::string_view(log_alias(bare(its_id))) : bare(its_id));
+         bare(socket) == (socket.starts_with('~') ? std::string_view(log_alias(bare(candidate)))
+                                                  : bare(candidate));
 }
 
 bool trace_filter::matches_rooms(std::span<const std::string> rooms) const {
-  return std::ranges::any_of(rooms, [this](const std::string& one) {
-    if (!one.empty() && (one == room || matches_socket(one) || one == user)) return true;
-    return !user.empty() && one.ends_with(user) &&
-           !is_alphanumeric(one[one.size() - user.size() - 1]);
+  return std::ranges::any_of(rooms, [this](const std::string& name) {
+    if (!name.empty() && (name == room || matches_socket(name) || name == user)) return true;
+    return !user.empty() && name.ends_with(user) &&
+           !is_alphanumeric(name[name.size() - user.size() - 1]);
   });
 }
 
@@ -72,13 +73,14 @@ bool trace_filter::matches(const trace_note& note) const {
 }
 
 boost::json::object fields_of(const trace_note& note) {
-  boost::json::object all{{"kind", note.kind}};
-  if (!note.user.empty()) all["user"] = note.user;
-  if (!note.socket.empty()) all["socket"] = note.socket;
-  if (!note.rooms.empty()) all["rooms"] = boost::json::array(note.rooms.begin(), note.rooms.end());
-  for (const auto& [key, one] : note.details) all.emplace(key, one);
+  boost::json::object members{{"kind", note.kind}};
+  if (!note.user.empty()) members["user"] = note.user;
+  if (!note.socket.empty()) members["socket"] = note.socket;
+  if (!note.rooms.empty())
+    members["rooms"] = boost::json::array(note.rooms.begin(), note.rooms.end());
+  for (const auto& [key, value] : note.details) members.emplace(key, value);
   std::size_t bytes_left = 4096;
-  return cut_value(all, bytes_left).as_object();
+  return cut_value(members, bytes_left).as_object();
 }
 
 }  // namespace gossamer::tracing

@@ -27,7 +27,7 @@ struct trace_filter {
 
   [[nodiscard]] bool is_valid() const;
   /// The filter may also have the alias that logs and traces show for the id.
-  [[nodiscard]] bool matches_socket(std::string_view its_id) const;
+  [[nodiscard]] bool matches_socket(std::string_view candidate) const;
   /// A room counts as the user's if its name ends with the id, which also finds a wrong prefix.
   [[nodiscard]] bool matches_rooms(std::span<const std::string> rooms) const;
   [[nodiscard]] bool matches(const trace_note& note) const;
@@ -35,8 +35,8 @@ struct trace_filter {
 BOOST_DESCRIBE_STRUCT(trace_filter, (), (id, user, room, socket, shows_payloads))
 
 template <class Io>
-void fields(Io& io, trace_filter& m) {
-  io(m.id, m.user, m.room, m.socket, m.shows_payloads);
+void fields(Io& io, trace_filter& filter) {
+  io(filter.id, filter.user, filter.room, filter.socket, filter.shows_payloads);
 }
 
 /// Cuts long texts and lists, and repairs their UTF-8. The result takes a few KiB at most.

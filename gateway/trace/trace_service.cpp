@@ -12,8 +12,8 @@ struct trace_lines {
 };
 
 template <class Io>
-void fields(Io& io, trace_lines& m) {
-  io(m.id, m.text);
+void fields(Io& io, trace_lines& message) {
+  io(message.id, message.text);
 }
 
 using trace_message = std::variant<trace_filter, trace_lines>;
@@ -29,11 +29,11 @@ void hide_socket_ids(boost::json::value& names) {
 
 }  // namespace
 
-trace_service::trace_service(detail::server_core& table, std::function<std::string()> node_name,
+trace_service::trace_service(detail::server_core& server, std::function<std::string()> node_name,
                              bool has_secret_ids)
-    : service_driver("trace", table.lanes(), table.services),
-      events(table),
-      table_(table),
+    : service_driver("trace", server.lanes(), server.services),
+      events(server),
+      server_(server),
       node_name_(std::move(node_name)),
       has_secret_ids_(has_secret_ids) {}
 
@@ -42,109 +42,112 @@ void trace_service::close() {
   end_turns();
 }
 
-std::optional<std::string> trace_service::poll(const trace_filter& what) {
-  if (is_closed_ || !renew(what, roster_.self)) return std::nullopt;
+std::optional<std::string> trace_service::poll(const trace_filter& filter) {
+  if (is_closed_ || !renew(filter, roster_.self)) return std::nullopt;
   const time_point now = service_lane().now();
-  polled_trace& own = polled_[what.id];
-  own.until = now + lease_time;
-  std::erase_if(own.renew_at, [&](const auto& one) {
-    const bool has_gone = roster_.find(one.first) == nullptr;
-    if (has_gone) own.lines += missing_line(one.first, "it has left, or cannot be reached");
+  polled_trace& trace = polled_[filter.id];
+  trace.until = now + lease_time;
+  std::erase_if(trace.renew_at, [&](const auto& entry) {
+    const bool has_gone = roster_.find(entry.first) == nullptr;
+    if (has_gone) trace.lines += missing_line(entry.first, "it has left, or cannot be reached");
     return has_gone;
   });
   for (const auto& peer : roster_.peers) {
     if (peer.state == cluster::service_state::unknown) continue;
-    const auto [due, is_new] = own.renew_at.try_emplace(peer.id, now);
+    const auto [due, is_new] = trace.renew_at.try_emplace(peer.id, now);
     if (is_new && !peer.serves())
-      own.lines += missing_line(
+      trace.lines += missing_line(
           peer.id, "it is starting, has another path or cluster_scope, or is of an older release");
     if (!peer.serves() || now < due->second) continue;
     due->second = now + lease_time / 3;
-    send(peer.id, wire::write_message(trace_message(what)));
+    send(peer.id, wire::write_message(trace_message(filter)));
   }
-  if (own.skipped_count != 0)
-    own.lines += text_of({wall_microseconds(),
-                          {{"kind", "skipped"}, {"lines", std::exchange(own.skipped_count, 0)}}});
-  return std::exchange(own.lines, {});
+  if (trace.skipped_count != 0)
+    trace.lines +=
+        text_of({wall_microseconds(),
+                 {{"kind", "skipped"}, {"lines", std::exchange(trace.skipped_count, 0)}}});
+  return std::exchange(trace.lines, {});
 }
 
-bool trace_service::renew(const trace_filter& what, const node_id& polled_at) {
-  if (!local_.contains(what.id) && local_.size() >= traces_max) return false;
-  local_trace& own = local_[what.id];
-  own.polled_at = polled_at;
-  own.until = service_lane().now() + lease_time;
-  if (own.lines != nullptr) return true;
-  own.lines = std::make_shared<watch>(what);
-  own.lines->add(trace_note{"start"});
-  show_watches();
-  for (std::size_t i = 0; i < table_.lanes().size(); ++i) {
-    (void)table_.lanes().at(i).post([this, self = shared_from_this(), to = own.lines](lane& here) {
-      if (!is_closed_) events.list_sockets(*to, here.index());
-    });
+bool trace_service::renew(const trace_filter& filter, const node_id& poller) {
+  if (!local_.contains(filter.id) && local_.size() >= traces_max) return false;
+  local_trace& trace = local_[filter.id];
+  trace.poller = poller;
+  trace.until = service_lane().now() + lease_time;
+  if (trace.lines != nullptr) return true;
+  trace.lines = std::make_shared<watch>(filter);
+  trace.lines->add(trace_note{"start"});
+  publish_watches();
+  for (std::size_t i = 0; i < server_.lanes().size(); ++i) {
+    (void)server_.lanes().at(i).post(
+        [this, self = shared_from_this(), new_watch = trace.lines](lane& current_lane) {
+          if (!is_closed_) events.list_sockets(*new_watch, current_lane.index());
+        });
   }
   request_turn();
   return true;
 }
 
-void trace_service::show_watches() {
-  watch_list all;
-  for (const auto& [id, one] : local_) all.push_back(one.lines);
-  events.set_watches(all);
+void trace_service::publish_watches() {
+  watch_list watches;
+  for (const auto& [id, trace] : local_) watches.push_back(trace.lines);
+  events.set_watches(watches);
 }
 
-void trace_service::on_message(const node_id& from, bytes message) {
-  const auto read = wire::read_message<trace_message>(message.view());
-  if (!read || is_closed_) return;
-  if (const auto* const lines = std::get_if<trace_lines>(&*read))
+void trace_service::on_message(const node_id& sender, bytes message) {
+  const auto incoming = wire::read_message<trace_message>(message.view());
+  if (!incoming || is_closed_) return;
+  if (const auto* const lines = std::get_if<trace_lines>(&*incoming))
     return keep(lines->id, lines->text);
-  if (const auto& what = std::get<trace_filter>(*read); what.is_valid()) (void)renew(what, from);
+  if (const auto& filter = std::get<trace_filter>(*incoming); filter.is_valid())
+    (void)renew(filter, sender);
 }
 
 void trace_service::keep(const std::string& id, std::string_view lines) {
-  const auto found = polled_.find(id);
-  if (found == polled_.end()) return;
-  if (found->second.lines.size() < kept_bytes_max) {
-    found->second.lines += lines;
+  const auto entry = polled_.find(id);
+  if (entry == polled_.end()) return;
+  if (entry->second.lines.size() < kept_bytes_max) {
+    entry->second.lines += lines;
   } else {
-    found->second.skipped_count += static_cast<std::uint64_t>(std::ranges::count(lines, '\n'));
+    entry->second.skipped_count += static_cast<std::uint64_t>(std::ranges::count(lines, '\n'));
   }
 }
 
-std::string trace_service::missing_line(const node_id& who, const char* reason) const {
+std::string trace_service::missing_line(const node_id& peer_id, const char* reason) const {
   return text_of(
       {wall_microseconds(),
-       {{"kind", "missing"}, {"member", table_.nodes->name_of(who)}, {"reason", reason}}});
+       {{"kind", "missing"}, {"member", server_.nodes->name_of(peer_id)}, {"reason", reason}}});
 }
 
 // Only this lane knows the rooms of other nodes.
 std::string trace_service::text_of(trace_line line) const {
-  std::set<node_id> others;
+  std::set<node_id> other_nodes;
   for (const std::string& room : line.rooms) {
-    for (const node_id& id : nodes_with_room(line.nsp, room)) others.insert(id);
+    for (const node_id& id : nodes_with_room(line.nsp, room)) other_nodes.insert(id);
   }
-  boost::json::object all{{"time_us", line.time_us}, {"node", node_name_()}};
-  for (auto& one : line.fields) {
-    if (has_secret_ids_ && (one.key() == "socket" || one.key() == "rooms"))
-      hide_socket_ids(one.value());
-    if (others.empty() || one.key() != "reason" || one.value() == "volatile")
-      all.emplace(one.key(), std::move(one.value()));
+  boost::json::object members{{"time_us", line.time_us}, {"node", node_name_()}};
+  for (auto& field : line.fields) {
+    if (has_secret_ids_ && (field.key() == "socket" || field.key() == "rooms"))
+      hide_socket_ids(field.value());
+    if (other_nodes.empty() || field.key() != "reason" || field.value() == "volatile")
+      members.emplace(field.key(), std::move(field.value()));
   }
-  if (!others.empty()) all["other_nodes"] = others.size();
-  return to_json(all) + '\n';
+  if (!other_nodes.empty()) members["other_nodes"] = other_nodes.size();
+  return to_json(members) + '\n';
 }
 
 time_point trace_service::turn(time_point now) {
   if (is_closed_) return time_point::max();
-  const auto has_ended = [now](const auto& one) { return one.second.until < now; };
+  const auto has_ended = [now](const auto& entry) { return entry.second.until < now; };
   std::erase_if(polled_, has_ended);
-  if (std::erase_if(local_, has_ended) != 0) show_watches();
-  for (const auto& [id, one] : local_) {
+  if (std::erase_if(local_, has_ended) != 0) publish_watches();
+  for (const auto& [id, trace] : local_) {
     std::string text;
-    for (trace_line& line : one.lines->take()) text += text_of(std::move(line));
+    for (trace_line& line : trace.lines->take()) text += text_of(std::move(line));
     if (text.empty()) continue;
-    one.polled_at == roster_.self
+    trace.poller == roster_.self
         ? keep(id, text)
-        : send(one.polled_at, wire::write_message(trace_message(trace_lines{id, std::move(text)})));
+        : send(trace.poller, wire::write_message(trace_message(trace_lines{id, std::move(text)})));
   }
   return local_.empty() ? time_point::max() : now + flush_interval;
 }

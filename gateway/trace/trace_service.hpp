@@ -23,21 +23,21 @@ class trace_service final : public node::service_driver {
   static constexpr seconds lease_time{3};
   static constexpr milliseconds flush_interval{50};
 
-  /// `table` and `node_name` are used until `close`. With `has_secret_ids`, lines have aliases for
+  /// `server` and `node_name` are used until `close`. With `has_secret_ids`, lines have aliases for
   /// the ids of sockets.
-  trace_service(detail::server_core& table, std::function<std::string()> node_name,
+  trace_service(detail::server_core& server, std::function<std::string()> node_name,
                 bool has_secret_ids);
 
   recorder events;
 
   /// Starts or renews a trace, and returns its new lines of JSON. No value at the limit.
-  [[nodiscard]] std::optional<std::string> poll(const trace_filter& what);
+  [[nodiscard]] std::optional<std::string> poll(const trace_filter& filter);
   void close() override;
 
  private:
   struct local_trace {
     std::shared_ptr<watch> lines;
-    node_id polled_at;
+    node_id poller;
     time_point until;
   };
   struct polled_trace {
@@ -48,18 +48,18 @@ class trace_service final : public node::service_driver {
   };
 
   time_point turn(time_point now) override;
-  void on_roster(const cluster::roster& now) override { roster_ = now; }
-  void on_message(const node_id& from, bytes message) override;
+  void on_roster(const cluster::roster& roster) override { roster_ = roster; }
+  void on_message(const node_id& sender, bytes message) override;
   void on_lost(const node_id&) override {}
   [[nodiscard]] bool is_relayed() const override { return true; }
 
-  [[nodiscard]] bool renew(const trace_filter& what, const node_id& polled_at);
-  void show_watches();
+  [[nodiscard]] bool renew(const trace_filter& filter, const node_id& poller);
+  void publish_watches();
   [[nodiscard]] std::string text_of(trace_line line) const;
-  [[nodiscard]] std::string missing_line(const node_id& who, const char* reason) const;
+  [[nodiscard]] std::string missing_line(const node_id& peer_id, const char* reason) const;
   void keep(const std::string& id, std::string_view lines);
 
-  detail::server_core& table_;
+  detail::server_core& server_;
   const std::function<std::string()> node_name_;
   const bool has_secret_ids_;
   std::atomic<bool> is_closed_{false};

@@ -15,24 +15,29 @@ constexpr std::size_t cookies_max = 20;
 }  // namespace
 
 std::vector<std::string> client_context::headers_of(std::size_t client_number) const {
-  std::vector<std::string> headers = how.headers;
+  std::vector<std::string> headers = config.headers;
   for (auto& header : headers) header = request_text(std::move(header), client_number, run);
   return headers;
 }
 
-client::client(const client_context& in, listener& to, std::size_t number, std::size_t slot)
-    : in_(in), listener_(to), number_(number), slot_(slot), websocket_(in.loop, in.counts, *this) {
-  if (in.how.over == transport::websocket) return;
-  polls_.emplace(in.loop, in.counts, handlers_for(true));
-  posts_.emplace(in.loop, in.counts, handlers_for(false));
+client::client(const client_context& context, listener& handler, std::size_t number,
+               std::size_t slot)
+    : context_(context),
+      listener_(handler),
+      number_(number),
+      slot_(slot),
+      websocket_(context.loop, context.counts, *this) {
+  if (context.config.transport_mode == transport::websocket) return;
+  polls_.emplace(context.loop, context.counts, handlers_for(true));
+  posts_.emplace(context.loop, context.counts, handlers_for(false));
 }
 
 void client::start(std::string auth) {
   cookies_.clear();
   fragments_.clear();
   client_session::driver& self = *this;
-  session_.emplace(self, in_.how.over, request_text(server(0).at.path, number_, in_.run),
-                   std::move(auth));
+  session_.emplace(self, context_.config.transport_mode,
+                   request_text(server(0).location.path, number_, context_.run), std::move(auth));
   session_->start();
 }
 
@@ -50,67 +55,71 @@ void client::on_left() {
   listener_.on_left(*this);
 }
 
-void client::on_failed(std::string_view why) {
-  const std::string text(why);
+void client::on_failed(std::string_view error) {
+  const std::string text(error);
   stop();
   listener_.on_failed(*this, text);
 }
 
-void client::on_packet(const packet& got) {
-  if (!got.is_ack && got.id) session_->acknowledge(*got.id);
-  if (!session_->is_stopped()) listener_.on_packet(*this, got);
+void client::on_packet(const packet& incoming) {
+  if (!incoming.is_ack && incoming.id) session_->acknowledge(*incoming.id);
+  if (!session_->is_stopped()) listener_.on_packet(*this, incoming);
 }
 
 const target& client::server(std::size_t connection_number) const {
-  if (in_.how.is_sticky) return in_.net.server(number_);
+  if (context_.config.is_sticky) return context_.net.server(number_);
   // As digits of the client's number, so that all combinations are equally frequent.
   std::size_t shift = connection_number == 0 ? 0 : number_;
-  for (std::size_t i = 0; i < connection_number; ++i) shift /= in_.how.urls.size();
-  return in_.net.server(number_ + shift);
+  for (std::size_t i = 0; i < connection_number; ++i) shift /= context_.config.urls.size();
+  return context_.net.server(number_ + shift);
 }
 
-std::string client::head(std::string_view method, const target& to, bool is_websocket) const {
+std::string client::head(std::string_view method, const target& destination,
+                         bool is_websocket) const {
   const auto& sid = session_->sid();
-  const auto resource = fmt::format(
-      "{}?{}{}EIO=4&transport={}{}{}", request_text(in_.how.engine_path, number_, in_.run),
-      request_text(to.at.query, number_, in_.run), to.at.query.empty() ? "" : "&",
-      is_websocket ? "websocket" : "polling", sid.empty() ? "" : "&sid=", sid);
-  auto text = request_head(method, resource, to, in_.headers_of(number_));
-  std::string_view before = "Cookie: ";
-  for (const auto& [name, pair] : cookies_) text.append(std::exchange(before, "; ")).append(pair);
+  const auto resource =
+      fmt::format("{}?{}{}EIO=4&transport={}{}{}",
+                  request_text(context_.config.engine_path, number_, context_.run),
+                  request_text(destination.location.query, number_, context_.run),
+                  destination.location.query.empty() ? "" : "&",
+                  is_websocket ? "websocket" : "polling", sid.empty() ? "" : "&sid=", sid);
+  auto text = request_head(method, resource, destination, context_.headers_of(number_));
+  std::string_view separator = "Cookie: ";
+  for (const auto& [name, pair] : cookies_)
+    text.append(std::exchange(separator, "; ")).append(pair);
   return cookies_.empty() ? text : text + "\r\n";
 }
 
 // -- polling --------------------------------------------------------------------------------------
 
 http_channel::handlers client::handlers_for(bool is_poll) {
-  const auto on_response = [this, is_poll](const http_response& got) {
-    if (got.status != 200) {
-      const auto* const hint = got.status == 404 ? "; see --path" : "";
-      const auto body = got.body.starts_with('{') ? " " + got.body.substr(0, 100) : "";
+  const auto on_response = [this, is_poll](const http_response& response) {
+    if (response.status != 200) {
+      const auto* const hint = response.status == 404 ? "; see --path" : "";
+      const auto body = response.body.starts_with('{') ? " " + response.body.substr(0, 100) : "";
       return on_failed(fmt::format("{}{} answers with status {}{}{}",
-                                   server(is_poll ? 0 : 2).authority, in_.how.engine_path,
-                                   got.status, body, hint));
+                                   server(is_poll ? 0 : 2).authority, context_.config.engine_path,
+                                   response.status, body, hint));
     }
-    for (const auto& each : got.cookies) {
-      if (cookies_.size() < cookies_max) cookies_[each.substr(0, each.find('='))] = each;
+    for (const auto& cookie : response.cookies) {
+      if (cookies_.size() < cookies_max) cookies_[cookie.substr(0, cookie.find('='))] = cookie;
     }
-    is_poll ? session_->polled(got.body) : session_->posted();
+    is_poll ? session_->on_poll_response(response.body) : session_->on_post_response();
   };
-  return {on_response, [this](std::string_view why) { on_failed(why); }};
+  return {on_response, [this](std::string_view error) { on_failed(error); }};
 }
 
 void client::poll() {
-  const target& to = server(0);
-  polls_->send(to, in_.net.source(number_), head("GET", to, false) + "\r\n");
+  const target& destination = server(0);
+  polls_->send(destination, context_.net.source(number_), head("GET", destination, false) + "\r\n");
 }
 
 void client::post(std::string_view payload) {
-  const target& to = server(2);
+  const target& destination = server(2);
   posts_->send(
-      to, in_.net.source(number_),
+      destination, context_.net.source(number_),
       fmt::format("{}Content-Type: text/plain;charset=UTF-8\r\nContent-Length: {}\r\n\r\n{}",
-                  head("POST", to, false), payload.size(), payload));
+                  head("POST", destination, false), payload.size(), payload));
 }
 
 void client::close_polling() {
@@ -121,10 +130,10 @@ void client::close_polling() {
 // -- WebSocket ------------------------------------------------------------------------------------
 
 void client::open_websocket() {
-  const target& to = server(session_->sid().empty() ? 0 : 1);
+  const target& destination = server(session_->sid().empty() ? 0 : 1);
   is_upgraded_ = false;
-  websocket_.open(to, in_.net.source(number_));
-  websocket_.output().append(head("GET", to, true)) +=
+  websocket_.open(destination, context_.net.source(number_));
+  websocket_.output().append(head("GET", destination, true)) +=
       "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
       "Sec-WebSocket-Key: Z29zc2FtZXIgYmVuY2ggMQ==\r\n\r\n";
 }
@@ -136,7 +145,7 @@ void client::send_frame(std::string_view text) {
 bool client::take_handshake(std::string_view& data) {
   const auto line_end = data.find("\r\n");
   if (line_end != std::string_view::npos && !data.starts_with("HTTP/1.1 101")) {
-    on_failed(fmt::format("the WebSocket at {} is refused: {}", in_.how.engine_path,
+    on_failed(fmt::format("the WebSocket at {} is refused: {}", context_.config.engine_path,
                           data.substr(0, line_end)));
     return false;
   }
@@ -144,7 +153,7 @@ bool client::take_handshake(std::string_view& data) {
   if (end == std::string_view::npos) return false;
   data.remove_prefix(end + 4);
   is_upgraded_ = true;
-  session_->websocket_opened();
+  session_->on_websocket_open();
   return true;
 }
 
@@ -161,17 +170,17 @@ void client::on_data(std::string_view& data) {
     if (frame->code != opcode::continuation) is_text_ = frame->code == opcode::text;
     if (!is_text_) continue;
     if (frame->final && fragments_.empty()) {
-      session_->frame_received(frame->payload);
+      session_->on_frame(frame->payload);
     } else if (fragments_.append(frame->payload).size() > connection::unread_bytes_max) {
       on_failed("a message of the server is too large");
     } else if (frame->final) {
-      session_->frame_received(std::exchange(fragments_, {}));
+      session_->on_frame(std::exchange(fragments_, {}));
     }
   }
 }
 
-void client::on_closed(std::string_view why) {
-  if (!why.empty()) return on_failed(why);
+void client::on_closed(std::string_view error) {
+  if (!error.empty()) return on_failed(error);
   on_failed(is_upgraded_ ? "the server has closed the connection"
                          : "the server closes the WebSocket without an answer: see --path");
 }

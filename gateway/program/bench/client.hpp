@@ -16,7 +16,7 @@ namespace gossamer::bench {
 
 /// What the clients of one thread share.
 struct client_context {
-  const settings& how;
+  const settings& config;
   const network& net;
   event_loop& loop;
   tally& counts;
@@ -31,18 +31,18 @@ class client final : private client_session::driver, private connection::owner {
   /// Its functions may emit, leave and stop, but not start.
   class listener {
    public:
-    virtual void on_ready(client& who) = 0;
-    virtual void on_packet(client& who, const packet& got) = 0;
+    virtual void on_ready(client& participant) = 0;
+    virtual void on_packet(client& participant, const packet& incoming) = 0;
     /// After either, it has stopped.
     virtual void on_left(client&) {}
-    virtual void on_failed(client& who, std::string_view why) = 0;
+    virtual void on_failed(client& participant, std::string_view error) = 0;
 
    protected:
     ~listener() = default;
   };
 
   /// `number` is unique in the test, `slot` is for the listener.
-  client(const client_context& in, listener& to, std::size_t number, std::size_t slot);
+  client(const client_context& context, listener& handler, std::size_t number, std::size_t slot);
 
   void start(std::string auth);
   void leave() {
@@ -62,19 +62,19 @@ class client final : private client_session::driver, private connection::owner {
   void send_frame(std::string_view text) override;
   void close_polling() override;
   void on_ready() override { listener_.on_ready(*this); }
-  void on_packet(const packet& got) override;
+  void on_packet(const packet& incoming) override;
   void on_left() override;
-  void on_failed(std::string_view why) override;
+  void on_failed(std::string_view error) override;
   void on_data(std::string_view& data) override;
-  void on_closed(std::string_view why) override;
+  void on_closed(std::string_view error) override;
 
   [[nodiscard]] http_channel::handlers handlers_for(bool is_poll);
   [[nodiscard]] const target& server(std::size_t connection_number) const;
-  [[nodiscard]] std::string head(std::string_view method, const target& to,
+  [[nodiscard]] std::string head(std::string_view method, const target& destination,
                                  bool is_websocket) const;
   [[nodiscard]] bool take_handshake(std::string_view& data);
 
-  const client_context& in_;
+  const client_context& context_;
   listener& listener_;
   const std::size_t number_;
   const std::size_t slot_;

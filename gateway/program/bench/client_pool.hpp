@@ -15,30 +15,30 @@ class client_pool : public scenario, private client::listener {
  public:
   static constexpr std::size_t handshakes_max = 50;
 
-  client_pool(const client_context& in, assignment part, time_point now);
+  client_pool(const client_context& context, assignment part, time_point now);
 
   [[nodiscard]] time_point advance(time_point now) override;
   void begin(time_point) override {}
   void end(time_point) override { has_ended_ = true; }
   void finish() override;
-  [[nodiscard]] state look() const override;
+  [[nodiscard]] state current_state() const override;
 
  protected:
   [[nodiscard]] virtual std::string auth_of(std::size_t slot) {
-    return auth_text(in_.how.auth, part_.clients[slot], part_.run);
+    return auth_text(context_.config.auth, part_.clients[slot], part_.run);
   }
   /// The client is in its namespace. Call `admit` when it can take part.
-  virtual void prepare(client& who) { admit(who); }
+  virtual void prepare(client& participant) { admit(participant); }
   /// A client that was admitted has failed.
   virtual void on_gone(client&) {}
   void on_packet(client&, const packet&) override {}
 
-  void admit(client& who);
+  void admit(client& participant);
   [[nodiscard]] bool is_admitted(std::size_t slot) const {
     return phases_[slot] == phase::admitted;
   }
 
-  const client_context& in_;
+  const client_context& context_;
   const assignment part_;
   std::deque<client> clients_;  // by slot
   bool has_ended_ = false;
@@ -46,16 +46,16 @@ class client_pool : public scenario, private client::listener {
  private:
   enum class phase : std::uint8_t { waiting, connecting, admitted, failed };
 
-  void on_ready(client& who) override { prepare(who); }
-  void on_failed(client& who, std::string_view why) override;
+  void on_ready(client& participant) override { prepare(participant); }
+  void on_failed(client& participant, std::string_view error) override;
   [[nodiscard]] time_point connect_more(time_point now);
 
   const time_point made_at_;
   std::vector<phase> phases_;
   std::vector<time_point> due_at_;  // of those that have started
-  std::size_t oldest_ = 0;          // no earlier one is connecting
-  std::size_t connecting_ = 0;
-  std::size_t admitted_ = 0;
+  std::size_t oldest_slot_ = 0;     // no earlier one is connecting
+  std::size_t connecting_count_ = 0;
+  std::size_t admitted_count_ = 0;
 };
 
 }  // namespace gossamer::bench

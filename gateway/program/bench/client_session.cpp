@@ -14,28 +14,28 @@ constexpr char separator = '\x1e';
 
 /// Removes the text up to the next separator, and that.
 std::string_view take_packet(std::string_view& payload) {
-  const auto one = payload.substr(0, payload.find(separator));
-  payload.remove_prefix(std::min(payload.size(), one.size() + 1));
-  return one;
+  const auto text = payload.substr(0, payload.find(separator));
+  payload.remove_prefix(std::min(payload.size(), text.size() + 1));
+  return text;
 }
 
 std::optional<std::uint64_t> take_number(std::string_view& text) {
   std::uint64_t number = 0;
-  const auto read = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (read.ec != std::errc()) return std::nullopt;
-  text.remove_prefix(static_cast<std::size_t>(read.ptr - text.data()));
+  const auto conversion = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (conversion.ec != std::errc()) return std::nullopt;
+  text.remove_prefix(static_cast<std::size_t>(conversion.ptr - text.data()));
   return number;
 }
 
 }  // namespace
 
-client_session::client_session(driver& owner, transport over, std::string_view nsp,
+client_session::client_session(driver& owner, transport transport_mode, std::string_view nsp,
                                std::string auth)
     : driver_(owner),
       prefix_(nsp == "/" ? "" : std::string(nsp) + ","),
       auth_(std::move(auth)),
-      over_(over),
-      state_(over == transport::websocket ? state::websocket : state::polling) {}
+      transport_mode_(transport_mode),
+      state_(transport_mode == transport::websocket ? state::websocket : state::polling) {}
 
 void client_session::start() {
   if (state_ == state::websocket) return driver_.open_websocket();
@@ -57,8 +57,8 @@ void client_session::leave() {
   }
 }
 
-void client_session::fail(std::string_view why) {
-  if (std::exchange(state_, state::stopped) != state::stopped) driver_.on_failed(why);
+void client_session::fail(std::string_view error) {
+  if (std::exchange(state_, state::stopped) != state::stopped) driver_.on_failed(error);
 }
 
 // -- sending --------------------------------------------------------------------------------------
@@ -102,30 +102,30 @@ void client_session::finish_upgrade() {
   state_ = state::websocket;
   driver_.close_polling();
   send("5");
-  const std::string all = std::exchange(waiting_, {});
-  for (std::string_view rest = all; !rest.empty();) send(take_packet(rest));
+  const std::string packets = std::exchange(waiting_, {});
+  for (std::string_view rest = packets; !rest.empty();) send(take_packet(rest));
   report_if_ready();
 }
 
 // -- receiving ------------------------------------------------------------------------------------
 
-void client_session::polled(std::string_view payload) {
+void client_session::on_poll_response(std::string_view payload) {
   while (!payload.empty()) receive(take_packet(payload));
   if (sid_.empty()) return fail("the answer is no Engine.IO handshake: is the path right?");
   is_polling_ = false;
   continue_polling();
 }
 
-void client_session::posted() {
+void client_session::on_post_response() {
   is_posting_ = false;
   continue_polling();
 }
 
-void client_session::websocket_opened() {
+void client_session::on_websocket_open() {
   if (state_ == state::probing) driver_.send_frame("2probe");
 }
 
-void client_session::frame_received(std::string_view text) {
+void client_session::on_frame(std::string_view text) {
   if (state_ == state::websocket) return receive(text);
   if (state_ != state::probing || text != "3probe") return fail("the upgrade is answered wrongly");
   state_ = state::pausing;
@@ -147,25 +147,26 @@ void client_session::receive(std::string_view text) {
 }
 
 void client_session::open(std::string_view json) {
-  boost::json::error_code failed;
-  const auto read = boost::json::parse(json, failed);
-  const auto* const sid = read.is_object() ? read.get_object().if_contains("sid") : nullptr;
+  boost::json::error_code error;
+  const auto handshake = boost::json::parse(json, error);
+  const auto* const sid =
+      handshake.is_object() ? handshake.get_object().if_contains("sid") : nullptr;
   const auto is_plain = [](char c) { return c > ' ' && c < 127; };
   if (sid == nullptr || !sid->is_string() || sid->get_string().empty() ||
       !std::ranges::all_of(sid->get_string(), is_plain)) {
     return fail("the answer is no Engine.IO handshake: is the path right?");
   }
   sid_ = sid->get_string();
-  const auto* const most = read.get_object().if_contains("maxPayload");
-  if (most != nullptr && most->is_int64() && most->get_int64() > 0) {
-    post_bytes_max_ = static_cast<std::size_t>(most->get_int64());
+  const auto* const payload_max = handshake.get_object().if_contains("maxPayload");
+  if (payload_max != nullptr && payload_max->is_int64() && payload_max->get_int64() > 0) {
+    post_bytes_max_ = static_cast<std::size_t>(payload_max->get_int64());
   }
-  const auto* const upgrades = read.get_object().if_contains("upgrades");
+  const auto* const upgrades = handshake.get_object().if_contains("upgrades");
   const bool is_offered =
       upgrades != nullptr && upgrades->is_array() &&
       std::ranges::count(upgrades->get_array(), boost::json::value("websocket"));
   send("40" + prefix_ + auth_);
-  if (state_ != state::polling || over_ != transport::upgrade || !is_offered) return;
+  if (state_ != state::polling || transport_mode_ != transport::upgrade || !is_offered) return;
   state_ = state::probing;
   driver_.open_websocket();
 }

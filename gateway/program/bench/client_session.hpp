@@ -37,16 +37,16 @@ class client_session {
     /// It has joined the namespace, and is on its final transport.
     virtual void on_ready() = 0;
     /// May come before `on_ready`.
-    virtual void on_packet(const packet& got) = 0;
+    virtual void on_packet(const packet& incoming) = 0;
     virtual void on_left() = 0;
-    virtual void on_failed(std::string_view why) = 0;
+    virtual void on_failed(std::string_view error) = 0;
 
    protected:
     ~driver() = default;
   };
 
   /// `auth` is a JSON object, or empty.
-  client_session(driver& owner, transport over, std::string_view nsp, std::string auth);
+  client_session(driver& owner, transport transport_mode, std::string_view nsp, std::string auth);
   void start();
   /// Says goodbye, and then calls `on_left`. Only when it is ready.
   void leave();
@@ -57,10 +57,10 @@ class client_session {
   void emit(std::string_view json, std::optional<std::uint64_t> ack_id = {});
   void acknowledge(std::uint64_t id);
 
-  void polled(std::string_view payload);
-  void posted();
-  void websocket_opened();
-  void frame_received(std::string_view text);
+  void on_poll_response(std::string_view payload);
+  void on_post_response();
+  void on_websocket_open();
+  void on_frame(std::string_view text);
 
   /// Of Engine.IO. Empty before the handshake.
   [[nodiscard]] const std::string& sid() const { return sid_; }
@@ -76,12 +76,12 @@ class client_session {
   void continue_polling();
   void finish_upgrade();
   void report_if_ready();
-  void fail(std::string_view why);
+  void fail(std::string_view error);
 
   driver& driver_;
   const std::string prefix_;  // `/name,` or empty
   const std::string auth_;
-  const transport over_;
+  const transport transport_mode_;
   state state_;
   bool is_polling_ = false;
   bool is_posting_ = false;

@@ -33,18 +33,18 @@ std::string cause_of(const SSL* tls) {
 
 }  // namespace
 
-connection::connection(event_loop& loop, tally& counts, owner& to)
-    : loop_(loop), counts_(counts), owner_(to), tls_(nullptr, SSL_free) {}
+connection::connection(event_loop& loop, tally& counts, owner& handler)
+    : loop_(loop), counts_(counts), owner_(handler), tls_(nullptr, SSL_free) {}
 
-void connection::open(const target& to, const socket_address* from) {
+void connection::open(const target& destination, const socket_address* source) {
   close();
-  server_ = &to;
-  if (!connect(from)) {
+  server_ = &destination;
+  if (!connect(source)) {
     failure_ = cause_of(errno);
-  } else if (to.tls != nullptr) {
-    tls_.reset(SSL_new(to.tls));
+  } else if (destination.tls != nullptr) {
+    tls_.reset(SSL_new(destination.tls));
     if (!tls_) throw std::bad_alloc();
-    const char* const host = to.at.host.c_str();
+    const char* const host = destination.location.host.c_str();
     if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls_.get()), host) != 1) {
       SSL_set1_host(tls_.get(), host);
       // SSL_set_tlsext_host_name, without its cast.
@@ -57,44 +57,46 @@ void connection::open(const target& to, const socket_address* from) {
   (void)output();
 }
 
-bool connection::connect(const socket_address* from) {
-  const socket_address& to = server_->address;
-  fd_ = unique_fd(::socket(to.bytes.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+bool connection::connect(const socket_address* source) {
+  const socket_address& destination = server_->address;
+  fd_ = unique_fd(
+      ::socket(destination.bytes.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
   if (!fd_) return false;
-  const int on = 1;
-  (void)::setsockopt(fd_.get(), IPPROTO_TCP, TCP_NODELAY, &on, sizeof on);
-  if (from != nullptr) {
-    (void)::setsockopt(fd_.get(), IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &on, sizeof on);
-    if (::bind(fd_.get(), from->get(), from->size) != 0) return false;
+  const int enabled = 1;
+  (void)::setsockopt(fd_.get(), IPPROTO_TCP, TCP_NODELAY, &enabled, sizeof enabled);
+  if (source != nullptr) {
+    (void)::setsockopt(fd_.get(), IPPROTO_IP, IP_BIND_ADDRESS_NO_PORT, &enabled, sizeof enabled);
+    if (::bind(fd_.get(), source->get(), source->size) != 0) return false;
   }
-  if (::connect(fd_.get(), to.get(), to.size) != 0 && errno != EINPROGRESS) return false;
+  if (::connect(fd_.get(), destination.get(), destination.size) != 0 && errno != EINPROGRESS)
+    return false;
   return loop_.watch(fd_.get(), *this);
 }
 
 void connection::close() {
   if (!is_open()) return;
   write();
-  ++closes_;
+  ++close_count_;
   server_ = nullptr;
   tls_.reset();
   fd_ = {};
   failure_.reset();
-  release_memory(in_);
-  release_memory(out_);
+  release_memory(input_);
+  release_memory(output_);
 }
 
 std::string& connection::output() {
   if (!std::exchange(is_dirty_, true)) loop_.flush_later(*this);
-  if (out_.size() > unsent_bytes_max) {
+  if (output_.size() > unsent_bytes_max) {
     failure_ = "the server does not take the events";
-    out_.clear();
+    output_.clear();
   }
-  return out_;
+  return output_;
 }
 
 void connection::on_ready(bool is_readable, bool is_closed) {
   if (is_readable) read(is_closed);
-  if (!out_.empty() || failure_) (void)output();
+  if (!output_.empty() || failure_) (void)output();
 }
 
 void connection::flush() {
@@ -102,25 +104,25 @@ void connection::flush() {
   if (!is_open()) return;
   write();
   if (!failure_) return;
-  const auto why = failure_->empty() ? "" : fmt::format("{}: {}", server_->authority, *failure_);
+  const auto error = failure_->empty() ? "" : fmt::format("{}: {}", server_->authority, *failure_);
   close();
   loop_.wake();  // it is about to wait, but the owner may now have work
-  owner_.on_closed(why);
+  owner_.on_closed(error);
 }
 
 /// Returns the bytes, or 0 if there are none now or `failure_` is set.
 long connection::transfer(bool reads, char* data, std::size_t size) {
   if (!tls_) {
-    const long done =
+    const long done_bytes =
         reads ? ::recv(fd_.get(), data, size, 0) : ::send(fd_.get(), data, size, MSG_NOSIGNAL);
-    if (done == 0) failure_ = "";
-    if (done < 0 && errno != EAGAIN) failure_ = cause_of(errno);
-    return std::max(done, 0L);
+    if (done_bytes == 0) failure_ = "";
+    if (done_bytes < 0 && errno != EAGAIN) failure_ = cause_of(errno);
+    return std::max(done_bytes, 0L);
   }
-  std::size_t done = 0;
-  const int worked = reads ? SSL_read_ex(tls_.get(), data, size, &done)
-                           : SSL_write_ex(tls_.get(), data, size, &done);
-  switch (SSL_get_error(tls_.get(), worked)) {
+  std::size_t done_bytes = 0;
+  const int status = reads ? SSL_read_ex(tls_.get(), data, size, &done_bytes)
+                           : SSL_write_ex(tls_.get(), data, size, &done_bytes);
+  switch (SSL_get_error(tls_.get(), status)) {
     case SSL_ERROR_NONE:
     case SSL_ERROR_WANT_READ:
     case SSL_ERROR_WANT_WRITE: break;
@@ -128,39 +130,40 @@ long connection::transfer(bool reads, char* data, std::size_t size) {
     case SSL_ERROR_SYSCALL: failure_ = cause_of(errno); break;
     default: failure_ = cause_of(tls_.get());
   }
-  return static_cast<long>(done);
+  return static_cast<long>(done_bytes);
 }
 
 void connection::write() {
   std::size_t sent = 0;
-  while (sent < out_.size() && !failure_) {
-    const long done = transfer(false, out_.data() + sent, out_.size() - sent);
-    if (done == 0) break;
-    sent += static_cast<std::size_t>(done);
+  while (sent < output_.size() && !failure_) {
+    const long done_bytes = transfer(false, output_.data() + sent, output_.size() - sent);
+    if (done_bytes == 0) break;
+    sent += static_cast<std::size_t>(done_bytes);
   }
   counts_.bytes_out += sent;
-  out_.erase(0, sent);
+  output_.erase(0, sent);
 }
 
 void connection::read(bool to_the_end) {
   const auto buffer = loop_.buffer();
-  for (const auto closes = closes_; is_open() && closes == closes_ && !failure_;) {
-    const auto got = static_cast<std::size_t>(transfer(true, buffer.data(), buffer.size()));
-    if (got == 0) return;
-    counts_.bytes_in += got;
-    deliver({buffer.data(), got});
-    if (!tls_ && !to_the_end && got < buffer.size()) return;
+  for (const auto close_count = close_count_;
+       is_open() && close_count == close_count_ && !failure_;) {
+    const auto size_bytes = static_cast<std::size_t>(transfer(true, buffer.data(), buffer.size()));
+    if (size_bytes == 0) return;
+    counts_.bytes_in += size_bytes;
+    deliver({buffer.data(), size_bytes});
+    if (!tls_ && !to_the_end && size_bytes < buffer.size()) return;
   }
 }
 
 void connection::deliver(std::string_view data) {
-  const auto closes = closes_;
-  std::string held = std::exchange(in_, {});  // `close` must not free it
-  if (!held.empty()) data = held.append(data);
+  const auto close_count = close_count_;
+  std::string unread_input = std::exchange(input_, {});  // `close` must not free it
+  if (!unread_input.empty()) data = unread_input.append(data);
   owner_.on_data(data);
-  if (closes != closes_ || data.empty()) return;
-  in_ = data.size() == held.size() ? std::move(held) : std::string(data);
-  if (in_.size() > unread_bytes_max) failure_ = "a message of the server is too large";
+  if (close_count != close_count_ || data.empty()) return;
+  input_ = data.size() == unread_input.size() ? std::move(unread_input) : std::string(data);
+  if (input_.size() > unread_bytes_max) failure_ = "a message of the server is too large";
 }
 
 }  // namespace gossamer::bench

@@ -27,18 +27,18 @@ class connection final : private event_loop::watcher {
    public:
     /// Removes from `data` what it has used. The rest comes again.
     virtual void on_data(std::string_view& data) = 0;
-    /// `why` is empty if the server has closed it in good order.
-    virtual void on_closed(std::string_view why) = 0;
+    /// `error` is empty if the server has closed it in good order.
+    virtual void on_closed(std::string_view error) = 0;
 
    protected:
     ~owner() = default;
   };
 
-  connection(event_loop& loop, tally& counts, owner& to);
+  connection(event_loop& loop, tally& counts, owner& handler);
   connection(const connection&) = delete;
   connection& operator=(const connection&) = delete;
 
-  void open(const target& to, const socket_address* from);
+  void open(const target& destination, const socket_address* source);
   /// Tries once to send the rest.
   void close();
   [[nodiscard]] bool is_open() const { return server_ != nullptr; }
@@ -48,7 +48,7 @@ class connection final : private event_loop::watcher {
  private:
   void on_ready(bool is_readable, bool is_closed) override;
   void flush() override;
-  [[nodiscard]] bool connect(const socket_address* from);
+  [[nodiscard]] bool connect(const socket_address* source);
   void write();
   void read(bool to_the_end);
   void deliver(std::string_view data);
@@ -60,10 +60,10 @@ class connection final : private event_loop::watcher {
   const target* server_ = nullptr;
   unique_fd fd_;
   std::unique_ptr<ssl_st, void (*)(ssl_st*)> tls_;
-  std::string in_;
-  std::string out_;
+  std::string input_;
+  std::string output_;
   std::optional<std::string> failure_;  // to be reported
-  std::uint32_t closes_ = 0;
+  std::uint32_t close_count_ = 0;
   bool is_dirty_ = false;
 };
 

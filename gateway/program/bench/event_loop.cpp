@@ -20,8 +20,8 @@ event_loop::event_loop()
   }
 }
 
-bool event_loop::watch(int fd, watcher& who) {
-  epoll_event event{EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, {&who}};
+bool event_loop::watch(int fd, watcher& handler) {
+  epoll_event event{EPOLLIN | EPOLLOUT | EPOLLRDHUP | EPOLLET, {&handler}};
   return ::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event) == 0;
 }
 
@@ -29,16 +29,16 @@ void event_loop::wake() {
   (void)::eventfd_write(waker_.get(), 1);
 }
 
-void event_loop::arm(time_point at) {
-  if (std::exchange(armed_for_, at) == at) return;
-  const auto ns = std::chrono::nanoseconds(at.time_since_epoch()).count();
-  const itimerspec when{{}, {ns / 1'000'000'000, ns % 1'000'000'000}};
-  (void)::timerfd_settime(timer_.get(), TFD_TIMER_ABSTIME, &when, nullptr);
+void event_loop::arm(time_point deadline) {
+  if (std::exchange(armed_for_, deadline) == deadline) return;
+  const auto ns = std::chrono::nanoseconds(deadline.time_since_epoch()).count();
+  const itimerspec expiry{{}, {ns / 1'000'000'000, ns % 1'000'000'000}};
+  (void)::timerfd_settime(timer_.get(), TFD_TIMER_ABSTIME, &expiry, nullptr);
 }
 
 void event_loop::turn(time_point until) {
   while (!dirty_.empty()) {
-    for (watcher* each : std::exchange(dirty_, {})) each->flush();
+    for (watcher* handler : std::exchange(dirty_, {})) handler->flush();
   }
   std::array<epoll_event, 256> events;
   int count = ::epoll_wait(epoll_.get(), events.data(), events.size(), 0);
@@ -47,10 +47,11 @@ void event_loop::turn(time_point until) {
     count = ::epoll_wait(epoll_.get(), events.data(), events.size(), -1);
     idle_ += clock::now() - now;
   }
-  for (const epoll_event& each : std::span(events).first(std::max(count, 0))) {
-    const bool is_closed = (each.events & (EPOLLERR | EPOLLHUP | EPOLLRDHUP)) != 0;
-    auto* const who = static_cast<watcher*>(each.data.ptr);
-    if (who != nullptr) who->on_ready(is_closed || (each.events & EPOLLIN) != 0, is_closed);
+  for (const epoll_event& event : std::span(events).first(std::max(count, 0))) {
+    const bool is_closed = (event.events & (EPOLLERR | EPOLLHUP | EPOLLRDHUP)) != 0;
+    auto* const handler = static_cast<watcher*>(event.data.ptr);
+    if (handler != nullptr)
+      handler->on_ready(is_closed || (event.events & EPOLLIN) != 0, is_closed);
   }
 }
 

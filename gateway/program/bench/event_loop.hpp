@@ -28,9 +28,9 @@ class event_loop {
   event_loop();
 
   /// Edge-triggered, until the fd is closed.
-  [[nodiscard]] bool watch(int fd, watcher& who);
+  [[nodiscard]] bool watch(int fd, watcher& handler);
   /// It is flushed before the loop waits again, so that what it sends in a turn is one write.
-  void flush_later(watcher& who) { dirty_.push_back(&who); }
+  void flush_later(watcher& handler) { dirty_.push_back(&handler); }
   /// Flushes, waits until something happens or for `until`, and calls the watchers.
   void turn(time_point until);
   /// Ends the wait. Any thread.
@@ -42,7 +42,7 @@ class event_loop {
   [[nodiscard]] std::span<char> buffer() { return buffer_; }
 
  private:
-  void arm(time_point at);
+  void arm(time_point deadline);
 
   unique_fd epoll_;
   unique_fd timer_;

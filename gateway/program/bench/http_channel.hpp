@@ -24,34 +24,35 @@ struct http_response {
 
 /// The request line and the headers, without the empty line. `headers` are as `Name: value`.
 [[nodiscard]] std::string request_head(std::string_view method, std::string_view resource,
-                                       const target& to, const std::vector<std::string>& headers);
+                                       const target& destination,
+                                       const std::vector<std::string>& headers);
 
 class http_channel final : private connection::owner {
  public:
   /// Both may send the next request, or close the channel.
   struct handlers {
     std::function<void(const http_response&)> on_response;
-    std::function<void(std::string_view why)> on_failed;
+    std::function<void(std::string_view error)> on_failed;
   };
 
-  http_channel(event_loop& loop, tally& counts, handlers to);
+  http_channel(event_loop& loop, tally& counts, handlers callbacks);
   ~http_channel();
 
-  /// `to` and `from` count only if it is not open.
-  void send(const target& to, const socket_address* from, std::string request);
+  /// `destination` and `source` count only if it is not open.
+  void send(const target& destination, const socket_address* source, std::string request);
   void close();
 
  private:
   struct parser;
   void on_data(std::string_view& data) override;
-  void on_closed(std::string_view why) override;
+  void on_closed(std::string_view error) override;
   void finish();
-  void fail(std::string_view why);
+  void fail(std::string_view error);
 
   connection connection_;
   const handlers handlers_;
-  const target* to_ = nullptr;
-  const socket_address* from_ = nullptr;
+  const target* destination_ = nullptr;
+  const socket_address* source_ = nullptr;
   std::string request_;
   bool may_repeat_ = false;
   std::unique_ptr<parser> parser_;  // while a request is open

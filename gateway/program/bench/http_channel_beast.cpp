@@ -21,26 +21,30 @@ struct http_channel::parser : beast::http::response_parser<beast::http::string_b
   }
 };
 
-std::string request_head(std::string_view method, std::string_view resource, const target& to,
-                         const std::vector<std::string>& headers) {
+std::string request_head(std::string_view method, std::string_view resource,
+                         const target& destination, const std::vector<std::string>& headers) {
   auto head = fmt::format("{} {} HTTP/1.1\r\n", method, resource);
-  const auto is_host = [](const auto& one) { return beast::iequals(one.substr(0, 5), "Host:"); };
-  if (std::ranges::none_of(headers, is_host)) head.append("Host: ").append(to.authority) += "\r\n";
-  for (const auto& each : headers) head.append(each) += "\r\n";
+  const auto is_host = [](const auto& header) {
+    return beast::iequals(header.substr(0, 5), "Host:");
+  };
+  if (std::ranges::none_of(headers, is_host))
+    head.append("Host: ").append(destination.authority) += "\r\n";
+  for (const auto& header : headers) head.append(header) += "\r\n";
   return head;
 }
 
-http_channel::http_channel(event_loop& loop, tally& counts, handlers to)
-    : connection_(loop, counts, *this), handlers_(std::move(to)) {}
+http_channel::http_channel(event_loop& loop, tally& counts, handlers callbacks)
+    : connection_(loop, counts, *this), handlers_(std::move(callbacks)) {}
 
 http_channel::~http_channel() = default;
 
-void http_channel::send(const target& to, const socket_address* from, std::string request) {
+void http_channel::send(const target& destination, const socket_address* source,
+                        std::string request) {
   may_repeat_ = connection_.is_open();
   if (!may_repeat_) {
-    to_ = &to;
-    from_ = from;
-    connection_.open(to, from);
+    destination_ = &destination;
+    source_ = source;
+    connection_.open(destination, source);
   }
   request_ = std::move(request);
   parser_ = std::make_unique<parser>(request_);
@@ -57,11 +61,11 @@ void http_channel::on_data(std::string_view& data) {
   may_repeat_ = false;
   while (!data.empty()) {
     if (!parser_) return close();  // nobody has asked, as for a 408 before a close
-    beast::error_code failed;
-    data.remove_prefix(parser_->put(boost::asio::const_buffer(data.data(), data.size()), failed));
-    if (failed == beast::http::error::need_more) return;
-    if (failed)
-      return fail(fmt::format("{} answers no HTTP: {}", to_->authority, failed.message()));
+    beast::error_code error;
+    data.remove_prefix(parser_->put(boost::asio::const_buffer(data.data(), data.size()), error));
+    if (error == beast::http::error::need_more) return;
+    if (error)
+      return fail(fmt::format("{} answers no HTTP: {}", destination_->authority, error.message()));
     if (!parser_->is_done()) continue;
     if (parser_->get().result_int() >= 200) {
       if (!data.empty()) connection_.close();
@@ -71,28 +75,29 @@ void http_channel::on_data(std::string_view& data) {
   }
 }
 
-void http_channel::on_closed(std::string_view why) {
+void http_channel::on_closed(std::string_view error) {
   if (!parser_) return;
-  if (may_repeat_) return send(*to_, from_, std::move(request_));
-  if (why.empty() && parser_->is_header_done() && parser_->need_eof()) return finish();
-  if (!why.empty()) return fail(why);
-  fail(to_->authority + " has closed the connection without an answer");
+  if (may_repeat_) return send(*destination_, source_, std::move(request_));
+  if (error.empty() && parser_->is_header_done() && parser_->need_eof()) return finish();
+  if (!error.empty()) return fail(error);
+  fail(destination_->authority + " has closed the connection without an answer");
 }
 
 void http_channel::finish() {
   if (!parser_->keep_alive()) connection_.close();
-  auto& read = parser_->get();
-  http_response got{read.result_int(), std::move(read.body()), {}};
-  for (auto [at, end] = read.equal_range(beast::http::field::set_cookie); at != end; ++at) {
-    got.cookies.emplace_back(at->value().substr(0, at->value().find(';')));
+  auto& message = parser_->get();
+  http_response response{message.result_int(), std::move(message.body()), {}};
+  for (auto [cookie, end] = message.equal_range(beast::http::field::set_cookie); cookie != end;
+       ++cookie) {
+    response.cookies.emplace_back(cookie->value().substr(0, cookie->value().find(';')));
   }
   parser_.reset();
-  handlers_.on_response(got);
+  handlers_.on_response(response);
 }
 
-void http_channel::fail(std::string_view why) {
+void http_channel::fail(std::string_view error) {
   close();
-  handlers_.on_failed(why);
+  handlers_.on_failed(error);
 }
 
 }  // namespace gossamer::bench

@@ -44,12 +44,12 @@ latencies& latencies::operator+=(const latencies& other) {
 
 double latencies::ms_at(double share) const {
   if (!bins_) return 0;
-  const double wanted = std::max(1.0, std::ceil(share * static_cast<double>(bins_->total) - 1e-6));
+  const double rank = std::max(1.0, std::ceil(share * static_cast<double>(bins_->total) - 1e-6));
   const auto& axis = bins_->counts.axis();
-  std::uint64_t seen = 0;
+  std::uint64_t count = 0;
   for (int i = -1; i < axis.size(); ++i) {
-    seen += bins_->counts.at(i);
-    if (static_cast<double>(seen) >= wanted) return std::min(axis.value(i + 1), bins_->max_ms);
+    count += bins_->counts.at(i);
+    if (static_cast<double>(count) >= rank) return std::min(axis.value(i + 1), bins_->max_ms);
   }
   return bins_->max_ms;
 }

@@ -20,7 +20,7 @@ struct socket_address {
 };
 
 struct target {
-  url at;
+  url location;
   std::string authority;
   socket_address address;
   ssl_ctx_st* tls = nullptr;
@@ -31,9 +31,9 @@ class network {
   /// Resolves each name once. If it has an IPv4 address, that is used.
   /// Errors: throws std::invalid_argument for an unknown host, a source address that this machine
   /// lacks, an unreadable `ca_file`, or unknown `tls_groups`.
-  explicit network(const settings& how);
+  explicit network(const settings& config);
 
-  [[nodiscard]] target resolve(const url& at) const;
+  [[nodiscard]] target resolve(const url& location) const;
   /// Both go round.
   [[nodiscard]] const target& server(std::size_t i) const { return servers_[i % servers_.size()]; }
   /// Null if the kernel chooses.

@@ -16,13 +16,13 @@ class numbered_events final : public client_pool {
  public:
   static constexpr duration stall_time = seconds(1);
 
-  numbered_events(const client_context& in, assignment part, time_point now);
+  numbered_events(const client_context& context, assignment part, time_point now);
 
   [[nodiscard]] time_point advance(time_point now) override;
   void begin(time_point now) override;
   void end(time_point now) override;
   void finish() override;
-  [[nodiscard]] state look() const override;
+  [[nodiscard]] state current_state() const override;
 
  private:
   /// As far as it is on this thread.
@@ -39,15 +39,15 @@ class numbered_events final : public client_pool {
     sequence_check check;
   };
 
-  void prepare(client& who) override;
-  void on_packet(client& who, const packet& got) override;
-  void on_gone(client& who) override;
+  void prepare(client& participant) override;
+  void on_packet(client& participant, const packet& incoming) override;
+  void on_gone(client& participant) override;
 
   [[nodiscard]] group& group_of(std::size_t slot) { return groups_[receivers_[slot].group]; }
-  [[nodiscard]] bool is_intact(const packet& got, std::string_view after_stamp) const;
-  void enter(client& who);
-  void send(group& to, time_point scheduled);
-  void fill_window(group& of, time_point now);
+  [[nodiscard]] bool is_intact(const packet& incoming, std::string_view after_stamp) const;
+  void enter(client& participant);
+  void send(group& own_group, time_point scheduled);
+  void fill_window(group& own_group, time_point now);
   void forgive_stalled(time_point now);
   [[nodiscard]] time_point send_due(time_point now);
   [[nodiscard]] std::uint64_t missing() const;
@@ -57,8 +57,8 @@ class numbered_events final : public client_pool {
   std::vector<group*> senders_;
   std::vector<group*> advanced_;  // in this turn
   std::string event_;             // as JSON
-  std::size_t room_at_ = 0;
-  std::size_t stamp_at_ = 0;
+  std::size_t room_offset_ = 0;
+  std::size_t stamp_offset_ = 0;
   schedule schedule_;
   std::size_t next_sender_ = 0;
   bool is_looping_ = false;

@@ -18,18 +18,18 @@ class operation_pool : public scenario {
   void begin(time_point now) final;
   void end(time_point now) final;
   void finish() final;
-  [[nodiscard]] state look() const final;
+  [[nodiscard]] state current_state() const final;
 
  protected:
-  operation_pool(const client_context& in, assignment part);
+  operation_pool(const client_context& context, assignment part);
 
   virtual void start(std::size_t slot) = 0;
   virtual void abort(std::size_t slot) = 0;
   /// Either ends the operation.
   void succeed(std::size_t slot);
-  void fail(std::size_t slot, std::string_view why);
+  void fail(std::size_t slot, std::string_view error);
 
-  const client_context& in_;
+  const client_context& context_;
   const assignment part_;
 
  private:
@@ -41,9 +41,9 @@ class operation_pool : public scenario {
   [[nodiscard]] time_point start_due(time_point now);
 
   std::vector<operation> operations_;  // by slot
-  std::deque<std::size_t> free_;
-  std::vector<std::size_t> paused_;
-  std::size_t added_ = 0;  // by the ramp-up
+  std::deque<std::size_t> free_slots_;
+  std::vector<std::size_t> paused_slots_;
+  std::size_t added_count_ = 0;  // by the ramp-up
   schedule schedule_;
   bool is_looping_ = false;
   bool has_ended_ = false;
@@ -52,7 +52,7 @@ class operation_pool : public scenario {
 };
 
 /// A client connects, joins the namespace and leaves.
-[[nodiscard]] std::unique_ptr<scenario> make_churn(const client_context& in, assignment part);
-[[nodiscard]] std::unique_ptr<scenario> make_http(const client_context& in, assignment part);
+[[nodiscard]] std::unique_ptr<scenario> make_churn(const client_context& context, assignment part);
+[[nodiscard]] std::unique_ptr<scenario> make_http(const client_context& context, assignment part);
 
 }  // namespace gossamer::bench

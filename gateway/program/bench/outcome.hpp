@@ -109,6 +109,6 @@ BOOST_DESCRIBE_STRUCT(outcome, (),
                        doubled, reordered, errors, causes, samples, notes, failures))
 
 /// Sets `setup`, `failures` and `generator.is_bottleneck`, and adds notes.
-void judge(outcome& of, const settings& how);
+void judge(outcome& results, const settings& config);
 
 }  // namespace gossamer::bench

@@ -18,21 +18,21 @@ constexpr std::size_t dots_max = 60;
 /// Round ticks that cover the values.
 class plot_axis {
  public:
-  plot_axis(double least, double most, bool is_logarithmic) : is_logarithmic_(is_logarithmic) {
+  plot_axis(double minimum, double maximum, bool is_logarithmic) : is_logarithmic_(is_logarithmic) {
     if (is_logarithmic) {
-      const auto first = static_cast<int>(std::floor(std::log10(std::max(least, 1e-3))));
-      for (int i = first; ticks_.size() < 2 || ticks_.back() < most; ++i) {
+      const auto first = static_cast<int>(std::floor(std::log10(std::max(minimum, 1e-3))));
+      for (int i = first; ticks_.size() < 2 || ticks_.back() < maximum; ++i) {
         ticks_.push_back(std::pow(10, i));
       }
       return;
     }
-    const double rough = most > 1e-6 ? most / 5 : 0.2;
+    const double rough = maximum > 1e-6 ? maximum / 5 : 0.2;
     const double power = std::pow(10, std::floor(std::log10(rough)));
     const double step = power * (rough > 5 * power   ? 10
                                  : rough > 2 * power ? 5
                                  : rough > power     ? 2
                                                      : 1);
-    for (int i = 0; i < 2 || ticks_.back() < most; ++i) ticks_.push_back(i * step);
+    for (int i = 0; i < 2 || ticks_.back() < maximum; ++i) ticks_.push_back(i * step);
   }
 
   [[nodiscard]] const std::vector<double>& ticks() const { return ticks_; }
@@ -59,60 +59,60 @@ std::string label(double x, double y, std::string_view kind, std::string_view te
                      http::html_escaped(text));
 }
 
-std::string frame_of(const plot& of, const plot_axis& xs, const plot_axis& ys) {
-  std::string svg = label(8, 18, "title", of.title) +
-                    label((left_edge + right_edge) / 2, 260, "middle", of.x_title);
-  for (const double tick : ys.ticks()) {
-    const double y = ys.place(tick, bottom_edge, top_edge);
+std::string frame_of(const plot& chart, const plot_axis& x_axis, const plot_axis& y_axis) {
+  std::string svg = label(8, 18, "title", chart.title) +
+                    label((left_edge + right_edge) / 2, 260, "middle", chart.x_title);
+  for (const double tick : y_axis.ticks()) {
+    const double y = y_axis.place(tick, bottom_edge, top_edge);
     svg += fmt::format(R"(<path class="grid" d="M{} {:.1f}H{}"/>)", left_edge, y, right_edge);
     svg += label(left_edge - 6, y + 4, "end", tick_text(tick));
   }
-  for (const double tick : xs.ticks()) {
-    svg +=
-        label(xs.place(tick, left_edge, right_edge), bottom_edge + 17, "middle", tick_text(tick));
+  for (const double tick : x_axis.ticks()) {
+    svg += label(x_axis.place(tick, left_edge, right_edge), bottom_edge + 17, "middle",
+                 tick_text(tick));
   }
-  if (!of.mark) return svg;
-  const double x = xs.place(of.mark->first, left_edge, right_edge);
+  if (!chart.mark) return svg;
+  const double x = x_axis.place(chart.mark->first, left_edge, right_edge);
   return svg + fmt::format(R"(<path class="mark" d="M{:.1f} {}V{}"/>)", x, top_edge, bottom_edge) +
-         label(std::min(x, right_edge - 20), top_edge - 5, "middle", of.mark->second);
+         label(std::min(x, right_edge - 20), top_edge - 5, "middle", chart.mark->second);
 }
 
 }  // namespace
 
-std::string svg_of(const plot& of) {
-  double x_most = 0;
-  double y_most = 0;
-  double y_least = HUGE_VAL;
-  for (const auto& one : of.lines) {
-    for (const auto& [x, y] : one.points) {
-      x_most = std::max(x_most, x);
-      y_most = std::max(y_most, y);
-      y_least = std::min(y_least, y);
+std::string svg_of(const plot& chart) {
+  double x_max = 0;
+  double y_max = 0;
+  double y_min = HUGE_VAL;
+  for (const auto& line : chart.lines) {
+    for (const auto& [x, y] : line.points) {
+      x_max = std::max(x_max, x);
+      y_max = std::max(y_max, y);
+      y_min = std::min(y_min, y);
     }
   }
-  if (y_least > y_most) return {};
-  const plot_axis xs(0, x_most, false);
-  const plot_axis ys(y_least, y_most, of.is_logarithmic);
+  if (y_min > y_max) return {};
+  const plot_axis x_axis(0, x_max, false);
+  const plot_axis y_axis(y_min, y_max, chart.is_logarithmic);
   std::string svg = fmt::format(R"(<svg viewBox="0 0 480 270" role="img"><title>{}</title>{})",
-                                http::html_escaped(of.title), frame_of(of, xs, ys));
+                                http::html_escaped(chart.title), frame_of(chart, x_axis, y_axis));
   std::string legend;
-  for (std::size_t i = 0; i < of.lines.size(); ++i) {
-    const auto& one = of.lines[i];
+  for (std::size_t i = 0; i < chart.lines.size(); ++i) {
+    const auto& line = chart.lines[i];
     std::string points;
     svg += fmt::format(R"(<g class="line{}">)", i);
-    for (const auto& [x, y] : one.points) {
-      const double across = xs.place(x, left_edge, right_edge);
-      const double down = ys.place(y, bottom_edge, top_edge);
-      points += fmt::format("{:.1f},{:.1f} ", across, down);
-      if (one.points.size() > dots_max) continue;
+    for (const auto& [x, y] : line.points) {
+      const double pixel_x = x_axis.place(x, left_edge, right_edge);
+      const double pixel_y = y_axis.place(y, bottom_edge, top_edge);
+      points += fmt::format("{:.1f},{:.1f} ", pixel_x, pixel_y);
+      if (line.points.size() > dots_max) continue;
       svg += fmt::format(
-          R"(<circle cx="{:.1f}" cy="{:.1f}" r="3"><title>{:g}: {:.4g}</title></circle>)", across,
-          down, x, y);
+          R"(<circle cx="{:.1f}" cy="{:.1f}" r="3"><title>{:g}: {:.4g}</title></circle>)", pixel_x,
+          pixel_y, x, y);
     }
     svg += fmt::format(R"(<polyline points="{}"/></g>)", points);
-    if (one.points.empty() || of.lines.size() == 1) continue;
+    if (line.points.empty() || chart.lines.size() == 1) continue;
     legend += fmt::format(R"(<tspan dx="10" class="line{}">&#9679; {}</tspan>)", i,
-                          http::html_escaped(one.name));
+                          http::html_escaped(line.name));
   }
   return svg +
          fmt::format(R"(<text x="{}" y="18" class="end">{}</text></svg>)", right_edge, legend);

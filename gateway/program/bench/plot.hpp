@@ -25,7 +25,7 @@ struct plot {
 };
 
 /// Empty if it has no points.
-[[nodiscard]] std::string svg_of(const plot& of);
+[[nodiscard]] std::string svg_of(const plot& chart);
 [[nodiscard]] std::string_view plot_style();
 
 }  // namespace gossamer::bench

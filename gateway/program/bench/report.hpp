@@ -16,18 +16,18 @@ namespace gossamer::bench {
 [[nodiscard]] std::string bytes_text(double bytes);
 
 using text_rows = std::vector<std::vector<std::string>>;
-[[nodiscard]] std::string title_of(const outcome& of);
-[[nodiscard]] std::string verdict_of(const outcome& of);
+[[nodiscard]] std::string title_of(const outcome& results);
+[[nodiscard]] std::string verdict_of(const outcome& results);
 /// Each a name and a value.
-[[nodiscard]] text_rows figures_of(const outcome& of);
+[[nodiscard]] text_rows figures_of(const outcome& results);
 /// The first row has the headings.
-[[nodiscard]] text_rows steps_of(const capacity_outcome& of);
-[[nodiscard]] std::string verdict_of(const capacity_outcome& of);
+[[nodiscard]] text_rows steps_of(const capacity_outcome& capacity);
+[[nodiscard]] std::string verdict_of(const capacity_outcome& capacity);
 
-[[nodiscard]] std::string progress_line(const sample& now);
-[[nodiscard]] std::string text_report(const outcome& of);
-[[nodiscard]] std::string text_report(const capacity_outcome& of);
-[[nodiscard]] std::string html_report(const outcome& of);
-[[nodiscard]] std::string html_report(const capacity_outcome& of);
+[[nodiscard]] std::string progress_line(const sample& latest);
+[[nodiscard]] std::string text_report(const outcome& results);
+[[nodiscard]] std::string text_report(const capacity_outcome& capacity);
+[[nodiscard]] std::string html_report(const outcome& results);
+[[nodiscard]] std::string html_report(const capacity_outcome& capacity);
 
 }  // namespace gossamer::bench

@@ -29,48 +29,50 @@ struct page {
   std::vector<plot> plots;
 };
 
-std::string html_of(const page& of) {
+std::string html_of(const page& content) {
   auto html = fmt::format(
       "<!doctype html>\n<html lang=\"en\">\n<meta charset=\"utf-8\">\n"
       "<meta name=\"viewport\" content=\"width=device-width\">\n<title>{0}</title>\n"
       "<style>\n{1}{2}</style>\n<h1>{0}</h1>\n<p class=\"verdict{3}\">{4}</p>\n",
-      http::html_escaped(of.title), page_style, plot_style(), of.has_failed ? " failed" : "",
-      http::html_escaped(of.verdict));
-  for (const auto& each : of.notes)
-    html += fmt::format("<p>Note: {}.</p>\n", http::html_escaped(each));
+      http::html_escaped(content.title), page_style, plot_style(),
+      content.has_failed ? " failed" : "", http::html_escaped(content.verdict));
+  for (const auto& note : content.notes)
+    html += fmt::format("<p>Note: {}.</p>\n", http::html_escaped(note));
   html += "<div class=\"table\"><table>\n";
-  for (const auto& row : of.rows) {
+  for (const auto& row : content.rows) {
     html += "<tr>";
     for (const auto& cell : row) {
-      const bool is_heading = of.has_headings ? &row == of.rows.data() : &cell == row.data();
+      const bool is_heading =
+          content.has_headings ? &row == content.rows.data() : &cell == row.data();
       html += fmt::format("<{0}>{1}</{0}>", is_heading ? "th" : "td", http::html_escaped(cell));
     }
     html += "</tr>\n";
   }
   html += "</table></div>\n<div class=\"plots\">\n";
-  for (const plot& each : of.plots) html += svg_of(each) + "\n";
+  for (const plot& chart : content.plots) html += svg_of(chart) + "\n";
   return html + "</div>\n</html>\n";
 }
 
 /// `points` have their x in `at_seconds`.
 std::vector<plot> plots_of(const std::vector<sample>& points, const std::string& unit,
-                           const plot& form) {
+                           const plot& layout) {
   const auto line = [&points](std::string name, auto value, double scale = 1) {
-    plot::line made{std::move(name), {}};
-    for (const sample& each : points) {
-      const std::optional<double> y = std::invoke(value, each);
-      if (y) made.points.emplace_back(each.at_seconds, std::max(0.0, *y * scale));
+    plot::line series{std::move(name), {}};
+    for (const sample& point : points) {
+      const std::optional<double> y = std::invoke(value, point);
+      if (y) series.points.emplace_back(point.at_seconds, std::max(0.0, *y * scale));
     }
-    return made;
+    return series;
   };
   const auto latency = [](double sample::*field) {
-    return [field](const sample& one) {
-      return one.*field > 0 ? std::optional(one.*field) : std::nullopt;
+    return [field](const sample& point) {
+      return point.*field > 0 ? std::optional(point.*field) : std::nullopt;
     };
   };
-  std::vector<plot> all;
-  const auto add = [&all, &form](std::string title, std::vector<plot::line> lines) {
-    all.push_back({std::move(title), form.x_title, std::move(lines), all.empty(), form.mark});
+  std::vector<plot> plots;
+  const auto add = [&plots, &layout](std::string title, std::vector<plot::line> lines) {
+    plots.push_back(
+        {std::move(title), layout.x_title, std::move(lines), plots.empty(), layout.mark});
   };
   add("Latency, ms",
       {line("p50", latency(&sample::p50_ms)), line("p99", latency(&sample::p99_ms))});
@@ -80,50 +82,51 @@ std::vector<plot> plots_of(const std::vector<sample>& points, const std::string&
   add("Network, MB/s", {line("from the server", &sample::bytes_in_per_second, 1e-6),
                         line("to it", &sample::bytes_out_per_second, 1e-6)});
   add("Server memory, MB", {line("", &sample::server_resident_bytes, 1e-6)});
-  if (form.x_title == "seconds") {
-    add("Clients", {line("", [](const sample& one) { return static_cast<double>(one.clients); })});
+  if (layout.x_title == "seconds") {
+    add("Clients",
+        {line("", [](const sample& point) { return static_cast<double>(point.clients); })});
   }
-  return all;
+  return plots;
 }
 
 }  // namespace
 
-std::string html_report(const outcome& of) {
-  plot form;
-  form.x_title = "seconds";
-  const auto first = std::ranges::find(of.samples, "measuring", &sample::phase);
-  if (first != of.samples.end() && first != of.samples.begin()) {
-    form.mark.emplace(std::prev(first)->at_seconds, "measured from here");
+std::string html_report(const outcome& results) {
+  plot layout;
+  layout.x_title = "seconds";
+  const auto first = std::ranges::find(results.samples, "measuring", &sample::phase);
+  if (first != results.samples.end() && first != results.samples.begin()) {
+    layout.mark.emplace(std::prev(first)->at_seconds, "measured from here");
   }
-  return html_of({title_of(of), verdict_of(of), !of.failures.empty(), of.notes, figures_of(of),
-                  false, plots_of(of.samples, of.unit, form)});
+  return html_of({title_of(results), verdict_of(results), !results.failures.empty(), results.notes,
+                  figures_of(results), false, plots_of(results.samples, results.unit, layout)});
 }
 
-std::string html_report(const capacity_outcome& of) {
+std::string html_report(const capacity_outcome& capacity) {
   std::vector<sample> points;
-  for (const outcome& step : of.steps) {
-    sample& one = points.emplace_back();
-    one.at_seconds = of.load_of(step);
-    one.per_second = step.per_second;
-    one.p50_ms = step.latency.p50_ms;
-    one.p99_ms = step.latency.p99_ms;
-    one.bytes_in_per_second = step.bytes_in_per_second;
-    one.bytes_out_per_second = step.bytes_out_per_second;
-    one.generator_busy = step.generator.busy;
+  for (const outcome& step : capacity.steps) {
+    sample& point = points.emplace_back();
+    point.at_seconds = capacity.load_of(step);
+    point.per_second = step.per_second;
+    point.p50_ms = step.latency.p50_ms;
+    point.p99_ms = step.latency.p99_ms;
+    point.bytes_in_per_second = step.bytes_in_per_second;
+    point.bytes_out_per_second = step.bytes_out_per_second;
+    point.generator_busy = step.generator.busy;
     if (!step.server) continue;
-    one.server_cores = step.server->cores;
-    one.server_resident_bytes = step.server->resident_bytes;
+    point.server_cores = step.server->cores;
+    point.server_resident_bytes = step.server->resident_bytes;
   }
-  plot form;
-  form.x_title = of.raised == "rate" ? "sent a second" : "clients";
-  if (of.ceiling != 0) form.mark.emplace(of.ceiling, "ceiling");
-  const bool is_empty = of.steps.empty();
+  plot layout;
+  layout.x_title = capacity.raised == "rate" ? "sent a second" : "clients";
+  if (capacity.ceiling != 0) layout.mark.emplace(capacity.ceiling, "ceiling");
+  const bool is_empty = capacity.steps.empty();
   std::vector<std::string> notes;
-  if (!is_empty) notes.push_back("each step has " + of.steps[0].setup);
-  return html_of({is_empty ? "capacity" : "capacity for " + title_of(of.steps[0]),
-                  fmt::format("{}; limited by {}", verdict_of(of), of.limited_by), of.ceiling == 0,
-                  notes, steps_of(of), true,
-                  plots_of(points, is_empty ? "" : of.steps[0].unit, form)});
+  if (!is_empty) notes.push_back("each step has " + capacity.steps[0].setup);
+  return html_of({is_empty ? "capacity" : "capacity for " + title_of(capacity.steps[0]),
+                  fmt::format("{}; limited by {}", verdict_of(capacity), capacity.limited_by),
+                  capacity.ceiling == 0, notes, steps_of(capacity), true,
+                  plots_of(points, is_empty ? "" : capacity.steps[0].unit, layout)});
 }
 
 }  // namespace gossamer::bench

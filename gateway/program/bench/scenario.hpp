@@ -46,7 +46,7 @@ class scenario {
   virtual void end(time_point now) = 0;
   /// Counts what is missing as lost, and closes the clients.
   virtual void finish() = 0;
-  [[nodiscard]] virtual state look() const = 0;
+  [[nodiscard]] virtual state current_state() const = 0;
 };
 
 }  // namespace gossamer::bench

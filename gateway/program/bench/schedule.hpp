@@ -18,26 +18,28 @@ class schedule {
   schedule(time_point first, double per_second) : first_(first), per_second_(per_second) {}
 
   /// `time_point::max()` if there is none.
-  [[nodiscard]] time_point next() const { return taken_ < count_ ? at(taken_) : time_point::max(); }
-  time_point take() { return at(taken_++); }
+  [[nodiscard]] time_point next() const {
+    return taken_count_ < count_ ? time_of(taken_count_) : time_point::max();
+  }
+  time_point take() { return time_of(taken_count_++); }
   /// Those that were due before `now` remain.
   void end(time_point now) {
     if (per_second_ == 0) return;
     const double due = std::chrono::duration<double>(now - first_).count() * per_second_;
-    count_ = std::max(taken_, static_cast<std::uint64_t>(std::ceil(std::max(due, 0.0))));
+    count_ = std::max(taken_count_, static_cast<std::uint64_t>(std::ceil(std::max(due, 0.0))));
   }
   /// After `end`.
-  [[nodiscard]] std::uint64_t remaining() const { return count_ - taken_; }
+  [[nodiscard]] std::uint64_t remaining() const { return count_ - taken_count_; }
 
  private:
-  [[nodiscard]] time_point at(std::uint64_t number) const {
-    const std::chrono::duration<double> after(static_cast<double>(number) / per_second_);
-    return first_ + std::chrono::duration_cast<duration>(after);
+  [[nodiscard]] time_point time_of(std::uint64_t number) const {
+    const std::chrono::duration<double> delay(static_cast<double>(number) / per_second_);
+    return first_ + std::chrono::duration_cast<duration>(delay);
   }
 
   time_point first_{};
   double per_second_ = 0;
-  std::uint64_t taken_ = 0;
+  std::uint64_t taken_count_ = 0;
   std::uint64_t count_ = per_second_ == 0 ? 0 : UINT64_MAX;
 };
 

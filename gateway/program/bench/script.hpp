@@ -21,16 +21,16 @@ struct script {
   /// A loop is `repeat`, its steps, and `again`.
   struct step {
     enum class kind : std::uint8_t { emit, expect, wait, repeat, again };
-    kind what = kind::wait;
+    kind action = kind::wait;
     std::string label;                         // for people
     boost::json::value event;                  // emit, expect: the name and the arguments
     std::optional<boost::json::value> ack;     // emit: a pattern
     std::map<std::string, std::string> saves;  // variable -> JSON pointer into the arguments
-    duration least{};                          // wait
-    duration most{};
+    duration wait_min{};                       // wait
+    duration wait_max{};
     std::uint64_t count = 0;  // again: how often; 0 is until the test ends
     std::size_t first = 0;    // again: the loop's first step
-    [[nodiscard]] bool awaits() const { return ack || what == kind::expect; }
+    [[nodiscard]] bool awaits() const { return ack || action == kind::expect; }
   };
 
   std::optional<boost::json::value> auth;

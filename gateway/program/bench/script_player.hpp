@@ -26,18 +26,18 @@ class script_player {
 
   /// What the players of a thread share.
   struct stage {
-    const script& play;
+    const script& program;
     duration timeout;
     tally& counts;
     random_source& random;
   };
   using emitter = std::function<void(std::string_view json, std::optional<std::uint64_t> ack_id)>;
 
-  script_player(const stage& on, boost::json::object variables, emitter emit);
+  script_player(const stage& context, boost::json::object variables, emitter emit);
 
   [[nodiscard]] std::string auth() const;
   void begin(time_point now);
-  void receive(const packet& got, time_point now);
+  void receive(const packet& incoming, time_point now);
   /// Call it at `wake`.
   void tick(time_point now);
   /// It begins no further step.
@@ -57,21 +57,21 @@ class script_player {
 
   void run(time_point now);
   void take_step(time_point now);
-  void complete(const boost::json::array& args, time_point at);
-  [[nodiscard]] bool take_event(const event& got);
-  void fail(std::string_view why);
+  void complete(const boost::json::array& args, time_point time);
+  [[nodiscard]] bool take_event(const event& candidate);
+  void fail(std::string_view error);
   void stop();
 
-  const stage& stage_;
+  const stage& context_;
   boost::json::object variables_;
   const emitter emit_;
   state state_ = state::pausing;
   bool has_ended_ = false;
   bool has_emitted_ = false;
-  std::size_t at_ = 0;
+  std::size_t step_index_ = 0;
   std::vector<std::int64_t> rounds_;
   boost::json::value pattern_;  // of the open step
-  std::vector<event> early_;
+  std::vector<event> early_events_;
   std::uint64_t ack_id_ = 0;
   time_point scheduled_{};  // of the next step
   time_point emitted_at_{};

@@ -17,21 +17,21 @@ namespace json = boost::json;
 json::value value_of(std::string_view reference, const json::object& variables) {
   const auto percent = reference.find('%');
   const auto name = stripped(reference.substr(0, percent));
-  const auto* const found = variables.if_contains(name);
-  if (found == nullptr) {
+  const auto* const value = variables.if_contains(name);
+  if (value == nullptr) {
     const bool has_operator = name.find_first_of("+*/ ") != std::string_view::npos;
     throw std::invalid_argument(fmt::format("unknown variable '{}'{}", name,
                                             has_operator ? ": % is the only operator" : ""));
   }
-  if (percent == std::string_view::npos) return *found;
+  if (percent == std::string_view::npos) return *value;
   const auto digits = stripped(reference.substr(percent + 1));
   std::int64_t divisor = 0;
-  const auto read = std::from_chars(digits.data(), digits.data() + digits.size(), divisor);
-  if (read.ptr != digits.data() + digits.size() || divisor <= 0 || !found->is_int64()) {
+  const auto conversion = std::from_chars(digits.data(), digits.data() + digits.size(), divisor);
+  if (conversion.ptr != digits.data() + digits.size() || divisor <= 0 || !value->is_int64()) {
     throw std::invalid_argument(
         fmt::format("${{{}}}: % needs a whole number on both sides, and no 0", reference));
   }
-  return found->get_int64() % divisor;
+  return value->get_int64() % divisor;
 }
 
 json::value filled_text(std::string_view form, const json::object& variables) {
@@ -48,9 +48,9 @@ json::value filled_text(std::string_view form, const json::object& variables) {
     }
     const auto end = rest.find('}');
     if (end == std::string_view::npos) throw std::invalid_argument("a ${ has no }");
-    json::value found = value_of(rest.substr(0, end), variables);
-    if (end + 3 == form.size()) return found;
-    text += found.is_string() ? std::string(found.get_string()) : json::serialize(found);
+    json::value value = value_of(rest.substr(0, end), variables);
+    if (end + 3 == form.size()) return value;
+    text += value.is_string() ? std::string(value.get_string()) : json::serialize(value);
     rest.remove_prefix(end + 1);
   }
 }
@@ -61,9 +61,9 @@ json::value filled(const json::value& form, const json::object& variables) {
   if (form.is_string()) return filled_text(form.get_string(), variables);
   json::value copy = form;
   if (auto* const items = copy.if_array()) {
-    for (auto& each : *items) each = filled(each, variables);
+    for (auto& item : *items) item = filled(item, variables);
   } else if (auto* const members = copy.if_object()) {
-    for (auto& each : *members) each.value() = filled(each.value(), variables);
+    for (auto& member : *members) member.value() = filled(member.value(), variables);
   }
   return copy;
 }
@@ -76,22 +76,22 @@ bool refers_to(std::string_view form, std::string_view name) {
   return false;
 }
 
-bool matches(const json::value& pattern, const json::value& got) {
+bool matches(const json::value& pattern, const json::value& actual) {
   if (pattern.is_string() && pattern.get_string() == "*") return true;
   if (const auto* const items = pattern.if_array()) {
-    return got.is_array() && got.get_array().size() >= items->size() &&
-           std::equal(items->begin(), items->end(), got.get_array().begin(), matches);
+    return actual.is_array() && actual.get_array().size() >= items->size() &&
+           std::equal(items->begin(), items->end(), actual.get_array().begin(), matches);
   }
   if (const auto* const members = pattern.if_object()) {
-    return got.is_object() && std::ranges::all_of(*members, [&got](const auto& each) {
-             const auto* const found = got.get_object().if_contains(each.key());
-             return found != nullptr && matches(each.value(), *found);
+    return actual.is_object() && std::ranges::all_of(*members, [&actual](const auto& member) {
+             const auto* const value = actual.get_object().if_contains(member.key());
+             return value != nullptr && matches(member.value(), *value);
            });
   }
-  if (pattern.is_number() && got.is_number() && (pattern.is_double() || got.is_double())) {
-    return pattern.to_number<double>() == got.to_number<double>();
+  if (pattern.is_number() && actual.is_number() && (pattern.is_double() || actual.is_double())) {
+    return pattern.to_number<double>() == actual.to_number<double>();
   }
-  return pattern == got;
+  return pattern == actual;
 }
 
 }  // namespace gossamer::bench

@@ -18,8 +18,8 @@ namespace gossamer::bench {
 /// True if `form` has `${name}` or `${name % N}`, escaped or not.
 [[nodiscard]] bool refers_to(std::string_view form, std::string_view name);
 
-/// `got` may have more members and further elements than `pattern`. The string `*` matches
+/// `actual` may have more members and further elements than `pattern`. The string `*` matches
 /// anything.
-[[nodiscard]] bool matches(const boost::json::value& pattern, const boost::json::value& got);
+[[nodiscard]] bool matches(const boost::json::value& pattern, const boost::json::value& actual);
 
 }  // namespace gossamer::bench

@@ -4,19 +4,20 @@
 
 namespace gossamer::bench {
 
-scripted_pool::scripted_pool(const client_context& in, assignment part, time_point now)
-    : client_pool(in, std::move(part), now),
+scripted_pool::scripted_pool(const client_context& context, assignment part, time_point now)
+    : client_pool(context, std::move(part), now),
       random_(part_.run + part_.thread),
-      stage_{*in.how.steps, in.how.timeout, in.counts, random_},
+      player_context_{*context.config.steps, context.config.timeout, context.counts, random_},
       wakes_(clients_.size(), time_point::max()) {
-  for (client& each : clients_) {
-    players_.emplace_back(stage_, stage_.play.variables_of(each.number(), part_.run),
-                          [&each](std::string_view json, auto id) { each.emit(json, id); });
+  for (client& participant : clients_) {
+    players_.emplace_back(
+        player_context_, player_context_.program.variables_of(participant.number(), part_.run),
+        [&participant](std::string_view json, auto id) { participant.emit(json, id); });
   }
 }
 
 std::string scripted_pool::auth_of(std::size_t slot) {
-  return stage_.play.auth ? players_[slot].auth() : client_pool::auth_of(slot);
+  return player_context_.program.auth ? players_[slot].auth() : client_pool::auth_of(slot);
 }
 
 void scripted_pool::reschedule(std::size_t slot) {
@@ -26,14 +27,14 @@ void scripted_pool::reschedule(std::size_t slot) {
   if (wake != time_point::max()) queue_.emplace(wake, slot);
 }
 
-void scripted_pool::on_packet(client& who, const packet& got) {
-  players_[who.slot()].receive(got, clock::now());
-  reschedule(who.slot());
+void scripted_pool::on_packet(client& participant, const packet& incoming) {
+  players_[participant.slot()].receive(incoming, clock::now());
+  reschedule(participant.slot());
 }
 
-void scripted_pool::on_gone(client& who) {
-  players_[who.slot()].abandon();
-  reschedule(who.slot());
+void scripted_pool::on_gone(client& participant) {
+  players_[participant.slot()].abandon();
+  reschedule(participant.slot());
 }
 
 time_point scripted_pool::advance(time_point now) {
@@ -65,14 +66,14 @@ void scripted_pool::end(time_point now) {
 }
 
 void scripted_pool::finish() {
-  for (script_player& each : players_) each.abandon();
+  for (script_player& player : players_) player.abandon();
   client_pool::finish();
 }
 
-scenario::state scripted_pool::look() const {
-  state now = client_pool::look();
-  now.is_done = (has_begun_ || has_ended_) && queue_.empty();
-  return now;
+scenario::state scripted_pool::current_state() const {
+  state status = client_pool::current_state();
+  status.is_done = (has_begun_ || has_ended_) && queue_.empty();
+  return status;
 }
 
 }  // namespace gossamer::bench

@@ -12,23 +12,23 @@ namespace gossamer::bench {
 
 class scripted_pool final : public client_pool {
  public:
-  scripted_pool(const client_context& in, assignment part, time_point now);
+  scripted_pool(const client_context& context, assignment part, time_point now);
 
   [[nodiscard]] time_point advance(time_point now) override;
   void begin(time_point now) override;
   void end(time_point now) override;
   void finish() override;
-  [[nodiscard]] state look() const override;
+  [[nodiscard]] state current_state() const override;
 
  private:
   [[nodiscard]] std::string auth_of(std::size_t slot) override;
-  void on_packet(client& who, const packet& got) override;
-  void on_gone(client& who) override;
+  void on_packet(client& participant, const packet& incoming) override;
+  void on_gone(client& participant) override;
   /// After each call of this player.
   void reschedule(std::size_t slot);
 
   seeded_random random_;
-  const script_player::stage stage_;
+  const script_player::stage player_context_;
   std::deque<script_player> players_;  // by slot
   std::vector<time_point> wakes_;      // by slot
   std::set<std::pair<time_point, std::size_t>> queue_;

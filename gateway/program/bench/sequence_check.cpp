@@ -8,11 +8,11 @@ namespace gossamer::bench {
 sequence_check::verdict sequence_check::receive(std::uint64_t number) {
   const bool is_late = number < next_;
   if (is_late) {
-    auto at = std::ranges::upper_bound(gaps_, number, {}, &gap::end);
-    if (at == gaps_.end() || number < at->first) return verdict::doubled;
-    const gap before{std::exchange(at->first, number + 1), number};
-    if (at->first == at->end) at = gaps_.erase(at);
-    if (before.first != before.end) gaps_.insert(at, before);
+    auto entry = std::ranges::upper_bound(gaps_, number, {}, &gap::end);
+    if (entry == gaps_.end() || number < entry->first) return verdict::doubled;
+    const gap lower_part{std::exchange(entry->first, number + 1), number};
+    if (entry->first == entry->end) entry = gaps_.erase(entry);
+    if (lower_part.first != lower_part.end) gaps_.insert(entry, lower_part);
   } else {
     if (number != next_) gaps_.push_back({next_, number});
     next_ = number + 1;

@@ -27,8 +27,8 @@ std::optional<double> sum_of(std::string_view metrics, std::string_view name) {
     if (!line.starts_with(' ')) continue;
     line = stripped(line);
     double value = 0;
-    const auto read = std::from_chars(line.data(), line.data() + line.size(), value);
-    if (read.ec == std::errc() && value >= 0 && value < 1e18) sum = sum.value_or(0) + value;
+    const auto conversion = std::from_chars(line.data(), line.data() + line.size(), value);
+    if (conversion.ec == std::errc() && value >= 0 && value < 1e18) sum = sum.value_or(0) + value;
   }
   return sum;
 }
@@ -47,66 +47,70 @@ std::optional<server_usage> usage_in(std::string_view metrics) {
   return server_usage{*cpu, *memory, {}};
 }
 
-server_probe::server_probe(const settings& how, const network& net,
+server_probe::server_probe(const settings& config, const network& net,
                            std::function<bool()> is_interrupted)
-    : pids_(how.pids),
-      timeout_(how.timeout),
+    : pids_(config.pids),
+      timeout_(config.timeout),
       is_interrupted_(std::move(is_interrupted)),
       channel_(loop_, counts_,
-               {[this](const http_response& got) { response_ = got; },
-                [this](std::string_view why) { response_.emplace().body = why; }}) {
-  for (const url& each : how.metrics) targets_.push_back(net.resolve(each));
+               {[this](const http_response& response) { response_ = response; },
+                [this](std::string_view error) { response_.emplace().body = error; }}) {
+  for (const url& location : config.metrics) targets_.push_back(net.resolve(location));
   if (!read() && !failure_.empty()) throw std::invalid_argument(failure_);
 }
 
-bool server_probe::add_process(int pid, server_usage& to) {
+bool server_probe::add_process(int pid, server_usage& sum) {
   const std::filesystem::path folder = fmt::format("/proc/{}", pid);
   const auto stat = stat_in(folder);
   clockid_t cpu_clock{};
-  timespec used{};  // finer than the ticks of /proc
+  timespec cpu_time{};  // finer than the ticks of /proc
   if (!stat || stat->resident_pages == 0 || ::clock_getcpuclockid(pid, &cpu_clock) != 0 ||
-      ::clock_gettime(cpu_clock, &used) != 0) {
+      ::clock_gettime(cpu_clock, &cpu_time) != 0) {
     failure_ = fmt::format("--pid {}: no such process runs on this machine", pid);
     return false;
   }
-  to.cpu_seconds += static_cast<double>(used.tv_sec) + static_cast<double>(used.tv_nsec) / 1e9;
+  sum.cpu_seconds +=
+      static_cast<double>(cpu_time.tv_sec) + static_cast<double>(cpu_time.tv_nsec) / 1e9;
   // `stat` has only an estimate.
   double pages = 0;
   std::ifstream(folder / "statm") >> pages >> pages;
-  to.resident_bytes += pages * static_cast<double>(::sysconf(_SC_PAGESIZE));
-  std::error_code gone;
-  for (std::filesystem::directory_iterator at(folder / "task", gone), end; at != end;
-       at.increment(gone)) {
-    const auto one = stat_in(at->path());
-    if (!one) continue;
-    to.thread_seconds[std::stoi(at->path().filename())] =
-        static_cast<double>(one->user_ticks + one->system_ticks) /
+  sum.resident_bytes += pages * static_cast<double>(::sysconf(_SC_PAGESIZE));
+  std::error_code error;
+  for (std::filesystem::directory_iterator thread(folder / "task", error), end; thread != end;
+       thread.increment(error)) {
+    const auto thread_stat = stat_in(thread->path());
+    if (!thread_stat) continue;
+    sum.thread_seconds[std::stoi(thread->path().filename())] =
+        static_cast<double>(thread_stat->user_ticks + thread_stat->system_ticks) /
         static_cast<double>(::sysconf(_SC_CLK_TCK));
   }
   return true;
 }
 
-bool server_probe::add_metrics(const target& from, server_usage& to) {
-  const auto resource = from.at.query.empty() ? from.at.path : from.at.path + "?" + from.at.query;
+bool server_probe::add_metrics(const target& endpoint, server_usage& sum) {
+  const auto resource = endpoint.location.query.empty()
+                            ? endpoint.location.path
+                            : endpoint.location.path + "?" + endpoint.location.query;
   response_.reset();
-  channel_.send(from, nullptr, request_head("GET", resource, from, {}) + "\r\n");
+  channel_.send(endpoint, nullptr, request_head("GET", resource, endpoint, {}) + "\r\n");
   const time_point began = clock::now();
   for (auto now = began; !response_ && now < began + (is_interrupted_() ? seconds(1) : timeout_);
        now = clock::now()) {
     loop_.turn(now + milliseconds(50));
   }
   channel_.close();
-  const http_response got = response_.value_or(http_response{0, "no answer", {}});
-  if (const auto found = got.status == 200 ? usage_in(got.body) : std::nullopt) {
-    to.cpu_seconds += found->cpu_seconds;
-    to.resident_bytes += found->resident_bytes;
+  const http_response response = response_.value_or(http_response{0, "no answer", {}});
+  if (const auto usage = response.status == 200 ? usage_in(response.body) : std::nullopt) {
+    sum.cpu_seconds += usage->cpu_seconds;
+    sum.resident_bytes += usage->resident_bytes;
     return true;
   }
-  failure_ = fmt::format(
-      "--metrics {}: {}", from.at.text(),
-      got.status == 0     ? got.body
-      : got.status != 200 ? fmt::format("status {}", got.status)
-                          : "it lacks process_cpu_seconds_total or process_resident_memory_bytes");
+  failure_ =
+      fmt::format("--metrics {}: {}", endpoint.location.text(),
+                  response.status == 0 ? response.body
+                  : response.status != 200
+                      ? fmt::format("status {}", response.status)
+                      : "it lacks process_cpu_seconds_total or process_resident_memory_bytes");
   return false;
 }
 
@@ -116,8 +120,8 @@ std::optional<server_usage> server_probe::read() {
   for (const int pid : pids_) {
     if (!add_process(pid, sum)) return std::nullopt;
   }
-  for (const target& each : targets_) {
-    if (!add_metrics(each, sum)) return std::nullopt;
+  for (const target& endpoint : targets_) {
+    if (!add_metrics(endpoint, sum)) return std::nullopt;
   }
   if (sum.cpu_seconds >= std::exchange(cpu_seconds_, sum.cpu_seconds)) return sum;
   failure_ = "the server's CPU time went backwards: has it restarted?";

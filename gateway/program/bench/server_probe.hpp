@@ -25,7 +25,7 @@ struct server_usage {
 class server_probe {
  public:
   /// Errors: throws std::invalid_argument if the first reading fails.
-  server_probe(const settings& how, const network& net, std::function<bool()> is_interrupted);
+  server_probe(const settings& config, const network& net, std::function<bool()> is_interrupted);
 
   /// Empty if there is nothing to read, and from the first failure on.
   [[nodiscard]] std::optional<server_usage> read();
@@ -33,8 +33,8 @@ class server_probe {
   [[nodiscard]] const std::string& failure() const { return failure_; }
 
  private:
-  [[nodiscard]] bool add_process(int pid, server_usage& to);
-  [[nodiscard]] bool add_metrics(const target& from, server_usage& to);
+  [[nodiscard]] bool add_process(int pid, server_usage& sum);
+  [[nodiscard]] bool add_metrics(const target& endpoint, server_usage& sum);
 
   const std::vector<int> pids_;
   const duration timeout_;

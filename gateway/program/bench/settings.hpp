@@ -25,7 +25,7 @@ struct thresholds {
 };
 
 struct settings {
-  scenario_kind what = scenario_kind::echo;
+  scenario_kind kind = scenario_kind::echo;
   std::string name = "echo";  // for people
   std::shared_ptr<const script> steps;
   std::vector<url> urls;
@@ -33,7 +33,7 @@ struct settings {
   // The clients.
   std::size_t clients = 100;
   std::size_t threads = 1;
-  transport over = transport::upgrade;
+  transport transport_mode = transport::upgrade;
   bool is_sticky = true;  // false: each connection of a client goes to the next URL
   std::string engine_path = "/socket.io/";
   std::optional<boost::json::value> auth;  // an object, with the built-in variables of scripts
@@ -65,12 +65,12 @@ struct settings {
 
   /// False if clients come and go all the time.
   [[nodiscard]] bool keeps_clients() const {
-    return what != scenario_kind::churn && what != scenario_kind::http;
+    return kind != scenario_kind::churn && kind != scenario_kind::http;
   }
   /// So many consecutive clients get the same events. The first one sends them.
   [[nodiscard]] std::size_t group_size() const {
-    if (what == scenario_kind::broadcast) return clients;
-    return what == scenario_kind::rooms ? room_size : 1;
+    if (kind == scenario_kind::broadcast) return clients;
+    return kind == scenario_kind::rooms ? room_size : 1;
   }
   [[nodiscard]] std::size_t groups() const { return (clients + group_size() - 1) / group_size(); }
 };

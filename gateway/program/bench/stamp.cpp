@@ -3,41 +3,41 @@
 namespace gossamer::bench {
 namespace {
 
-void put_hex(char*& to, std::uint64_t value, unsigned digits) {
-  while (digits-- != 0) *to++ = "0123456789abcdef"[(value >> (4 * digits)) & 15U];
+void put_hex(char*& output, std::uint64_t value, unsigned digits) {
+  while (digits-- != 0) *output++ = "0123456789abcdef"[(value >> (4 * digits)) & 15U];
 }
 
-std::uint64_t take_hex(const char*& from, unsigned digits, bool& is_good) {
+std::uint64_t take_hex(const char*& input, unsigned digits, bool& is_good) {
   std::uint64_t value = 0;
   while (digits-- != 0) {
-    const auto c = static_cast<unsigned char>(*from++);
-    is_good &= c - unsigned{'0'} < 10 || c - unsigned{'a'} < 6;
-    value = (value << 4U) | ((c & 15U) + 9 * (c >> 6U));
+    const auto digit = static_cast<unsigned char>(*input++);
+    is_good &= digit - unsigned{'0'} < 10 || digit - unsigned{'a'} < 6;
+    value = (value << 4U) | ((digit & 15U) + 9 * (digit >> 6U));
   }
   return value;
 }
 
 }  // namespace
 
-void stamp::write(char* to) const {
-  *to++ = '~';
-  put_hex(to, stream, 8);
-  put_hex(to, number, 10);
-  put_hex(to, static_cast<std::uint64_t>(scheduled.time_since_epoch().count()), 15);
+void stamp::write(char* output) const {
+  *output++ = '~';
+  put_hex(output, stream, 8);
+  put_hex(output, number, 10);
+  put_hex(output, static_cast<std::uint64_t>(scheduled.time_since_epoch().count()), 15);
 }
 
 std::optional<stamp> stamp::take(std::string_view& json) {
-  for (auto at = json.find('~'); at < json.size() && json.size() - at >= size_bytes;
-       at = json.find('~', at + 1)) {
-    const char* from = json.data() + at + 1;
+  for (auto offset = json.find('~'); offset < json.size() && json.size() - offset >= size_bytes;
+       offset = json.find('~', offset + 1)) {
+    const char* input = json.data() + offset + 1;
     bool is_good = true;
-    stamp read;
-    read.stream = static_cast<std::uint32_t>(take_hex(from, 8, is_good));
-    read.number = take_hex(from, 10, is_good);
-    read.scheduled = time_point(duration(take_hex(from, 15, is_good)));
+    stamp candidate;
+    candidate.stream = static_cast<std::uint32_t>(take_hex(input, 8, is_good));
+    candidate.number = take_hex(input, 10, is_good);
+    candidate.scheduled = time_point(duration(take_hex(input, 15, is_good)));
     if (!is_good) continue;
-    json.remove_prefix(at + size_bytes);
-    return read;
+    json.remove_prefix(offset + size_bytes);
+    return candidate;
   }
   return std::nullopt;
 }

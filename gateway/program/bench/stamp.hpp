@@ -20,7 +20,7 @@ struct stamp {
   time_point scheduled{};    // 60 bits
 
   /// Overwrites `size_bytes`.
-  void write(char* to) const;
+  void write(char* output) const;
   /// The first one in the text, which is removed up to its end.
   [[nodiscard]] static std::optional<stamp> take(std::string_view& json);
   bool operator==(const stamp&) const = default;

@@ -15,7 +15,7 @@
 namespace gossamer::bench {
 namespace {
 
-constexpr duration look_interval = milliseconds(50);
+constexpr duration progress_interval = milliseconds(50);
 constexpr duration sample_interval = seconds(1);
 constexpr duration drain_after_interrupt = seconds(1);
 
@@ -23,8 +23,8 @@ double seconds_of(duration time) {
   return std::chrono::duration<double>(time).count();
 }
 
-std::string_view unit_of(scenario_kind what) {
-  switch (what) {
+std::string_view unit_of(scenario_kind kind) {
+  switch (kind) {
     case scenario_kind::idle: return "connect";
     case scenario_kind::echo: return "echo";
     case scenario_kind::churn: return "cycle";
@@ -36,7 +36,7 @@ std::string_view unit_of(scenario_kind what) {
 
 /// What is known at one moment. Rates are the differences of two.
 struct counter_snapshot {
-  time_point at{};
+  time_point time{};
   double completed = 0;
   double bytes_in = 0;
   double bytes_out = 0;
@@ -45,42 +45,43 @@ struct counter_snapshot {
 };
 
 double busy_between(const counter_snapshot& from, const counter_snapshot& to) {
-  duration least = to.at - from.at;
+  duration idle_min = to.time - from.time;
   for (std::size_t i = 0; i < to.idle.size(); ++i)
-    least = std::min(least, to.idle[i] - from.idle[i]);
-  return 1 - seconds_of(least) / seconds_of(to.at - from.at);
+    idle_min = std::min(idle_min, to.idle[i] - from.idle[i]);
+  return 1 - seconds_of(idle_min) / seconds_of(to.time - from.time);
 }
 
 class test_run {
  public:
-  test_run(const settings& how, const observer& watching)
-      : how_(how),
-        watching_(watching),
-        net_(how),
-        probe_(how, net_, watching.is_interrupted),
-        streams_(how.groups()) {}
+  test_run(const settings& config, const observer& callbacks)
+      : config_(config),
+        callbacks_(callbacks),
+        net_(config),
+        probe_(config, net_, callbacks.is_interrupted),
+        streams_(config.groups()) {}
 
   outcome run() {
     const auto before = probe_.read();
     start_workers();
-    began_ = last_ = read();
+    began_ = last_ = take_snapshot();
     began_.server = before;
-    pass("connecting", time_point::max(), [this] { return state_.unsettled == 0; });
+    run_phase("connecting", time_point::max(), [this] { return state_.unsettled == 0; });
     // The probe may take long, so it runs before the load begins, and after it has ended.
     const auto server_when_connected = probe_.read();
     counter_snapshot connected = read_workers();
     connected.server = server_when_connected;
-    for (worker& each : workers_) {
-      if (!is_interrupted_) each.begin(connected.at);
+    for (worker& thread : workers_) {
+      if (!is_interrupted_) thread.begin(connected.time);
     }
-    const duration ramp = how_.keeps_clients() ? duration{} : how_.ramp_up;
-    pass("warm-up", connected.at + ramp + how_.warm_up, [this] { return state_.is_done; });
-    const bool has_warm_up = ramp + how_.warm_up != duration{} && !is_interrupted_;
-    counter_snapshot from = has_warm_up ? read() : connected;
+    const duration ramp = config_.keeps_clients() ? duration{} : config_.ramp_up;
+    run_phase("warm-up", connected.time + ramp + config_.warm_up,
+              [this] { return state_.is_done; });
+    const bool has_warm_up = ramp + config_.warm_up != duration{} && !is_interrupted_;
+    counter_snapshot from = has_warm_up ? take_snapshot() : connected;
     if (has_warm_up) measured_ = {};
-    pass("measuring", from.at + how_.measured, [this] { return state_.is_done; });
+    run_phase("measuring", from.time + config_.measured, [this] { return state_.is_done; });
     counter_snapshot to = read_workers();
-    ends_at_ = to.at;
+    ends_at_ = to.time;
     to.server = probe_.read();
     if (state_.is_done) {  // a script that ends by itself is measured as a whole
       from = connected;
@@ -88,51 +89,51 @@ class test_run {
       measured_ += total_;
     }
     const std::size_t clients = state_.connected;
-    for (worker& each : workers_) each.await_end();
+    for (worker& thread : workers_) thread.await_end();
     drain();
-    outcome found = outcome_of(from, to);
-    found.server = server_figures_of(from, to, connected, clients);
-    if (!probe_.failure().empty()) found.notes.push_back(probe_.failure());
-    judge(found, how_);
-    return found;
+    outcome results = outcome_of(from, to);
+    results.server = server_figures_of(from, to, connected, clients);
+    if (!probe_.failure().empty()) results.notes.push_back(probe_.failure());
+    judge(results, config_);
+    return results;
   }
 
  private:
   void start_workers() {
     const auto run = static_cast<std::uint32_t>(kernel_random().next());
-    const std::size_t together = how_.what == scenario_kind::rooms ? how_.room_size : 1;
-    std::vector<assignment> parts(how_.threads);
-    for (std::size_t i = 0; i < how_.clients; ++i) {
-      parts[i / together % parts.size()].clients.push_back(i);
+    const std::size_t group_size = config_.kind == scenario_kind::rooms ? config_.room_size : 1;
+    std::vector<assignment> parts(config_.threads);
+    for (std::size_t i = 0; i < config_.clients; ++i) {
+      parts[i / group_size % parts.size()].clients.push_back(i);
     }
-    for (assignment& each : parts) {
-      if (each.clients.empty()) break;
-      workers_.emplace_back(how_, net_,
-                            assignment{workers_.size(), std::move(each.clients), run, streams_},
+    for (assignment& part : parts) {
+      if (part.clients.empty()) break;
+      workers_.emplace_back(config_, net_,
+                            assignment{workers_.size(), std::move(part.clients), run, streams_},
                             ends_at_);
     }
   }
 
-  void look() {
-    tally fresh;
+  void collect_progress() {
+    tally new_counts;
     state_ = {0, 0, true};
     idle_.clear();
-    for (worker& each : workers_) {
-      const auto found = each.collect(fresh);
-      state_.connected += found.now.connected;
-      state_.unsettled += found.now.unsettled;
-      state_.is_done = state_.is_done && found.now.is_done;
-      idle_.push_back(found.idle);
+    for (worker& thread : workers_) {
+      const auto progress = thread.collect(new_counts);
+      state_.connected += progress.state.connected;
+      state_.unsettled += progress.state.unsettled;
+      state_.is_done = state_.is_done && progress.state.is_done;
+      idle_.push_back(progress.idle);
     }
-    if (how_.what == scenario_kind::idle) {
-      fresh.completed = fresh.connects;
-      fresh.latency += fresh.connect_time;
+    if (config_.kind == scenario_kind::idle) {
+      new_counts.completed = new_counts.connects;
+      new_counts.latency += new_counts.connect_time;
     }
-    for (tally* each : {&total_, &measured_, &recent_}) *each += fresh;
+    for (tally* sum : {&total_, &measured_, &recent_}) *sum += new_counts;
   }
 
   counter_snapshot read_workers() {
-    look();
+    collect_progress();
     return {clock::now(),
             static_cast<double>(total_.completed),
             static_cast<double>(total_.bytes_in),
@@ -141,99 +142,99 @@ class test_run {
             std::nullopt};
   }
 
-  counter_snapshot read() {
-    counter_snapshot all = read_workers();
-    all.server = probe_.read();
-    return all;
+  counter_snapshot take_snapshot() {
+    counter_snapshot snapshot = read_workers();
+    snapshot.server = probe_.read();
+    return snapshot;
   }
 
   void take_sample(std::string_view phase) {
-    const counter_snapshot now = read();
-    const double took = seconds_of(now.at - last_.at);
-    sample& one = samples_.emplace_back();
-    one.at_seconds = seconds_of(now.at - began_.at);
-    one.phase = phase;
-    one.clients = state_.connected;
-    one.per_second = (now.completed - last_.completed) / took;
-    one.p50_ms = recent_.latency.ms_at(0.5);
-    one.p99_ms = recent_.latency.ms_at(0.99);
-    one.bytes_in_per_second = (now.bytes_in - last_.bytes_in) / took;
-    one.bytes_out_per_second = (now.bytes_out - last_.bytes_out) / took;
-    one.errors = total_.errors;
-    one.generator_busy = busy_between(last_, now);
-    if (now.server && last_.server) {
-      one.server_cores = (now.server->cpu_seconds - last_.server->cpu_seconds) / took;
-      one.server_resident_bytes = now.server->resident_bytes;
+    const counter_snapshot current = take_snapshot();
+    const double elapsed = seconds_of(current.time - last_.time);
+    sample& point = samples_.emplace_back();
+    point.at_seconds = seconds_of(current.time - began_.time);
+    point.phase = phase;
+    point.clients = state_.connected;
+    point.per_second = (current.completed - last_.completed) / elapsed;
+    point.p50_ms = recent_.latency.ms_at(0.5);
+    point.p99_ms = recent_.latency.ms_at(0.99);
+    point.bytes_in_per_second = (current.bytes_in - last_.bytes_in) / elapsed;
+    point.bytes_out_per_second = (current.bytes_out - last_.bytes_out) / elapsed;
+    point.errors = total_.errors;
+    point.generator_busy = busy_between(last_, current);
+    if (current.server && last_.server) {
+      point.server_cores = (current.server->cpu_seconds - last_.server->cpu_seconds) / elapsed;
+      point.server_resident_bytes = current.server->resident_bytes;
     }
-    last_ = now;
+    last_ = current;
     recent_ = {};
-    watching_.on_sample(one);
+    callbacks_.on_sample(point);
   }
 
   void refuse_if_hopeless() const {
-    const auto enough = std::min<std::uint64_t>(how_.clients, client_pool::handshakes_max);
+    const auto enough = std::min<std::uint64_t>(config_.clients, client_pool::handshakes_max);
     if (total_.connects + total_.completed != 0 || total_.errors < enough) return;
-    const auto by_count = [](const auto& one) { return one.second; };
+    const auto by_count = [](const auto& cause) { return cause.second; };
     throw std::invalid_argument(std::ranges::max_element(total_.causes, {}, by_count)->first);
   }
 
-  void pass(std::string_view phase, time_point until, const std::function<bool()>& is_over) {
+  void run_phase(std::string_view phase, time_point until, const std::function<bool()>& is_over) {
     const bool is_draining = phase == "draining";
     for (time_point now = clock::now(); now < until; now = clock::now()) {
-      if (!is_interrupted_ && watching_.is_interrupted()) {
+      if (!is_interrupted_ && callbacks_.is_interrupted()) {
         is_interrupted_ = true;
         until = std::min(until, now + drain_after_interrupt);
       }
       if (is_interrupted_ && !is_draining) return;
-      now >= last_.at + sample_interval ? take_sample(phase) : look();
+      now >= last_.time + sample_interval ? take_sample(phase) : collect_progress();
       refuse_if_hopeless();
       if (is_over()) return;
       std::this_thread::sleep_until(
-          std::min({until, now + look_interval, last_.at + sample_interval}));
+          std::min({until, now + progress_interval, last_.time + sample_interval}));
     }
   }
 
   void drain() {
     // One thread may still send after another has found that it misses nothing.
-    int quiet_looks = 0;
-    const duration timeout = is_interrupted_ ? drain_after_interrupt : how_.timeout;
-    pass("draining", clock::now() + timeout, [this, &quiet_looks] {
-      quiet_looks = state_.is_done ? quiet_looks + 1 : 0;
-      return quiet_looks == 2;
+    int quiet_count = 0;
+    const duration timeout = is_interrupted_ ? drain_after_interrupt : config_.timeout;
+    run_phase("draining", clock::now() + timeout, [this, &quiet_count] {
+      quiet_count = state_.is_done ? quiet_count + 1 : 0;
+      return quiet_count == 2;
     });
-    for (worker& each : workers_) each.finish();
-    look();
+    for (worker& thread : workers_) thread.finish();
+    collect_progress();
   }
 
   [[nodiscard]] outcome outcome_of(const counter_snapshot& from, const counter_snapshot& to) {
-    outcome it;
-    it.scenario = how_.name;
-    it.started = started_;
-    for (const url& each : how_.urls) it.urls.push_back(each.text());
-    it.unit = unit_of(how_.what);
-    it.clients = how_.clients;
-    it.rate = how_.rate;
-    it.interrupted = is_interrupted_;
-    it.measured_seconds = seconds_of(to.at - from.at);
-    it.per_second = (to.completed - from.completed) / it.measured_seconds;
-    it.bytes_in_per_second = (to.bytes_in - from.bytes_in) / it.measured_seconds;
-    it.bytes_out_per_second = (to.bytes_out - from.bytes_out) / it.measured_seconds;
-    it.latency = (how_.what == scenario_kind::idle ? total_ : measured_).latency.summary();
-    for (std::size_t i = 0; how_.steps && i < how_.steps->steps.size(); ++i) {
-      const script::step& one = how_.steps->steps[i];
-      if (one.awaits()) it.steps.push_back({one.label, total_.steps[i].summary()});
+    outcome results;
+    results.scenario = config_.name;
+    results.started = started_;
+    for (const url& location : config_.urls) results.urls.push_back(location.text());
+    results.unit = unit_of(config_.kind);
+    results.clients = config_.clients;
+    results.rate = config_.rate;
+    results.interrupted = is_interrupted_;
+    results.measured_seconds = seconds_of(to.time - from.time);
+    results.per_second = (to.completed - from.completed) / results.measured_seconds;
+    results.bytes_in_per_second = (to.bytes_in - from.bytes_in) / results.measured_seconds;
+    results.bytes_out_per_second = (to.bytes_out - from.bytes_out) / results.measured_seconds;
+    results.latency = (config_.kind == scenario_kind::idle ? total_ : measured_).latency.summary();
+    for (std::size_t i = 0; config_.steps && i < config_.steps->steps.size(); ++i) {
+      const script::step& step = config_.steps->steps[i];
+      if (step.awaits()) results.steps.push_back({step.label, total_.steps[i].summary()});
     }
-    it.generator = {workers_.size(), busy_between(from, to), measured_.send_delay.ms_at(0.99)};
-    it.connect_time = total_.connect_time.summary();
-    it.sent = total_.sent;
-    it.completed = total_.completed;
-    it.lost = total_.lost;
-    it.doubled = total_.doubled;
-    it.reordered = total_.reordered;
-    it.errors = total_.errors;
-    it.causes = total_.causes;
-    it.samples = std::move(samples_);
-    return it;
+    results.generator = {workers_.size(), busy_between(from, to), measured_.send_delay.ms_at(0.99)};
+    results.connect_time = total_.connect_time.summary();
+    results.sent = total_.sent;
+    results.completed = total_.completed;
+    results.lost = total_.lost;
+    results.doubled = total_.doubled;
+    results.reordered = total_.reordered;
+    results.errors = total_.errors;
+    results.causes = total_.causes;
+    results.samples = std::move(samples_);
+    return results;
   }
 
   [[nodiscard]] std::optional<server_figures> server_figures_of(const counter_snapshot& from,
@@ -241,29 +242,30 @@ class test_run {
                                                                 const counter_snapshot& connected,
                                                                 std::size_t clients) const {
     if (!from.server || !to.server || !began_.server || !connected.server) return std::nullopt;
-    const double took = seconds_of(to.at - from.at);
-    const double used = to.server->cpu_seconds - from.server->cpu_seconds;
-    server_figures it;
-    it.cores = used / took;
-    it.resident_bytes = to.server->resident_bytes;
+    const double elapsed = seconds_of(to.time - from.time);
+    const double cpu_seconds = to.server->cpu_seconds - from.server->cpu_seconds;
+    server_figures figures;
+    figures.cores = cpu_seconds / elapsed;
+    figures.resident_bytes = to.server->resident_bytes;
     for (const auto& [id, time] : to.server->thread_seconds) {
       const auto before = from.server->thread_seconds.find(id);
       if (before == from.server->thread_seconds.end()) continue;
-      it.busiest_thread = std::max(it.busiest_thread.value_or(0), (time - before->second) / took);
+      figures.busiest_thread =
+          std::max(figures.busiest_thread.value_or(0), (time - before->second) / elapsed);
     }
     if (to.completed > from.completed)
-      it.cpu_us_per_unit = used * 1e6 / (to.completed - from.completed);
-    if (how_.keeps_clients() && clients != 0) {
+      figures.cpu_us_per_unit = cpu_seconds * 1e6 / (to.completed - from.completed);
+    if (config_.keeps_clients() && clients != 0) {
       const double connecting = connected.server->cpu_seconds - began_.server->cpu_seconds;
-      it.cpu_us_per_connect = connecting * 1e6 / static_cast<double>(total_.connects);
-      it.bytes_per_client =
-          (it.resident_bytes - began_.server->resident_bytes) / static_cast<double>(clients);
+      figures.cpu_us_per_connect = connecting * 1e6 / static_cast<double>(total_.connects);
+      figures.bytes_per_client =
+          (figures.resident_bytes - began_.server->resident_bytes) / static_cast<double>(clients);
     }
-    return it;
+    return figures;
   }
 
-  const settings& how_;
-  const observer& watching_;
+  const settings& config_;
+  const observer& callbacks_;
   const std::string started_ = fmt::format("{:%FT%TZ}", fmt::gmtime(std::time(nullptr)));
   const network net_;
   server_probe probe_;
@@ -284,27 +286,29 @@ class test_run {
 
 }  // namespace
 
-std::size_t clients_max(const settings& how) {
+std::size_t clients_max(const settings& config) {
   rlimit files{};
   if (::getrlimit(RLIMIT_NOFILE, &files) != 0) return SIZE_MAX;
   const rlimit raised{files.rlim_max, files.rlim_max};
   if (::setrlimit(RLIMIT_NOFILE, &raised) == 0) files = raised;
-  const std::size_t own = 16 + 3 * how.threads;
-  const std::size_t free = files.rlim_cur - std::min<std::size_t>(files.rlim_cur, own);
-  if (how.what == scenario_kind::http || how.over == transport::websocket) return free;
-  if (how.over == transport::polling) return free / 2;
+  const std::size_t own_files = 16 + 3 * config.threads;
+  const std::size_t free_files = files.rlim_cur - std::min<std::size_t>(files.rlim_cur, own_files);
+  if (config.kind == scenario_kind::http || config.transport_mode == transport::websocket)
+    return free_files;
+  if (config.transport_mode == transport::polling) return free_files / 2;
   // A client has three connections while it upgrades.
-  const std::size_t upgrading = 2 * client_pool::handshakes_max * how.threads;
-  return how.keeps_clients() && free > 3 * upgrading / 2 ? free - upgrading : free / 3;
+  const std::size_t upgrading = 2 * client_pool::handshakes_max * config.threads;
+  return config.keeps_clients() && free_files > 3 * upgrading / 2 ? free_files - upgrading
+                                                                  : free_files / 3;
 }
 
-outcome run_test(const settings& how, const observer& watching) {
-  if (const std::size_t most = clients_max(how); how.clients > most) {
+outcome run_test(const settings& config, const observer& callbacks) {
+  if (const std::size_t limit = clients_max(config); config.clients > limit) {
     throw std::invalid_argument(
         fmt::format("the limit of open files allows {} clients, not {}: raise it with `ulimit -n`",
-                    most, how.clients));
+                    limit, config.clients));
   }
-  return test_run(how, watching).run();
+  return test_run(config, callbacks).run();
 }
 
 }  // namespace gossamer::bench

@@ -16,9 +16,9 @@ struct observer {
 };
 
 /// Raises the limit of open files as far as it may. Returns how many clients fit into it.
-[[nodiscard]] std::size_t clients_max(const settings& how);
+[[nodiscard]] std::size_t clients_max(const settings& config);
 
 /// Errors: throws std::invalid_argument if the test cannot begin, or if no client gets through.
-[[nodiscard]] outcome run_test(const settings& how, const observer& watching);
+[[nodiscard]] outcome run_test(const settings& config, const observer& callbacks);
 
 }  // namespace gossamer::bench

@@ -11,14 +11,14 @@ namespace {
 
 /// Removes what follows the first `mark`, and returns it with the mark.
 std::string_view cut_tail(std::string_view& text, char mark) {
-  const auto at = std::min(text.find(mark), text.size());
-  const auto tail = text.substr(at);
-  text = text.substr(0, at);
+  const auto position = std::min(text.find(mark), text.size());
+  const auto tail = text.substr(position);
+  text = text.substr(0, position);
   return tail;
 }
 
 /// What is wrong, or nothing.
-std::string_view read_authority(std::string_view text, url& to) {
+std::string_view read_authority(std::string_view text, url& location) {
   std::string_view port;
   if (text.starts_with('[')) {
     port = cut_tail(text, ']');
@@ -29,12 +29,13 @@ std::string_view read_authority(std::string_view text, url& to) {
     port = cut_tail(text, ':');
   }
   if (text.empty() || text.find_first_of("[]") != std::string_view::npos) return "it has no host";
-  to.host = text;
-  to.port = to.is_secure ? 443 : 80;
+  location.host = text;
+  location.port = location.is_secure ? 443 : 80;
   if (port.empty()) return {};
   const char* const end = port.data() + port.size();
-  const auto read = std::from_chars(port.data() + 1, end, to.port);
-  const bool is_good = port[0] == ':' && read.ec == std::errc() && read.ptr == end && to.port != 0;
+  const auto conversion = std::from_chars(port.data() + 1, end, location.port);
+  const bool is_good =
+      port[0] == ':' && conversion.ec == std::errc() && conversion.ptr == end && location.port != 0;
   return is_good ? "" : "a port is a number from 1 to 65535";
 }
 
@@ -53,8 +54,8 @@ url read_url(std::string_view text) {
   (void)cut_tail(text, '#');
   const bool is_encoded = std::ranges::all_of(text, [](char c) { return c > ' ' && c < 127; });
   const auto query = cut_tail(text, '?');
-  const auto refuse = [text](std::string_view why) {
-    return std::invalid_argument(fmt::format("{}: {}", text, why));
+  const auto refuse = [text](std::string_view problem) {
+    return std::invalid_argument(fmt::format("{}: {}", text, problem));
   };
   if (text.find('@') < text.find('/', text.find("://") + 3)) {
     throw std::invalid_argument("give a user and a password by --header, not in the URL");
@@ -63,16 +64,17 @@ url read_url(std::string_view text) {
   const auto colon = text.find("://");
   std::string scheme(text.substr(0, colon == std::string_view::npos ? 0 : colon));
   for (char& c : scheme) c = static_cast<char>(std::tolower(c));
-  url read;
-  read.is_secure = scheme == "https" || scheme == "wss";
-  if (!read.is_secure && scheme != "http" && scheme != "ws") {
+  url location;
+  location.is_secure = scheme == "https" || scheme == "wss";
+  if (!location.is_secure && scheme != "http" && scheme != "ws") {
     throw refuse("a URL begins with http:// or https://");
   }
   auto authority = text.substr(colon + 3);
-  if (const auto path = cut_tail(authority, '/'); !path.empty()) read.path = path;
-  if (!query.empty()) read.query = query.substr(1);
-  if (const auto why = read_authority(authority, read); !why.empty()) throw refuse(why);
-  return read;
+  if (const auto path = cut_tail(authority, '/'); !path.empty()) location.path = path;
+  if (!query.empty()) location.query = query.substr(1);
+  if (const auto problem = read_authority(authority, location); !problem.empty())
+    throw refuse(problem);
+  return location;
 }
 
 }  // namespace gossamer::bench

@@ -10,23 +10,24 @@
 namespace gossamer::bench {
 namespace {
 
-std::unique_ptr<scenario> scenario_for(const client_context& in, assignment part) {
+std::unique_ptr<scenario> scenario_for(const client_context& context, assignment part) {
   const time_point now = clock::now();
-  switch (in.how.what) {
-    case scenario_kind::idle: return std::make_unique<client_pool>(in, std::move(part), now);
-    case scenario_kind::churn: return make_churn(in, std::move(part));
-    case scenario_kind::http: return make_http(in, std::move(part));
-    case scenario_kind::script: return std::make_unique<scripted_pool>(in, std::move(part), now);
-    default: return std::make_unique<numbered_events>(in, std::move(part), now);
+  switch (context.config.kind) {
+    case scenario_kind::idle: return std::make_unique<client_pool>(context, std::move(part), now);
+    case scenario_kind::churn: return make_churn(context, std::move(part));
+    case scenario_kind::http: return make_http(context, std::move(part));
+    case scenario_kind::script:
+      return std::make_unique<scripted_pool>(context, std::move(part), now);
+    default: return std::make_unique<numbered_events>(context, std::move(part), now);
   }
 }
 
 }  // namespace
 
-worker::worker(const settings& how, const network& net, assignment part,
+worker::worker(const settings& config, const network& net, assignment part,
                const std::atomic<time_point>& ends_at)
-    : in_{how, net, loop_, counts_, part.run},
-      scenario_(scenario_for(in_, std::move(part))),
+    : context_{config, net, loop_, counts_, part.run},
+      scenario_(scenario_for(context_, std::move(part))),
       ends_at_(ends_at),
       thread_([this] { run(); }) {}
 
@@ -61,8 +62,8 @@ void worker::run() try {
 }
 
 void worker::end_if_told() {
-  const time_point at = ends_at_;
-  if (at != time_point::max() && !std::exchange(has_ended_, true)) scenario_->end(at);
+  const time_point end_time = ends_at_;
+  if (end_time != time_point::max() && !std::exchange(has_ended_, true)) scenario_->end(end_time);
 }
 
 void worker::call(std::function<void()> request) {
@@ -88,15 +89,15 @@ void worker::finish() {
   });
 }
 
-worker::progress worker::collect(tally& to) {
-  progress found;
-  tally taken;
-  call([this, &found, &taken] {
-    found = {scenario_->look(), loop_.idle_time()};
-    taken = std::exchange(counts_, {});
+worker::progress worker::collect(tally& sum) {
+  progress report;
+  tally new_counts;
+  call([this, &report, &new_counts] {
+    report = {scenario_->current_state(), loop_.idle_time()};
+    new_counts = std::exchange(counts_, {});
   });
-  to += taken;
-  return found;
+  sum += new_counts;
+  return report;
 }
 
 }  // namespace gossamer::bench

@@ -18,13 +18,13 @@ namespace gossamer::bench {
 class worker {
  public:
   struct progress {
-    scenario::state now;
+    scenario::state state;
     duration idle{};  // so far
   };
 
   /// Its clients begin to connect. The load ends once `ends_at` is not `time_point::max()`, so one
   /// store ends it for all workers.
-  worker(const settings& how, const network& net, assignment part,
+  worker(const settings& config, const network& net, assignment part,
          const std::atomic<time_point>& ends_at);
   ~worker();
   worker(const worker&) = delete;
@@ -36,7 +36,7 @@ class worker {
   /// Afterwards only `collect` is useful.
   void finish();
   /// Adds what has been counted since the last call.
-  progress collect(tally& to);
+  progress collect(tally& sum);
 
  private:
   void call(std::function<void()> request);
@@ -45,7 +45,7 @@ class worker {
 
   event_loop loop_;
   tally counts_;
-  const client_context in_;
+  const client_context context_;
   const std::unique_ptr<scenario> scenario_;
   const std::atomic<time_point>& ends_at_;
   bool has_ended_ = false;

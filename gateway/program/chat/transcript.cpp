@@ -16,16 +16,16 @@ std::string readers_of(const std::string& room) {
 }
 
 /// Older nodes also report the messages of newer ones, so all have a key.
-std::string key_of(const message& said) {
-  return said.from.id + std::to_string(said.time) + said.text;
+std::string key_of(const message& post) {
+  return post.from.id + std::to_string(post.time) + post.text;
 }
 
 std::optional<message> message_in(const gossamer::history_entry& entry) {
-  auto said = entry.arguments.get<message>(0);
-  if (!said) return std::nullopt;
-  if (said->id == 0) said->id = static_cast<std::int64_t>(entry.number);
-  if (entry.arguments.size() > 1) said->position = entry.position;
-  return *said;
+  auto post = entry.arguments.get<message>(0);
+  if (!post) return std::nullopt;
+  if (post->id == 0) post->id = static_cast<std::int64_t>(entry.number);
+  if (entry.arguments.size() > 1) post->position = entry.position;
+  return *post;
 }
 
 /// Of the new messages, only that of an older node is stored with an id.
@@ -36,18 +36,19 @@ std::optional<gossamer::args> for_clients(const gossamer::history_entry& entry) 
 }
 
 page_answer messages_in(const gossamer::history_page& page, bool has_store) {
-  page_answer made;
+  page_answer answer;
   for (const auto& entry : page.entries) {
-    if (auto said = message_in(entry)) made.history.push_back(std::move(*said));
+    if (auto post = message_in(entry)) answer.history.push_back(std::move(*post));
   }
-  std::ranges::stable_sort(made.history, {}, &message::id);
-  if (has_store && page.entries.size() == history_max) made.earlier = page.entries.front().position;
-  return made;
+  std::ranges::stable_sort(answer.history, {}, &message::id);
+  if (has_store && page.entries.size() == history_max)
+    answer.earlier = page.entries.front().position;
+  return answer;
 }
 
-gossamer::failure in_chat_words(const gossamer::failure& why) {
-  if (why.code == "bad_position") return bad_request();
-  return why.code == "already_replaced" || why.code == "not_found" ? not_found() : why;
+gossamer::failure in_chat_words(const gossamer::failure& error) {
+  if (error.code == "bad_position") return bad_request();
+  return error.code == "already_replaced" || error.code == "not_found" ? not_found() : error;
 }
 
 }  // namespace
@@ -59,9 +60,9 @@ transcript::transcript(gossamer::server& io)
                  .age = history_lasts,
                  .arguments_for_clients = for_clients}) {
   auto nsp = io.sockets();
-  nsp.on_server_event("said", [this](const gossamer::args& given) {
-    const auto said = given.get<message>(0);
-    if (said && given.size() == 1) copy_from_older_node(*said);
+  nsp.on_server_event("said", [this](const gossamer::args& arguments) {
+    const auto post = arguments.get<message>(0);
+    if (post && arguments.size() == 1) copy_from_older_node(*post);
   });
   nsp.on_server_event("what was said",
                       [](const gossamer::args&) { return std::vector<message>(); });
@@ -75,39 +76,39 @@ transcript::transcript(gossamer::server& io)
 
 void transcript::copy_past(const gossamer::broadcast_answers& answers) const {
   for (const auto& answer : answers.responses) {
-    const auto all = answer.get<std::vector<message>>(0);
-    if (!all) continue;
-    for (const message& one : *all) copy_from_older_node(one);
+    const auto posts = answer.get<std::vector<message>>(0);
+    if (!posts) continue;
+    for (const message& post : *posts) copy_from_older_node(post);
   }
 }
 
 // Each node copies it, and the key makes one entry of that.
-void transcript::copy_from_older_node(const message& said) const {
-  (void)past_.of(readers_of(said.room))
-      .key(key_of(said))
-      .number_from(static_cast<std::uint64_t>(said.id))
-      .publish(message_event, said);
+void transcript::copy_from_older_node(const message& post) const {
+  (void)past_.of(readers_of(post.room))
+      .key(key_of(post))
+      .number_from(static_cast<std::uint64_t>(post.id))
+      .publish(message_event, post);
 }
 
-gossamer::task<gossamer::outcome<page_answer>> transcript::follow(gossamer::socket who,
+gossamer::task<gossamer::outcome<page_answer>> transcript::follow(gossamer::socket client,
                                                                   std::string room) const {
   // A session from an older node begins to read the history of all its rooms here.
-  const auto rooms = who.rooms();
+  const auto rooms = client.rooms();
   if (std::ranges::count(rooms, with_history) == 0) {
-    who.join(with_history);
-    for (const std::string& one : rooms) {
-      if (one.starts_with(members_of("")) && one != members_of(room))
-        who.join(readers_of(one.substr(members_of("").size())));
+    client.join(with_history);
+    for (const std::string& joined_room : rooms) {
+      if (joined_room.starts_with(members_of("")) && joined_room != members_of(room))
+        client.join(readers_of(joined_room.substr(members_of("").size())));
     }
   }
   const gossamer::history_room log = past_.of(readers_of(room));
   auto reading = log.last(history_max);
   const auto page = co_await reading;
-  if (std::ranges::count(who.rooms(), members_of(room)) != 0) {
-    who.join(readers_of(room));
+  if (std::ranges::count(client.rooms(), members_of(room)) != 0) {
+    client.join(readers_of(room));
     // A socket that reads the room already must not jump over deletions, which the page lacks.
-    const bool keeps_position = io_.has_store() && log.position_of(who);
-    if (page && !keeps_position) (void)log.replay_since(who, page->position);
+    const bool keeps_position = io_.has_store() && log.position_of(client);
+    if (page && !keeps_position) (void)log.replay_since(client, page->position);
   }
   if (!page) co_return page.error();
   co_return messages_in(*page, io_.has_store());
@@ -122,21 +123,21 @@ gossamer::task<gossamer::outcome<page_answer>> transcript::earlier(std::string r
   co_return messages_in(*page, true);
 }
 
-gossamer::task<gossamer::outcome<message>> transcript::change(gossamer::socket who,
+gossamer::task<gossamer::outcome<message>> transcript::change(gossamer::socket client,
                                                               std::string room,
                                                               std::string position,
                                                               std::string text,
                                                               std::string key) const {
   if (!io_.has_store()) co_return needs_store();
-  const gossamer::history_room log = past_.of(readers_of(room)).except(who);
+  const gossamer::history_room log = past_.of(readers_of(room)).except(client);
   auto reading = log.at(position);
   const auto page = co_await reading;
   if (!page) co_return in_chat_words(page.error());
-  auto said = page->entries.empty() ? std::nullopt : message_in(page->entries.front());
-  if (!said || said->deleted) co_return not_found();
+  auto post = page->entries.empty() ? std::nullopt : message_in(page->entries.front());
+  if (!post || post->deleted) co_return not_found();
   const auto author = page->entries.front().arguments.get<std::string>(1);
   if (!author || *author != key) co_return not_yours();
-  message changed{said->id, room, said->from, text, said->time};
+  message changed{post->id, room, post->from, text, post->time};
   (text.empty() ? changed.deleted : changed.edited) = true;
   const auto replacing = text.empty() ? log.deletes(position) : log.replaces(position);
   auto publishing = replacing.publish("message-changed", changed, key);
@@ -146,23 +147,23 @@ gossamer::task<gossamer::outcome<message>> transcript::change(gossamer::socket w
   co_return changed;
 }
 
-void transcript::unfollow(const gossamer::socket& who, const std::string& room) {
-  who.leave(readers_of(room));
+void transcript::unfollow(const gossamer::socket& client, const std::string& room) {
+  client.leave(readers_of(room));
 }
 
-gossamer::task<gossamer::outcome<message>> transcript::say(gossamer::socket who, message said,
+gossamer::task<gossamer::outcome<message>> transcript::say(gossamer::socket client, message post,
                                                            std::string key) const {
-  const auto log = past_.of(readers_of(said.room)).key(key_of(said)).except(who);
-  auto publishing = io_.has_store() ? log.publish(message_event.name, said, key)
-                                    : log.publish(message_event, said);
+  const auto log = past_.of(readers_of(post.room)).key(key_of(post)).except(client);
+  auto publishing = io_.has_store() ? log.publish(message_event.name, post, key)
+                                    : log.publish(message_event, post);
   const auto stored = co_await publishing;
   if (!stored) co_return stored.error();
-  said.id = static_cast<std::int64_t>(stored->number);
-  if (io_.has_store()) said.position = stored->position;
+  post.id = static_cast<std::int64_t>(stored->number);
+  if (io_.has_store()) post.position = stored->position;
   // The second argument tells nodes with a history that they have it.
-  if (past_.members_without() != 0) io_.server_side_emit("said", said, true);
-  io_.to(members_of(said.room)).except(with_history).except(said.from.id).emit(message_event, said);
-  co_return said;
+  if (past_.members_without() != 0) io_.server_side_emit("said", post, true);
+  io_.to(members_of(post.room)).except(with_history).except(post.from.id).emit(message_event, post);
+  co_return post;
 }
 
 void transcript::forget(const std::string& room) const {

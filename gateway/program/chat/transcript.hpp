@@ -24,16 +24,16 @@ class transcript {
   transcript& operator=(const transcript&) = delete;
 
   /// Returns the last messages. If the socket is still a member then, it gets all later ones.
-  gossamer::task<gossamer::outcome<page_answer>> follow(gossamer::socket who,
+  gossamer::task<gossamer::outcome<page_answer>> follow(gossamer::socket client,
                                                         std::string room) const;
-  static void unfollow(const gossamer::socket& who, const std::string& room);
+  static void unfollow(const gossamer::socket& client, const std::string& room);
   /// Sends the message to the others in its room, and returns it with its id.
-  gossamer::task<gossamer::outcome<message>> say(gossamer::socket who, message said,
+  gossamer::task<gossamer::outcome<message>> say(gossamer::socket client, message post,
                                                  std::string key) const;
   gossamer::task<gossamer::outcome<page_answer>> earlier(std::string room,
                                                          std::string position) const;
   /// Gives the message at the position this text. An empty one deletes it.
-  gossamer::task<gossamer::outcome<message>> change(gossamer::socket who, std::string room,
+  gossamer::task<gossamer::outcome<message>> change(gossamer::socket client, std::string room,
                                                     std::string position, std::string text,
                                                     std::string key) const;
   /// It does nothing with a store.
@@ -41,7 +41,7 @@ class transcript {
 
  private:
   void copy_past(const gossamer::broadcast_answers& answers) const;
-  void copy_from_older_node(const message& said) const;
+  void copy_from_older_node(const message& post) const;
 
   gossamer::server& io_;
   const gossamer::history past_;

@@ -8,16 +8,16 @@
 
 namespace gossamer::cli {
 
-std::string text_of(const CLI::App& command, const CLI::ParseError& wrong) {
-  if (dynamic_cast<const CLI::ExtrasError*>(&wrong) == nullptr) return wrong.what();
+std::string text_of(const CLI::App& command, const CLI::ParseError& error) {
+  if (dynamic_cast<const CLI::ExtrasError*>(&error) == nullptr) return error.what();
   return fmt::format("unknown: {}", fmt::join(command.remaining(true), " "));
 }
 
-int refuse(const CLI::App& command, const CLI::ParseError& wrong) {
-  if (wrong.get_exit_code() == 0) return command.exit(wrong);
+int refuse(const CLI::App& command, const CLI::ParseError& error) {
+  if (error.get_exit_code() == 0) return command.exit(error);
   // The footer says, for example, that a program comes after `--`.
   const auto footer = command.get_footer();
-  fmt::print(stderr, "gossamer: {}\nSee {} --help.\n{}{}", text_of(command, wrong),
+  fmt::print(stderr, "gossamer: {}\nSee {} --help.\n{}{}", text_of(command, error),
              command.get_name(), footer, footer.empty() ? "" : "\n");
   return 2;
 }

@@ -7,10 +7,10 @@
 namespace gossamer::cli {
 
 /// What is wrong, in a few words. CLI11 itself names unknown arguments in the reverse order.
-[[nodiscard]] std::string text_of(const CLI::App& command, const CLI::ParseError& wrong);
+[[nodiscard]] std::string text_of(const CLI::App& command, const CLI::ParseError& error);
 
-/// Prints the help if `wrong` asks for it, or else what is wrong. Returns the exit code, 0 or 2.
-[[nodiscard]] int refuse(const CLI::App& command, const CLI::ParseError& wrong);
+/// Prints the help if `error` asks for it, or else what is wrong. Returns the exit code, 0 or 2.
+[[nodiscard]] int refuse(const CLI::App& command, const CLI::ParseError& error);
 
 /// Prepares a number for CLI11, which reads one with a leading zero as octal.
 [[nodiscard]] std::string without_leading_zeros(std::string text);

@@ -55,51 +55,51 @@ void check_writable(const std::string& file) {
 }
 
 template <class Outcome>
-int publish(const bench_options& given, const Outcome& found, bool has_passed) {
-  fmt::print("{}", given.prints_json ? to_json(found) + "\n" : bench::text_report(found));
-  if (!given.report_file.empty()) {
-    std::ofstream page(given.report_file);
-    if (!(page << bench::html_report(found)).flush()) throw cannot_write(given.report_file);
+int print_results(const bench_options& options, const Outcome& results, bool has_passed) {
+  fmt::print("{}", options.prints_json ? to_json(results) + "\n" : bench::text_report(results));
+  if (!options.report_file.empty()) {
+    std::ofstream page(options.report_file);
+    if (!(page << bench::html_report(results)).flush()) throw cannot_write(options.report_file);
   }
-  if (found.interrupted) return test_interrupted;
+  if (results.interrupted) return test_interrupted;
   return has_passed ? 0 : test_failed;
 }
 
-bench::outcome run_shown(const bench_options& given, const bench::settings& how,
-                         const stop_signals& signals) {
-  const progress_display display(given.is_quiet);
-  const bool shows_samples = !given.capacity || display.is_terminal();
-  const auto show = [&display, shows_samples](const bench::sample& now) {
-    if (shows_samples) display.print(bench::progress_line(now), false);
+bench::outcome run_with_progress(const bench_options& options, const bench::settings& config,
+                                 const stop_signals& signals) {
+  const progress_display display(options.is_quiet);
+  const bool shows_samples = !options.capacity || display.is_terminal();
+  const auto show = [&display, shows_samples](const bench::sample& sample) {
+    if (shows_samples) display.print(bench::progress_line(sample), false);
   };
-  auto found = bench::run_test(how, {show, [&signals] { return signals.requested(); }});
-  if (given.capacity) {
-    display.print(fmt::format("{} clients, {} a second: {}", how.clients,
-                              bench::number_text(found.per_second), bench::verdict_of(found)),
+  auto results = bench::run_test(config, {show, [&signals] { return signals.requested(); }});
+  if (options.capacity) {
+    display.print(fmt::format("{} clients, {} a second: {}", config.clients,
+                              bench::number_text(results.per_second), bench::verdict_of(results)),
                   true);
   }
-  return found;
+  return results;
 }
 
 }  // namespace
 
 std::optional<int> run_bench_command(int argc, char** argv) {
   if (argc < 2 || std::string_view(argv[1]) != "bench") return std::nullopt;
-  const auto read = read_bench_options(argc - 1, argv + 1);
-  if (const int* const code = std::get_if<int>(&read)) return *code;
-  const auto& given = std::get<bench_options>(read);
-  if (!given.report_file.empty()) check_writable(given.report_file);
+  const auto arguments = read_bench_options(argc - 1, argv + 1);
+  if (const int* const code = std::get_if<int>(&arguments)) return *code;
+  const auto& options = std::get<bench_options>(arguments);
+  if (!options.report_file.empty()) check_writable(options.report_file);
   const stop_signals signals;
   (void)std::signal(SIGPIPE, SIG_IGN);  // OpenSSL writes without MSG_NOSIGNAL
-  const auto run = [&given, &signals](const bench::settings& how) {
-    return run_shown(given, how, signals);
+  const auto run = [&options, &signals](const bench::settings& config) {
+    return run_with_progress(options, config, signals);
   };
-  if (given.capacity) {
-    const auto found = bench::find_capacity(given.test, *given.capacity, run);
-    return publish(given, found, found.ceiling != 0);
+  if (options.capacity) {
+    const auto results = bench::find_capacity(options.test, *options.capacity, run);
+    return print_results(options, results, results.ceiling != 0);
   }
-  const auto found = run(given.test);
-  return publish(given, found, found.failures.empty());
+  const auto results = run(options.test);
+  return print_results(options, results, results.failures.empty());
 }
 
 }  // namespace gossamer::cli

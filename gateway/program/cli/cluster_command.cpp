@@ -62,25 +62,26 @@ std::vector<std::string> program_in(std::vector<std::string> after_dashes) {
 
 unique_fd open_port(const std::string& host, std::uint16_t port) {
   const auto name = fmt::format("{} port {}", host, port);
-  const auto refuse = [&](const std::string& why) {
-    throw std::runtime_error(fmt::format("cannot listen on {}: {}", name, why));
+  const auto refuse = [&](const std::string& problem) {
+    throw std::runtime_error(fmt::format("cannot listen on {}: {}", name, problem));
   };
   const auto addresses = http::addresses_of(host, port);
   if (!addresses || addresses->front().family() == AF_UNIX) {
     refuse("this is not an IP address or a known name");
   }
-  auto at = addresses->front();
-  unique_fd fd(::socket(at.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
-  if (const auto instead = http::without_ipv6(at); !fd && instead) {
-    at = *instead;
-    fd = unique_fd(::socket(at.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
+  auto address = addresses->front();
+  unique_fd fd(::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
+  if (const auto fallback = http::without_ipv6(address); !fd && fallback) {
+    address = *fallback;
+    fd = unique_fd(::socket(address.family(), SOCK_STREAM | SOCK_CLOEXEC, 0));
   }
   const auto set = [&](int level, int option, int value) {
     (void)::setsockopt(fd.get(), level, option, &value, sizeof value);
   };
   set(SOL_SOCKET, SO_REUSEADDR, 1);
-  if (at.family() == AF_INET6) set(IPPROTO_IPV6, IPV6_V6ONLY, 0);
-  if (!fd || ::bind(fd.get(), at.get(), at.size) != 0 || ::listen(fd.get(), backlog) != 0) {
+  if (address.family() == AF_INET6) set(IPPROTO_IPV6, IPV6_V6ONLY, 0);
+  if (!fd || ::bind(fd.get(), address.get(), address.size) != 0 ||
+      ::listen(fd.get(), backlog) != 0) {
     refuse(last_error().message());
   }
   return fd;
@@ -102,163 +103,168 @@ bool is_gossamer(const std::string& program) {
 command_line configuration_of(const std::vector<std::string>& program) {
   if (is_gossamer(program.front())) return read_command_line(std::span(program).subspan(1), true);
   auto values = config::read_environment(detail::environment_value);
-  std::erase_if(values, [](const config::given_value& one) {
-    return !supervisor::concerns_launcher(one.key);
+  std::erase_if(values, [](const config::given_value& entry) {
+    return !supervisor::concerns_launcher(entry.key);
   });
-  command_line read;
-  if (const auto wrong = read.config.apply(values)) throw std::runtime_error(wrong->text);
-  return read;
+  command_line line;
+  if (const auto problem = line.config.apply(values)) throw std::runtime_error(problem->text);
+  return line;
 }
 
 template <class T>
 T value_of(config::checked<T> result) {
-  if (const auto* wrong = std::get_if<config::problem>(&result))
-    throw std::runtime_error(wrong->text);
+  if (const auto* problem = std::get_if<config::problem>(&result))
+    throw std::runtime_error(problem->text);
   return std::get<T>(std::move(result));
 }
 
-void make_folders(const launch_options& how, const std::string& control) {
-  if (const auto why = control::make_private_folder(control)) {
+void make_folders(const launch_options& options, const std::string& control) {
+  if (const auto problem = control::make_private_folder(control)) {
     throw std::runtime_error(
         fmt::format("{}. The nodes need a folder for their control sockets: set --control-dir or "
                     "GOSSAMER_CLUSTER_CONTROL_DIR, for example to a tmpfs",
-                    *why));
+                    *problem));
   }
-  for (std::size_t i = 1; i < how.nodes && !how.state_dir.empty(); ++i) {
+  for (std::size_t i = 1; i < options.nodes && !options.state_dir.empty(); ++i) {
     std::error_code ignored;  // the node says so when it cannot write there
-    std::filesystem::create_directories(supervisor::state_dir_of(how, i), ignored);
+    std::filesystem::create_directories(supervisor::state_dir_of(options, i), ignored);
   }
 }
 
-supervisor::node_ports choose_ports(const launch_options& how,
-                                    const supervisor::reservations& ours) {
-  const auto from = [&](const std::string& host, std::uint16_t given, std::uint16_t usual) {
-    return value_of(
-        supervisor::free_ports(host, given != 0 ? given : usual, how.nodes, given != 0, &ours));
+supervisor::node_ports choose_ports(const launch_options& options,
+                                    const supervisor::reservations& reserved_ports) {
+  const auto ports_from = [&](const std::string& host, std::uint16_t chosen_port,
+                              std::uint16_t usual_port) {
+    return value_of(supervisor::free_ports(host, chosen_port != 0 ? chosen_port : usual_port,
+                                           options.nodes, chosen_port != 0, &reserved_ports));
   };
-  supervisor::node_ports ports{from(how.cluster_host, how.cluster_port, first_cluster_port), {}};
-  if (how.spare_port != 0) {
-    (void)value_of(
-        supervisor::free_ports(how.cluster_host, how.spare_port, 2 * how.nodes, true, &ours));
+  supervisor::node_ports ports{
+      ports_from(options.cluster_host, options.cluster_port, first_cluster_port), {}};
+  if (options.spare_port != 0) {
+    (void)value_of(supervisor::free_ports(options.cluster_host, options.spare_port,
+                                          2 * options.nodes, true, &reserved_ports));
   }
-  if (how.serves_ops) ports.ops = from(how.ops_host, how.ops_port, first_ops_port);
+  if (options.serves_ops)
+    ports.ops = ports_from(options.ops_host, options.ops_port, first_ops_port);
   return ports;
 }
 
 /// The address that nodes on all addresses tell others; it makes their names unique.
-std::string advertised_host(const launch_options& how) {
-  const auto listen = net::parse_host_and_port(how.cluster_host);
-  const auto own = net::advertised(*listen->endpoint, "auto", net::route_addresses());
-  if (!own) throw std::runtime_error(own.error().text);
-  return config::read_address(own->text())->host;
+std::string advertised_host(const launch_options& options) {
+  const auto listen = net::parse_host_and_port(options.cluster_host);
+  const auto address = net::advertised(*listen->endpoint, "auto", net::route_addresses());
+  if (!address) throw std::runtime_error(address.error().text);
+  return config::read_address(address->text())->host;
 }
 
 // The supervisor must stay without threads, so warnings that the reader cannot take now are lost.
-void print_warnings(const launch_options& how) {
-  for (const auto& one : how.warnings) {
-    const std::string line =
-        how.logs_json ? supervisor::json_line(log_level::warn, one) : "gossamer: warning: " + one;
+void print_warnings(const launch_options& options) {
+  for (const auto& warning : options.warnings) {
+    const std::string line = options.logs_json ? supervisor::json_line(log_level::warn, warning)
+                                               : "gossamer: warning: " + warning;
     line_output::standard_error().try_write(line + '\n');
   }
 }
 
-int launch(launch_options how, bool has_tls) {
-  const auto folder = how.control_dir.empty() ? control_folder() : how.control_dir;
-  make_folders(how, folder);
+int launch(launch_options options, bool has_tls) {
+  const auto folder = options.control_dir.empty() ? control_folder() : options.control_dir;
+  make_folders(options, folder);
   open_standard_streams();
-  const supervisor::reservations ours(folder);
-  if (how.name.empty()) {
+  const supervisor::reservations reserved_ports(folder);
+  if (options.name.empty()) {
     const bool is_taken =
-        !ours.take(default_name) || ask_node("node1", folder, "/members").has_value();
-    how.name = is_taken ? fmt::format("node{}-", how.port) : "node";
+        !reserved_ports.take(default_name) || ask_node("node1", folder, "/members").has_value();
+    options.name = is_taken ? fmt::format("node{}-", options.port) : "node";
   }
   notify_options ignored;
-  std::optional<int> passed;
-  detail::take_over(ignored, passed);
-  unique_fd listening = passed ? unique_fd(*passed) : open_port(how.host, how.port);
-  const auto at = http::bound_endpoint(listening.get());
-  const bool any = at.address == "::" || at.address == "0.0.0.0";
+  std::optional<int> passed_fd;
+  detail::take_over(ignored, passed_fd);
+  unique_fd listener = passed_fd ? unique_fd(*passed_fd) : open_port(options.host, options.port);
+  const auto address = http::bound_endpoint(listener.get());
+  const bool is_wildcard = address.address == "::" || address.address == "0.0.0.0";
   const auto url = fmt::format("{}://{}:{}", has_tls ? "https" : "http",
-                               any ? "localhost" : at.address, at.port);
+                               is_wildcard ? "localhost" : address.address, address.port);
 
-  const auto ports = choose_ports(how, ours);
-  if (how.is_on_all_addresses() && how.advertise.empty()) how.advertise = advertised_host(how);
+  const auto ports = choose_ports(options, reserved_ports);
+  if (options.is_on_all_addresses() && options.advertise.empty())
+    options.advertise = advertised_host(options);
   // Nobody else is told of these ports. If another cluster gets one later, it stays another
   // cluster.
   // Running clusters whose seeds came after -- have this label too.
-  const bool is_unknown = how.has_only_seeds_of_nodes || (how.is_local() && how.join.empty());
-  if (is_unknown && how.cluster_port == 0 && !how.has_label) {
-    how.label = fmt::format("port-{}", at.port);
+  const bool is_unknown =
+      options.has_only_seeds_of_nodes || (options.is_local() && options.join.empty());
+  if (is_unknown && options.cluster_port == 0 && !options.has_label) {
+    options.label = fmt::format("port-{}", address.port);
   }
-  if (!how.label.empty() && !how.join.empty()) {
-    how.warnings.push_back(
+  if (!options.label.empty() && !options.join.empty()) {
+    options.warnings.push_back(
         fmt::format("with --cluster-join after --, the nodes join only nodes with the label {}: "
                     "put it before --",
-                    how.label));
+                    options.label));
   }
-  print_warnings(how);
-  if (!how.secret_file.empty()) {
-    if (const auto wrong = supervisor::check_secret_file(how.secret_file)) {
-      throw std::runtime_error(wrong->text);
+  print_warnings(options);
+  if (!options.secret_file.empty()) {
+    if (const auto problem = supervisor::check_secret_file(options.secret_file)) {
+      throw std::runtime_error(problem->text);
     }
-  } else if (!how.has_secret) {
-    how.secret_file = value_of(supervisor::own_secret_file(folder));
+  } else if (!options.has_secret) {
+    options.secret_file = value_of(supervisor::own_secret_file(folder));
   }
   // The nodes inherit it, so that revocations outlast a moment in which none of them runs.
-  if (is_gossamer(how.program.front())) {
+  if (is_gossamer(options.program.front())) {
     // NOLINTNEXTLINE(concurrency-mt-unsafe): The supervisor has one thread.
-    (void)::setenv("STATE_DIRECTORY", fmt::format("{}/state-{}", folder, at.port).c_str(), 0);
+    (void)::setenv("STATE_DIRECTORY", fmt::format("{}/state-{}", folder, address.port).c_str(), 0);
   }
-  return supervisor::supervisor(how, ports, std::move(listening), url, folder).run();
+  return supervisor::supervisor(options, ports, std::move(listener), url, folder).run();
 }
 
-void add_flags(CLI::App& app, launch_options& to) {
+void add_flags(CLI::App& app, launch_options& options) {
   constexpr int nodes_max = 64;
   const auto times = CLI::Range(0, INT_MAX);
   app.option_defaults()->multi_option_policy(CLI::MultiOptionPolicy::TakeLast);
-  app.add_option("--nodes", to.nodes, "how many (3)")->check(CLI::Range(1, nodes_max));
-  app.add_option("--host", to.host, "where clients connect (::, all addresses)");
-  app.add_option("--port", to.port, "where clients connect, to any of the nodes (3000)");
-  app.add_option("--node-ports", to.node_ports,
+  app.add_option("--nodes", options.nodes, "how many (3)")->check(CLI::Range(1, nodes_max));
+  app.add_option("--host", options.host, "where clients connect (::, all addresses)");
+  app.add_option("--port", options.port, "where clients connect, to any of the nodes (3000)");
+  app.add_option("--node-ports", options.node_ports,
                  "also a port for each node: this one for the first, the next for the second. Only "
                  "for the gossamer program");
-  app.add_option("--name", to.name,
+  app.add_option("--name", options.name,
                  "the nodes are NAME1, NAME2, ... (node; with the port if another cluster here has "
                  "that, and with @ADDRESS if other hosts may join)");
-  app.add_option("--cluster-host", to.cluster_host,
+  app.add_option("--cluster-host", options.cluster_host,
                  "the address for nodes on other hosts (127.0.0.1: there are none)");
-  app.add_option("--cluster-port", to.cluster_port,
+  app.add_option("--cluster-port", options.cluster_port,
                  "the first of the ports between nodes (free ones from 7946 on)");
-  app.add_option("--spare-port", to.spare_port,
+  app.add_option("--spare-port", options.spare_port,
                  "the first of two more such ports for each node, on which a roll starts the "
                  "replacements (any on loopback; otherwise a roll is in place)");
-  app.add_flag("--roll-in-place", to.rolls_in_place,
+  app.add_flag("--roll-in-place", options.rolls_in_place,
                "a roll ends each node before it starts the replacement");
-  app.add_option("--cluster-join", to.join, "nodes on other hosts")
+  app.add_option("--cluster-join", options.join, "nodes on other hosts")
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->delimiter(',');
-  app.add_option("--ops-host", to.ops_host,
+  app.add_option("--ops-host", options.ops_host,
                  "the address for /readyz and /metrics (127.0.0.1). They have no passwords");
-  app.add_option("--ops-port", to.ops_port,
+  app.add_option("--ops-port", options.ops_port,
                  "the first of the ports for /readyz and /metrics (free ones from 9464 on)");
-  app.add_option("--secret-file", to.secret_file, "the secret of the cluster (made once)");
+  app.add_option("--secret-file", options.secret_file, "the secret of the cluster (made once)");
   app.add_option(
-      "--control-dir", to.control_dir,
+      "--control-dir", options.control_dir,
       "a folder that this user can write, for control sockets (in /tmp or XDG_RUNTIME_DIR)");
-  app.add_option("--drain-time", to.drain_time,
+  app.add_option("--drain-time", options.drain_time,
                  "milliseconds in which a node that is replaced closes its clients (5000)")
       ->transform(in_milliseconds())
       ->check(times);
-  app.add_option("--start-time", to.start_time,
+  app.add_option("--start-time", options.start_time,
                  "milliseconds in which a node must be ready (60000)")
       ->transform(in_milliseconds())
       ->check(CLI::Range(1, INT_MAX));
   app.add_option(
-         "--leave-time", to.leave_time,
+         "--leave-time", options.leave_time,
          "milliseconds after which a node that was told to end is killed (its drain and 135000)")
       ->transform(in_milliseconds())
       ->check(times);
-  app.add_option("--watchdog", to.watchdog,
+  app.add_option("--watchdog", options.watchdog,
                  "milliseconds after which a silent node is killed; 0: never (30000)")
       ->transform(in_milliseconds())
       ->check(times);
@@ -269,14 +275,14 @@ void add_flags(CLI::App& app, launch_options& to) {
 std::optional<int> run_cluster_command(int argc, char** argv) {
   if (argc < 2 || std::string_view(argv[1]) != "cluster") return std::nullopt;
   char** const end = argv + argc;
-  char** const dashes =
-      std::find_if(argv, end, [](const char* one) { return std::string_view(one) == "--"; });
+  char** const dashes = std::find_if(
+      argv, end, [](const char* argument) { return std::string_view(argument) == "--"; });
   CLI::App app("Starts several nodes behind one port, and watches over them.", "gossamer cluster");
   app.footer(
       "After -- comes a program that calls gossamer::launched, or options of gossamer.\n"
       "SIGHUP replaces the nodes; SIGTERM and Ctrl-C end them.");
-  launch_options how;
-  add_flags(app, how);
+  launch_options options;
+  add_flags(app, options);
   std::string file;
   app.add_option("--config", file,
                  "a TOML file with options for the nodes of the gossamer program");
@@ -287,29 +293,29 @@ std::optional<int> run_cluster_command(int argc, char** argv) {
   ignore_leading_zeros(app);
   try {
     app.parse(static_cast<int>(dashes - argv) - 1, argv + 1);
-  } catch (const CLI::ParseError& wrong) {
-    return refuse(app, wrong);
+  } catch (const CLI::ParseError& error) {
+    return refuse(app, error);
   }
-  how.program = program_in(std::vector<std::string>(dashes == end ? end : dashes + 1, end));
+  options.program = program_in(std::vector<std::string>(dashes == end ? end : dashes + 1, end));
   if (!file.empty()) {
-    if (!is_gossamer(how.program.front())) {
+    if (!is_gossamer(options.program.front())) {
       throw std::invalid_argument("--config: only the gossamer program reads it; use variables");
     }
-    how.program.push_back("--config=" + file);
+    options.program.push_back("--config=" + file);
   }
-  if (!log_format.empty() && is_gossamer(how.program.front()))
-    how.program.push_back("--log-format=" + log_format);
-  const auto nodes = configuration_of(how.program);
-  if (nodes.exit_code) return *nodes.exit_code == 0 ? 0 : 1;  // as if a node had refused it
-  how.logs_json = log_format == "json" || nodes.config.values().log_format == "json";
+  if (!log_format.empty() && is_gossamer(options.program.front()))
+    options.program.push_back("--log-format=" + log_format);
+  const auto node_line = configuration_of(options.program);
+  if (node_line.exit_code) return *node_line.exit_code == 0 ? 0 : 1;  // as if a node had refused it
+  options.logs_json = log_format == "json" || node_line.config.values().log_format == "json";
   const auto has_flag = [&app](const std::string& flag) { return app.count(flag) != 0; };
-  if (const auto wrong = supervisor::adopt_settings(how, nodes.config, has_flag)) {
-    throw std::runtime_error(wrong->text);
+  if (const auto problem = supervisor::adopt_settings(options, node_line.config, has_flag)) {
+    throw std::runtime_error(problem->text);
   }
   try {
-    return launch(std::move(how), !nodes.config.values().tls_cert.empty());
-  } catch (const std::invalid_argument& wrong) {  // exit code 1, as for all that cannot start
-    throw std::runtime_error(wrong.what());
+    return launch(std::move(options), !node_line.config.values().tls_cert.empty());
+  } catch (const std::invalid_argument& error) {  // exit code 1, as for all that cannot start
+    throw std::runtime_error(error.what());
   }
 }
 

@@ -22,35 +22,35 @@ namespace {
 
 // In the order that CLI11 wants: the last one first. It would take the argument after `--name=` as
 // the value, so an empty value becomes an argument of its own.
-std::vector<std::string> arguments_of(std::span<const std::string> given) {
-  std::vector<std::string> all;
-  for (std::size_t i = 0; i < given.size(); ++i) {
-    std::string one = given[i];
+std::vector<std::string> arguments_of(std::span<const std::string> input) {
+  std::vector<std::string> arguments;
+  for (std::size_t i = 0; i < input.size(); ++i) {
+    std::string argument = input[i];
     // A flag that may also be followed by the cookie's name.
-    if (one == "--cookie" && i + 1 < given.size() && !given[i + 1].starts_with('-'))
-      one.append("=").append(given[++i]);
-    if (one == "--cookie=") one += "false";
-    const bool is_empty = one.starts_with("--") && one.find('=') == one.size() - 1;
-    if (is_empty) one.pop_back();
-    all.push_back(std::move(one));
-    if (is_empty) all.emplace_back();
+    if (argument == "--cookie" && i + 1 < input.size() && !input[i + 1].starts_with('-'))
+      argument.append("=").append(input[++i]);
+    if (argument == "--cookie=") argument += "false";
+    const bool is_empty = argument.starts_with("--") && argument.find('=') == argument.size() - 1;
+    if (is_empty) argument.pop_back();
+    arguments.push_back(std::move(argument));
+    if (is_empty) arguments.emplace_back();
   }
-  std::reverse(all.begin(), all.end());
-  return all;
+  std::reverse(arguments.begin(), arguments.end());
+  return arguments;
 }
 
-CLI::Option* add_table_flag(CLI::App& app, const option& one) {
-  auto names = config::flag_of(one.name);
-  if (const auto alias = config::alias_of(one.name); !alias.empty())
+CLI::Option* add_table_flag(CLI::App& app, const option& entry) {
+  auto names = config::flag_of(entry.name);
+  if (const auto alias = config::alias_of(entry.name); !alias.empty())
     names += "," + config::flag_of(alias);
-  const auto help = fmt::format("{} ({})", one.help, allowed_text(one));
-  if (std::holds_alternative<bool*>(one.value)) return app.add_flag(names, help);
+  const auto help = fmt::format("{} ({})", entry.help, allowed_text(entry));
+  if (std::holds_alternative<bool*>(entry.value)) return app.add_flag(names, help);
   auto* const flag = app.add_option(
       names, [](const auto&) { return true; }, help);
-  flag->type_name(takes_unit(one) ? "NUMBER[UNIT]" : number_in(one.value) ? "NUMBER" : "TEXT");
-  if (std::holds_alternative<std::vector<std::string>*>(one.value)) {
+  flag->type_name(takes_unit(entry) ? "NUMBER[UNIT]" : number_in(entry.value) ? "NUMBER" : "TEXT");
+  if (std::holds_alternative<std::vector<std::string>*>(entry.value)) {
     flag->multi_option_policy(CLI::MultiOptionPolicy::TakeAll);
-    if (!one.allowed.is_text_or_list) flag->delimiter(',');
+    if (!entry.allowed.is_text_or_list) flag->delimiter(',');
   }
   return flag;
 }
@@ -63,8 +63,8 @@ void add_table_flags(CLI::App& app) {
   app.get_help_ptr()->group(common);
   app.option_defaults()->group(common);
   for (const auto& topic : topics) {
-    for (const auto* const one : topic.options) {
-      add_table_flag(app, *one)->group(std::string(topic.title));
+    for (const auto* const entry : topic.options) {
+      add_table_flag(app, *entry)->group(std::string(topic.title));
     }
   }
 }
@@ -84,20 +84,21 @@ std::vector<config::given_value> values_of(const CLI::App& app) {
 
 // The first unknown flag with the nearest known one, as a sentence.
 std::string hint_for(const std::vector<std::string>& arguments) {
-  for (const auto& one : arguments) {
-    if (!one.starts_with("--")) continue;
-    std::string name = one.substr(2, one.find('=') - 2);
+  for (const auto& argument : arguments) {
+    if (!argument.starts_with("--")) continue;
+    std::string name = argument.substr(2, argument.find('=') - 2);
     std::replace(name.begin(), name.end(), '-', '_');
-    const auto near = config::near_options(name);
-    if (!near.empty()) return fmt::format("Did you mean {}?\n", config::flag_of(near.front()));
+    const auto suggestions = config::near_options(name);
+    if (!suggestions.empty())
+      return fmt::format("Did you mean {}?\n", config::flag_of(suggestions.front()));
   }
   return {};
 }
 
 std::vector<std::string> variables() {
   std::vector<std::string> names;
-  for (char** one = environ; one != nullptr && *one != nullptr; ++one) {
-    const std::string_view text(*one);
+  for (char** variable = environ; variable != nullptr && *variable != nullptr; ++variable) {
+    const std::string_view text(*variable);
     const auto name = text.substr(0, text.find('='));
     const auto value = text.substr(std::min(name.size() + 1, text.size()));
     if (!detail::is_service_variable(name, value)) names.emplace_back(name);
@@ -107,9 +108,9 @@ std::vector<std::string> variables() {
 
 // A near miss of a known variable is an error; an unrelated GOSSAMER_ variable gets a warning.
 std::optional<config::problem> check_variables() {
-  const auto found = config::strangers(variables());
-  if (const auto* wrong = std::get_if<config::problem>(&found)) return *wrong;
-  for (const auto& name : *std::get_if<std::vector<std::string>>(&found)) {
+  const auto unknown_names = config::check_unknown_variables(variables());
+  if (const auto* problem = std::get_if<config::problem>(&unknown_names)) return *problem;
+  for (const auto& name : *std::get_if<std::vector<std::string>>(&unknown_names)) {
     line_output::standard_error().try_write(
         fmt::format("gossamer: {} is no option of this program; ignored\n", name));
   }
@@ -127,13 +128,13 @@ config::checked<std::vector<config::given_value>> load(const std::string& file) 
 // The relocatable archive's own web files, for the options that nobody has set. Only the archive
 // has the file `relocatable`, so an installed program serves no files unless it is told to.
 std::vector<config::given_value> archive_defaults(const config::effective_settings& config) {
-  std::error_code failed;
-  const auto program = std::filesystem::read_symlink("/proc/self/exe", failed);
+  std::error_code error;
+  const auto program = std::filesystem::read_symlink("/proc/self/exe", error);
   const auto files = program.parent_path().parent_path() / "share/gossamer";
-  if (failed || !std::filesystem::exists(files / "relocatable", failed)) return {};
+  if (error || !std::filesystem::exists(files / "relocatable", error)) return {};
   std::vector<config::given_value> values;
   const auto offer = [&](const char* name, const char* folder) {
-    if (!config.is_given(name) && std::filesystem::is_directory(files / folder, failed))
+    if (!config.is_given(name) && std::filesystem::is_directory(files / folder, error))
       values.push_back({name, {(files / folder).string()}, "the archive"});
   };
   offer("client_dir", "client");
@@ -145,15 +146,16 @@ std::optional<config::problem> collect(config::effective_settings& config, const
                                        const CLI::App& flags, bool for_nodes) {
   if (!file.empty()) {
     const auto loaded = load(file);
-    if (const auto* wrong = std::get_if<config::problem>(&loaded)) return *wrong;
-    if (auto wrong = config.apply(*std::get_if<std::vector<config::given_value>>(&loaded)))
-      return wrong;
+    if (const auto* problem = std::get_if<config::problem>(&loaded)) return *problem;
+    if (auto problem = config.apply(*std::get_if<std::vector<config::given_value>>(&loaded)))
+      return problem;
   }
-  if (auto wrong = for_nodes ? std::nullopt : check_variables()) return wrong;
-  if (auto wrong = config.apply(config::read_environment(detail::environment_value))) return wrong;
-  if (auto wrong = config.apply(values_of(flags))) return wrong;
+  if (auto problem = for_nodes ? std::nullopt : check_variables()) return problem;
+  if (auto problem = config.apply(config::read_environment(detail::environment_value)))
+    return problem;
+  if (auto problem = config.apply(values_of(flags))) return problem;
   if (for_nodes) return std::nullopt;
-  if (auto wrong = config.apply(archive_defaults(config))) return wrong;
+  if (auto problem = config.apply(archive_defaults(config))) return problem;
   return config.check();
 }
 
@@ -174,9 +176,9 @@ command_line read_command_line(std::span<const std::string> arguments, bool for_
   } catch (const CLI::Success& help_or_version) {
     line.exit_code = app.exit(help_or_version);
     return line;
-  } catch (const CLI::ParseError& wrong) {
+  } catch (const CLI::ParseError& error) {
     fmt::print(stderr, "gossamer: {}\n{}See gossamer --help for the options.\n",
-               text_of(app, wrong), hint_for(app.remaining()));
+               text_of(app, error), hint_for(app.remaining()));
     line.exit_code = 2;
     return line;
   }
@@ -186,8 +188,8 @@ command_line read_command_line(std::span<const std::string> arguments, bool for_
     line.exit_code = std::fflush(stdout) == 0 ? 0 : 1;
     return line;
   }
-  if (const auto wrong = collect(line.config, file, app, for_nodes)) {
-    fmt::print(stderr, "gossamer: {}\n", wrong->text);
+  if (const auto problem = collect(line.config, file, app, for_nodes)) {
+    fmt::print(stderr, "gossamer: {}\n", problem->text);
     line.exit_code = 2;
   }
   return line;

@@ -26,27 +26,27 @@ const compat_row* row_of(std::span<const compat_row> rows, std::string_view name
 }
 
 comparison as_compared(std::string_view name, const compat_row& row) {
-  return {std::string(name), std::string(row.state), std::string(row.here)};
+  return {std::string(name), std::string(row.state), std::string(row.explanation)};
 }
 
 /// True if the version in package.json, such as `^5.4.0`, is older than the row allows.
 bool is_too_old(const boost::json::value& version, const compat_row& row) {
   if (row.major_version_min == 0 || !version.is_string()) return false;
-  const std::string_view given = version.get_string();
-  const auto digits = given.find_first_of("0123456789");
+  const std::string_view range = version.get_string();
+  const auto digits = range.find_first_of("0123456789");
   if (digits == std::string_view::npos) return false;
-  return std::atoi(given.data() + digits) < row.major_version_min;
+  return std::atoi(range.data() + digits) < row.major_version_min;
 }
 
 boost::json::object read_object(const std::string& path) {
   const auto text = read_whole_file(path);
   if (!text) throw std::invalid_argument(path + ": cannot be read");
-  boost::json::error_code failed;
+  boost::json::error_code error;
   boost::json::parse_options as_in_javascript;
   as_in_javascript.allow_comments = as_in_javascript.allow_trailing_commas = true;
-  const auto read = boost::json::parse(plain_text(*text), failed, {}, as_in_javascript);
-  if (failed || !read.is_object()) throw std::invalid_argument(path + ": is no JSON object");
-  return read.get_object();
+  const auto document = boost::json::parse(plain_text(*text), error, {}, as_in_javascript);
+  if (error || !document.is_object()) throw std::invalid_argument(path + ": is no JSON object");
+  return document.get_object();
 }
 
 /// The advice goes to the standard error, because scripts read the table from the standard output.
@@ -60,37 +60,37 @@ void print_advice(const node_project& project) {
 }  // namespace
 
 std::vector<comparison> compare_packages(const boost::json::object& package) {
-  std::vector<comparison> all;
+  std::vector<comparison> comparisons;
   for (const auto* const group : {"dependencies", "devDependencies"}) {
     const auto* const packages = package.if_contains(group);
     if (packages == nullptr || !packages->is_object()) continue;
     for (const auto& [name, version] : packages->get_object()) {
       if (name == "socket.io-gossamer" || name.starts_with("socket.io-gossamer-linux-")) continue;
       if (const auto* const row = row_of(package_rows(), name)) {
-        all.push_back(as_compared(name, *row));
-        if (is_too_old(version, *row)) all.back().state = "missing";
+        comparisons.push_back(as_compared(name, *row));
+        if (is_too_old(version, *row)) comparisons.back().state = "missing";
       } else if (std::string_view(name).find("socket.io") != std::string_view::npos) {
-        all.push_back({std::string(name), "unknown", "this page does not know it"});
+        comparisons.push_back({std::string(name), "unknown", "this page does not know it"});
       }
     }
   }
-  return all;
+  return comparisons;
 }
 
 std::vector<comparison> compare_options(const boost::json::object& options) {
-  std::vector<comparison> all;
+  std::vector<comparison> comparisons;
   const auto compare = [&](std::string_view name) {
     const auto* const row = row_of(option_rows(), name);
-    all.push_back(row != nullptr ? as_compared(name, *row)
-                                 : comparison{std::string(name), "unknown",
-                                              "Socket.IO 4.8 has no such option"});
+    comparisons.push_back(row != nullptr ? as_compared(name, *row)
+                                         : comparison{std::string(name), "unknown",
+                                                      "Socket.IO 4.8 has no such option"});
   };
   for (const auto& [name, value] : options) {
     compare(name);
     if (name != "connectionStateRecovery" || !value.is_object()) continue;
     for (const auto& inner : value.get_object()) compare(inner.key());
   }
-  return all;
+  return comparisons;
 }
 
 std::optional<comparison> compare_redis_parser(const boost::json::object& options,
@@ -131,32 +131,33 @@ std::optional<int> run_compat_check(int argc, char** argv) {
       ->check(CLI::IsMember({"msgpack", "json"}));
   try {
     app.parse(argc - 1, argv + 1);
-  } catch (const CLI::ParseError& wrong) {
-    return refuse(app, wrong);
+  } catch (const CLI::ParseError& error) {
+    return refuse(app, error);
   }
-  std::vector<comparison> all;
+  std::vector<comparison> comparisons;
   node_project project;
   for (const auto& file : files) {
     const auto content = read_object(file);
     const bool is_package = content.contains("dependencies") ||
                             content.contains("devDependencies") || content.contains("version");
-    for (auto& one : is_package ? compare_packages(content) : compare_options(content)) {
-      all.push_back(std::move(one));
+    for (auto& entry : is_package ? compare_packages(content) : compare_options(content)) {
+      comparisons.push_back(std::move(entry));
     }
-    if (auto one = compare_redis_parser(content, parser)) all.push_back(std::move(*one));
+    if (auto entry = compare_redis_parser(content, parser))
+      comparisons.push_back(std::move(*entry));
     (is_package ? project.package : project.options) = content;
     if (is_package) project.folder = std::filesystem::absolute(file).parent_path();
   }
   print_advice(project);
   std::size_t widest = 0;
-  for (const auto& one : all) widest = std::max(widest, one.name.size());
+  for (const auto& entry : comparisons) widest = std::max(widest, entry.name.size());
   bool is_complete = true;
-  for (const auto& one : all) {
-    is_complete =
-        is_complete && one.state != "missing" && one.state != "unknown" && one.state != "mismatch";
-    fmt::print("{:8} {:{}} {}\n", one.state, one.name, widest, one.here);
+  for (const auto& entry : comparisons) {
+    is_complete = is_complete && entry.state != "missing" && entry.state != "unknown" &&
+                  entry.state != "mismatch";
+    fmt::print("{:8} {:{}} {}\n", entry.state, entry.name, widest, entry.explanation);
   }
-  if (all.empty()) fmt::print("nothing of Socket.IO was found\n");
+  if (comparisons.empty()) fmt::print("nothing of Socket.IO was found\n");
   return is_complete ? 0 : 1;
 }
 

@@ -14,8 +14,8 @@ namespace gossamer::cli {
 
 struct comparison {
   std::string name;
-  std::string state;  // same, differs, missing, or unknown: a mistake in the name?
-  std::string here;   // what takes its place, or why nothing does
+  std::string state;        // same, differs, missing, or unknown: a mistake in the name?
+  std::string explanation;  // what takes its place, or why nothing does
   friend bool operator==(const comparison&, const comparison&) = default;
 };
 

@@ -88,32 +88,33 @@ std::optional<std::string> declared_range(const node_project& project, std::stri
 }
 
 /// Finds a package's folder as Node does: through symbolic links, and in each parent folder.
-std::optional<std::filesystem::path> find_installed(const std::filesystem::path& from,
+std::optional<std::filesystem::path> find_installed(const std::filesystem::path& start,
                                                     std::string_view name) {
-  std::error_code failed;
-  for (auto at = std::filesystem::canonical(from, failed); !at.empty(); at = at.parent_path()) {
-    auto folder = at / "node_modules" / name;
-    if (std::filesystem::exists(folder / "package.json", failed)) return folder;
-    if (!at.has_relative_path()) break;
+  std::error_code error;
+  for (auto ancestor = std::filesystem::canonical(start, error); !ancestor.empty();
+       ancestor = ancestor.parent_path()) {
+    auto folder = ancestor / "node_modules" / name;
+    if (std::filesystem::exists(folder / "package.json", error)) return folder;
+    if (!ancestor.has_relative_path()) break;
   }
   return std::nullopt;
 }
 
-std::optional<std::string> installed_socket_io(const std::filesystem::path& from) {
-  const auto folder = find_installed(from, "socket.io");
+std::optional<std::string> installed_socket_io(const std::filesystem::path& start) {
+  const auto folder = find_installed(start, "socket.io");
   if (!folder) return std::nullopt;
   const auto text = read_small_file(*folder / "package.json", text_file_bytes_max);
   if (!text) return std::nullopt;
-  boost::json::error_code failed;
-  const auto manifest = boost::json::parse(plain_text(*text), failed);
+  boost::json::error_code error;
+  const auto manifest = boost::json::parse(plain_text(*text), error);
   return string_at(&manifest, "version");
 }
 
 /// Removes a number and its dot from the start of `text`.
 std::optional<int> take_number(std::string_view& text) {
   int number = 0;
-  const auto [end, failed] = std::from_chars(text.data(), text.data() + text.size(), number);
-  if (failed != std::errc{}) return std::nullopt;
+  const auto [end, error] = std::from_chars(text.data(), text.data() + text.size(), number);
+  if (error != std::errc{}) return std::nullopt;
   text.remove_prefix(static_cast<std::size_t>(end - text.data()));
   if (text.starts_with('.')) text.remove_prefix(1);
   return number;
@@ -132,21 +133,23 @@ fit fit_of(std::string_view range) {
   return !minor || allows_later_minor ? fit::perhaps : fit::no;
 }
 
-remark about_release(std::string_view name, std::string_view version, std::string_view what) {
-  remark found{fit_of(version), fmt::format("{}: {}", name, what)};
-  if (found.verdict == fit::yes) return found;
-  found.text += fmt::format("; gossamer needs {0}.{1} or a later {0}.x", supported_major,
-                            supported_minor_min);
-  if (found.verdict == fit::perhaps) found.text += ", so install the project and check again";
-  return found;
+remark about_release(std::string_view name, std::string_view version,
+                     std::string_view description) {
+  remark judgement{fit_of(version), fmt::format("{}: {}", name, description)};
+  if (judgement.verdict == fit::yes) return judgement;
+  judgement.text += fmt::format("; gossamer needs {0}.{1} or a later {0}.x", supported_major,
+                                supported_minor_min);
+  if (judgement.verdict == fit::perhaps)
+    judgement.text += ", so install the project and check again";
+  return judgement;
 }
 
 std::vector<remark> judge_releases(const node_project& project) {
-  std::vector<remark> all;
+  std::vector<remark> remarks;
   if (const auto range = declared_range(project, "socket.io")) {
     const auto version = installed_socket_io(project.folder);
-    all.push_back(version ? about_release("socket.io", *version, *version + " is installed")
-                          : about_release("socket.io", *range, *range + " is declared"));
+    remarks.push_back(version ? about_release("socket.io", *version, *version + " is installed")
+                              : about_release("socket.io", *range, *range + " is declared"));
   }
   for (const auto* const name : frameworks) {
     if (!declared_range(project, name)) continue;
@@ -155,15 +158,15 @@ std::vector<remark> judge_releases(const node_project& project) {
     if (folder && std::string_view(name) == "boardgame.io")
       folder = find_installed(*folder, "koa-socket-2").value_or(*folder);
     const auto version = folder ? installed_socket_io(*folder) : std::nullopt;
-    all.push_back(about_release(name, version.value_or("*"),
-                                "its socket.io is " + version.value_or("not installed")));
+    remarks.push_back(about_release(name, version.value_or("*"),
+                                    "its socket.io is " + version.value_or("not installed")));
   }
-  return all;
+  return remarks;
 }
 
-void add_notes(const node_project& project, std::vector<remark>& all) {
-  const auto add = [&all](fit verdict, std::string_view name, std::string_view text) {
-    all.push_back({verdict, fmt::format("{}: {}", name, text)});
+void add_notes(const node_project& project, std::vector<remark>& remarks) {
+  const auto add = [&remarks](fit verdict, std::string_view name, std::string_view text) {
+    remarks.push_back({verdict, fmt::format("{}: {}", name, text)});
   };
   for (const auto& note : package_notes) {
     for (const auto name : note.names) {
@@ -182,11 +185,11 @@ void add_notes(const node_project& project, std::vector<remark>& all) {
 }  // namespace
 
 std::string advise_on_node_package(const node_project& project) {
-  auto all = judge_releases(project);
-  if (all.empty()) return {};
-  add_notes(project, all);
-  std::ranges::stable_sort(all, std::ranges::greater{}, &remark::verdict);
-  const auto worst = all.front().verdict;
+  auto remarks = judge_releases(project);
+  if (remarks.empty()) return {};
+  add_notes(project, remarks);
+  std::ranges::stable_sort(remarks, std::ranges::greater{}, &remark::verdict);
+  const auto worst = remarks.front().verdict;
   const auto* const verdict = worst == fit::yes       ? "can run unchanged"
                               : worst == fit::perhaps ? "may be able to run unchanged"
                                                       : "needs a change to run";
@@ -194,7 +197,7 @@ std::string advise_on_node_package(const node_project& project) {
       "This project {} on the npm package socket.io-gossamer (docs/node.md):\n"
       "    node -r socket.io-gossamer/register app.js\n",
       verdict);
-  for (const auto& one : all) text += fmt::format("  - {}\n", one.text);
+  for (const auto& entry : remarks) text += fmt::format("  - {}\n", entry.text);
   return text;
 }
 

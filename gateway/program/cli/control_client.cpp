@@ -25,9 +25,9 @@ bool is_single(const fs::path& socket) {
 
 /// Only root can have made the folder, for a service of another user.
 bool is_made_by_root(const fs::path& folder) {
-  struct stat above {};
-  return ::stat(folder.parent_path().c_str(), &above) == 0 && above.st_uid == 0 &&
-         (above.st_mode & (S_IWGRP | S_IWOTH)) == 0;
+  struct stat parent {};
+  return ::stat(folder.parent_path().c_str(), &parent) == 0 && parent.st_uid == 0 &&
+         (parent.st_mode & (S_IWGRP | S_IWOTH)) == 0;
 }
 
 /// Somebody else may have made the socket first. He must not get a secret.
@@ -38,38 +38,39 @@ bool is_trusted(uid_t peer, const fs::path& socket) {
 
 /// Sends one HTTP request, and reads until the node closes the connection. Empty if no node
 /// answers.
-std::optional<node_answer> ask_at(const fs::path& socket, const node_request& what) {
-  sockaddr_un at{};
-  at.sun_family = AF_UNIX;
-  if (socket.native().size() >= sizeof at.sun_path) return std::nullopt;
-  socket.native().copy(at.sun_path, sizeof at.sun_path - 1);
+std::optional<node_answer> ask_at(const fs::path& socket, const node_request& request) {
+  sockaddr_un address{};
+  address.sun_family = AF_UNIX;
+  if (socket.native().size() >= sizeof address.sun_path) return std::nullopt;
+  socket.native().copy(address.sun_path, sizeof address.sun_path - 1);
   const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return std::nullopt;
-  const timeval timeout{what.timeout_seconds, 0};
+  const timeval timeout{request.timeout_seconds, 0};
   (void)::setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &timeout, sizeof timeout);
   (void)::setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &timeout, sizeof timeout);
   std::string answer;
   ucred peer{};
   socklen_t peer_size = sizeof peer;
-  const bool is_connected = ::connect(fd, reinterpret_cast<const sockaddr*>(&at), sizeof at) == 0;
+  const bool is_connected =
+      ::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
   // No later process takes the name of a single server that was killed.
   if (!is_connected && errno == ECONNREFUSED && is_single(socket)) (void)::unlink(socket.c_str());
   if (is_connected && ::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &peer_size) == 0 &&
       is_trusted(peer.uid, socket)) {
-    const auto request = fmt::format(
+    const auto text = fmt::format(
         "{} {} HTTP/1.1\r\nHost: node\r\nConnection: close\r\nContent-Length: {}\r\n\r\n{}",
-        what.method, what.target, what.body.size(), what.body);
-    (void)::send(fd, request.data(), request.size(), MSG_NOSIGNAL);
+        request.method, request.target, request.body.size(), request.body);
+    (void)::send(fd, text.data(), text.size(), MSG_NOSIGNAL);
     std::array<char, 4096> part{};
-    for (ssize_t got = 0; (got = ::recv(fd, part.data(), part.size(), 0)) > 0;) {
-      answer.append(part.data(), static_cast<std::size_t>(got));
+    for (ssize_t size = 0; (size = ::recv(fd, part.data(), part.size(), 0)) > 0;) {
+      answer.append(part.data(), static_cast<std::size_t>(size));
     }
   }
   ::close(fd);
   constexpr std::string_view version = "HTTP/1.1 ";
   const auto head_end = answer.find("\r\n\r\n");
   if (!answer.starts_with(version) || head_end == std::string::npos) {
-    if (what.is_repeatable || !is_connected) return std::nullopt;
+    if (request.is_repeatable || !is_connected) return std::nullopt;
     return node_answer{504, "the node has not answered, but may still do it\n"};
   }
   return node_answer{std::atoi(answer.c_str() + version.size()), answer.substr(head_end + 4),
@@ -79,10 +80,10 @@ std::optional<node_answer> ask_at(const fs::path& socket, const node_request& wh
 void refuse_ambiguity(std::vector<fs::path> sockets) {
   if (sockets.size() < 2 || std::ranges::none_of(sockets, is_single)) return;
   const node_request probe{.node = "", .target = "/", .is_repeatable = false, .timeout_seconds = 1};
-  std::erase_if(sockets, [&probe](const fs::path& one) { return !ask_at(one, probe); });
+  std::erase_if(sockets, [&probe](const fs::path& socket) { return !ask_at(socket, probe); });
   if (sockets.size() < 2 || std::ranges::none_of(sockets, is_single)) return;
   std::string names;
-  for (const fs::path& one : sockets) names += " " + one.stem().string();
+  for (const fs::path& socket : sockets) names += " " + socket.stem().string();
   throw std::invalid_argument(
       "several servers run here, so choose one with --node; a single server's name begins with its "
       "pid:" +
@@ -138,64 +139,64 @@ void refuse_several_applications(const std::vector<fs::path>& sockets) {
 
 }  // namespace
 
-std::optional<node_answer> ask(const node_request& what) {
+std::optional<node_answer> ask(const node_request& request) {
   std::error_code ignored;
   std::vector<fs::path> sockets;
-  for (const auto& each : fs::directory_iterator(what.folder, ignored)) {
+  for (const auto& entry : fs::directory_iterator(request.folder, ignored)) {
     // `node1` also means `node1@10.0.0.1:7946`, see `cluster_name_of`.
-    const std::string name = each.path().stem();
+    const std::string name = entry.path().stem();
     const bool is_meant =
-        what.node.empty() || name == what.node || name.starts_with(what.node + "@");
-    const fs::path kind = each.path().extension();
-    if (is_meant && (kind == ".sock" || (what.allows_single && kind == ".single")))
-      sockets.push_back(each.path());
+        request.node.empty() || name == request.node || name.starts_with(request.node + "@");
+    const fs::path kind = entry.path().extension();
+    if (is_meant && (kind == ".sock" || (request.allows_single && kind == ".single")))
+      sockets.push_back(entry.path());
   }
   std::sort(sockets.begin(), sockets.end());
-  if (what.preferred.empty()) skip_single_applications(sockets, what.target == "/emit");
-  if (what.target == "/emit") refuse_several_applications(sockets);
-  if (what.preferred.empty()) refuse_ambiguity(sockets);
+  if (request.preferred.empty()) skip_single_applications(sockets, request.target == "/emit");
+  if (request.target == "/emit") refuse_several_applications(sockets);
+  if (request.preferred.empty()) refuse_ambiguity(sockets);
   // A trace continues only within its cluster.
-  if (!what.preferred.empty())
-    std::erase_if(sockets, [&what](const fs::path& one) {
-      return one != what.preferred && (is_single(one) || is_single(what.preferred));
+  if (!request.preferred.empty())
+    std::erase_if(sockets, [&request](const fs::path& socket) {
+      return socket != request.preferred && (is_single(socket) || is_single(request.preferred));
     });
   std::stable_partition(sockets.begin(), sockets.end(),
-                        [&what](const fs::path& one) { return one == what.preferred; });
-  for (const auto& each : sockets) {
-    if (auto answer = ask_at(each, what)) return answer;
+                        [&request](const fs::path& socket) { return socket == request.preferred; });
+  for (const auto& socket : sockets) {
+    if (auto answer = ask_at(socket, request)) return answer;
   }
   return std::nullopt;
 }
 
-int print(const node_request& what, const std::optional<node_answer>& answer) {
+int print(const node_request& request, const std::optional<node_answer>& answer) {
   if (!answer) {
     fmt::print(stderr, "gossamer: no node{} answers in {} (only nodes of this host do, {})\n",
-               what.node.empty() ? "" : " " + what.node, what.folder,
-               what.allows_single
+               request.node.empty() ? "" : " " + request.node, request.folder,
+               request.allows_single
                    ? "and only to their own user; --dir names their cluster_control_dir"
                    : "if they have the option cluster_listen");
     return 1;
   }
-  const bool good = answer->status < 300;
-  fmt::print(good ? stdout : stderr, "{}{}", good ? "" : "gossamer: ",
-             answer->status == 404 && what.method == "POST" ? "the node is of an older release\n"
-                                                            : answer->body);
+  const bool is_good = answer->status < 300;
+  fmt::print(is_good ? stdout : stderr, "{}{}", is_good ? "" : "gossamer: ",
+             answer->status == 404 && request.method == "POST" ? "the node is of an older release\n"
+                                                               : answer->body);
   std::fflush(stdout);
   constexpr int bad_request = 400;
-  return good ? 0 : answer->status == bad_request ? 2 : 1;
+  return is_good ? 0 : answer->status == bad_request ? 2 : 1;
 }
 
 std::string control_folder() {
   const auto variable = [](const char* name) {
     return detail::environment_value(name).value_or("");
   };
-  const auto chosen = variable("GOSSAMER_CLUSTER_CONTROL_DIR");
-  if (!stripped(chosen).empty()) return std::string(stripped(chosen));
+  const auto configured_dir = variable("GOSSAMER_CLUSTER_CONTROL_DIR");
+  if (!stripped(configured_dir).empty()) return std::string(stripped(configured_dir));
   // systemd separates several folders by colons.
-  const auto own = variable("RUNTIME_DIRECTORY");
-  if (!own.empty()) return own.substr(0, own.find(':'));
-  const auto common = variable("XDG_RUNTIME_DIR");
-  return fmt::format("{}/gossamer-{}", common.empty() ? "/tmp" : common, ::getuid());
+  const auto service_dirs = variable("RUNTIME_DIRECTORY");
+  if (!service_dirs.empty()) return service_dirs.substr(0, service_dirs.find(':'));
+  const auto runtime_dir = variable("XDG_RUNTIME_DIR");
+  return fmt::format("{}/gossamer-{}", runtime_dir.empty() ? "/tmp" : runtime_dir, ::getuid());
 }
 
 }  // namespace gossamer::cli

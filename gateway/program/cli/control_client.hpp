@@ -31,8 +31,8 @@ struct node_answer {
 
 /// Empty if no node answers. Errors: throws std::invalid_argument if a single server runs beside
 /// other servers, and the request names none.
-[[nodiscard]] std::optional<node_answer> ask(const node_request& what);
+[[nodiscard]] std::optional<node_answer> ask(const node_request& request);
 /// Prints the answer, or that there is none, and returns the exit code.
-int print(const node_request& what, const std::optional<node_answer>& answer);
+int print(const node_request& request, const std::optional<node_answer>& answer);
 
 }  // namespace gossamer::cli

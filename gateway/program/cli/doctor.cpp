@@ -35,7 +35,7 @@ constexpr double secret_bits_min = 100;
 /// An estimate from above: as if the characters were independent.
 double bits_in(std::string_view secret) {
   std::array<double, 256> counts{};
-  for (const char c : secret) ++counts.at(static_cast<unsigned char>(c));
+  for (const char character : secret) ++counts.at(static_cast<unsigned char>(character));
   double bits = 0;
   const auto size = static_cast<double>(secret.size());
   for (const double count : counts) {
@@ -52,38 +52,40 @@ finding check(bool good, std::string text, std::string cure) {
   return {good, std::move(text), good ? std::string() : std::move(cure)};
 }
 
-void examine_resources(const host_facts& of, std::vector<finding>& to) {
-  const auto& [cpus, limit] = of.group;
-  if (of.memory_bytes || limit) {
-    const bool is_limited = limit && *limit < of.memory_bytes.value_or(UINT64_MAX);
-    const auto bytes = is_limited ? *limit : *of.memory_bytes;
-    const auto needed = of.connections * connection_bytes;
-    to.push_back(check(bytes >= needed,
-                       fmt::format("{} of memory are {}", mebibytes(bytes),
-                                   is_limited ? "the limit of the cgroup" : "available"),
-                       fmt::format("{} connections need about {}, without what your program stores",
-                                   of.connections, mebibytes(needed))));
+void examine_resources(const host_facts& facts, std::vector<finding>& findings) {
+  const auto& [cpus, limit] = facts.group;
+  if (facts.memory_bytes || limit) {
+    const bool is_limited = limit && *limit < facts.memory_bytes.value_or(UINT64_MAX);
+    const auto bytes = is_limited ? *limit : *facts.memory_bytes;
+    const auto needed = facts.connections * connection_bytes;
+    findings.push_back(
+        check(bytes >= needed,
+              fmt::format("{} of memory are {}", mebibytes(bytes),
+                          is_limited ? "the limit of the cgroup" : "available"),
+              fmt::format("{} connections need about {}, without what your program stores",
+                          facts.connections, mebibytes(needed))));
   }
   if (!cpus) return;
-  to.push_back(check(*cpus >= 1,
-                     fmt::format("{:.3g} CPUs are the limit of the cgroup; by default lanes = {}",
-                                 *cpus, of.group.lanes_for(of.cores)),
-                     "below 1 the kernel pauses a busy lane, and all its clients wait: raise it"));
+  findings.push_back(
+      check(*cpus >= 1,
+            fmt::format("{:.3g} CPUs are the limit of the cgroup; by default lanes = {}", *cpus,
+                        facts.group.lanes_for(facts.cores)),
+            "below 1 the kernel pauses a busy lane, and all its clients wait: raise it"));
 }
 
-void examine_peers(const host_facts& of, std::vector<finding>& to) {
-  for (const peer_facts& peer : of.peers) {
-    const auto who = fmt::format("node {} at {}", peer.name, peer.address);
+void examine_peers(const host_facts& facts, std::vector<finding>& findings) {
+  for (const peer_facts& peer : facts.peers) {
+    const auto label = fmt::format("node {} at {}", peer.name, peer.address);
     if (!peer.is_up) {
-      to.push_back(check(false, who + " is not up", "look at its log"));
+      findings.push_back(check(false, label + " is not up", "look at its log"));
       continue;
     }
-    to.push_back(check(peer.by_tcp, who + (peer.by_tcp ? " has a link" : " has no link"),
-                       fmt::format("open TCP to {}, in both directions", peer.address)));
+    findings.push_back(check(peer.by_tcp, label + (peer.by_tcp ? " has a link" : " has no link"),
+                             fmt::format("open TCP to {}, in both directions", peer.address)));
     if (!peer.by_udp && peer.is_new) continue;
-    to.push_back(check(peer.by_udp,
-                       who + (peer.by_udp ? " answers by UDP" : " does not answer by UDP"),
-                       fmt::format("open UDP to {}, in both directions", peer.address)));
+    findings.push_back(check(peer.by_udp,
+                             label + (peer.by_udp ? " answers by UDP" : " does not answer by UDP"),
+                             fmt::format("open UDP to {}, in both directions", peer.address)));
   }
 }
 
@@ -110,114 +112,116 @@ std::vector<std::uint64_t> numbers_after(const std::string& text, std::string_vi
   return {};
 }
 
-void read_limits(const std::string& pid, host_facts& to) {
+void read_limits(const std::string& pid, host_facts& facts) {
   const auto limits = numbers_after(text_in("/proc/" + pid + "/limits"), "Max open files");
   if (limits.size() >= 2) {
-    to.fds_soft = limits[0];
-    to.fds_hard = limits[1];
+    facts.fds_soft = limits[0];
+    facts.fds_hard = limits[1];
   }
   const auto backlogs = numbers_after(text_in("/proc/sys/net/core/somaxconn"), "");
-  if (!backlogs.empty()) to.somaxconn = backlogs[0];
+  if (!backlogs.empty()) facts.somaxconn = backlogs[0];
   const auto ports = numbers_after(text_in("/proc/sys/net/ipv4/ip_local_port_range"), "");
   if (ports.size() >= 2) {
-    to.first_port = ports[0];
-    to.last_port = ports[1];
+    facts.first_port = ports[0];
+    facts.last_port = ports[1];
   }
   const auto memory = numbers_after(text_in("/proc/meminfo"), "MemAvailable:");
-  if (!memory.empty()) to.memory_bytes = memory[0] << 10U;
-  to.group = read_cgroup_limits(pid);
-  to.cores = std::thread::hardware_concurrency();
+  if (!memory.empty()) facts.memory_bytes = memory[0] << 10U;
+  facts.group = read_cgroup_limits(pid);
+  facts.cores = std::thread::hardware_concurrency();
   timex clock{};
-  if (::adjtimex(&clock) >= 0) to.clock_is_set = (clock.status & STA_UNSYNC) == 0;
+  if (::adjtimex(&clock) >= 0) facts.clock_is_set = (clock.status & STA_UNSYNC) == 0;
 }
 
-void read_peers(const std::string& members, host_facts& to) {
-  constexpr std::chrono::seconds a_while{15};  // each peer is probed in this time
-  const auto all = boost::json::parse(members);
-  const auto& self = all.at("self").at("name").as_string();
-  for (const auto& each : all.at("members").as_array()) {
-    if (each.at("name").as_string() == self || each.at("state").as_string() == "left") continue;
+void read_peers(const std::string& members, host_facts& facts) {
+  constexpr std::chrono::seconds probe_time{15};  // each peer is probed in this time
+  const auto document = boost::json::parse(members);
+  const auto& self = document.at("self").at("name").as_string();
+  for (const auto& member : document.at("members").as_array()) {
+    if (member.at("name").as_string() == self || member.at("state").as_string() == "left") continue;
     const std::chrono::system_clock::time_point since{
-        std::chrono::milliseconds(each.at("since").to_number<std::int64_t>())};
-    to.peers.push_back({std::string(each.at("name").as_string()),
-                        std::string(each.at("address").as_string()),
-                        each.at("state").as_string() == "up", each.at("link").as_bool(),
-                        each.at("round_trip_us").to_number<std::int64_t>() != 0,
-                        std::chrono::system_clock::now() - since < a_while});
+        std::chrono::milliseconds(member.at("since").to_number<std::int64_t>())};
+    facts.peers.push_back({std::string(member.at("name").as_string()),
+                           std::string(member.at("address").as_string()),
+                           member.at("state").as_string() == "up", member.at("link").as_bool(),
+                           member.at("round_trip_us").to_number<std::int64_t>() != 0,
+                           std::chrono::system_clock::now() - since < probe_time});
   }
 }
 
-int print_findings(const std::vector<finding>& all) {
-  for (const finding& one : all)
-    fmt::print("{} {}{}{}\n", one.good ? "ok  " : "BAD ", one.text, one.good ? "" : ". ", one.cure);
-  return std::ranges::all_of(all, &finding::good) ? 0 : 1;
+int print_findings(const std::vector<finding>& findings) {
+  for (const finding& entry : findings)
+    fmt::print("{} {}{}{}\n", entry.good ? "ok  " : "BAD ", entry.text, entry.good ? "" : ". ",
+               entry.cure);
+  return std::ranges::all_of(findings, &finding::good) ? 0 : 1;
 }
 
 int examine_config(const std::string& file, std::size_t node_count) {
   if (file.empty()) throw std::invalid_argument("--config: must name a file");
   auto line = read_command_line(std::array<std::string, 2>{"--config", file}, true);
   if (line.exit_code) return *line.exit_code;
-  const config::settings& all = line.config.values();
+  const config::settings& settings = line.config.values();
   // `gossamer cluster` gives each of its nodes an address.
-  const cluster_options& cluster = all.server.cluster;
+  const cluster_options& cluster = settings.server.cluster;
   if (cluster.listen.empty() && (cluster.members_min > 1 || !cluster.join.empty())) {
     fmt::print("without cluster_listen, only `gossamer cluster` can start this\n");
     (void)line.config.apply({{"cluster_listen", {"127.0.0.1:7946"}, "gossamer cluster"}});
   }
-  if (const auto wrong = line.config.check()) throw std::invalid_argument(wrong->text);
-  const int of_files = print_findings(examine_files(all));
-  return std::max(
-      of_files,
-      print_findings(examine_safety(
-          all, node_count, !detail::environment_value("STATE_DIRECTORY").value_or("").empty())));
+  if (const auto problem = line.config.check()) throw std::invalid_argument(problem->text);
+  const int files_code = print_findings(examine_files(settings));
+  return std::max(files_code,
+                  print_findings(examine_safety(
+                      settings, node_count,
+                      !detail::environment_value("STATE_DIRECTORY").value_or("").empty())));
 }
 
 }  // namespace
 
-std::vector<finding> examine(const host_facts& of) {
-  std::vector<finding> all;
-  const auto own =
-      std::max(fds_besides_clients, fds_of_a_lane * std::min(of.cores, lane_count_max));
-  const auto fds = std::max(of.connections + own, http::files_for(of.connections));
-  if (of.fds_hard) {
-    all.push_back(
-        check(*of.fds_hard >= fds, fmt::format("{} open files at most", *of.fds_hard),
+std::vector<finding> examine(const host_facts& facts) {
+  std::vector<finding> findings;
+  const auto own_fds =
+      std::max(fds_besides_clients, fds_of_a_lane * std::min(facts.cores, lane_count_max));
+  const auto fds = std::max(facts.connections + own_fds, http::files_for(facts.connections));
+  if (facts.fds_hard) {
+    findings.push_back(
+        check(*facts.fds_hard >= fds, fmt::format("{} open files at most", *facts.fds_hard),
               fmt::format("{} connections need {}: LimitNOFILE={} in the unit, or ulimit -Hn",
-                          of.connections, fds, fds)));
+                          facts.connections, fds, fds)));
   }
-  if (of.fds_soft && of.fds_hard) {
-    all.push_back(check(*of.fds_soft == *of.fds_hard || *of.fds_soft >= fds,
-                        fmt::format("{} open files are the soft limit", *of.fds_soft),
-                        fmt::format("ulimit -Sn {}, or setrlimit in the program", fds)));
+  if (facts.fds_soft && facts.fds_hard) {
+    findings.push_back(check(*facts.fds_soft == *facts.fds_hard || *facts.fds_soft >= fds,
+                             fmt::format("{} open files are the soft limit", *facts.fds_soft),
+                             fmt::format("ulimit -Sn {}, or setrlimit in the program", fds)));
   }
-  if (of.somaxconn) {
-    all.push_back(check(*of.somaxconn >= backlog_wanted,
-                        fmt::format("{} connections may wait to be accepted", *of.somaxconn),
-                        fmt::format("sysctl -w net.core.somaxconn={}", backlog_wanted)));
+  if (facts.somaxconn) {
+    findings.push_back(
+        check(*facts.somaxconn >= backlog_wanted,
+              fmt::format("{} connections may wait to be accepted", *facts.somaxconn),
+              fmt::format("sysctl -w net.core.somaxconn={}", backlog_wanted)));
   }
-  if (of.first_port && of.last_port) {
-    const auto count = *of.last_port - *of.first_port + 1;
-    all.push_back(check(count >= outgoing_ports_min,
-                        fmt::format("{} ports for outgoing connections", count),
-                        "a proxy on this machine needs one for each client: sysctl -w "
-                        "net.ipv4.ip_local_port_range='15000 65000'"));
+  if (facts.first_port && facts.last_port) {
+    const auto count = *facts.last_port - *facts.first_port + 1;
+    findings.push_back(check(count >= outgoing_ports_min,
+                             fmt::format("{} ports for outgoing connections", count),
+                             "a proxy on this machine needs one for each client: sysctl -w "
+                             "net.ipv4.ip_local_port_range='15000 65000'"));
   }
-  examine_resources(of, all);
-  if (of.clock_is_set) {
-    all.push_back(
-        check(*of.clock_is_set,
-              *of.clock_is_set ? "the clock is synchronised" : "the clock is not synchronised",
+  examine_resources(facts, findings);
+  if (facts.clock_is_set) {
+    findings.push_back(
+        check(*facts.clock_is_set,
+              *facts.clock_is_set ? "the clock is synchronised" : "the clock is not synchronised",
               "start chrony or systemd-timesyncd: nodes whose clocks differ by an hour "
               "refuse each other"));
   }
-  if (of.secret) {
-    const auto bits = bits_in(*of.secret);
-    all.push_back(check(bits >= secret_bits_min,
-                        fmt::format("the secret has about {:.0f} bits of chance", bits),
-                        "make a random one: openssl rand -base64 32"));
+  if (facts.secret) {
+    const auto bits = bits_in(*facts.secret);
+    findings.push_back(check(bits >= secret_bits_min,
+                             fmt::format("the secret has about {:.0f} bits of chance", bits),
+                             "make a random one: openssl rand -base64 32"));
   }
-  examine_peers(of, all);
-  return all;
+  examine_peers(facts, findings);
+  return findings;
 }
 
 std::optional<int> run_doctor(int argc, char** argv) {
@@ -230,11 +234,11 @@ std::optional<int> run_doctor(int argc, char** argv) {
   std::string secret_file;
   std::string config_file;
   std::size_t node_count = 0;
-  auto* const of_file =
+  auto* const config_flag =
       app.add_option("--config", config_file, "check this configuration, and not the machine");
   app.add_option("--nodes", node_count, "the nodes of its cluster (one for each seed)")
       ->check(CLI::Range(1, 10'000))
-      ->needs(of_file);
+      ->needs(config_flag);
   app.add_option("--pid", pid, "the process; otherwise that of a node on this machine");
   app.add_option("--node", node, "the node's name; otherwise the first that answers");
   app.add_option("--dir", folder, "the option cluster_control_dir of the node");
@@ -245,26 +249,26 @@ std::optional<int> run_doctor(int argc, char** argv) {
   ignore_leading_zeros(app);
   try {
     app.parse(argc - 1, argv + 1);
-  } catch (const CLI::ParseError& wrong) {
-    return refuse(app, wrong);
+  } catch (const CLI::ParseError& error) {
+    return refuse(app, error);
   }
-  if (!of_file->empty()) return examine_config(config_file, node_count);
+  if (!config_flag->empty()) return examine_config(config_file, node_count);
   if (app.count("--secret-file") != 0) {
-    const auto saved = read_small_file(secret_file, detail::secret_file_bytes_max);
-    if (!saved) {
+    const auto content = read_small_file(secret_file, detail::secret_file_bytes_max);
+    if (!content) {
       throw std::invalid_argument(
-          fmt::format("--secret-file {}: {}", secret_file, saved.error().message()));
+          fmt::format("--secret-file {}: {}", secret_file, content.error().message()));
     }
-    facts.secret = detail::secret_in_file(*saved).value;
+    facts.secret = detail::secret_in_file(*content).value;
   }
-  const auto found = pid == 0 ? ask_node(node, folder, "/members?json=1") : std::nullopt;
-  if (pid == 0 && !found && app.count("--node") + app.count("--dir") != 0) {
+  const auto answer = pid == 0 ? ask_node(node, folder, "/members?json=1") : std::nullopt;
+  if (pid == 0 && !answer && app.count("--node") + app.count("--dir") != 0) {
     fmt::print(stderr, "gossamer: no node{} answers in {}; for a single server, give --pid\n",
                node.empty() ? "" : " " + node, folder);
     return 1;
   }
-  if (found) read_peers(found->body, facts);
-  if (pid == 0) pid = found ? found->pid : 0;
+  if (answer) read_peers(answer->body, facts);
+  if (pid == 0) pid = answer ? answer->pid : 0;
   read_limits(pid == 0 ? "self" : std::to_string(pid), facts);
   if (!facts.fds_soft) {
     fmt::print(stderr, "gossamer: there is no process {}\n", pid);

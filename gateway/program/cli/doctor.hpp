@@ -52,7 +52,7 @@ struct finding {
 };
 
 /// Pure.
-[[nodiscard]] std::vector<finding> examine(const host_facts& of);
+[[nodiscard]] std::vector<finding> examine(const host_facts& facts);
 
 /// Runs the command: 0 if all is good, 1 if something should change, 2 for wrong arguments. Empty
 /// if the arguments are for something else.

@@ -29,18 +29,18 @@ constexpr std::size_t whisper_framing_bytes = 64;
 using file_loader = std::function<void(const std::string& path)>;
 
 struct file_checks {
-  std::vector<finding> all;
+  std::vector<finding> findings;
 
   void load(std::string_view option, const std::string& path, const file_loader& loader) {
     if (path.empty()) return;
     const std::string name = fmt::format("{} {}", option, path);
     try {
       loader(path);
-      all.push_back({true, name + " is usable", {}});
-    } catch (const std::exception& wrong) {
-      std::string_view why = wrong.what();
-      if (why.starts_with(name + ": ")) why.remove_prefix(name.size() + 2);
-      all.push_back({false, name + " is not usable", std::string(why)});
+      findings.push_back({true, name + " is usable", {}});
+    } catch (const std::exception& error) {
+      std::string_view problem = error.what();
+      if (problem.starts_with(name + ": ")) problem.remove_prefix(name.size() + 2);
+      findings.push_back({false, name + " is not usable", std::string(problem)});
     }
   }
 };
@@ -63,41 +63,42 @@ void load_state_dir(const std::string& folder) {
   }
 }
 
-void load_backend_files(const backend::settings& of, file_checks& into) {
+void load_backend_files(const backend::settings& config, file_checks& files) {
   using backend::settings;
-  for (const auto& one : {std::pair("auth_secret_file", &settings::auth_secret_file),
-                          {"hook_secret_file", &settings::hook_secret_file},
-                          {"hook_static_headers_file", &settings::hook_static_headers_file},
-                          {"api_key_file", &settings::api_key_file}}) {
-    into.load(one.first, of.*one.second, [&one](const std::string& path) {
-      settings alone;
-      alone.*one.second = path;
-      (void)backend::load_secrets(alone);
+  for (const auto& entry : {std::pair("auth_secret_file", &settings::auth_secret_file),
+                            {"hook_secret_file", &settings::hook_secret_file},
+                            {"hook_static_headers_file", &settings::hook_static_headers_file},
+                            {"api_key_file", &settings::api_key_file}}) {
+    files.load(entry.first, config.*entry.second, [&entry](const std::string& path) {
+      settings single_option;
+      single_option.*entry.second = path;
+      (void)backend::load_secrets(single_option);
     });
   }
-  if (!outbound::is_url(of.auth_jwks))
-    into.load("auth_jwks", of.auth_jwks,
-              [&of](const auto&) { const token_checker loaded(of.token_rules({}, {})); });
+  if (!outbound::is_url(config.auth_jwks))
+    files.load("auth_jwks", config.auth_jwks,
+               [&config](const auto&) { const token_checker loaded(config.token_rules({}, {})); });
 }
 
-void load_cluster_files(const cluster_options& of, file_checks& into) {
+void load_cluster_files(const cluster_options& options, file_checks& files) {
   const auto load_secret = [](const std::string& path) {
-    if (const auto read = detail::read_secret(path); !read)
-      throw std::runtime_error(read.error().text);
+    if (const auto secret = detail::read_secret(path); !secret)
+      throw std::runtime_error(secret.error().text);
   };
-  into.load("cluster_secret_file", of.secret_file, load_secret);
-  for (const std::string& one : of.key_files) into.load("cluster_key_files", one, load_secret);
-  into.load("cluster_state_dir", of.state_dir, load_state_dir);
-  for (const std::string& one : of.join) {
-    const auto source = *discovery::parse_seed_source(one);
+  files.load("cluster_secret_file", options.secret_file, load_secret);
+  for (const std::string& key_file : options.key_files)
+    files.load("cluster_key_files", key_file, load_secret);
+  files.load("cluster_state_dir", options.state_dir, load_state_dir);
+  for (const std::string& seed : options.join) {
+    const auto source = *discovery::parse_seed_source(seed);
     if (const auto* file = std::get_if<discovery::seed_file>(&source.location))
-      into.load("cluster_join", file->path, [](const std::string& path) {
-        if (const auto read = discovery::read_seeds(read_text_file(path)); !read.fault.empty())
-          throw std::runtime_error(read.fault);
+      files.load("cluster_join", file->path, [](const std::string& path) {
+        if (const auto seeds = discovery::read_seeds(read_text_file(path)); !seeds.fault.empty())
+          throw std::runtime_error(seeds.fault);
       });
     if (const auto* program = std::get_if<discovery::seed_program>(&source.location))
-      into.load("cluster_join", program->arguments.front(),
-                [](const std::string& path) { require_access(path, X_OK); });
+      files.load("cluster_join", program->arguments.front(),
+                 [](const std::string& path) { require_access(path, X_OK); });
   }
 }
 
@@ -113,129 +114,137 @@ void examine_postgresql(const std::string& url, std::vector<finding>& findings) 
                                   connector->examine()),
                       {}});
   add_store_warnings(*connector, findings);
-} catch (const std::exception& failed) {
-  findings.push_back({false, "store is not usable", failed.what()});
+} catch (const std::exception& error) {
+  findings.push_back({false, "store is not usable", error.what()});
 }
 
-void load_store_files(const config::settings& of, file_checks& into) {
+void load_store_files(const config::settings& config, file_checks& files) {
   constexpr std::string_view sqlite = "sqlite:";
-  std::string url = of.store;
-  into.load("store_file", of.store_file, [&](const auto&) {
-    url = config::store_url_of(of);
-    if (const auto wrong = config::effective_settings().apply({{"store", {url}, "its content"}}))
-      throw std::runtime_error(wrong->text);
+  std::string url = config.store;
+  files.load("store_file", config.store_file, [&](const auto&) {
+    url = config::store_url_of(config);
+    if (const auto problem = config::effective_settings().apply({{"store", {url}, "its content"}}))
+      throw std::runtime_error(problem->text);
   });
-  if (storage::is_postgresql_url(url)) examine_postgresql(url, into.all);
+  if (storage::is_postgresql_url(url)) examine_postgresql(url, files.findings);
   if (!url.starts_with(sqlite)) return;
-  into.load("store", url.substr(sqlite.size()), [&](const std::string& path) {
+  files.load("store", url.substr(sqlite.size()), [&](const std::string& path) {
     namespace fs = std::filesystem;
     const auto connector = storage::connector_for([url] { return url; });
     const fs::path folder = fs::absolute(path).parent_path() / "";
     // The server creates its state folder.
-    const std::string& state = of.server.cluster.state_dir;
+    const std::string& state = config.server.cluster.state_dir;
     if (state.empty() || folder.lexically_normal() != (fs::absolute(state) / "").lexically_normal())
       require_access(folder, W_OK);
     if (!fs::exists(path)) return;
     require_access(path, R_OK | W_OK);
     (void)connector->examine();
-    add_store_warnings(*connector, into.all);
+    add_store_warnings(*connector, files.findings);
   });
 }
 
-void judge(std::vector<finding>& to, bool is_good, const char* good, const char* bad,
-           std::string cure) {
-  to.push_back({is_good, is_good ? good : bad, is_good ? std::string() : std::move(cure)});
+void judge(std::vector<finding>& findings, bool is_good, const char* good_text,
+           const char* bad_text, std::string cure) {
+  findings.push_back(
+      {is_good, is_good ? good_text : bad_text, is_good ? std::string() : std::move(cure)});
 }
 
-void examine_cluster(const config::settings& of, std::size_t node_count, std::vector<finding>& to) {
-  const cluster_options& how = of.server.cluster;
+void examine_cluster(const config::settings& config, std::size_t node_count,
+                     std::vector<finding>& findings) {
+  const cluster_options& options = config.server.cluster;
   // One seed may be a name for any number of nodes.
   const std::size_t count =
-      node_count != 0 ? node_count : std::max<std::size_t>(how.join.size(), 2);
-  const bool is_known = node_count != 0 || how.join.size() > 1;
-  const bool is_majority = how.members_min > count / 2;
-  to.push_back(
+      node_count != 0 ? node_count : std::max<std::size_t>(options.join.size(), 2);
+  const bool is_known = node_count != 0 || options.join.size() > 1;
+  const bool is_majority = options.members_min > count / 2;
+  findings.push_back(
       {is_majority,
-       fmt::format("cluster_members_min = {} is {} majority of {} nodes", how.members_min,
+       fmt::format("cluster_members_min = {} is {} majority of {} nodes", options.members_min,
                    is_majority ? "a" : "no",
-                   is_majority ? fmt::format("up to {}", 2 * how.members_min - 1)
+                   is_majority ? fmt::format("up to {}", 2 * options.members_min - 1)
                                : fmt::format("{}{}", is_known ? "" : "at least ", count)),
        is_majority
            ? ""
            : fmt::format("a node that is cut off would go on admitting clients: set it to {}",
                          count / 2 + 1)});
-  if (node_count != 0 && how.members_min > node_count)
-    to.push_back({false, "cluster_members_min exceeds the number of nodes",
-                  "no node would get ready: lower it"});
-  judge(to, !how.legacy_links, "all links use TLS", "nodes may use the links of old releases",
-        "set cluster_legacy_links = false");
-  if (of.app == "backend")
-    judge(to, how.on_gap == "reconnect", "access is checked again after a gap",
+  if (node_count != 0 && options.members_min > node_count)
+    findings.push_back({false, "cluster_members_min exceeds the number of nodes",
+                        "no node would get ready: lower it"});
+  judge(findings, !options.legacy_links, "all links use TLS",
+        "nodes may use the links of old releases", "set cluster_legacy_links = false");
+  if (config.app == "backend")
+    judge(findings, options.on_gap == "reconnect", "access is checked again after a gap",
           "a node that has missed a removal keeps that client",
           R"(set cluster_on_gap = "reconnect")");
 }
 
 }  // namespace
 
-std::vector<finding> examine_files(const config::settings& of) {
+std::vector<finding> examine_files(const config::settings& config) {
   file_checks files;
-  load_backend_files(of.backend, files);
-  load_cluster_files(of.server.cluster, files);
-  load_store_files(of, files);
-  files.load("admin_ui_password_file", of.admin_ui_password_file,
-             [&of](const auto&) { (void)config::admin_password_of(of); });
-  files.load("tls_cert", of.tls_cert, [&of](const auto&) {
-    if (std::string why; !http::make_tls_context({{{of.tls_cert, of.tls_key}}, ""}, &why))
-      throw std::runtime_error(why);
+  load_backend_files(config.backend, files);
+  load_cluster_files(config.server.cluster, files);
+  load_store_files(config, files);
+  files.load("admin_ui_password_file", config.admin_ui_password_file,
+             [&config](const auto&) { (void)config::admin_password_of(config); });
+  files.load("tls_cert", config.tls_cert, [&config](const auto&) {
+    if (std::string problem;
+        !http::make_tls_context({{{config.tls_cert, config.tls_key}}, ""}, &problem))
+      throw std::runtime_error(problem);
   });
-  if (auto where = redis::read_url(of.server.redis); where && where->tls) {
-    if (!of.server.redis_ca_file.empty()) where->files.authorities = of.server.redis_ca_file;
+  if (auto address = redis::read_url(config.server.redis); address && address->tls) {
+    if (!config.server.redis_ca_file.empty())
+      address->files.authorities = config.server.redis_ca_file;
     files.load("redis", "with TLS",
-               [&where](const auto&) { (void)redis::make_tls_context(*where); });
+               [&address](const auto&) { (void)redis::make_tls_context(*address); });
   }
-  for (const auto& [option, folder] : {std::pair("web_dir", of.web_dir),
-                                       {"client_dir", of.server.client_dir},
-                                       {"admin_ui_dir", of.admin_ui.dir}}) {
+  for (const auto& [option, folder] : {std::pair("web_dir", config.web_dir),
+                                       {"client_dir", config.server.client_dir},
+                                       {"admin_ui_dir", config.admin_ui.dir}}) {
     files.load(option, folder, [](const std::string& path) {
       if (const auto added = http::static_files().add_directory(path, "/"); !added)
         throw std::runtime_error(added.error().message());
     });
   }
-  return std::move(files.all);
+  return std::move(files.findings);
 }
 
-std::vector<finding> examine_safety(const config::settings& of, std::size_t node_count,
+std::vector<finding> examine_safety(const config::settings& config, std::size_t node_count,
                                     bool has_state_folder) {
-  std::vector<finding> all;
-  const backend::settings& app = of.backend;
-  judge(all, of.app == "backend", "it serves your backend", "it serves the demo chat to everybody",
-        R"(set app = "backend")");
+  std::vector<finding> findings;
+  const backend::settings& app = config.backend;
+  judge(findings, config.app == "backend", "it serves your backend",
+        "it serves the demo chat to everybody", R"(set app = "backend")");
   if (app.has_keys())
-    judge(all, !app.auth_audience.empty(), "tokens must name their audience",
+    judge(findings, !app.auth_audience.empty(), "tokens must name their audience",
           "tokens for other applications are admitted too", "set auth_audience");
-  if (of.app == "backend") {
-    judge(all, app.user_sockets_max != 0, "a user's sockets are limited",
+  if (config.app == "backend") {
+    judge(findings, app.user_sockets_max != 0, "a user's sockets are limited",
           "one user can open any number of sockets", "set user_sockets_max");
-    judge(all,
+    judge(findings,
           std::min({app.user_events_max, app.user_whispers_max, app.user_history_reads_max}) != 0,
           "a user's events are limited", "one user can send any number of events",
           "set user_events_max, user_whispers_max and user_history_reads_max above 0");
-    judge(all, has_state_folder || of.has_store() || !of.server.cluster.state_dir.empty(),
+    judge(findings,
+          has_state_folder || config.has_store() || !config.server.cluster.state_dir.empty(),
           "bans are saved", "bans end when all nodes stop", "set cluster_state_dir or store");
   }
   if (!app.whisper_rooms.empty())
-    judge(all, app.whisper_bytes_max + whisper_framing_bytes <= of.server.max_http_buffer_size,
+    judge(findings,
+          app.whisper_bytes_max + whisper_framing_bytes <= config.server.max_http_buffer_size,
           "the largest whisper fits into a message", "a large whisper disconnects its sender",
           fmt::format("set max_http_buffer_size at least {} above whisper_bytes_max",
                       whisper_framing_bytes));
   if (app.auth_anonymous)
-    judge(all, of.server.connections_per_address_max != 0, "guests are limited by address",
+    judge(findings, config.server.connections_per_address_max != 0, "guests are limited by address",
           "one guest can open any number of sockets", "set connections_per_address_max");
-  if (of.cors_credentials)
-    judge(all, std::ranges::count(of.cors_origins, "*") == 0, "only named origins may send cookies",
-          "any page may send its visitor's cookies", "name your origins in cors_origins");
-  if (node_count > 1 || !of.server.cluster.listen.empty()) examine_cluster(of, node_count, all);
-  return all;
+  if (config.cors_credentials)
+    judge(findings, std::ranges::count(config.cors_origins, "*") == 0,
+          "only named origins may send cookies", "any page may send its visitor's cookies",
+          "name your origins in cors_origins");
+  if (node_count > 1 || !config.server.cluster.listen.empty())
+    examine_cluster(config, node_count, findings);
+  return findings;
 }
 
 }  // namespace gossamer::cli

@@ -9,10 +9,10 @@
 namespace gossamer::cli {
 
 /// Reads each file as the server would. It changes nothing, and opens no connection.
-[[nodiscard]] std::vector<finding> examine_files(const config::settings& of);
+[[nodiscard]] std::vector<finding> examine_files(const config::settings& config);
 /// `node_count` is 0 if only the seeds tell it. `has_state_folder` is true if systemd gives one.
 /// Pure.
-[[nodiscard]] std::vector<finding> examine_safety(const config::settings& of,
+[[nodiscard]] std::vector<finding> examine_safety(const config::settings& config,
                                                   std::size_t node_count, bool has_state_folder);
 
 }  // namespace gossamer::cli

@@ -29,57 +29,60 @@ namespace {
 struct redis_settings {
   std::string url = "redis://127.0.0.1:6379";
   std::string key = "socket.io";
-  redis_emitter_options how;
+  redis_emitter_options options;
   bool is_given = false;
 
   void add_to(CLI::App& app) {
-    const auto add = [this, &app](std::string_view name, std::string& to, std::string_view help) {
-      const auto set = detail::environment_value(variable_of(name)).value_or("");
-      app.add_option(
-             config::flag_of(name), to,
-             fmt::format("{} ({}{}{})", help, variable_of(name), to.empty() ? "" : ", or ", to))
+    const auto add = [this, &app](std::string_view name, std::string& target,
+                                  std::string_view help) {
+      const auto variable = detail::environment_value(variable_of(name)).value_or("");
+      app.add_option(config::flag_of(name), target,
+                     fmt::format("{} ({}{}{})", help, variable_of(name),
+                                 target.empty() ? "" : ", or ", target))
           ->each([this](const std::string&) { is_given = true; });
-      is_given |= !stripped(set).empty();
-      if (!stripped(set).empty()) to = stripped(set);
+      is_given |= !stripped(variable).empty();
+      if (!stripped(variable).empty()) target = stripped(variable);
     };
     add("redis", url, "where Redis is");
     add("redis_key", key, "the option of that name of the servers");
-    add("redis_ca_file", how.ca_file, "authorities that rediss:// trusts");
-    add("redis_parser", how.parser, "json for Node servers whose adapter has that parser");
+    add("redis_ca_file", options.ca_file, "authorities that rediss:// trusts");
+    add("redis_parser", options.parser, "json for Node servers whose adapter has that parser");
   }
 };
 
-int report(const redis_emitter& io, const result<std::size_t>& heard, const std::string& key) {
-  if (heard && *heard != 0) {
+int report(const redis_emitter& emitter, const result<std::size_t>& server_count,
+           const std::string& key) {
+  if (server_count && *server_count != 0) {
     fmt::print("{} heard it\n",
-               *heard == 1 ? "1 server has" : fmt::format("{} servers have", *heard));
+               *server_count == 1 ? "1 server has" : fmt::format("{} servers have", *server_count));
     return 0;
   }
-  const auto cause = io.last_failure();
+  const auto cause = emitter.last_failure();
   fmt::print(stderr, "gossamer: Redis: {}\n",
-             heard           ? fmt::format("no server with the key {} listens there", key)
-             : cause.empty() ? heard.error().message()
+             server_count    ? fmt::format("no server with the key {} listens there", key)
+             : cause.empty() ? server_count.error().message()
                              : cause);
   return 1;
 }
 
 // Earlier releases know only Redis, so without any option its default address comes first.
-int send_event(const control::emit_request& what, std::size_t value_count,
-               const redis_settings& where, node_request to_node, bool names_node) {
-  to_node.body = to_json(what);
-  if (names_node) return print(to_node, ask(to_node));
-  auto io = redis_emitter(where.url, where.key, where.how).of(what.nsp);
-  if (const auto ignored = redis::read_url(where.url)->ignored; !ignored.empty())
+int send_event(const control::emit_request& event, std::size_t value_count,
+               const redis_settings& settings, node_request request, bool names_node) {
+  request.body = to_json(event);
+  if (names_node) return print(request, ask(request));
+  auto emitter = redis_emitter(settings.url, settings.key, settings.options).of(event.nsp);
+  if (const auto ignored = redis::read_url(settings.url)->ignored; !ignored.empty())
     fmt::print(stderr, "gossamer: these parameters of the URL have no effect: {}\n",
                fmt::join(ignored, ", "));
-  for (const auto& one : what.to) io = io.to(one);
-  for (const auto& one : what.except) io = io.except(one);
-  const auto items = std::string_view(what.values).substr(1, what.values.size() - 2);
-  const auto heard = io.emit_args(what.event, args(items, value_count));
-  if (where.is_given || (heard && *heard != 0)) return report(io, heard, where.key);
-  const auto answer = ask(to_node);
-  if (!answer) (void)report(io, heard, where.key);
-  return print(to_node, answer);
+  for (const auto& room : event.to) emitter = emitter.to(room);
+  for (const auto& room : event.except) emitter = emitter.except(room);
+  const auto items = std::string_view(event.values).substr(1, event.values.size() - 2);
+  const auto server_count = emitter.emit_args(event.event, args(items, value_count));
+  if (settings.is_given || (server_count && *server_count != 0))
+    return report(emitter, server_count, settings.key);
+  const auto answer = ask(request);
+  if (!answer) (void)report(emitter, server_count, settings.key);
+  return print(request, answer);
 }
 
 }  // namespace
@@ -88,39 +91,39 @@ std::optional<int> run_emit_command(int argc, char** argv) {
   if (argc < 2 || std::string_view(argv[1]) != "emit") return std::nullopt;
   CLI::App app("Sends an event to clients, through a node of this machine or through Redis.",
                "gossamer emit");
-  redis_settings where;
-  node_request to_node{.node = "",
+  redis_settings settings;
+  node_request request{.node = "",
                        .method = "POST",
                        .target = "/emit",
                        .allows_single = true,
                        .is_repeatable = false};
-  control::emit_request what;
-  app.add_option("--nsp", what.nsp, "the namespace (/)");
-  app.add_option("--to", what.to, "a room, or the id of a socket; may be given again")
+  control::emit_request event;
+  app.add_option("--nsp", event.nsp, "the namespace (/)");
+  app.add_option("--to", event.to, "a room, or the id of a socket; may be given again")
       ->allow_extra_args(false);
-  app.add_option("--except", what.except, "a room that is left out")->allow_extra_args(false);
-  app.add_option("event", what.event, "its name")->required();
-  app.add_option("values", what.values, "a JSON array with its values, e.g. '[\"hello\", 1]'");
-  where.add_to(app);
-  app.add_option("--node", to_node.node, "the node's name; otherwise the first that answers")
+  app.add_option("--except", event.except, "a room that is left out")->allow_extra_args(false);
+  app.add_option("event", event.event, "its name")->required();
+  app.add_option("values", event.values, "a JSON array with its values, e.g. '[\"hello\", 1]'");
+  settings.add_to(app);
+  app.add_option("--node", request.node, "the node's name; otherwise the first that answers")
       ->excludes("--redis");
-  app.add_option("--dir", to_node.folder, "the option cluster_control_dir of the node")
+  app.add_option("--dir", request.folder, "the option cluster_control_dir of the node")
       ->excludes("--redis");
   try {
     app.parse(argc - 1, argv + 1);
-    boost::json::error_code failed;
-    const auto read = boost::json::parse(what.values, failed);
-    if (failed || !read.is_array()) {
-      fmt::print(stderr, "gossamer: {}: must be a JSON array, as '[\"hello\", 1]'\n", what.values);
+    boost::json::error_code error;
+    const auto values = boost::json::parse(event.values, error);
+    if (error || !values.is_array()) {
+      fmt::print(stderr, "gossamer: {}: must be a JSON array, as '[\"hello\", 1]'\n", event.values);
       return 2;
     }
-    what.values = boost::json::serialize(read);
-    return send_event(what, read.as_array().size(), where, to_node,
+    event.values = boost::json::serialize(values);
+    return send_event(event, values.as_array().size(), settings, request,
                       app.count("--node") + app.count("--dir") != 0);
-  } catch (const CLI::ParseError& wrong) {
-    return refuse(app, wrong);
-  } catch (const std::invalid_argument& wrong) {
-    fmt::print(stderr, "gossamer: {}\n", wrong.what());
+  } catch (const CLI::ParseError& error) {
+    return refuse(app, error);
+  } catch (const std::invalid_argument& error) {
+    fmt::print(stderr, "gossamer: {}\n", error.what());
     return 2;
   }
 }

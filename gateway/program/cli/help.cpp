@@ -110,76 +110,77 @@ std::string man_section(std::string_view title, std::string_view note = {}) {
 }
 
 std::string man_entries(std::span<const help_entry> entries) {
-  std::string out;
-  for (const auto& one : entries) {
-    out += fmt::format(".TP\n\\fB{}\\fR\n{}\n", roff_escaped(one.term), roff_escaped(one.text));
+  std::string output;
+  for (const auto& entry : entries) {
+    output +=
+        fmt::format(".TP\n\\fB{}\\fR\n{}\n", roff_escaped(entry.term), roff_escaped(entry.text));
   }
-  return out;
+  return output;
 }
 
-std::string man_option(const option& one) {
-  auto flags = config::flag_of(one.name);
-  if (const auto alias = config::alias_of(one.name); !alias.empty()) {
+std::string man_option(const option& entry) {
+  auto flags = config::flag_of(entry.name);
+  if (const auto alias = config::alias_of(entry.name); !alias.empty()) {
     flags += ", " + config::flag_of(alias);
   }
-  const char* const value = std::holds_alternative<bool*>(one.value) ? ""
-                            : number_in(one.value)                   ? " \\fINUMBER\\fR"
-                                                                     : " \\fITEXT\\fR";
+  const char* const value = std::holds_alternative<bool*>(entry.value) ? ""
+                            : number_in(entry.value)                   ? " \\fINUMBER\\fR"
+                                                                       : " \\fITEXT\\fR";
   const auto facts =
-      fmt::format("Allowed: {}. Default: {}.", allowed_text(one), config::shown(one.value));
+      fmt::format("Allowed: {}. Default: {}.", allowed_text(entry), config::toml_text(entry.value));
   return fmt::format(".TP\n\\fB{}\\fR{}\n{}\n.br\n{}\n.br\nVariable: {}\n", roff_escaped(flags),
-                     value, roff_escaped(one.help), roff_escaped(facts), variable_of(one.name));
+                     value, roff_escaped(entry.help), roff_escaped(facts), variable_of(entry.name));
 }
 
 }  // namespace
 
 std::string help_introduction() {
-  std::string out =
+  std::string output =
       "A Socket.IO server with a chat. Each option can also be given by the environment\n"
       "(--ping-interval as GOSSAMER_PING_INTERVAL) or in the file of --config (as ping_interval);\n"
       "a flag wins over the environment, and that over the file.\n\n"
       "Commands, each with a --help of its own:\n";
-  for (const auto& one : command_entries) {
-    out += fmt::format("  gossamer {:15} {}\n", one.term, one.text);
+  for (const auto& entry : command_entries) {
+    output += fmt::format("  gossamer {:15} {}\n", entry.term, entry.text);
   }
-  return out;
+  return output;
 }
 
 std::string man_page(std::string_view version) {
-  std::string out = fmt::format(".TH GOSSAMER 1 \"\" \"gossamer {}\" \"User Commands\"\n{}",
-                                roff_escaped(version), man_page_head);
-  out += man_section("DESCRIPTION", man_description);
-  out += man_section("COMMANDS", man_commands_note) + man_entries(command_entries);
-  out += man_section("OPTIONS", man_options_note) + man_entries(general_flag_entries);
+  std::string output = fmt::format(".TH GOSSAMER 1 \"\" \"gossamer {}\" \"User Commands\"\n{}",
+                                   roff_escaped(version), man_page_head);
+  output += man_section("DESCRIPTION", man_description);
+  output += man_section("COMMANDS", man_commands_note) + man_entries(command_entries);
+  output += man_section("OPTIONS", man_options_note) + man_entries(general_flag_entries);
   for (const auto& topic : config::options_by_topic()) {
-    out += fmt::format(".SS \"{}\"\n", roff_escaped(topic.title));
-    for (const auto* const one : topic.options) out += man_option(*one);
+    output += fmt::format(".SS \"{}\"\n", roff_escaped(topic.title));
+    for (const auto* const entry : topic.options) output += man_option(*entry);
   }
-  out += man_section("ENVIRONMENT") + man_entries(variable_entries);
-  out += man_section("FILES") + man_entries(file_entries);
-  out += man_section("EXIT STATUS") + man_entries(exit_code_entries);
-  return out +
+  output += man_section("ENVIRONMENT") + man_entries(variable_entries);
+  output += man_section("FILES") + man_entries(file_entries);
+  output += man_section("EXIT STATUS") + man_entries(exit_code_entries);
+  return output +
          man_section("SEE ALSO", "The full manual is in the folder docs of gossamer's source.");
 }
 
 std::string roff_escaped(std::string_view text) {
-  std::string out;
-  for (const char c : text) {
-    switch (c) {
-      case '\\': out += "\\e"; break;
-      case '-': out += "\\-"; break;
-      case '"': out += "\\(dq"; break;
-      case '\'': out += "\\(aq"; break;
-      case '`': out += "\\(ga"; break;
-      case '^': out += "\\(ha"; break;
-      case '~': out += "\\(ti"; break;
-      case '\n': out += ' '; break;
+  std::string output;
+  for (const char character : text) {
+    switch (character) {
+      case '\\': output += "\\e"; break;
+      case '-': output += "\\-"; break;
+      case '"': output += "\\(dq"; break;
+      case '\'': output += "\\(aq"; break;
+      case '`': output += "\\(ga"; break;
+      case '^': output += "\\(ha"; break;
+      case '~': output += "\\(ti"; break;
+      case '\n': output += ' '; break;
       // A line that begins with a dot would be a request.
-      case '.': out += out.empty() ? "\\&." : "."; break;
-      default: out += c;
+      case '.': output += output.empty() ? "\\&." : "."; break;
+      default: output += character;
     }
   }
-  return out;
+  return output;
 }
 
 }  // namespace gossamer::cli

@@ -72,35 +72,37 @@ std::string new_secret() {
                      random.next());
 }
 
-std::string config_text(wanted_config what) {
-  const char* const off = what.seeds.empty() ? "# " : "";
-  if (what.seeds.empty()) what.seeds = {"10.0.0.1", "10.0.0.2", "10.0.0.3"};
+std::string config_text(wanted_config choices) {
+  const char* const comment_mark = choices.seeds.empty() ? "# " : "";
+  if (choices.seeds.empty()) choices.seeds = {"10.0.0.1", "10.0.0.2", "10.0.0.3"};
   std::string hook_secret;
   append_base64(hook_secret, new_secret());
   return fmt::format(fmt::runtime(production_config), fmt::arg("auth_secret", new_secret()),
                      fmt::arg("api_key", new_secret()), fmt::arg("hook_secret", hook_secret),
                      fmt::arg("cluster_secret", new_secret()),
-                     fmt::arg("audience", config::shown(&what.audience)),
-                     fmt::arg("state_dir", config::shown(&what.state_dir)),
-                     fmt::arg("seeds", config::shown(&what.seeds)), fmt::arg("off", off),
-                     fmt::arg("majority", what.node_count / 2 + 1));
+                     fmt::arg("audience", config::toml_text(&choices.audience)),
+                     fmt::arg("state_dir", config::toml_text(&choices.state_dir)),
+                     fmt::arg("seeds", config::toml_text(&choices.seeds)),
+                     fmt::arg("off", comment_mark),
+                     fmt::arg("majority", choices.node_count / 2 + 1));
 }
 
 void check_config_text(const std::string& text) {
-  const auto read = config::read_file(text, "the new file");
-  const auto* const values = std::get_if<std::vector<config::given_value>>(&read);
-  config::effective_settings all;
-  if (const auto wrong = values == nullptr ? std::get<config::problem>(read) : all.apply(*values))
-    throw std::invalid_argument(wrong->text);
+  const auto content = config::read_file(text, "the new file");
+  const auto* const values = std::get_if<std::vector<config::given_value>>(&content);
+  config::effective_settings settings;
+  if (const auto problem =
+          values == nullptr ? std::get<config::problem>(content) : settings.apply(*values))
+    throw std::invalid_argument(problem->text);
 }
 
 std::string shell_word(const std::string& text) {
   std::string word;
-  for (const char c : text) {
-    if (static_cast<unsigned char>(c) < 0x80 && !is_alphanumeric(c) &&
-        std::string_view("./-_").find(c) == std::string_view::npos)
+  for (const char character : text) {
+    if (static_cast<unsigned char>(character) < 0x80 && !is_alphanumeric(character) &&
+        std::string_view("./-_").find(character) == std::string_view::npos)
       word += '\\';
-    word += c;
+    word += character;
   }
   return word;
 }
@@ -114,9 +116,9 @@ void write_new_file(const std::string& path, const std::string& text) {
   errno = ENOSPC;  // A short write sets no error.
   if (::write(file.get(), text.data(), text.size()) == std::ssize(text) && ::fsync(file.get()) == 0)
     return;
-  const int why = errno;
+  const int error = errno;
   (void)::unlink(path.c_str());
-  throw std::system_error(why, std::generic_category(), path);
+  throw std::system_error(error, std::generic_category(), path);
 }
 
 }  // namespace
@@ -126,42 +128,43 @@ std::optional<int> run_init_command(int argc, char** argv) {
   if (argc < 2 || std::string_view(argv[1]) != "init") return std::nullopt;
   CLI::App app("Writes a production configuration with new secrets. It overwrites nothing.",
                "gossamer init");
-  wanted_config what;
-  app.add_option("file", what.file, "the new file (gossamer.toml)");
-  app.add_option("--join", what.seeds,
+  wanted_config choices;
+  app.add_option("file", choices.file, "the new file (gossamer.toml)");
+  app.add_option("--join", choices.seeds,
                  "the hosts of the cluster, with commas between them (one host)")
       ->delimiter(',')
       ->allow_extra_args(false);
-  app.add_option("--nodes", what.node_count, "the nodes of the whole cluster (one for each host)")
+  app.add_option("--nodes", choices.node_count,
+                 "the nodes of the whole cluster (one for each host)")
       ->check(CLI::Range(1, 10'000));
-  app.add_option("--audience", what.audience, "the aud of your tokens (gossamer)");
-  app.add_option("--state-dir", what.state_dir,
+  app.add_option("--audience", choices.audience, "the aud of your tokens (gossamer)");
+  app.add_option("--state-dir", choices.state_dir,
                  "the folder for bans (gossamer-state beside the file)");
   ignore_leading_zeros(app);
   try {
     app.parse(argc - 1, argv + 1);
-  } catch (const CLI::ParseError& wrong) {
-    return refuse(app, wrong);
+  } catch (const CLI::ParseError& error) {
+    return refuse(app, error);
   }
-  if (what.file.empty() || what.audience.empty())
+  if (choices.file.empty() || choices.audience.empty())
     throw std::invalid_argument("the file and --audience must not be empty");
-  if (what.seeds.size() == 1 && what.node_count == 0)
+  if (choices.seeds.size() == 1 && choices.node_count == 0)
     throw std::invalid_argument("--join with one name needs --nodes, to find the majority");
-  if (what.node_count == 0) what.node_count = what.seeds.size();
-  if (what.node_count < what.seeds.size())
+  if (choices.node_count == 0) choices.node_count = choices.seeds.size();
+  if (choices.node_count < choices.seeds.size())
     throw std::invalid_argument("--nodes must be at least the number of hosts in --join");
-  what.state_dir =
-      fs::absolute(what.state_dir.empty() ? fs::path(what.file).replace_filename("gossamer-state")
-                                          : fs::path(what.state_dir))
-          .lexically_normal();
-  const std::string text = config_text(what);
+  choices.state_dir = fs::absolute(choices.state_dir.empty()
+                                       ? fs::path(choices.file).replace_filename("gossamer-state")
+                                       : fs::path(choices.state_dir))
+                          .lexically_normal();
+  const std::string text = config_text(choices);
   check_config_text(text);
-  write_new_file(what.file, text);
-  const std::string launcher = what.seeds.empty() && what.node_count > 1
-                                   ? fmt::format("cluster --nodes {} -- ", what.node_count)
+  write_new_file(choices.file, text);
+  const std::string launcher = choices.seeds.empty() && choices.node_count > 1
+                                   ? fmt::format("cluster --nodes {} -- ", choices.node_count)
                                    : "";
-  fmt::print("wrote {0}\nstart with: gossamer {1}--config {2}\n", what.file, launcher,
-             shell_word(what.file));
+  fmt::print("wrote {0}\nstart with: gossamer {1}--config {2}\n", choices.file, launcher,
+             shell_word(choices.file));
   return 0;
 }
 

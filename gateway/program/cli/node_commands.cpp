@@ -22,28 +22,28 @@
 namespace gossamer::cli {
 namespace {
 
-int print(const node_request& what) {
-  return print(what, ask(what));
+int print(const node_request& request) {
+  return print(request, ask(request));
 }
 
-int rebalance(node_request what, const rebalance_options& how) {
-  what.method = "POST";
-  what.target = "/rebalance";
-  return run_rebalance(how, [&](const std::string& body) -> std::optional<std::string> {
-    what.body = body;
-    auto answer = ask(what);
+int rebalance(node_request request, const rebalance_options& options) {
+  request.method = "POST";
+  request.target = "/rebalance";
+  return run_rebalance(options, [&](const std::string& body) -> std::optional<std::string> {
+    request.body = body;
+    auto answer = ask(request);
     if (answer && answer->status == 200) return answer->body;
-    (void)print(what, answer);
+    (void)print(request, answer);
     return std::nullopt;
   });
 }
 
 /// Prints again each second, over the text before, until the node has ended.
-int watch(const node_request& what) {
+int watch(const node_request& request) {
   constexpr const char* clear_screen = "\x1b[H\x1b[2J";
   for (;;) {
     fmt::print("{}", clear_screen);
-    if (const int failed = print(what)) return failed;
+    if (const int exit_code = print(request)) return exit_code;
     std::this_thread::sleep_for(std::chrono::seconds(1));
   }
 }
@@ -56,29 +56,29 @@ std::optional<std::string> secret_from(const std::string& file) {
   return detail::secret_in_file(*text).value;
 }
 
-int change_keys(node_request what, const std::string& action, const std::string& file) {
-  what.target = "/keys";
-  if (action.empty()) return print(what);
+int change_keys(node_request request, const std::string& action, const std::string& file) {
+  request.target = "/keys";
+  if (action.empty()) return print(request);
   const auto secret = secret_from(file);
   if (!secret) {
     fmt::print(stderr, "gossamer: {}: cannot be read\n", file);
     return 1;
   }
-  what.method = "POST";
-  what.target += "/" + action;
-  what.body = *secret;
-  return print(what);
+  request.method = "POST";
+  request.target += "/" + action;
+  request.body = *secret;
+  return print(request);
 }
 
 }  // namespace
 
 std::optional<node_answer> ask_node(const std::string& name, const std::string& folder,
                                     const std::string& target) {
-  node_request what;
-  what.node = name;
-  what.folder = folder;
-  what.target = target;
-  return ask(what);
+  node_request request;
+  request.node = name;
+  request.folder = folder;
+  request.target = target;
+  return ask(request);
 }
 
 namespace {
@@ -95,13 +95,13 @@ struct command_set {
   CLI::App* add(const std::string& name, const std::string& help);
   int explain();
 
-  node_request what_;
-  bool json_ = false;
-  bool live_ = false;
+  node_request request_;
+  bool prints_json_ = false;
+  bool is_watching_ = false;
   std::string action_;
   std::string file_;
   std::string nsp_ = "/";
-  std::vector<std::string> to_;
+  std::vector<std::string> rooms_;
   std::vector<std::string> except_;
   std::string sid_;
   rebalance_options rebalancing_;
@@ -112,29 +112,29 @@ struct command_set {
 };
 
 CLI::App* command_set::add(const std::string& name, const std::string& help) {
-  auto* made = app.add_subcommand(name, help);
-  made->add_option("--node", what_.node, "the node's name; otherwise the first that answers");
-  made->add_option("--dir", what_.folder, "the option cluster_control_dir of the node");
-  return made;
+  auto* command = app.add_subcommand(name, help);
+  command->add_option("--node", request_.node, "the node's name; otherwise the first that answers");
+  command->add_option("--dir", request_.folder, "the option cluster_control_dir of the node");
+  return command;
 }
 
 command_set::command_set() {
   app.require_subcommand(1);
   auto* members = add("members", "who is in the cluster");
-  members->add_flag("--watch", live_, "print again each second");
+  members->add_flag("--watch", is_watching_, "print again each second");
   explain_ = add("explain", "which nodes get a broadcast, or whose a session is");
-  for (auto* each : {members, add("counts", "how many sockets there are, by namespace"),
-                     add("rooms", "the largest rooms of the node"), explain_}) {
-    each->add_flag("--json", json_, "for programs");
+  for (auto* command : {members, add("counts", "how many sockets there are, by namespace"),
+                        add("rooms", "the largest rooms of the node"), explain_}) {
+    command->add_flag("--json", prints_json_, "for programs");
   }
   explain_->require_subcommand(1);
   auto* emit = explain_->add_subcommand("emit", "which nodes get a broadcast, and why");
   emit->add_option("--nsp", nsp_, "the namespace (/)");
-  emit->add_option("--to", to_, "a room; may be given again. Without it: the whole namespace");
+  emit->add_option("--to", rooms_, "a room; may be given again. Without it: the whole namespace");
   emit->add_option("--except", except_, "a room that is left out");
   explain_->add_subcommand("sid", "whose session that is")->add_option("sid", sid_)->required();
   // --json and --node may come last.
-  for (auto* each : explain_->get_subcommands({})) each->fallthrough();
+  for (auto* command : explain_->get_subcommands({})) command->fallthrough();
   rebalance_ = add("rebalance", "move clients from full nodes to emptier ones, in the cluster");
   rebalance_->add_option("--rate", rebalancing_.rate, "clients a second (100)")
       ->check(CLI::Range(1, 1'000'000));
@@ -150,43 +150,45 @@ command_set::command_set() {
 }
 
 bool command_set::contains(std::string_view name) const {
-  const auto all = app.get_subcommands([](const CLI::App*) { return true; });
-  return std::any_of(all.begin(), all.end(),
-                     [&](const auto* each) { return each->get_name() == name; });
+  const auto commands = app.get_subcommands([](const CLI::App*) { return true; });
+  return std::any_of(commands.begin(), commands.end(),
+                     [&](const auto* command) { return command->get_name() == name; });
 }
 
 int command_set::explain() {
   if (explain_->got_subcommand("sid")) {
-    what_.target = "/explain/sid/" + sid_;
-    return print(what_);
+    request_.target = "/explain/sid/" + sid_;
+    return print(request_);
   }
   const auto list = [](const std::vector<std::string>& texts) {
-    std::string out;
-    for (const auto& one : texts) {
-      out += out.empty() ? "" : ",";
-      append_json_string(out, one);
+    std::string output;
+    for (const auto& text : texts) {
+      output += output.empty() ? "" : ",";
+      append_json_string(output, text);
     }
-    return "[" + out + "]";
+    return "[" + output + "]";
   };
   std::string nsp;
   append_json_string(nsp, nsp_);
-  what_.method = "POST";
-  what_.target = json_ ? "/explain/emit?json=1" : "/explain/emit";
-  what_.body = fmt::format(R"({{"nsp":{},"to":{},"except":{}}})", nsp, list(to_), list(except_));
-  return print(what_);
+  request_.method = "POST";
+  request_.target = prints_json_ ? "/explain/emit?json=1" : "/explain/emit";
+  request_.body =
+      fmt::format(R"({{"nsp":{},"to":{},"except":{}}})", nsp, list(rooms_), list(except_));
+  return print(request_);
 }
 
 int command_set::run() {
-  if (keyring_->parsed()) return change_keys(what_, action_, file_);
+  if (keyring_->parsed()) return change_keys(request_, action_, file_);
   if (explain_->parsed()) return explain();
-  if (rebalance_->parsed()) return rebalance(what_, rebalancing_);
+  if (rebalance_->parsed()) return rebalance(request_, rebalancing_);
   if (leave_->parsed()) {
-    what_.method = "POST";
-    what_.target = "/leave";
-    return print(what_);
+    request_.method = "POST";
+    request_.target = "/leave";
+    return print(request_);
   }
-  what_.target = "/" + app.get_subcommands().front()->get_name() + (json_ ? "?json=1" : "");
-  return live_ ? watch(what_) : print(what_);
+  request_.target =
+      "/" + app.get_subcommands().front()->get_name() + (prints_json_ ? "?json=1" : "");
+  return is_watching_ ? watch(request_) : print(request_);
 }
 
 }  // namespace
@@ -196,8 +198,8 @@ std::optional<int> run_node_command(int argc, char** argv) {
   if (argc < 2 || !commands.contains(argv[1])) return std::nullopt;
   // An id may begin with `-`, which would make it a flag.
   std::vector<std::string> arguments(argv + 1, argv + argc);
-  std::stable_partition(arguments.begin(), arguments.end(), [](const std::string& one) {
-    return !one.starts_with('-') || !short_id::looks_like(one);
+  std::stable_partition(arguments.begin(), arguments.end(), [](const std::string& argument) {
+    return !argument.starts_with('-') || !short_id::looks_like(argument);
   });
   const bool has_such_id =
       arguments.back().starts_with('-') && short_id::looks_like(arguments.back());
@@ -206,8 +208,8 @@ std::optional<int> run_node_command(int argc, char** argv) {
   ignore_leading_zeros(commands.app);
   try {
     commands.app.parse(std::move(arguments));
-  } catch (const CLI::ParseError& wrong) {
-    return refuse(commands.app, wrong);
+  } catch (const CLI::ParseError& error) {
+    return refuse(commands.app, error);
   }
   return commands.run();
 }

@@ -15,23 +15,25 @@ namespace {
 std::optional<control::clients_by_node> clients_in(const std::optional<std::string>& answer) {
   if (!answer) return std::nullopt;
   const auto nodes = from_json<std::vector<control::node_clients>>(*answer);
-  std::string why = nodes ? "" : "the node's answer cannot be read: " + nodes.error().message();
-  control::clients_by_node all;
-  for (const auto& one : nodes ? *nodes : std::vector<control::node_clients>()) {
-    if (!one.problem.empty()) why = fmt::format("{} cannot take part: {}", one.name, one.problem);
-    if (!all.emplace(one.name, one.clients).second) why = one.name + " is being replaced";
+  std::string problem = nodes ? "" : "the node's answer cannot be read: " + nodes.error().message();
+  control::clients_by_node clients;
+  for (const auto& node : nodes ? *nodes : std::vector<control::node_clients>()) {
+    if (!node.problem.empty())
+      problem = fmt::format("{} cannot take part: {}", node.name, node.problem);
+    if (!clients.emplace(node.name, node.clients).second)
+      problem = node.name + " is being replaced";
   }
-  if (why.empty()) return all;
-  fmt::print(stderr, "gossamer: {}\n", why);
+  if (problem.empty()) return clients;
+  fmt::print(stderr, "gossamer: {}\n", problem);
   return std::nullopt;
 }
 
 }  // namespace
 
-int run_rebalance(const rebalance_options& how,
+int run_rebalance(const rebalance_options& options,
                   const std::function<std::optional<std::string>(const std::string& body)>& post) {
   using verdict = cli::rebalance_plan::verdict;
-  cli::rebalance_plan plan(how.rate, how.tolerance_percent);
+  cli::rebalance_plan plan(options.rate, options.tolerance_percent);
   for (;;) {
     const auto clients = clients_in(post("{}"));
     if (!clients) return 1;
@@ -39,17 +41,17 @@ int run_rebalance(const rebalance_options& how,
     fmt::print("closed={}\n", plan.closed());
     std::fflush(stdout);
     const auto round = plan.next(*clients);
-    if (round.what == verdict::even) {
+    if (round.decision == verdict::even) {
       fmt::print("no node has too many clients\n");
       return 0;
     }
-    if (round.what == verdict::stuck) {
+    if (round.decision == verdict::stuck) {
       fmt::print(stderr,
                  "gossamer: the emptier nodes get none of the closed clients: does the load "
                  "balancer know them, and is it without affinity?\n");
       return 1;
     }
-    if (round.what == verdict::away) {
+    if (round.decision == verdict::away) {
       fmt::print(stderr, "gossamer: the closed clients have not returned: do they reconnect?\n");
       return 1;
     }

@@ -16,7 +16,7 @@ struct rebalance_options {
 /// `post(body)` sends `POST /rebalance` to a node, and returns its answer, or nothing after it has
 /// said why. Prints a line each second. Returns the exit code: 0 when the nodes are even.
 [[nodiscard]] int run_rebalance(
-    const rebalance_options& how,
+    const rebalance_options& options,
     const std::function<std::optional<std::string>(const std::string& body)>& post);
 
 }  // namespace gossamer::cli

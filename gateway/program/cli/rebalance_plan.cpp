@@ -31,27 +31,27 @@ rebalance_plan::round rebalance_plan::next(const control::clients_by_node& clien
   for (const auto& [name, count] : clients) (count > mean ? excess : lack) += distance(count, mean);
   if (lack < least_lack_) {
     least_lack_ = lack;
-    rounds_since_least_ = 0;
-    closed_at_least_ = closed_;
+    rounds_since_progress_ = 0;
+    closed_at_progress_ = closed_;
   }
   if (are_near(mean) || (excess == 0 && are_near(mean_of(total)))) {
     return {closed_ == 0 || ++quiet_rounds_ >= settling_rounds ? verdict::even : verdict::goes_on};
   }
   if (excess == 0) return {++quiet_rounds_ >= returning_rounds ? verdict::away : verdict::goes_on};
   quiet_rounds_ = 0;
-  if (++rounds_since_least_ > settling_rounds + 1 &&
-      closed_ - closed_at_least_ >= vain_closes_per_node * clients.size()) {
+  if (++rounds_since_progress_ > settling_rounds + 1 &&
+      closed_ - closed_at_progress_ >= vain_closes_per_node * clients.size()) {
     return {verdict::stuck};
   }
   round planned;
   const std::size_t budget = std::min(rate_, excess);
   std::size_t excess_so_far = 0;
-  std::size_t given = 0;
+  std::size_t assigned_count = 0;
   for (const auto& [name, count] : clients) {
     excess_so_far += count - std::min(count, mean);
     const std::size_t sum = budget * excess_so_far / excess;
-    if (sum != given) planned.to_close[name] = sum - given;
-    given = sum;
+    if (sum != assigned_count) planned.to_close[name] = sum - assigned_count;
+    assigned_count = sum;
   }
   closed_ += budget;
   return planned;

@@ -27,7 +27,7 @@ class rebalance_plan {
 
   enum class verdict : std::uint8_t { goes_on, even, stuck, away };
   struct round {
-    verdict what = verdict::goes_on;
+    verdict decision = verdict::goes_on;
     control::clients_by_node to_close{};
   };
   /// `stuck`: the clients return to the nodes that they came from. `away`: they do not return.
@@ -41,8 +41,8 @@ class rebalance_plan {
   std::size_t closed_ = 0;
   std::size_t quiet_rounds_ = 0;
   std::size_t least_lack_ = std::numeric_limits<std::size_t>::max();  // of the nodes below the mean
-  std::size_t rounds_since_least_ = 0;
-  std::size_t closed_at_least_ = 0;
+  std::size_t rounds_since_progress_ = 0;
+  std::size_t closed_at_progress_ = 0;
 };
 
 }  // namespace gossamer::cli

@@ -25,61 +25,63 @@ struct wanted_token {
 };
 
 /// Checks it as backend mode does, up to the revocations and the hook.
-outcome<backend::grant> grant_in(const std::string& text, const backend::settings& how) {
-  const token_checker checker(
-      how.token_rules(backend::load_secrets(how).tokens, logger(log_level::warn, stderr_sink())));
+outcome<backend::grant> grant_in(const std::string& text, const backend::settings& settings) {
+  const token_checker checker(settings.token_rules(backend::load_secrets(settings).tokens,
+                                                   logger(log_level::warn, stderr_sink())));
   const auto done = std::make_shared<std::promise<outcome<token>>>();
   auto result = done->get_future();
   detail::start(
       checker.check(text), [done](outcome<token> checked) { done->set_value(std::move(checked)); },
-      [done](const std::exception_ptr& why) { done->set_exception(why); });
+      [done](const std::exception_ptr& exception) { done->set_exception(exception); });
   const outcome<token> checked = result.get();
-  outcome<backend::grant> granted = checked ? backend::grant_of(*checked) : checked.error();
-  if (granted && granted->rooms.size() > how.socket_rooms_max) return backend::too_many_rooms();
-  return granted;
+  outcome<backend::grant> grant = checked ? backend::grant_of(*checked) : checked.error();
+  if (grant && grant->rooms.size() > settings.socket_rooms_max) return backend::too_many_rooms();
+  return grant;
 }
 
-int make_token(const wanted_token& what, backend::settings how) {
-  const auto secrets = backend::load_secrets(how).tokens;
+int make_token(const wanted_token& request, backend::settings settings) {
+  const auto secrets = backend::load_secrets(settings).tokens;
   if (secrets.empty())
     throw std::invalid_argument(
         "only auth_secret or auth_secret_file can sign a token; give one, or --config FILE");
   // With whole seconds, a token that is made just after a revocation would fall under it.
   const double now = std::floor(wall_seconds() * 1000) / 1000;
   boost::json::object claims{
-      {"iat", now}, {"exp", static_cast<std::int64_t>(std::ceil(now)) + what.ttl_ms / 1000}};
-  if (!how.auth_issuer.empty()) claims["iss"] = how.auth_issuer;
-  if (!how.auth_audience.empty()) claims["aud"] = how.auth_audience.front();
-  if (!what.rooms.empty())
-    claims["rooms"] = boost::json::array(what.rooms.begin(), what.rooms.end());
-  if (!what.join.empty()) claims["join"] = boost::json::array(what.join.begin(), what.join.end());
-  claims[how.auth_user_claim] = what.user;
-  const std::string made = backend::signed_token(secrets.front(), to_json(claims));
-  how.auth_jwks.clear();
-  if (const auto granted = grant_in(made, how); !granted)
-    throw std::invalid_argument(granted.error().message);
-  fmt::print("{}\n", made);
+      {"iat", now}, {"exp", static_cast<std::int64_t>(std::ceil(now)) + request.ttl_ms / 1000}};
+  if (!settings.auth_issuer.empty()) claims["iss"] = settings.auth_issuer;
+  if (!settings.auth_audience.empty()) claims["aud"] = settings.auth_audience.front();
+  if (!request.rooms.empty())
+    claims["rooms"] = boost::json::array(request.rooms.begin(), request.rooms.end());
+  if (!request.join.empty())
+    claims["join"] = boost::json::array(request.join.begin(), request.join.end());
+  claims[settings.auth_user_claim] = request.user;
+  const std::string text = backend::signed_token(secrets.front(), to_json(claims));
+  settings.auth_jwks.clear();
+  if (const auto grant = grant_in(text, settings); !grant)
+    throw std::invalid_argument(grant.error().message);
+  fmt::print("{}\n", text);
   return 0;
 }
 
-int explain_token(std::string text, const backend::settings& how) {
-  if (!how.has_keys())
+int explain_token(std::string text, const backend::settings& settings) {
+  if (!settings.has_keys())
     throw std::invalid_argument(
         "a check needs auth_secret, auth_secret_file or auth_jwks; give one, or --config FILE");
   if (text == "-") text = plain_text(std::string(std::istreambuf_iterator<char>(std::cin), {}));
-  const auto granted = grant_in(text, how);
-  if (granted) {
+  const auto grant = grant_in(text, settings);
+  if (grant) {
     fmt::print(
         "valid: user={}, for {:.0f} s more. A revocation or the connect hook can still refuse it\n",
-        log_field(granted->user.value_or("")), granted->exp.value_or(0) - wall_seconds());
+        log_field(grant->user.value_or("")), grant->exp.value_or(0) - wall_seconds());
   } else {
-    fmt::print("refused: {}: {}\nexpected: iss={} aud={} now={:.0f}\n", granted.error().code,
-               granted.error().message, how.auth_issuer.empty() ? "any" : to_json(how.auth_issuer),
-               how.auth_audience.empty() ? "any" : to_json(how.auth_audience), wall_seconds());
+    fmt::print(
+        "refused: {}: {}\nexpected: iss={} aud={} now={:.0f}\n", grant.error().code,
+        grant.error().message, settings.auth_issuer.empty() ? "any" : to_json(settings.auth_issuer),
+        settings.auth_audience.empty() ? "any" : to_json(settings.auth_audience), wall_seconds());
   }
   if (const std::string claims = tokens::unchecked_claims(text); !claims.empty())
     fmt::print("claims: {}\n", without_controls(claims));
-  return granted ? 0 : 1;
+  return grant ? 0 : 1;
 }
 
 }  // namespace
@@ -89,16 +91,16 @@ std::optional<int> run_token_command(int argc, char** argv) {
   CLI::App app("Makes a token for trials, or says why one is refused.", "gossamer token");
   app.allow_extras()->footer(
       "It reads the keys as the server does: from --config FILE, --auth-* and GOSSAMER_*.");
-  wanted_token what;
+  wanted_token request;
   std::string text;
-  auto* const user = app.add_option("--user", what.user, "make a token for this user");
-  app.add_option("--room", what.rooms, "a room that it is in from the start; may be given again")
+  auto* const user = app.add_option("--user", request.user, "make a token for this user");
+  app.add_option("--room", request.rooms, "a room that it is in from the start; may be given again")
       ->allow_extra_args(false)
       ->needs(user);
-  app.add_option("--join", what.join, "a pattern of rooms that it may join; may be given again")
+  app.add_option("--join", request.join, "a pattern of rooms that it may join; may be given again")
       ->allow_extra_args(false)
       ->needs(user);
-  app.add_option("--ttl", what.ttl_ms, "how long it is valid, from 1s to 366d (1h)")
+  app.add_option("--ttl", request.ttl_ms, "how long it is valid, from 1s to 366d (1h)")
       ->transform(in_milliseconds(true))
       ->check(CLI::Range(std::int64_t{1000}, std::int64_t{31'622'400'000}))
       ->needs(user);
@@ -107,15 +109,15 @@ std::optional<int> run_token_command(int argc, char** argv) {
   ignore_leading_zeros(app);
   try {
     app.parse(argc - 1, argv + 1);
-  } catch (const CLI::ParseError& wrong) {
-    return refuse(app, wrong);
+  } catch (const CLI::ParseError& error) {
+    return refuse(app, error);
   }
   if (user->empty() && check->empty())
     throw std::invalid_argument("give --user ID or --check TOKEN");
   const auto line = read_command_line(app.remaining(), true);
   if (line.exit_code) return line.exit_code;
-  const backend::settings& how = line.config.values().backend;
-  return user->empty() ? explain_token(text, how) : make_token(what, how);
+  const backend::settings& settings = line.config.values().backend;
+  return user->empty() ? explain_token(text, settings) : make_token(request, settings);
 }
 
 }  // namespace gossamer::cli

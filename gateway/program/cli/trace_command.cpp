@@ -21,7 +21,8 @@ std::string shown_value(const boost::json::value& value) {
   if (const auto* const text = value.if_string()) return log_field(*text);
   if (!value.is_array()) return log_field(to_json(value));
   std::string list;
-  for (const auto& one : value.get_array()) list += (list.empty() ? "" : ",") + shown_value(one);
+  for (const auto& element : value.get_array())
+    list += (list.empty() ? "" : ",") + shown_value(element);
   return list;
 }
 
@@ -45,9 +46,9 @@ class line_printer {
   /// False if the output has been closed.
   bool print(const std::string& new_lines) {
     const std::uint64_t until = waiting_.empty() ? 0 : waiting_.rbegin()->first;
-    std::istringstream all(new_lines);
+    std::istringstream input(new_lines);
     // The answer of a node that has just died may end within a line.
-    for (std::string line; std::getline(all, line) && !all.eof();) {
+    for (std::string line; std::getline(input, line) && !input.eof();) {
       const auto fields = boost::json::parse(line, {}, {.max_depth = 1024}).as_object();
       const auto time_us = fields.at("time_us").to_number<std::uint64_t>();
       waiting_.emplace(time_us, as_json_ ? without_controls(line) : shown_line(time_us, fields));
@@ -63,24 +64,24 @@ class line_printer {
 };
 
 // In a roll, the next node of this machine continues the trace.
-int follow_trace(node_request what, bool as_json, time_point until) {
+int follow_trace(node_request request, bool as_json, time_point until) {
   constexpr milliseconds poll_interval{100};
   constexpr seconds patience{10};
-  line_printer out(as_json);
+  line_printer printer(as_json);
   for (time_point gives_up_at{}; clock::now() < until; std::this_thread::sleep_for(poll_interval)) {
-    const auto answer = ask(what);
+    const auto answer = ask(request);
     const bool is_good = answer && answer->status == 200;
-    if (!out.print(is_good ? answer->body : "")) return 1;
+    if (!printer.print(is_good ? answer->body : "")) return 1;
     if (is_good) {
       gives_up_at = clock::now() + patience;
-      if (const auto before = std::exchange(what.preferred, answer->socket);
+      if (const auto before = std::exchange(request.preferred, answer->socket);
           !before.empty() && before != answer->socket)
         fmt::print(stderr,
                    "gossamer: another node continues the trace, so some lines may be missing\n");
     }
-    if (clock::now() > gives_up_at) return print(what, answer);
+    if (clock::now() > gives_up_at) return print(request, answer);
   }
-  return out.print("") ? 0 : 1;
+  return printer.print("") ? 0 : 1;
 }
 
 }  // namespace
@@ -91,11 +92,11 @@ std::optional<int> run_trace_command(int argc, char** argv) {
                "gossamer trace");
   tracing::trace_filter filter;
   filter.id = std::to_string(kernel_random().next());
-  node_request what{.node = "",
-                    .method = "POST",
-                    .target = "/trace",
-                    .allows_single = true,
-                    .timeout_seconds = 1};
+  node_request request{.node = "",
+                       .method = "POST",
+                       .target = "/trace",
+                       .allows_single = true,
+                       .timeout_seconds = 1};
   bool as_json = false;
   int duration_ms = 0;
   app.add_option("--user", filter.user, "the id of a user");
@@ -106,19 +107,19 @@ std::optional<int> run_trace_command(int argc, char** argv) {
   app.add_option("--duration", duration_ms, "end after this time, as 30s; otherwise at Ctrl-C")
       ->transform(in_milliseconds(true))
       ->check(CLI::Range(1, INT_MAX));
-  app.add_option("--node", what.node, "the node to ask; otherwise the first that answers");
-  app.add_option("--dir", what.folder, "the option cluster_control_dir of the node");
+  app.add_option("--node", request.node, "the node to ask; otherwise the first that answers");
+  app.add_option("--dir", request.folder, "the option cluster_control_dir of the node");
   ignore_leading_zeros(app);
   try {
     app.parse(argc - 1, argv + 1);
-  } catch (const CLI::ParseError& wrong) {
-    return refuse(app, wrong);
+  } catch (const CLI::ParseError& error) {
+    return refuse(app, error);
   }
   if (!filter.is_valid())
     throw std::invalid_argument("give --user, --room or --socket, with 1 to 1024 bytes");
-  what.body = to_json(filter);
+  request.body = to_json(filter);
   return follow_trace(
-      what, as_json,
+      request, as_json,
       duration_ms == 0 ? time_point::max() : clock::now() + milliseconds(duration_ms));
 }
 

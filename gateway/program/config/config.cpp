@@ -14,22 +14,22 @@
 namespace gossamer::config {
 namespace {
 
-const option* find(std::span<const option> all, std::string_view name) {
-  const auto at = std::find_if(all.begin(), all.end(), [&](auto& one) {
-    return one.name == name || (!name.empty() && alias_of(one.name) == name);
+const option* find(std::span<const option> options, std::string_view name) {
+  const auto found = std::find_if(options.begin(), options.end(), [&](auto& entry) {
+    return entry.name == name || (!name.empty() && alias_of(entry.name) == name);
   });
-  return at == all.end() ? nullptr : &*at;
+  return found == options.end() ? nullptr : &*found;
 }
 
 problem unknown_key(std::string_view place, std::string_view key) {
-  if (const auto near = near_options(key); !near.empty()) {
-    return {
-        fmt::format("{}: unknown key '{}'; did you mean {}?", place, key, fmt::join(near, " or "))};
+  if (const auto suggestions = near_options(key); !suggestions.empty()) {
+    return {fmt::format("{}: unknown key '{}'; did you mean {}?", place, key,
+                        fmt::join(suggestions, " or "))};
   }
-  std::string known;
-  for (const auto& one : known_options())
-    known += fmt::format("{}{}", known.empty() ? "" : ", ", one.name);
-  return {fmt::format("{}: unknown key '{}'; known are {}", place, key, known)};
+  std::string names;
+  for (const auto& entry : known_options())
+    names += fmt::format("{}{}", names.empty() ? "" : ", ", entry.name);
+  return {fmt::format("{}: unknown key '{}'; known are {}", place, key, names)};
 }
 
 template <class T>
@@ -45,11 +45,12 @@ std::string_view type_of(const option_value& value) {
 }
 
 // Returns a TOML value as texts, or `nullopt` if its type is not that of the option.
-std::optional<std::vector<std::string>> texts_of(const toml::node& node, const option_value& as) {
-  if (node.is_integer() && number_in(as)) return {{std::to_string(node.as_integer()->get())}};
-  if (node.is_boolean() && is<bool>(as)) return {{node.as_boolean()->get() ? "true" : "false"}};
-  if (node.is_string() && is<std::string>(as)) return {{node.as_string()->get()}};
-  if (!node.is_array() || !is<std::vector<std::string>>(as)) return std::nullopt;
+std::optional<std::vector<std::string>> texts_of(const toml::node& node,
+                                                 const option_value& target) {
+  if (node.is_integer() && number_in(target)) return {{std::to_string(node.as_integer()->get())}};
+  if (node.is_boolean() && is<bool>(target)) return {{node.as_boolean()->get() ? "true" : "false"}};
+  if (node.is_string() && is<std::string>(target)) return {{node.as_string()->get()}};
+  if (!node.is_array() || !is<std::vector<std::string>>(target)) return std::nullopt;
   std::vector<std::string> texts;
   for (const auto& item : *node.as_array()) {
     if (!item.is_string()) return std::nullopt;
@@ -59,55 +60,55 @@ std::optional<std::vector<std::string>> texts_of(const toml::node& node, const o
 }
 
 std::string in_quotes(std::string_view text) {
-  std::string out = "\"";
-  for (const char c : text) {
-    if (c == '"' || c == '\\') {
-      out += '\\';
-      out += c;
-    } else if (static_cast<unsigned char>(c) < 0x20) {
-      out += fmt::format("\\u{:04X}", static_cast<unsigned>(c));
+  std::string output = "\"";
+  for (const char character : text) {
+    if (character == '"' || character == '\\') {
+      output += '\\';
+      output += character;
+    } else if (static_cast<unsigned char>(character) < 0x20) {
+      output += fmt::format("\\u{:04X}", static_cast<unsigned>(character));
     } else {
-      out += c;
+      output += character;
     }
   }
-  return out + '"';
+  return output + '"';
 }
 
 // `cookie` also takes the cookie's name, or an empty text for none.
 std::vector<given_value> with_cookie_name(const std::vector<given_value>& values) {
   // Never names, so that `off` cannot turn the cookie on.
   constexpr std::array switches{"true", "false", "1", "0", "on", "off", "yes", "no"};
-  std::vector<given_value> all;
-  for (auto one : values) {
-    if (one.key == "cookie" && one.values.size() == 1) {
-      auto& text = one.values.front();
+  std::vector<given_value> entries;
+  for (auto entry : values) {
+    if (entry.key == "cookie" && entry.values.size() == 1) {
+      auto& text = entry.values.front();
       if (text.empty()) text = "false";
       if (std::ranges::count(switches, lower_case(text)) == 0) {
-        all.push_back({"cookie_name", {std::exchange(text, "true")}, one.place});
+        entries.push_back({"cookie_name", {std::exchange(text, "true")}, entry.place});
       }
     }
-    all.push_back(std::move(one));
+    entries.push_back(std::move(entry));
   }
-  return all;
+  return entries;
 }
 
 }  // namespace
 
 std::string flag_of(std::string_view name) {
-  std::string out = "--" + std::string(name);
-  std::replace(out.begin(), out.end(), '_', '-');
-  return out;
+  std::string output = "--" + std::string(name);
+  std::replace(output.begin(), output.end(), '_', '-');
+  return output;
 }
 
-std::string shown(const option_value& value) {
-  if (const auto* at = std::get_if<bool*>(&value)) return **at ? "true" : "false";
-  if (const auto* at = std::get_if<std::string*>(&value)) return in_quotes(**at);
+std::string toml_text(const option_value& value) {
+  if (const auto* flag = std::get_if<bool*>(&value)) return **flag ? "true" : "false";
+  if (const auto* text = std::get_if<std::string*>(&value)) return in_quotes(**text);
   if (const auto number = number_in(value)) return std::to_string(*number);
-  std::string out;
-  for (const auto& one : **std::get_if<std::vector<std::string>*>(&value)) {
-    out += (out.empty() ? "" : ", ") + in_quotes(one);
+  std::string output;
+  for (const auto& item : **std::get_if<std::vector<std::string>*>(&value)) {
+    output += (output.empty() ? "" : ", ") + in_quotes(item);
   }
-  return "[" + out + "]";
+  return "[" + output + "]";
 }
 
 checked<std::vector<given_value>> read_file(std::string_view text, std::string_view file_name) {
@@ -121,37 +122,38 @@ checked<std::vector<given_value>> read_file(std::string_view text, std::string_v
   std::vector<given_value> values;
   for (const auto& [key, node] : table) {
     const auto place = fmt::format("{}:{}", file_name, key.source().begin.line);
-    const auto* which = find(known_options(), key.str());
-    if (which == nullptr) return unknown_key(place, key.str());
-    auto texts = texts_of(node, which->value);
-    if ((key == "cookie" || takes_unit(*which)) && node.is_string())
+    const auto* definition = find(known_options(), key.str());
+    if (definition == nullptr) return unknown_key(place, key.str());
+    auto texts = texts_of(node, definition->value);
+    if ((key == "cookie" || takes_unit(*definition)) && node.is_string())
       texts.emplace(1, node.as_string()->get());
-    if (which->allowed.is_text_or_list && node.is_string()) {
+    if (definition->allowed.is_text_or_list && node.is_string()) {
       std::erase(texts.emplace(1, node.as_string()->get()), "");
     }
-    if (key != which->name && table.contains(which->name)) {
-      return problem{
-          fmt::format("{}: {} is another name of {}, give one", place, key.str(), which->name)};
+    if (key != definition->name && table.contains(definition->name)) {
+      return problem{fmt::format("{}: {} is another name of {}, give one", place, key.str(),
+                                 definition->name)};
     }
     if (!texts) {
-      const auto type = type_of(which->value);
-      const auto allowed = allowed_text(*which);
+      const auto type = type_of(definition->value);
+      const auto allowed = allowed_text(*definition);
       return problem{fmt::format("{}: {}: must be {}{}", place, key.str(), type,
                                  allowed == type ? "" : ": " + allowed)};
     }
-    values.push_back({which->name, std::move(*texts), place});
+    values.push_back({definition->name, std::move(*texts), place});
   }
   return values;
 }
 
 std::vector<given_value> read_environment(lookup find) {
   std::vector<given_value> values;
-  for (const auto& one : known_options()) {
-    auto variable = variable_of(one.name);
-    if (!alias_of(one.name).empty() && !find(variable)) variable = variable_of(alias_of(one.name));
+  for (const auto& entry : known_options()) {
+    auto variable = variable_of(entry.name);
+    if (!alias_of(entry.name).empty() && !find(variable))
+      variable = variable_of(alias_of(entry.name));
     const auto text = find(variable);
     if (!text) continue;
-    values.push_back({one.name, texts_in(*text, one), variable});
+    values.push_back({entry.name, texts_in(*text, entry), variable});
   }
   return values;
 }
@@ -159,15 +161,15 @@ std::vector<given_value> read_environment(lookup find) {
 std::optional<problem> effective_settings::apply(const std::vector<given_value>& values) {
   const auto expanded = with_cookie_name(values);
   auto next = values_;
-  const auto all = all_options(next);
-  for (const auto& one : expanded) {
-    const auto* which = find(all, one.key);
-    if (which == nullptr) return unknown_key(one.place, one.key);
-    if (!set_value(*which, one.values)) {
-      return problem{one.place + ": " + wrong_value(one.key, *which, one.values)};
+  const auto options = all_options(next);
+  for (const auto& entry : expanded) {
+    const auto* definition = find(options, entry.key);
+    if (definition == nullptr) return unknown_key(entry.place, entry.key);
+    if (!set_value(*definition, entry.values)) {
+      return problem{entry.place + ": " + wrong_value(entry.key, *definition, entry.values)};
     }
   }
-  for (const auto& one : expanded) places_[one.key] = one.place;
+  for (const auto& entry : expanded) places_[entry.key] = entry.place;
   values_ = std::move(next);
   return std::nullopt;
 }
@@ -190,13 +192,13 @@ std::optional<problem> effective_settings::check() const {
     return problem{fmt::format("{} ({}) and listen ({}): listen replaces host and port, give one",
                                ignored, places_.at(ignored), places_.at("listen"))};
   }
-  if (auto wrong = detail::contradiction_in(values_.server.cluster)) {
+  if (auto error = detail::contradiction_in(values_.server.cluster)) {
     // The server calls the group's options `cluster.listen`, the program `cluster_listen`.
-    return problem{std::regex_replace(*wrong, std::regex(R"(\bcluster\.)"), "cluster_")};
+    return problem{std::regex_replace(*error, std::regex(R"(\bcluster\.)"), "cluster_")};
   }
-  if (auto wrong = gossamer::contradiction_in(values_.server)) return problem{std::move(*wrong)};
+  if (auto error = gossamer::contradiction_in(values_.server)) return problem{std::move(*error)};
   auto copy = values_;
-  if (auto wrong = error_in(all_options(copy))) return problem{std::move(*wrong)};
+  if (auto error = error_in(all_options(copy))) return problem{std::move(*error)};
   return check_app();
 }
 
@@ -206,20 +208,20 @@ std::string_view effective_settings::place_of(std::string_view name) const {
 }
 
 std::string effective_settings::print() const {
-  std::string out;
+  std::string output;
   auto copy = values_;
-  for (const auto& one : all_options(copy)) {
-    const auto place = places_.find(one.name);
-    const bool hidden = one.allowed.is_secret && place != places_.end();
-    std::string value = hidden ? "\"(secret)\"" : shown(one.value);
-    if (one.allowed.is_text_or_list) {
-      const auto& texts = *std::get<std::vector<std::string>*>(one.value);
+  for (const auto& entry : all_options(copy)) {
+    const auto place = places_.find(entry.name);
+    const bool is_hidden = entry.allowed.is_secret && place != places_.end();
+    std::string value = is_hidden ? "\"(secret)\"" : toml_text(entry.value);
+    if (entry.allowed.is_text_or_list) {
+      const auto& texts = *std::get<std::vector<std::string>*>(entry.value);
       if (texts.size() <= 1) value = in_quotes(texts.empty() ? "" : texts.front());
     }
-    out += fmt::format("{:<60} # {}\n", fmt::format("{} = {}", one.name, value),
-                       place == places_.end() ? "default" : place->second);
+    output += fmt::format("{:<60} # {}\n", fmt::format("{} = {}", entry.name, value),
+                          place == places_.end() ? "default" : place->second);
   }
-  return out;
+  return output;
 }
 
 }  // namespace gossamer::config

@@ -65,9 +65,9 @@ struct settings {
 
 /// The table of all options, sorted by name, for these settings. An option of a group, such as
 /// `cookie.name` in the server's table, is called `cookie_name` here.
-[[nodiscard]] std::vector<option> all_options(settings& of);
+[[nodiscard]] std::vector<option> all_options(settings& config);
 /// The part of it that only the application `backend` has.
-[[nodiscard]] std::vector<option> backend_options(backend::settings& of);
+[[nodiscard]] std::vector<option> backend_options(backend::settings& config);
 /// The whole table with the defaults.
 [[nodiscard]] std::span<const option> known_options();
 /// The name that an option had in an earlier release, which still works; or empty.
@@ -75,7 +75,7 @@ struct settings {
 /// `--ping-interval` for `ping_interval`.
 [[nodiscard]] std::string flag_of(std::string_view name);
 /// The value as TOML.
-[[nodiscard]] std::string shown(const option_value& value);
+[[nodiscard]] std::string toml_text(const option_value& value);
 
 /// A value from the file, the environment or a flag.
 struct given_value {
@@ -102,14 +102,15 @@ using lookup = std::optional<std::string> (*)(const std::string& variable);
 /// Checks the variables that start with GOSSAMER_ and belong to no option. A near miss of an option
 /// is an error that suggests the option. The others, which may belong to other programs, are
 /// returned.
-[[nodiscard]] checked<std::vector<std::string>> strangers(std::span<const std::string> variables);
+[[nodiscard]] checked<std::vector<std::string>> check_unknown_variables(
+    std::span<const std::string> variables);
 /// The options whose names differ from `name` in few letters, nearest first.
 [[nodiscard]] std::vector<std::string_view> near_options(std::string_view name);
 
 using detail::address;
 using detail::read_address;
 /// The addresses in `listen`, or else `host` and `port`.
-[[nodiscard]] std::vector<address> addresses(const settings& of);
+[[nodiscard]] std::vector<address> addresses(const settings& config);
 
 /// The values in effect, and the source of each.
 class effective_settings {

@@ -25,21 +25,22 @@ std::size_t distance(std::string_view from, std::string_view to) {
     before = std::exchange(last, row);
     row[0] = i;
     for (std::size_t j = 1; j <= to.size(); ++j) {
-      const bool same = from[i - 1] == to[j - 1];
-      row[j] = std::min({last[j] + 1, row[j - 1] + 1, last[j - 1] + (same ? 0 : 1)});
-      const bool swapped = i > 1 && j > 1 && from[i - 1] == to[j - 2] && from[i - 2] == to[j - 1];
-      if (swapped) row[j] = std::min(row[j], before[j - 2] + 1);
+      const bool is_same = from[i - 1] == to[j - 1];
+      row[j] = std::min({last[j] + 1, row[j - 1] + 1, last[j - 1] + (is_same ? 0 : 1)});
+      const bool is_swapped =
+          i > 1 && j > 1 && from[i - 1] == to[j - 2] && from[i - 2] == to[j - 1];
+      if (is_swapped) row[j] = std::min(row[j], before[j - 2] + 1);
     }
   }
   return row.back();
 }
 
 bool is_known(std::string_view variable) {
-  const auto all = known_options();
+  const auto options = known_options();
   return variable == "GOSSAMER_CONFIG" || variable == timeouts::factor_variable ||
-         std::any_of(all.begin(), all.end(), [&](const option& one) {
-           const auto alias = alias_of(one.name);
-           return variable_of(one.name) == variable ||
+         std::any_of(options.begin(), options.end(), [&](const option& entry) {
+           const auto alias = alias_of(entry.name);
+           return variable_of(entry.name) == variable ||
                   (!alias.empty() && variable_of(alias) == variable);
          });
 }
@@ -48,44 +49,44 @@ bool is_known(std::string_view variable) {
 
 std::vector<std::string_view> near_options(std::string_view name) {
   if (name.size() > name_length_max) return {};
-  const std::size_t most = std::clamp<std::size_t>(name.size() / 3, 1, 3);
-  std::vector<std::pair<std::size_t, std::string_view>> found;
-  for (const auto& one : known_options()) {
-    const auto letters = distance(name, one.name);
-    if (letters <= most) found.emplace_back(letters, one.name);
+  const std::size_t distance_max = std::clamp<std::size_t>(name.size() / 3, 1, 3);
+  std::vector<std::pair<std::size_t, std::string_view>> candidates;
+  for (const auto& entry : known_options()) {
+    const auto letters = distance(name, entry.name);
+    if (letters <= distance_max) candidates.emplace_back(letters, entry.name);
   }
-  std::stable_sort(found.begin(), found.end(),
+  std::stable_sort(candidates.begin(), candidates.end(),
                    [](const auto& a, const auto& b) { return a.first < b.first; });
   std::vector<std::string_view> names;
-  for (const auto& one : found) {
-    if (names.size() < near_count_max) names.push_back(one.second);
+  for (const auto& candidate : candidates) {
+    if (names.size() < near_count_max) names.push_back(candidate.second);
   }
   return names;
 }
 
-checked<std::vector<std::string>> strangers(std::span<const std::string> variables) {
+checked<std::vector<std::string>> check_unknown_variables(std::span<const std::string> variables) {
   std::vector<std::string> others;
   for (const auto& variable : variables) {
     if (!variable.starts_with(prefix) || is_known(variable)) continue;
-    std::string meant;
+    std::string suggestions;
     for (const auto& name : near_options(lower_case(variable.substr(prefix.size())))) {
-      meant += fmt::format("{}{}", meant.empty() ? "" : " or ", variable_of(name));
+      suggestions += fmt::format("{}{}", suggestions.empty() ? "" : " or ", variable_of(name));
     }
-    if (!meant.empty()) {
-      return problem{fmt::format("{}: unknown variable; did you mean {}?", variable, meant)};
+    if (!suggestions.empty()) {
+      return problem{fmt::format("{}: unknown variable; did you mean {}?", variable, suggestions)};
     }
     others.push_back(variable);
   }
   return others;
 }
 
-std::vector<address> addresses(const settings& of) {
-  if (of.listen.empty()) return {{of.host, static_cast<std::uint16_t>(of.port)}};
-  std::vector<address> all;
-  for (const auto& text : of.listen) {
-    if (auto one = read_address(text)) all.push_back(std::move(*one));
+std::vector<address> addresses(const settings& config) {
+  if (config.listen.empty()) return {{config.host, static_cast<std::uint16_t>(config.port)}};
+  std::vector<address> endpoints;
+  for (const auto& text : config.listen) {
+    if (auto endpoint = read_address(text)) endpoints.push_back(std::move(*endpoint));
   }
-  return all;
+  return endpoints;
 }
 
 }  // namespace gossamer::config

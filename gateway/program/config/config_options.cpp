@@ -63,64 +63,67 @@ constexpr allowed_values applications{
     .words = "chat or backend",
     .accepts = [](std::string_view text) { return text == "chat" || text == "backend"; }};
 
-std::vector<option> program_options(settings& of) {
+std::vector<option> program_options(settings& config) {
   return {
-      {"app", &of.app, applications, "the demo chat, or tokens, hooks and an API for your backend"},
-      {"store", &of.store, store_url, "a database for history and revocations; empty: none"},
-      {"store_file", &of.store_file, {.words = "a file"}, "a file with the URL of the store"},
-      {"host", &of.host, host, "where to listen"},
-      {"port", &of.port, {0, 65535}, "where to listen; 0: any free port"},
-      {"listen", &of.listen, addresses_to_listen_on, "where to listen, instead of host and port"},
-      {"unix_mode", &of.unix_mode, mode,
+      {"app", &config.app, applications,
+       "the demo chat, or tokens, hooks and an API for your backend"},
+      {"store", &config.store, store_url, "a database for history and revocations; empty: none"},
+      {"store_file", &config.store_file, {.words = "a file"}, "a file with the URL of the store"},
+      {"host", &config.host, host, "where to listen"},
+      {"port", &config.port, {0, 65535}, "where to listen; 0: any free port"},
+      {"listen", &config.listen, addresses_to_listen_on,
+       "where to listen, instead of host and port"},
+      {"unix_mode", &config.unix_mode, mode,
        "permissions of Unix sockets; empty: what the umask leaves"},
-      {"tls_cert", &of.tls_cert, pem_file, "certificate chain; makes it https"},
-      {"tls_key", &of.tls_key, pem_file, "the certificate's key"},
-      {"web_dir", &of.web_dir, folder, "files to serve at /"},
-      {"ops_listen", &of.ops_listen, address_or_none,
+      {"tls_cert", &config.tls_cert, pem_file, "certificate chain; makes it https"},
+      {"tls_key", &config.tls_key, pem_file, "the certificate's key"},
+      {"web_dir", &config.web_dir, folder, "files to serve at /"},
+      {"ops_listen", &config.ops_listen, address_or_none,
        "where /healthz and /metrics are; empty: nowhere"},
-      {"log_level", &of.log_level, levels, "what is logged"},
-      {"log_format", &of.log_format, formats, "how it is logged"},
-      {"cors_origins", &of.cors_origins, origins,
+      {"log_level", &config.log_level, levels, "what is logged"},
+      {"log_format", &config.log_format, formats, "how it is logged"},
+      {"cors_origins", &config.cors_origins, origins,
        "pages of other origins that may connect; none: no CORS"},
-      {"cors_credentials", &of.cors_credentials, yes_or_no,
+      {"cors_credentials", &config.cors_credentials, yes_or_no,
        "let pages of other origins send cookies"},
-      {"parser", &of.parser, parsers, "how packets travel; clients need the same one"},
-      {"connection_state_recovery", &of.connection_state_recovery, yes_or_no,
+      {"parser", &config.parser, parsers, "how packets travel; clients need the same one"},
+      {"connection_state_recovery", &config.connection_state_recovery, yes_or_no,
        "clients that come back soon go on where they were"},
-      {"per_message_deflate", &of.per_message_deflate, yes_or_no,
+      {"per_message_deflate", &config.per_message_deflate, yes_or_no,
        "deflate WebSocket messages for clients that offer it"},
-      {"http_compression", &of.http_compression, yes_or_no,
+      {"http_compression", &config.http_compression, yes_or_no,
        "gzip or deflate answers to polls, as clients accept it"},
-      {"cookie", &of.cookie, yes_or_no, "set a cookie with the session id"},
+      {"cookie", &config.cookie, yes_or_no, "set a cookie with the session id"},
   };
 }
 
-std::vector<option> admin_options(settings& of) {
+std::vector<option> admin_options(settings& config) {
   constexpr allowed_values password{
       .words = "at least 8 bytes, or empty",
       .accepts = [](std::string_view text) { return text.empty() || text.size() >= 8; },
       .is_secret = true};
   return {
-      {"admin_ui_password", &of.admin_ui.password, password,
+      {"admin_ui_password", &config.admin_ui.password, password,
        "turns the Admin UI on, for the user admin"},
       {"admin_ui_password_file",
-       &of.admin_ui_password_file,
+       &config.admin_ui_password_file,
        {.words = "a file"},
        "the same from a file"},
-      {"admin_ui_write", &of.admin_ui.write, yes_or_no, "let admins join, leave and disconnect"},
-      {"admin_ui_listen", &of.admin_ui_listen, address_or_none,
+      {"admin_ui_write", &config.admin_ui.write, yes_or_no,
+       "let admins join, leave and disconnect"},
+      {"admin_ui_listen", &config.admin_ui_listen, address_or_none,
        "its own address; empty: ops_listen"},
-      {"admin_ui_dir", &of.admin_ui.dir, folder, "its page; empty: .admin-ui in client_dir"},
+      {"admin_ui_dir", &config.admin_ui.dir, folder, "its page; empty: .admin-ui in client_dir"},
       {"admin_ui_sockets_max",
-       &of.admin_ui.sockets_max,
+       &config.admin_ui.sockets_max,
        {0, 10'000},
        "sockets of the cluster that it lists"},
       {"admin_ui_events_max",
-       &of.admin_ui.events_max,
+       &config.admin_ui.events_max,
        {0, 1'000},
        "events that a node traces in a second; 0: none"},
       {"admin_ui_shown_fields",
-       &of.admin_ui.shown_fields,
+       &config.admin_ui.shown_fields,
        {.words = "names of header fields, parameters, members or events"},
        "more fields whose texts it shows"},
   };
@@ -128,22 +131,23 @@ std::vector<option> admin_options(settings& of) {
 
 }  // namespace
 
-std::vector<option> all_options(settings& of) {
-  auto all = program_options(of);
-  for (auto& one : admin_options(of)) all.push_back(std::move(one));
-  for (auto& one : backend_options(of.backend)) all.push_back(std::move(one));
-  for (auto& one : gossamer::all_options(of.server)) {
-    std::replace(one.name.begin(), one.name.end(), '.', '_');
-    all.push_back(std::move(one));
+std::vector<option> all_options(settings& config) {
+  auto options = program_options(config);
+  for (auto& entry : admin_options(config)) options.push_back(std::move(entry));
+  for (auto& entry : backend_options(config.backend)) options.push_back(std::move(entry));
+  for (auto& entry : gossamer::all_options(config.server)) {
+    std::replace(entry.name.begin(), entry.name.end(), '.', '_');
+    options.push_back(std::move(entry));
   }
-  std::sort(all.begin(), all.end(), [](const auto& a, const auto& b) { return a.name < b.name; });
-  return all;
+  std::sort(options.begin(), options.end(),
+            [](const auto& a, const auto& b) { return a.name < b.name; });
+  return options;
 }
 
 std::span<const option> known_options() {
   static settings defaults;
-  static const auto all = all_options(defaults);
-  return all;
+  static const auto options = all_options(defaults);
+  return options;
 }
 
 std::string_view alias_of(std::string_view name) {

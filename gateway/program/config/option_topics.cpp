@@ -54,17 +54,17 @@ bool matches_pattern(std::string_view name, std::string_view pattern) {
 }  // namespace
 
 std::vector<option_topic> options_by_topic() {
-  std::vector<const option*> left;
-  for (const auto& one : known_options()) left.push_back(&one);
+  std::vector<const option*> rest;
+  for (const auto& entry : known_options()) rest.push_back(&entry);
   std::vector<option_topic> topics;
   for (const auto& rule : topic_rules) {
     option_topic topic{rule.title, {}};
     for (const auto pattern : rule.patterns) {
-      const auto matches = [pattern](const option* one) {
-        return matches_pattern(one->name, pattern);
+      const auto matches = [pattern](const option* entry) {
+        return matches_pattern(entry->name, pattern);
       };
-      std::ranges::copy_if(left, std::back_inserter(topic.options), matches);
-      std::erase_if(left, matches);
+      std::ranges::copy_if(rest, std::back_inserter(topic.options), matches);
+      std::erase_if(rest, matches);
     }
     if (!topic.options.empty()) topics.push_back(std::move(topic));
   }

@@ -13,8 +13,8 @@ namespace {
 
 constexpr std::array<std::string_view, 5> level_names{"debug", "info", "warn", "error", "off"};
 
-std::string time_text(std::chrono::system_clock::time_point when) {
-  const auto ms = std::chrono::floor<std::chrono::milliseconds>(when.time_since_epoch()).count();
+std::string time_text(std::chrono::system_clock::time_point time) {
+  const auto ms = std::chrono::floor<std::chrono::milliseconds>(time.time_since_epoch()).count();
   const std::time_t seconds = ms / 1000;
   std::tm utc{};
   gmtime_r(&seconds, &utc);
@@ -22,13 +22,13 @@ std::string time_text(std::chrono::system_clock::time_point when) {
                      utc.tm_mon + 1, utc.tm_mday, utc.tm_hour, utc.tm_min, utc.tm_sec, ms % 1000);
 }
 
-void add_escaped(std::string& out, std::string_view text, log_format format) {
-  for (const char c : text) {
-    if (static_cast<unsigned char>(c) < 0x20 || c == 0x7f) {
-      out += fmt::format("\\u{:04x}", static_cast<unsigned>(c));
+void add_escaped(std::string& output, std::string_view text, log_format format) {
+  for (const char character : text) {
+    if (static_cast<unsigned char>(character) < 0x20 || character == 0x7f) {
+      output += fmt::format("\\u{:04x}", static_cast<unsigned>(character));
     } else {
-      if (format == log_format::json && (c == '"' || c == '\\')) out += '\\';
-      out += c;
+      if (format == log_format::json && (character == '"' || character == '\\')) output += '\\';
+      output += character;
     }
   }
 }
@@ -36,19 +36,19 @@ void add_escaped(std::string& out, std::string_view text, log_format format) {
 }  // namespace
 
 std::optional<log_level> read_level(std::string_view name) {
-  const auto* const at = std::find(level_names.begin(), level_names.end(), name);
-  if (at == level_names.end()) return std::nullopt;
-  return static_cast<log_level>(at - level_names.begin());
+  const auto* const found = std::find(level_names.begin(), level_names.end(), name);
+  if (found == level_names.end()) return std::nullopt;
+  return static_cast<log_level>(found - level_names.begin());
 }
 
-std::string log_line(log_format format, std::chrono::system_clock::time_point when, log_level level,
+std::string log_line(log_format format, std::chrono::system_clock::time_point time, log_level level,
                      std::string_view message) {
-  const bool json = format == log_format::json;
+  const bool is_json = format == log_format::json;
   auto line =
-      fmt::format(fmt::runtime(json ? R"({{"time":"{}","level":"{}","message":")" : "{} {} "),
-                  time_text(when), level_names.at(static_cast<std::size_t>(level)));
-  add_escaped(line, json && !is_utf8(message) ? repaired_utf8(message) : message, format);
-  if (json) line += "\"}";
+      fmt::format(fmt::runtime(is_json ? R"({{"time":"{}","level":"{}","message":")" : "{} {} "),
+                  time_text(time), level_names.at(static_cast<std::size_t>(level)));
+  add_escaped(line, is_json && !is_utf8(message) ? repaired_utf8(message) : message, format);
+  if (is_json) line += "\"}";
   return line;
 }
 

@@ -20,7 +20,7 @@ enum class log_format : std::uint8_t { text, json };
 [[nodiscard]] std::optional<log_level> read_level(std::string_view name);
 
 /// One complete line, without the line feed. Control characters are escaped. Pure.
-[[nodiscard]] std::string log_line(log_format format, std::chrono::system_clock::time_point when,
+[[nodiscard]] std::string log_line(log_format format, std::chrono::system_clock::time_point time,
                                    log_level level, std::string_view message);
 
 /// A sink that passes lines to a thread, which writes them to stderr. It never blocks; see

@@ -14,20 +14,20 @@ std::string secret_line_in(std::string_view option, const std::string& file) try
   if (line.size() < 8 || line.find('\n') != std::string::npos)
     throw std::runtime_error("must have one line of at least 8 bytes");
   return line;
-} catch (const std::runtime_error& failed) {
-  throw std::invalid_argument(fmt::format("{} {}: {}", option, file, failed.what()));
+} catch (const std::runtime_error& error) {
+  throw std::invalid_argument(fmt::format("{} {}: {}", option, file, error.what()));
 }
 
 }  // namespace
 
-std::string admin_password_of(const settings& from) {
-  return from.admin_ui_password_file.empty()
-             ? from.admin_ui.password
-             : secret_line_in("admin_ui_password_file", from.admin_ui_password_file);
+std::string admin_password_of(const settings& config) {
+  return config.admin_ui_password_file.empty()
+             ? config.admin_ui.password
+             : secret_line_in("admin_ui_password_file", config.admin_ui_password_file);
 }
 
-std::string store_url_of(const settings& from) {
-  return from.store_file.empty() ? from.store : secret_line_in("store_file", from.store_file);
+std::string store_url_of(const settings& config) {
+  return config.store_file.empty() ? config.store : secret_line_in("store_file", config.store_file);
 }
 
 }  // namespace gossamer::config

@@ -9,7 +9,7 @@
 
 namespace gossamer::config {
 
-[[nodiscard]] std::string admin_password_of(const settings& from);
-[[nodiscard]] std::string store_url_of(const settings& from);
+[[nodiscard]] std::string admin_password_of(const settings& config);
+[[nodiscard]] std::string store_url_of(const settings& config);
 
 }  // namespace gossamer::config

@@ -12,11 +12,11 @@
 namespace gossamer::npm_child {
 namespace {
 
-detail::recipients recipients_of(socket_selection& from) {
-  detail::recipients to;
-  to.sockets = {std::move(from.rooms), std::move(from.except)};
-  to.local = from.is_local;
-  return to;
+detail::recipients recipients_of(socket_selection& selection) {
+  detail::recipients receivers;
+  receivers.sockets = {std::move(selection.rooms), std::move(selection.except)};
+  receivers.local = selection.is_local;
+  return receivers;
 }
 
 milliseconds timeout_of(std::uint32_t count) {
@@ -24,22 +24,23 @@ milliseconds timeout_of(std::uint32_t count) {
 }
 
 // As in Socket.IO, a client that has left without an answer makes the broadcast fail.
-to_app::outcome outcome_of(std::uint64_t number, const cluster::ack_outcome& found) {
-  to_app::outcome all{number, found.complete && found.left_count == 0 && found.gone.empty()};
-  for (const auto& answer : found.answers) {
-    for (const bytes& one : answer.attachments) all.items.push_back(one.view());
+to_app::outcome outcome_of(std::uint64_t number, const cluster::ack_outcome& results) {
+  to_app::outcome outcome{number,
+                          results.complete && results.left_count == 0 && results.gone.empty()};
+  for (const auto& answer : results.answers) {
+    for (const bytes& attachment : answer.attachments) outcome.items.push_back(attachment.view());
   }
-  return all;
+  return outcome;
 }
 
-to_app::outcome outcome_of(std::uint64_t number, const cluster::request_outcome& found) {
-  to_app::outcome all{number, found.complete, {}, detail::names_of(found.missing)};
-  for (const auto& node : found.answers) {
+to_app::outcome outcome_of(std::uint64_t number, const cluster::request_outcome& results) {
+  to_app::outcome outcome{number, results.complete, {}, detail::names_of(results.missing)};
+  for (const auto& node : results.answers) {
     const auto* const answer = std::get_if<cluster::server_answer>(&node.parts.front());
     if (answer != nullptr && !answer->attachments.empty())
-      all.items.push_back(answer->attachments.front().view());
+      outcome.items.push_back(answer->attachments.front().view());
   }
-  return all;
+  return outcome;
 }
 
 }  // namespace
@@ -65,8 +66,8 @@ app_cluster::app_cluster(app_link& link, server& io, app_sockets& sockets, event
 }
 
 // The link is not read while a queue is full, so only a huge batch can cause this.
-void app_cluster::note_refusal(const error_code& why) const {
-  if (why) server_.on_gap({gap_cause::refused, {}, true}, 1);
+void app_cluster::note_refusal(const error_code& error) const {
+  if (error) server_.on_gap({gap_cause::refused, {}, true}, 1);
 }
 
 // -- large events ---------------------------------------------------------------------------------
@@ -122,110 +123,123 @@ void app_cluster::receive_part(const args& message) {
 
 // -- operations on many sockets -------------------------------------------------------------------
 
-void app_cluster::execute(from_app::broadcast& m) {
-  const std::size_t room_count = std::max(m.to.rooms.size(), m.to.except.size());
-  if (room_count > cluster::bounds::rooms_max && !m.to.is_local && do_peers_take_parts())
-    return broadcast_as_local(std::move(m));
-  if (m.to.is_local || !needs_parts(m.packet.frames)) return broadcast(m, 0);
-  begin_event(m.packet.frames, [this, m](std::uint64_t key) mutable { broadcast(m, key); });
+void app_cluster::execute(from_app::broadcast& message) {
+  const std::size_t room_count =
+      std::max(message.selection.rooms.size(), message.selection.except.size());
+  if (room_count > cluster::bounds::rooms_max && !message.selection.is_local &&
+      do_peers_take_parts())
+    return broadcast_as_local(std::move(message));
+  if (message.selection.is_local || !needs_parts(message.packet.frames))
+    return broadcast(message, 0);
+  begin_event(message.packet.frames,
+              [this, message](std::uint64_t key) mutable { broadcast(message, key); });
 }
 
-void app_cluster::broadcast_as_local(from_app::broadcast m) {
-  m.to.is_local = true;
-  begin_event({wire::write_fields(m).view()}, [this, m](std::uint64_t key) mutable {
+void app_cluster::broadcast_as_local(from_app::broadcast message) {
+  message.selection.is_local = true;
+  begin_event({wire::write_fields(message).view()}, [this, message](std::uint64_t key) mutable {
     const bytes json(fmt::format(R"(["broadcast",0,{}])", key));
     note_refusal(
         server_.nodes->send(cluster::server_emit{{"/", json, {}}}, cluster::priority::data));
-    broadcast(m, 0);
+    broadcast(message, 0);
   });
 }
 
 void app_cluster::receive_broadcast(const args& message) {
-  const auto whole = parts_.find(last_number_in(message.items()));
+  const auto frames = parts_.find(last_number_in(message.items()));
   auto event =
-      whole.empty() ? std::nullopt : wire::read_fields<from_app::broadcast>(whole.front().view());
+      frames.empty() ? std::nullopt : wire::read_fields<from_app::broadcast>(frames.front().view());
   if (!event) return;
   event->skips_own_sockets = false;
   broadcast(*event, 0);
 }
 
-void app_cluster::broadcast(from_app::broadcast& m, std::uint64_t key) {
-  if (m.to.is_local && !m.packet.is_volatile && !m.reports_gap) sockets_.note_local_event(m.to);
-  detail::recipients to = recipients_of(m.to);
-  to.flags.is_volatile = m.packet.is_volatile;
-  to.flags.compress = m.packet.compress;
-  to.skips_own_sockets = m.skips_own_sockets;
+void app_cluster::broadcast(from_app::broadcast& message, std::uint64_t key) {
+  if (message.selection.is_local && !message.packet.is_volatile && !message.reports_gap)
+    sockets_.note_local_event(message.selection);
+  detail::recipients receivers = recipients_of(message.selection);
+  receivers.flags.is_volatile = message.packet.is_volatile;
+  receivers.flags.compress = message.packet.compress;
+  receivers.skips_own_sockets = message.skips_own_sockets;
   if (key != 0) {
-    to.local = true;
+    receivers.local = true;
     note_refusal(server_.nodes->send(
-        cluster::broadcast{image_of_parts(m.to.nsp, m.packet, 0, key), to.sockets, {}},
+        cluster::broadcast{
+            image_of_parts(message.selection.nsp, message.packet, 0, key), receivers.sockets, {}},
         cluster::priority::data));
   }
-  detail::nsp_core& nsp = sockets_.enter(m.to.nsp);
-  const error_code failed = detail::broadcast_frames(nsp, to, frames_of(m.packet));
+  detail::nsp_core& nsp = sockets_.enter(message.selection.nsp);
+  const error_code error = detail::broadcast_frames(nsp, receivers, frames_of(message.packet));
   server_.leave(nsp);
-  if (!m.packet.is_volatile) note_refusal(failed);
+  if (!message.packet.is_volatile) note_refusal(error);
 }
 
-void app_cluster::execute(from_app::command& m) {
-  detail::recipients to = recipients_of(m.to);
-  to.skips_own_sockets = true;
-  detail::nsp_core& nsp = sockets_.enter(m.to.nsp);
-  if (m.what == command_kind::join) {
-    (void)detail::sockets_join(nsp.ref(), to, std::move(m.rooms));
-  } else if (m.what == command_kind::leave) {
-    (void)detail::sockets_leave(nsp.ref(), to, std::move(m.rooms));
+void app_cluster::execute(from_app::command& message) {
+  detail::recipients receivers = recipients_of(message.selection);
+  receivers.skips_own_sockets = true;
+  detail::nsp_core& nsp = sockets_.enter(message.selection.nsp);
+  if (message.kind == command_kind::join) {
+    (void)detail::sockets_join(nsp.ref(), receivers, std::move(message.rooms));
+  } else if (message.kind == command_kind::leave) {
+    (void)detail::sockets_leave(nsp.ref(), receivers, std::move(message.rooms));
   } else {
-    (void)detail::disconnect_sockets(nsp.ref(), to, m.what == command_kind::disconnect_and_close);
+    (void)detail::disconnect_sockets(nsp.ref(), receivers,
+                                     message.kind == command_kind::disconnect_and_close);
   }
   server_.leave(nsp);
 }
 
-void app_cluster::execute(from_app::ask_clients& m) {
-  if (!needs_parts(m.packet.frames)) return ask_clients(m, 0);
-  begin_event(m.packet.frames, [this, m](std::uint64_t key) mutable { ask_clients(m, key); });
+void app_cluster::execute(from_app::ask_clients& message) {
+  if (!needs_parts(message.packet.frames)) return ask_clients(message, 0);
+  begin_event(message.packet.frames,
+              [this, message](std::uint64_t key) mutable { ask_clients(message, key); });
 }
 
-void app_cluster::ask_clients(from_app::ask_clients& m, std::uint64_t key) {
-  if (is_alone()) return link_.send(to_app::outcome{m.number, true});
-  auto image = key == 0 ? image_of(m) : image_of_parts(m.to.nsp, m.packet, m.ack_id, key);
-  const error_code failed = server_.nodes->ask(
-      cluster::broadcast_ack{
-          {}, timeout_of(m.timeout_ms), std::move(image), recipients_of(m.to).sockets, {}},
-      [this, number = m.number](const cluster::ack_outcome& found) {
-        link_.send(outcome_of(number, found));
-      });
-  if (failed) link_.send(to_app::outcome{m.number});
+void app_cluster::ask_clients(from_app::ask_clients& message, std::uint64_t key) {
+  if (is_alone()) return link_.send(to_app::outcome{message.number, true});
+  auto image = key == 0
+                   ? image_of(message)
+                   : image_of_parts(message.selection.nsp, message.packet, message.ack_id, key);
+  const error_code error =
+      server_.nodes->ask(cluster::broadcast_ack{{},
+                                                timeout_of(message.timeout_ms),
+                                                std::move(image),
+                                                recipients_of(message.selection).sockets,
+                                                {}},
+                         [this, number = message.number](const cluster::ack_outcome& results) {
+                           link_.send(outcome_of(number, results));
+                         });
+  if (error) link_.send(to_app::outcome{message.number});
 }
 
 // -- messages between applications ----------------------------------------------------------------
 
-void app_cluster::execute(const from_app::tell_peers& m) {
-  if (!needs_parts({m.payload})) return tell_peers(m, 0);
-  begin_event({m.payload}, [this, m](std::uint64_t key) { tell_peers(m, key); });
+void app_cluster::execute(const from_app::tell_peers& message) {
+  if (!needs_parts({message.payload})) return tell_peers(message, 0);
+  begin_event({message.payload}, [this, message](std::uint64_t key) { tell_peers(message, key); });
 }
 
-void app_cluster::tell_peers(const from_app::tell_peers& m, std::uint64_t key) {
-  cluster::event_image image{"/", bytes(fmt::format(R"(["message",{}])", m.number != 0)), {}};
+void app_cluster::tell_peers(const from_app::tell_peers& message, std::uint64_t key) {
+  cluster::event_image image{"/", bytes(fmt::format(R"(["message",{}])", message.number != 0)), {}};
   if (key == 0) {
-    image.attachments.emplace_back(m.payload);
-    if (m.only_counts) image.attachments.emplace_back(server_name_);
+    image.attachments.emplace_back(message.payload);
+    if (message.only_counts) image.attachments.emplace_back(server_name_);
   } else {
-    image.json = bytes(fmt::format(R"(["message",{},{}])", m.number != 0, key));
+    image.json = bytes(fmt::format(R"(["message",{},{}])", message.number != 0, key));
   }
-  if (m.number == 0) {
+  if (message.number == 0) {
     if (server_.nodes == nullptr || server_.nodes->publishes_alone()) return;
     return note_refusal(
         server_.nodes->send(cluster::server_emit{std::move(image)}, cluster::priority::data));
   }
-  if (is_alone()) return link_.send(to_app::outcome{m.number, true});
-  const milliseconds timeout = timeout_of(m.timeout_ms);
-  const error_code failed =
+  if (is_alone()) return link_.send(to_app::outcome{message.number, true});
+  const milliseconds timeout = timeout_of(message.timeout_ms);
+  const error_code error =
       server_.nodes->ask(cluster::server_emit_ack{{}, timeout, std::move(image)}, timeout,
-                         [this, number = m.number](const cluster::request_outcome& found) {
-                           link_.send(outcome_of(number, found));
+                         [this, number = message.number](const cluster::request_outcome& results) {
+                           link_.send(outcome_of(number, results));
                          });
-  if (failed) link_.send(to_app::outcome{m.number});
+  if (error) link_.send(to_app::outcome{message.number});
 }
 
 void app_cluster::receive(const args& message, const answer_function& answer) {
@@ -248,10 +262,10 @@ void app_cluster::receive(const args& message, const answer_function& answer) {
 }
 
 // An empty payload says that the message was for another server of the application.
-void app_cluster::execute(const from_app::answer_peer& m) {
-  const auto asked = unanswered_.extract(m.number);
-  const bytes payload(m.payload);
-  if (asked) asked.mapped()(payload.empty() ? args() : args("null", 1, {&payload, 1}));
+void app_cluster::execute(const from_app::answer_peer& message) {
+  const auto request = unanswered_.extract(message.number);
+  const bytes payload(message.payload);
+  if (request) request.mapped()(payload.empty() ? args() : args("null", 1, {&payload, 1}));
 }
 
 void app_cluster::end_all() {

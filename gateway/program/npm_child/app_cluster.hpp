@@ -25,11 +25,11 @@ class app_cluster {
   app_cluster(app_link& link, server& io, app_sockets& sockets, event_parts& parts,
               std::string server_name);
 
-  void execute(from_app::broadcast& m);
-  void execute(from_app::command& m);
-  void execute(from_app::ask_clients& m);
-  void execute(const from_app::tell_peers& m);
-  void execute(const from_app::answer_peer& m);
+  void execute(from_app::broadcast& message);
+  void execute(from_app::command& message);
+  void execute(from_app::ask_clients& message);
+  void execute(const from_app::tell_peers& message);
+  void execute(const from_app::answer_peer& message);
   /// Sends more parts of a large event. False if some must wait for space.
   [[nodiscard]] bool finish_event();
   /// The application has gone or has no clients, so it gets no more messages of other nodes.
@@ -48,14 +48,14 @@ class app_cluster {
   void send_part(std::uint32_t index);
   void receive_part(const args& message);
   /// For a broadcast that names more rooms than a message can. Each node then sends it by itself.
-  void broadcast_as_local(from_app::broadcast m);
+  void broadcast_as_local(from_app::broadcast message);
   void receive_broadcast(const args& message);
   /// In these three, `key` is 0 unless the frames have gone ahead.
-  void broadcast(from_app::broadcast& m, std::uint64_t key);
-  void ask_clients(from_app::ask_clients& m, std::uint64_t key);
-  void tell_peers(const from_app::tell_peers& m, std::uint64_t key);
+  void broadcast(from_app::broadcast& message, std::uint64_t key);
+  void ask_clients(from_app::ask_clients& message, std::uint64_t key);
+  void tell_peers(const from_app::tell_peers& message, std::uint64_t key);
   void receive(const args& message, const answer_function& answer);
-  void note_refusal(const error_code& why) const;
+  void note_refusal(const error_code& error) const;
 
   struct large_event {
     std::uint64_t key = 0;

@@ -19,11 +19,11 @@ namespace {
 
 /// Gives the message to the part that executes its kind.
 template <class Message, class Part, class... Others>
-void execute_in(Message& m, Part& part, Others&... others) {
-  if constexpr (requires { part.execute(m); }) {
-    part.execute(m);
+void execute_in(Message& message, Part& part, Others&... others) {
+  if constexpr (requires { part.execute(message); }) {
+    part.execute(message);
   } else {
-    execute_in(m, others...);
+    execute_in(message, others...);
   }
 }
 
@@ -52,8 +52,8 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
   if (forwarder_ != nullptr) forwarder_->set_entrance(arguments.server);
   if (!serves_) cluster_.end_all();
   io.mount_engine("/node", sockets_.sessions());
-  io.cluster().on_gap([this](const gap& found) {
-    untold_gaps_.emplace(found.cause, found.node, found.affects_clients);
+  io.cluster().on_gap([this](const gap& report) {
+    unreported_gaps_.emplace(report.cause, report.node, report.affects_clients);
     link_.request_turn();
   });
   (void)home_.post([this] { on_timer(home_.now()); });
@@ -78,41 +78,41 @@ void app_driver::confirm_retirement() {
 
 std::string app_driver::obstacle() const {
   // The application answers once a second, so the first second is no sign of a fault.
-  if (silence_.load() - seconds(1) >= metrics_.from().lane_hangs_after)
+  if (silence_.load() - seconds(1) >= metrics_.inputs().lane_hangs_after)
     return "the application's event loop is blocked";
-  return ops::check_readiness(metrics_.from()).missing;
+  return ops::check_readiness(metrics_.inputs()).missing;
 }
 
 void app_driver::on_message(from_app::message& message) {
   silence_.store({}, std::memory_order_relaxed);
   std::visit(
-      [this]<class Kind>(Kind& m) {
+      [this]<class Kind>(Kind& content) {
         if constexpr (std::same_as<Kind, from_app::query>) {
-          answer(m);
+          answer(content);
         } else if constexpr (std::same_as<Kind, from_app::alive>) {
           link_.confirm_input();
         } else if constexpr (std::same_as<Kind, from_app::retire>) {
-          retire_number_ = m.number;
+          retire_number_ = content.number;
           stop_serving();
           (void)::eventfd_write(retired_.get(), 1);
         } else if constexpr (std::same_as<Kind, from_app::credentials>) {
-          take_credentials(m);
+          take_credentials(content);
         } else {
-          execute_in(m, sockets_.sessions(), sockets_, cluster_, requests_, websockets_, redis_,
-                     operator_events_);
+          execute_in(content, sockets_.sessions(), sockets_, cluster_, requests_, websockets_,
+                     redis_, operator_events_);
         }
       },
       message);
 }
 
-void app_driver::answer(const from_app::query& m) {
-  if (m.what == query_kind::metrics)
-    return link_.send(to_app::outcome{m.number, true, {metrics_.text()}});
-  if (m.what == query_kind::obstacle)
-    return link_.send(to_app::outcome{m.number, true, {obstacle()}});
-  if (m.what == query_kind::members) {
+void app_driver::answer(const from_app::query& message) {
+  if (message.kind == query_kind::metrics)
+    return link_.send(to_app::outcome{message.number, true, {metrics_.text()}});
+  if (message.kind == query_kind::obstacle)
+    return link_.send(to_app::outcome{message.number, true, {obstacle()}});
+  if (message.kind == query_kind::members) {
     const auto view = membership_.view();
-    to_app::outcome list{m.number, true};
+    to_app::outcome list{message.number, true};
     if (view == nullptr) return link_.send(std::move(list));
     std::vector<member> members;  // The items refer to these.
     for (const node::member_view& candidate : view->members) {
@@ -123,21 +123,21 @@ void app_driver::answer(const from_app::query& m) {
       list.items.insert(list.items.end(), {worker.name, worker.address, text(worker.state)});
     return link_.send(std::move(list));
   }
-  if (m.what == query_kind::round_trip || core_.nodes == nullptr)
-    return link_.send(to_app::outcome{m.number, true});
-  core_.nodes->when_published([this, number = m.number](const name_list& missing) {
+  if (message.kind == query_kind::round_trip || core_.nodes == nullptr)
+    return link_.send(to_app::outcome{message.number, true});
+  core_.nodes->when_published([this, number = message.number](const name_list& missing) {
     link_.send(to_app::outcome{number, missing.empty(), {}, missing});
   });
 }
 
 // The groups come first, because the new user may not change them.
-void app_driver::take_credentials(const from_app::credentials& m) const {
+void app_driver::take_credentials(const from_app::credentials& message) const {
   const bool has_followed =
-      (::geteuid() != 0 || ::setgroups(m.groups.size(), m.groups.data()) == 0) &&
-      ::setgid(m.group) == 0 && ::setuid(m.user) == 0;
+      (::geteuid() != 0 || ::setgroups(message.groups.size(), message.groups.data()) == 0) &&
+      ::setgid(message.group) == 0 && ::setuid(message.user) == 0;
   if (!has_followed) {
     home_.log().warn("the application now runs as user {}, but this process cannot follow it: {}",
-                     m.user, last_error().message());
+                     message.user, last_error().message());
   }
 }
 
@@ -150,7 +150,7 @@ void app_driver::stop_serving() {
 
 void app_driver::on_writable() {
   sockets_.reports().send_all();
-  for (const auto& [cause, node, affects_clients] : std::exchange(untold_gaps_, {}))
+  for (const auto& [cause, node, affects_clients] : std::exchange(unreported_gaps_, {}))
     link_.send(to_app::gap_found{text(cause), node, affects_clients});
 }
 

@@ -48,8 +48,8 @@ class app_driver final : private app_link::receiver, private timer {
   void on_writable() override;
   void on_end(bool is_malformed) override;
   void on_timer(time_point now) override;
-  void answer(const from_app::query& m);
-  void take_credentials(const from_app::credentials& m) const;
+  void answer(const from_app::query& message);
+  void take_credentials(const from_app::credentials& message) const;
   void stop_serving();
 
   server& io_;
@@ -71,7 +71,7 @@ class app_driver final : private app_link::receiver, private timer {
   app_cluster cluster_;
   redis_messages redis_;
   operator_events operator_events_;
-  std::set<std::tuple<gap_cause, std::string, bool>> untold_gaps_;
+  std::set<std::tuple<gap_cause, std::string, bool>> unreported_gaps_;
   std::promise<void> ended_;
 };
 

@@ -10,21 +10,21 @@
 namespace gossamer::npm_child {
 
 void app_link::send(const to_app::message& message) {
-  out_.add(message);
+  writer_.add(message);
   if (!is_flushing_) request_turn();
 }
 
 void app_link::send_input(const to_app::message& message) {
   // This charge pauses a client for hours, that is, until the queue is empty.
   constexpr std::size_t until_relief_bytes = std::size_t{1} << 30U;
-  const std::size_t before = out_.size_bytes();
+  const std::size_t old_bytes = writer_.size_bytes();
   send(message);
   if (++unconfirmed_count_ == unconfirmed_max) send(to_app::alive{});
   source_scope* const source = source_scope::current();
   if (source == nullptr) return;
-  if (before > input_bytes_max) return source->charge(until_relief_bytes, reliefs_);
+  if (old_bytes > input_bytes_max) return source->charge(until_relief_bytes, reliefs_);
   constexpr std::size_t message_cost = source_pause::bytes_per_second / unconfirmed_max;
-  if (is_blocked_) return source->charge(message_cost + out_.size_bytes() - before, reliefs_);
+  if (is_blocked_) return source->charge(message_cost + writer_.size_bytes() - old_bytes, reliefs_);
   if (unconfirmed_count_ > unconfirmed_max) source->charge(message_cost, reliefs_);
 }
 
@@ -44,16 +44,16 @@ void app_link::read_some() {
   const detail::callback_scope scope(home_);
   const std::span<char> buffer = home_.read_buffer();
   for (int i = 0; i < reads_per_turn; ++i) {
-    is_reading_ = execute_messages() && above_.has_space();
+    is_reading_ = execute_messages() && receiver_.has_space();
     if (!is_reading_) return home_.arm(*this, timer_wheel::tick);
     const auto size = ::recv(fd_, buffer.data(), buffer.size(), MSG_DONTWAIT);
-    if (size < 0 && (errno == EAGAIN || errno == EINTR) && !in_.has_failed()) return;
-    if (size > 0) in_.add({buffer.data(), static_cast<std::size_t>(size)});
+    if (size < 0 && (errno == EAGAIN || errno == EINTR) && !reader_.has_failed()) return;
+    if (size > 0) reader_.add({buffer.data(), static_cast<std::size_t>(size)});
     is_reading_ = execute_messages();
     if (!is_reading_) return home_.arm(*this, timer_wheel::tick);
-    if (size <= 0 || in_.has_failed()) {
+    if (size <= 0 || reader_.has_failed()) {
       is_reading_ = false;
-      return above_.on_end(in_.has_failed());
+      return receiver_.on_end(reader_.has_failed());
     }
     if (static_cast<std::size_t>(size) < buffer.size()) return;
   }
@@ -61,12 +61,12 @@ void app_link::read_some() {
 
 bool app_link::execute_messages() {
   is_executing_ = true;
-  bool is_finished = above_.finish_message();
+  bool is_finished = receiver_.finish_message();
   while (is_finished) {
-    auto message = in_.next();
+    auto message = reader_.next();
     if (!message) break;
-    above_.on_message(*message);
-    is_finished = above_.finish_message();
+    receiver_.on_message(*message);
+    is_finished = receiver_.finish_message();
   }
   is_executing_ = false;
   return is_finished;
@@ -81,7 +81,7 @@ void app_link::flush() {
   if (is_blocked_) write_some();
   if (!is_blocked_) {
     is_flushing_ = true;
-    above_.on_writable();
+    receiver_.on_writable();
     is_flushing_ = false;
     write_some();
   }
@@ -90,23 +90,23 @@ void app_link::flush() {
 
 // What the application can no longer read is dropped.
 void app_link::write_some() {
-  for (auto rest = out_.front(); !rest.empty(); rest = out_.front()) {
+  for (auto rest = writer_.front(); !rest.empty(); rest = writer_.front()) {
     const auto size = ::send(fd_, rest.data(), rest.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
     is_blocked_ = size < 0 && errno != EPIPE && errno != ECONNRESET;
     if (is_blocked_) return;
-    out_.consume(size < 0 ? rest.size() : static_cast<std::size_t>(size));
+    writer_.consume(size < 0 ? rest.size() : static_cast<std::size_t>(size));
   }
   if (unconfirmed_count_ < unconfirmed_max) ++*reliefs_;
 }
 
 // Without any interest the fd is not watched, because epoll always reports a hang-up.
 void app_link::update_interest() {
-  const std::uint32_t wanted = (is_reading_ ? EPOLLIN : 0U) | (is_blocked_ ? EPOLLOUT : 0U);
-  const std::uint32_t before = std::exchange(interest_, wanted);
-  if (wanted == before) return;
-  if (wanted == 0) return home_.forget(fd_, *this);
-  const auto watched =
-      before == 0 ? home_.watch(fd_, *this, wanted) : home_.modify(fd_, *this, wanted);
+  const std::uint32_t new_interest = (is_reading_ ? EPOLLIN : 0U) | (is_blocked_ ? EPOLLOUT : 0U);
+  const std::uint32_t old_interest = std::exchange(interest_, new_interest);
+  if (new_interest == old_interest) return;
+  if (new_interest == 0) return home_.forget(fd_, *this);
+  const auto watched = old_interest == 0 ? home_.watch(fd_, *this, new_interest)
+                                         : home_.modify(fd_, *this, new_interest);
   GOSSAMER_CHECK(watched);
 }
 

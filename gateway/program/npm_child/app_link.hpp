@@ -38,7 +38,7 @@ class app_link final : private pollable, private flushable, private timer {
   };
 
   /// `fd` is a connected stream socket that stays open.
-  app_link(lane& home, int fd, receiver& above) : home_(home), fd_(fd), above_(above) {}
+  app_link(lane& home, int fd, receiver& owner) : home_(home), fd_(fd), receiver_(owner) {}
   void start_reading() { on_timer({}); }
 
   void send(const to_app::message& message);
@@ -50,14 +50,14 @@ class app_link final : private pollable, private flushable, private timer {
   void request_turn() { home_.mark_dirty(*this); }
   /// True if the kernel has not taken all messages of earlier turns.
   [[nodiscard]] bool is_blocked() const { return is_blocked_; }
-  [[nodiscard]] bool is_full() const { return out_.size_bytes() > queue_bytes_max; }
+  [[nodiscard]] bool is_full() const { return writer_.size_bytes() > queue_bytes_max; }
   [[nodiscard]] bool is_reading() const { return is_reading_; }
   /// True while the application's own messages are being executed.
   [[nodiscard]] bool is_executing() const { return is_executing_; }
 
  private:
   void on_ready(std::uint32_t events) override;
-  void on_failed() noexcept override { above_.on_end(true); }
+  void on_failed() noexcept override { receiver_.on_end(true); }
   void flush() override;
   void on_timer(time_point now) override;
   void read_some();
@@ -68,9 +68,9 @@ class app_link final : private pollable, private flushable, private timer {
 
   lane& home_;
   const int fd_;
-  receiver& above_;
-  batch_reader in_;
-  batch_writer out_;
+  receiver& receiver_;
+  batch_reader reader_;
+  batch_writer writer_;
   const std::shared_ptr<relief_count> reliefs_ = std::make_shared<relief_count>(0);
   std::size_t unconfirmed_count_ = 0;
   std::uint32_t interest_ = 0;

@@ -32,27 +32,27 @@ class app_sessions::relay final : public client,
   }
   void on_poll() override { state_.gate->on_drain(); }
   void on_drain() override { state_.gate->on_drain(); }
-  void on_ping() override { tell_heartbeat(false); }
-  void on_pong() override { tell_heartbeat(true); }
+  void on_ping() override { report_heartbeat(false); }
+  void on_pong() override { report_heartbeat(true); }
   void on_fault(std::string_view cause) override { fault_ = cause; }
   void on_close(disconnect_reason reason) override {
     const detail::callback_scope scope(state_.gate->home());
     state_.gate->on_close();
     owner_.open_.erase(number_);
-    owner_.above_.on_close(state_);
+    owner_.listener_.on_close(state_);
     owner_.link_.send(to_app::closed{number_, reason, fault_});
   }
 
  private:
   void pass(const to_app::message& input) {
     owner_.counts_.events_received.add();
-    const bool is_traced = owner_.above_.is_traced(state_);
+    const bool is_traced = owner_.listener_.is_traced(state_);
     if (std::exchange(state_.is_traced, is_traced) != is_traced)
       owner_.link_.send(to_app::traced{number_, is_traced});
     owner_.link_.send_input(input);
   }
-  void tell_heartbeat(bool is_pong) {
-    owner_.above_.on_heartbeat(state_, is_pong);
+  void report_heartbeat(bool is_pong) {
+    owner_.listener_.on_heartbeat(state_, is_pong);
     if (!owner_.link_.is_full()) owner_.link_.send(to_app::heartbeat{number_, is_pong});
   }
 
@@ -76,41 +76,42 @@ app_session* app_sessions::find(std::uint64_t number) const {
   return found == open_.end() ? nullptr : found->second;
 }
 
-void app_sessions::execute(const from_app::send& m) {
-  if (!m.packet.frames.empty()) last_sent_ = frames_of(m.packet);
-  const app_session* const to = find(m.session);
-  if (to == nullptr) return;
-  const bool is_dropped = m.packet.is_volatile && !to->gate->ready_for_volatile();
-  if (above_.is_traced(*to)) above_.trace_sent(*to, last_sent_, is_dropped);
+void app_sessions::execute(const from_app::send& message) {
+  if (!message.packet.frames.empty()) last_sent_ = frames_of(message.packet);
+  const app_session* const session = find(message.session);
+  if (session == nullptr) return;
+  const bool is_dropped = message.packet.is_volatile && !session->gate->ready_for_volatile();
+  if (listener_.is_traced(*session)) listener_.trace_sent(*session, last_sent_, is_dropped);
   if (is_dropped) return counts_.volatile_dropped.add();
   counts_.events_sent.add();
-  if (to->gate->write(last_sent_.frames()) == send_status::over_limit) to->gate->check_budget();
+  if (session->gate->write(last_sent_.frames()) == send_status::over_limit)
+    session->gate->check_budget();
 }
 
 // The reason tells the engine whether the client is meant to reconnect.
-void app_sessions::execute(const from_app::close& m) const {
-  const app_session* const which = find(m.session);
-  if (which == nullptr) return;
-  const bool is_final = which->was_disconnected && which->sockets.empty();
-  which->gate->close(is_final ? disconnect_reason::forced_server_close : m.reason);
+void app_sessions::execute(const from_app::close& message) const {
+  const app_session* const session = find(message.session);
+  if (session == nullptr) return;
+  const bool is_final = session->was_disconnected && session->sockets.empty();
+  session->gate->close(is_final ? disconnect_reason::forced_server_close : message.reason);
 }
 
-void app_sessions::execute(const from_app::divert& m) const {
-  if (const app_session* const session = find(m.session)) session->gate->divert();
+void app_sessions::execute(const from_app::divert& message) const {
+  if (const app_session* const session = find(message.session)) session->gate->divert();
 }
 
-void app_sessions::execute(const from_app::await_drain& m) const {
-  if (const app_session* const session = find(m.session)) session->gate->await_drain();
+void app_sessions::execute(const from_app::await_drain& message) const {
+  if (const app_session* const session = find(message.session)) session->gate->await_drain();
 }
 
-void app_sessions::execute(const from_app::count_bytes& m) const {
-  if (const app_session* const session = find(m.session))
-    link_.send(to_app::bytes_sent{m.session, session->gate->sent_bytes()});
+void app_sessions::execute(const from_app::count_bytes& message) const {
+  if (const app_session* const session = find(message.session))
+    link_.send(to_app::bytes_sent{message.session, session->gate->sent_bytes()});
 }
 
 void app_sessions::close_all(disconnect_reason reason) const {
-  for (const auto& [number, one] : std::vector(open_.begin(), open_.end()))
-    one->gate->close(reason);
+  for (const auto& [number, session] : std::vector(open_.begin(), open_.end()))
+    session->gate->close(reason);
 }
 
 }  // namespace gossamer::npm_child

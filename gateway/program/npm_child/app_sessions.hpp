@@ -36,16 +36,16 @@ class app_sessions final : public session_acceptor {
     ~listener() = default;
   };
 
-  app_sessions(gate_context context, detail::lane_counts& counts, listener& above)
-      : context_(std::move(context)), link_(context_.link), counts_(counts), above_(above) {}
+  app_sessions(gate_context context, detail::lane_counts& counts, listener& owner)
+      : context_(std::move(context)), link_(context_.link), counts_(counts), listener_(owner) {}
 
   /// Refuses a session that the application has not asked for.
   [[nodiscard]] std::unique_ptr<client> on_session(engine_session& session) override;
-  void execute(const from_app::send& m);
-  void execute(const from_app::close& m) const;
-  void execute(const from_app::divert& m) const;
-  void execute(const from_app::await_drain& m) const;
-  void execute(const from_app::count_bytes& m) const;
+  void execute(const from_app::send& message);
+  void execute(const from_app::close& message) const;
+  void execute(const from_app::divert& message) const;
+  void execute(const from_app::await_drain& message) const;
+  void execute(const from_app::count_bytes& message) const;
 
   /// Null if the session has closed.
   [[nodiscard]] app_session* find(std::uint64_t number) const;
@@ -59,7 +59,7 @@ class app_sessions final : public session_acceptor {
   gate_context context_;
   app_link& link_;
   detail::lane_counts& counts_;
-  listener& above_;
+  listener& listener_;
   std::unordered_map<std::uint64_t, app_session*> open_;
   socketio::frame_set last_sent_;
   bool accepts_ = true;

@@ -38,10 +38,10 @@ void trace_delivery(const detail::socket_core& socket, const socketio::frame_set
 }  // namespace
 
 struct app_sockets::mirror final : detail::socket_owner {
-  mirror(app_sockets& its_owner, std::uint64_t its_number, std::uint64_t its_session)
-      : owner(its_owner),
-        number(its_number),
-        session(its_session),
+  mirror(app_sockets& sockets, std::uint64_t socket_number, std::uint64_t session_number)
+      : owner(sockets),
+        number(socket_number),
+        session(session_number),
         gate(owner.sessions_.find(session)->gate) {}
 
   // The socket gets no more events of other nodes. It ends when the application detaches it.
@@ -87,81 +87,84 @@ app_sockets::app_sockets(app_link& link, detail::server_core& server, tracing::r
 app_sockets::~app_sockets() = default;
 
 detail::nsp_core& app_sockets::enter(std::string_view name) {
-  detail::nsp_core* const found = server_.enter_child(parent_, name, {}).child;
-  GOSSAMER_CHECK(found != nullptr);  // There is one lane, and no limit that memory could reach.
-  return *found;
+  detail::nsp_core* const nsp = server_.enter_child(parent_, name, {}).child;
+  GOSSAMER_CHECK(nsp != nullptr);  // There is one lane, and no limit that memory could reach.
+  return *nsp;
 }
 
 app_sockets::mirror* app_sockets::find(std::uint64_t number) const {
-  const auto found = all_.find(number);
-  return found == all_.end() ? nullptr : found->second.get();
+  const auto found = mirrors_.find(number);
+  return found == mirrors_.end() ? nullptr : found->second.get();
 }
 
 // -- the beginning --------------------------------------------------------------------------------
 
 app_sockets::mirror& app_sockets::add(std::uint64_t number, std::uint64_t session,
-                                      detail::nsp_core& entered) {
-  app_session& of = *sessions_.find(session);
-  mirror& made = *(all_[number] = std::make_unique<mirror>(*this, number, session));
-  entered.observer = this;
-  made.core = &detail::make_socket_actor(entered, made, *made.gate);
-  server_.enlist(*made.core);
-  of.sockets.push_back(number);
-  return made;
+                                      detail::nsp_core& nsp) {
+  app_session& session_state = *sessions_.find(session);
+  mirror& new_mirror = *(mirrors_[number] = std::make_unique<mirror>(*this, number, session));
+  nsp.observer = this;
+  new_mirror.core = &detail::make_socket_actor(nsp, new_mirror, *new_mirror.gate);
+  server_.enlist(*new_mirror.core);
+  session_state.sockets.push_back(number);
+  return new_mirror;
 }
 
-void app_sockets::execute(const from_app::attach& m) {
-  if (sessions_.find(m.session) == nullptr) return;
-  mirror* const claimed = find(m.socket);
+void app_sockets::execute(const from_app::attach& message) {
+  if (sessions_.find(message.session) == nullptr) return;
+  mirror* const claimed = find(message.socket);
   if (claimed != nullptr && claimed->ticket == nullptr) return;
-  const mirror& admitted = claimed != nullptr ? *claimed : add(m.socket, m.session, enter(m.nsp));
+  const mirror& admitted =
+      claimed != nullptr ? *claimed : add(message.socket, message.session, enter(message.nsp));
   detail::socket_core& socket = *admitted.core;
-  std::optional<detail::recovery::resumed_session> back;
+  std::optional<detail::recovery::resumed_session> resumed_state;
   if (claimed != nullptr) {
-    back = server_.recovering->resume(socket, *std::exchange(claimed->ticket, nullptr));
+    resumed_state = server_.recovering->resume(socket, *std::exchange(claimed->ticket, nullptr));
     // The session has ended while middleware decided. The client's next attempt begins anew.
-    if (!back) return socket.session->close(disconnect_reason::forced_close);
+    if (!resumed_state) return socket.session->close(disconnect_reason::forced_close);
   } else if (socket.session->revision() != 3) {
-    socket.id = socket_id::parse(m.id).value_or(socket.id);
-    const auto pid = session_id::parse(m.pid);
+    socket.id = socket_id::parse(message.id).value_or(socket.id);
+    const auto pid = session_id::parse(message.pid);
     if (pid && server_.recovering != nullptr)
-      server_.recovering->begin(socket, detail::ticket_of(m.ticket).offset, *pid);
+      server_.recovering->begin(socket, detail::ticket_of(message.ticket).offset, *pid);
   }
-  socket.has_left_own_room = m.id != socket.id.text();  // Any other id is an ordinary room.
+  socket.has_left_own_room = message.id != socket.id.text();  // Any other id is an ordinary room.
   socket.state = detail::socket_state::connected;
   socket.nsp.add(socket);
   detail::counts_of(socket).sockets_admitted.add();
-  if (!m.user.empty()) set_user(socket, m.user);
+  if (!message.user.empty()) set_user(socket, message.user);
   detail::trace_step(socket, detail::socket_step::connect);
   hold(admitted);
   is_own_change_ = true;
-  if (!m.rooms.empty()) (void)detail::join(socket.ref(), m.rooms);
+  if (!message.rooms.empty()) (void)detail::join(socket.ref(), message.rooms);
   is_own_change_ = false;
-  if (!back) return;
-  detail::counts_of(socket).events_sent.add(back->missed.size());
-  for (const auto& event : back->missed) {
+  if (!resumed_state) return;
+  detail::counts_of(socket).events_sent.add(resumed_state->missed.size());
+  for (const auto& event : resumed_state->missed) {
     trace_delivery(socket, event->frames);
     socket.send(event->frames.frames());
   }
 }
 
-void app_sockets::execute(const from_app::claim& m) {
-  const auto presented = detail::ticket_of(m.ticket);
-  const app_session* const of = sessions_.find(m.session);
-  if (!presented.pid || server_.recovering == nullptr || of == nullptr)
-    return link_.send(to_app::claimed{m.socket});
+void app_sockets::execute(const from_app::claim& message) {
+  const auto presented = detail::ticket_of(message.ticket);
+  const app_session* const session_state = sessions_.find(message.session);
+  if (!presented.pid || server_.recovering == nullptr || session_state == nullptr)
+    return link_.send(to_app::claimed{message.socket});
   // A first CONNECT may have lain unread in a blocked application, while its client went elsewhere.
-  const detail::return_ticket ticket{*presented.pid, presented.offset,
-                                     of->sockets.empty() ? of->opened_at : home_.now()};
-  detail::nsp_core& nsp = enter(m.nsp);
-  const auto is_waiting = [this, session = m.session] {
+  const detail::return_ticket ticket{
+      *presented.pid, presented.offset,
+      session_state->sockets.empty() ? session_state->opened_at : home_.now()};
+  detail::nsp_core& nsp = enter(message.nsp);
+  const auto is_waiting = [this, session = message.session] {
     return sessions_.find(session) != nullptr;
   };
-  const auto done = [=, this, &nsp, number = m.socket, session = m.session](bool is_found) {
+  const auto done = [=, this, &nsp, number = message.socket,
+                     session = message.session](bool is_found) {
     if (is_found && is_waiting()) {
-      mirror& made = add(number, session, nsp);
-      made.ticket = std::make_unique<detail::return_ticket>(ticket);
-      return offer(made);
+      mirror& new_mirror = add(number, session, nsp);
+      new_mirror.ticket = std::make_unique<detail::return_ticket>(ticket);
+      return offer(new_mirror);
     }
     if (is_found) server_.recovering->give_up(only_lane, ticket.pid);
     server_.leave(nsp);
@@ -195,55 +198,56 @@ void app_sockets::on_heartbeat(const app_session& session, bool is_pong) {
 
 void app_sockets::on_close(const app_session& session) {
   for (const std::uint64_t number : session.sockets) {
-    mirror& one = *find(number);
-    if (one.core->is_open()) one.core->ending = detail::socket_ending::close_connection;
-    if (one.core->state == detail::socket_state::connecting)
-      end(one, disconnect_reason::transport_close);
+    mirror& target = *find(number);
+    if (target.core->is_open()) target.core->ending = detail::socket_ending::close_connection;
+    if (target.core->state == detail::socket_state::connecting)
+      end(target, disconnect_reason::transport_close);
   }
 }
 
-void app_sockets::execute(const from_app::save& m) {
-  mirror* const of = find(m.socket);
-  if (of == nullptr) return;
-  of->core->extra().data[data_key] = m.data;
-  if (!m.may_move) of->core->extra().data[stays_key] = true;
-  of->is_saved = true;
+void app_sockets::execute(const from_app::save& message) {
+  mirror* const target = find(message.socket);
+  if (target == nullptr) return;
+  target->core->extra().data[data_key] = message.data;
+  if (!message.may_move) target->core->extra().data[stays_key] = true;
+  target->is_saved = true;
 }
 
-void app_sockets::execute(const from_app::detach& m) {
-  if (mirror* const which = find(m.socket))
-    end(*which, std::min(m.reason, disconnect_reason::server_namespace_disconnect));
+void app_sockets::execute(const from_app::detach& message) {
+  if (mirror* const target = find(message.socket))
+    end(*target, std::min(message.reason, disconnect_reason::server_namespace_disconnect));
 }
 
-void app_sockets::end(mirror& which, disconnect_reason reason) {
-  const auto owned = all_.extract(which.number);
-  if (app_session* const of = sessions_.find(which.session)) {
-    std::erase(of->sockets, which.number);
-    of->was_disconnected = reason == disconnect_reason::server_namespace_disconnect;
+void app_sockets::end(mirror& target, disconnect_reason reason) {
+  const auto owned = mirrors_.extract(target.number);
+  if (app_session* const session = sessions_.find(target.session)) {
+    std::erase(session->sockets, target.number);
+    session->was_disconnected = reason == disconnect_reason::server_namespace_disconnect;
   }
   detail::recovery* const sessions = server_.recovering;
-  const bool lacks_data = sessions != nullptr && !which.is_saved &&
-                          which.core->state == detail::socket_state::connected;
-  const session_id pid = lacks_data ? sessions->pid_of(*which.core) : session_id();
-  detail::end_socket(*which.core, reason);
+  const bool lacks_data = sessions != nullptr && !target.is_saved &&
+                          target.core->state == detail::socket_state::connected;
+  const session_id pid = lacks_data ? sessions->pid_of(*target.core) : session_id();
+  detail::end_socket(*target.core, reason);
   if (lacks_data) sessions->discard(only_lane, pid);
-  reports_.forget(which.number);
+  reports_.forget(target.number);
 }
 
 void app_sockets::end_all() {
   sessions_.stop_accepting();
   sessions_.close_all(disconnect_reason::server_shutting_down);
-  while (!all_.empty()) end(*all_.begin()->second, disconnect_reason::server_shutting_down);
+  while (!mirrors_.empty()) end(*mirrors_.begin()->second, disconnect_reason::server_shutting_down);
 }
 
 // -- rooms ----------------------------------------------------------------------------------------
 
-void app_sockets::execute(const from_app::change_room& m) {
+void app_sockets::execute(const from_app::change_room& message) {
   reports_.count_own_change();
-  const mirror* const member = find(m.socket);
+  const mirror* const member = find(message.socket);
   if (member == nullptr) return;
   is_own_change_ = true;
-  (void)(m.joins ? detail::join : detail::leave)(member->core->ref(), {std::string(m.room)});
+  (void)(message.joins ? detail::join : detail::leave)(member->core->ref(),
+                                                       {std::string(message.room)});
   is_own_change_ = false;
 }
 
@@ -275,10 +279,10 @@ void app_sockets::confirm_joins() {
 // -- events ---------------------------------------------------------------------------------------
 
 // A socket that another node has disconnected still gets the event, as the application has not yet.
-void app_sockets::execute(const from_app::deliver& m) {
-  const socketio::frame_set frames = frames_of(m.packet);
+void app_sockets::execute(const from_app::deliver& message) {
+  const socketio::frame_set frames = frames_of(message.packet);
   std::optional<detail::lane_event> event;
-  for (const std::uint64_t number : m.sockets) {
+  for (const std::uint64_t number : message.sockets) {
     const mirror* const receiver = find(number);
     if (receiver == nullptr || receiver->core->state != detail::socket_state::connected) continue;
     if (!event) event.emplace(server_.recovering, receiver->core->nsp, only_lane, frames, 0);
@@ -306,41 +310,41 @@ bool app_sockets::has_local_events(const detail::nsp_core& nsp, const socket_id&
          std::ranges::any_of(rooms, [&](const auto& room) { return has_events(room->name()); });
 }
 
-void app_sockets::execute(const from_app::client_ack& m) {
-  const mirror* const from = find(m.socket);
-  if (from == nullptr) return;
-  const bytes payload(m.payload);
+void app_sockets::execute(const from_app::client_ack& message) {
+  const mirror* const sender = find(message.socket);
+  if (sender == nullptr) return;
+  const bytes payload(message.payload);
   socketio::packet answer;
-  answer.id = m.ack_id;
+  answer.id = message.ack_id;
   answer.args = args_view("null", 1, {&payload, 1});
-  detail::dispatch_ack(*from->core, answer);
+  detail::dispatch_ack(*sender->core, answer);
 }
 
 // -- users and traces -----------------------------------------------------------------------------
 
 // A trace of this user has not followed the socket at its connect, so it gets that line now.
-void app_sockets::execute(const from_app::name_user& m) {
-  const mirror* const named = find(m.socket);
-  if (named == nullptr) return;
-  const bool was_followed = traces_.follows(*named->core);
-  set_user(*named->core, m.user);
-  if (was_followed || !traces_.follows(*named->core)) return;
-  detail::trace_step(*named->core,
-                     m.is_connecting ? detail::socket_step::connect : detail::socket_step::user);
+void app_sockets::execute(const from_app::name_user& message) {
+  const mirror* const target = find(message.socket);
+  if (target == nullptr) return;
+  const bool was_followed = traces_.follows(*target->core);
+  set_user(*target->core, message.user);
+  if (was_followed || !traces_.follows(*target->core)) return;
+  detail::trace_step(*target->core, message.is_connecting ? detail::socket_step::connect
+                                                          : detail::socket_step::user);
 }
 
-void app_sockets::execute(const from_app::received& m) {
-  if (const mirror* const sender = find(m.socket))
-    traces_.add_received(*sender->core, m.name, m.items, m.size_bytes);
+void app_sockets::execute(const from_app::received& message) {
+  if (const mirror* const sender = find(message.socket))
+    traces_.add_received(*sender->core, message.name, message.items, message.size_bytes);
 }
 
-void app_sockets::execute(const from_app::refusal& m) {
+void app_sockets::execute(const from_app::refusal& message) {
   if (!traces_.has_watches()) return;
-  trace_note note{"refusal", std::string(m.user), std::string(m.id)};
-  if (m.nsp != "/") note.details["nsp"] = m.nsp;
-  if (const app_session* const session = sessions_.find(m.session))
+  trace_note note{"refusal", std::string(message.user), std::string(message.id)};
+  if (message.nsp != "/") note.details["nsp"] = message.nsp;
+  if (const app_session* const session = sessions_.find(message.session))
     note.details["address"] = session->gate->handshake()->address();
-  note.details["reason"] = m.reason;
+  note.details["reason"] = message.reason;
   traces_.add(note);
 }
 

@@ -27,17 +27,17 @@ class app_sockets final : public app_sessions::listener, private detail::member_
               bool has_default_parser);
   ~app_sockets();
 
-  void execute(const from_app::attach& m);
-  void execute(const from_app::claim& m);
-  void execute(const from_app::save& m);
-  void execute(const from_app::detach& m);
-  void execute(const from_app::change_room& m);
-  void execute(const from_app::deliver& m);
-  void execute(const from_app::client_ack& m);
-  void execute(const from_app::name_user& m);
-  void execute(const from_app::received& m);
-  void execute(const from_app::refusal& m);
-  void execute(const from_app::declare& m) { (void)server_.of(m.nsp); }
+  void execute(const from_app::attach& message);
+  void execute(const from_app::claim& message);
+  void execute(const from_app::save& message);
+  void execute(const from_app::detach& message);
+  void execute(const from_app::change_room& message);
+  void execute(const from_app::deliver& message);
+  void execute(const from_app::client_ack& message);
+  void execute(const from_app::name_user& message);
+  void execute(const from_app::received& message);
+  void execute(const from_app::refusal& message);
+  void execute(const from_app::declare& message) { (void)server_.of(message.nsp); }
 
   [[nodiscard]] app_sessions& sessions() { return sessions_; }
   /// The namespace of this name, which lasts until `server_core::leave`.
@@ -63,9 +63,9 @@ class app_sockets final : public app_sessions::listener, private detail::member_
   void on_joined_away(typed_data& /*of_session*/, std::string_view /*room*/) override {}
 
   [[nodiscard]] mirror* find(std::uint64_t number) const;
-  mirror& add(std::uint64_t number, std::uint64_t session, detail::nsp_core& entered);
+  mirror& add(std::uint64_t number, std::uint64_t session, detail::nsp_core& nsp);
   void offer(mirror& returning);
-  void end(mirror& which, disconnect_reason reason);
+  void end(mirror& target, disconnect_reason reason);
   /// Holds the session's later packets until the other nodes know the joins of this turn.
   void hold(const mirror& joiner);
   void confirm_joins();
@@ -79,7 +79,7 @@ class app_sockets final : public app_sessions::listener, private detail::member_
   lane& home_;
   room_reports reports_;
   app_sessions sessions_;
-  std::unordered_map<std::uint64_t, std::unique_ptr<mirror>> all_;
+  std::unordered_map<std::uint64_t, std::unique_ptr<mirror>> mirrors_;
   bool is_own_change_ = false;  // The application knows the change that is being made.
   local_events local_events_;
   std::uint64_t round_ = 1;  // of the joins whose confirmation has not been asked for

@@ -30,18 +30,18 @@ class child_server final : public server {
   using server::server;
 };
 
-void adjust(options& how) {
-  if (how.proxy_protocol)
+void adjust(options& settings) {
+  if (settings.proxy_protocol)
     throw std::invalid_argument("proxy_protocol: the Node application accepts the connections");
-  how.lanes = 1;
-  how.headers = add_response_headers;
-  how.cookie.reset();
-  how.serve_client = false;
-  how.cleanup_empty_child_namespaces = true;
-  how.child_namespaces_max = 100'000'000;
-  how.drain_delay = how.drain_time = {};
-  how.cluster.exit_when_unwell = true;
-  how.cluster.scope.insert(0, "node:");  // Other servers could not read its events.
+  settings.lanes = 1;
+  settings.headers = add_response_headers;
+  settings.cookie.reset();
+  settings.serve_client = false;
+  settings.cleanup_empty_child_namespaces = true;
+  settings.child_namespaces_max = 100'000'000;
+  settings.drain_delay = settings.drain_time = {};
+  settings.cluster.exit_when_unwell = true;
+  settings.cluster.scope.insert(0, "node:");  // Other servers could not read its events.
 }
 
 // A job has the variables of the workers, but none of their duties.
@@ -61,13 +61,13 @@ void await_redis(const redis::bridged_adapter& adapter) {
     std::this_thread::sleep_for(milliseconds(2));
 }
 
-void listen_for_operators(server& io, const std::string& configured) {
-  auto at = detail::read_address(configured);
-  if (!at) return;
-  if (at->host == "localhost") at->host = "127.0.0.1";
-  if (at->port != 0) at->port = first_free_port(at->host, at->port);
-  if (const auto bound = io.listen_ops({at->host, at->port}); !bound)
-    throw std::runtime_error("cannot listen on " + configured +
+void listen_for_operators(server& io, const std::string& address_text) {
+  auto address = detail::read_address(address_text);
+  if (!address) return;
+  if (address->host == "localhost") address->host = "127.0.0.1";
+  if (address->port != 0) address->port = first_free_port(address->host, address->port);
+  if (const auto bound = io.listen_ops({address->host, address->port}); !bound)
+    throw std::runtime_error("cannot listen on " + address_text +
                              " for operators: " + bound.error().message());
 }
 
@@ -92,56 +92,56 @@ void run_until_link_closes(app_driver& driver, const detail::server_inside& insi
 
 }  // namespace
 
-std::optional<child_arguments> take_arguments(std::vector<std::string>& all) {
-  if (all.empty() || all.front() != "bridge") return std::nullopt;
+std::optional<child_arguments> take_arguments(std::vector<std::string>& words) {
+  if (words.empty() || words.front() != "bridge") return std::nullopt;
   constexpr std::size_t argument_count = 9;
-  if (all.size() < 2 || ::fcntl(link_fd, F_SETFD, FD_CLOEXEC) != 0 ||
+  if (words.size() < 2 || ::fcntl(link_fd, F_SETFD, FD_CLOEXEC) != 0 ||
       ::fcntl(upgrades_fd, F_SETFD, FD_CLOEXEC) != 0)
     throw std::invalid_argument("only the npm package socket.io-gossamer starts `gossamer bridge`");
-  if (all[1] != link_version || all.size() < argument_count)
+  if (words[1] != link_version || words.size() < argument_count)
     throw std::invalid_argument(
         "this program and the package socket.io-gossamer are of different releases");
   // Process managers signal all processes of an application, which must be able to end first.
   for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGUSR2, SIGPIPE})
     (void)std::signal(signal, SIG_IGN);
-  child_arguments found{all[2], all[3], all[4],           all[5],
-                        all[6], all[7], all[8] == "emit", all[8] == "serve-json"};
-  all.erase(all.begin(), all.begin() + argument_count);
-  return found;
+  child_arguments arguments{words[2], words[3], words[4],           words[5],
+                            words[6], words[7], words[8] == "emit", words[8] == "serve-json"};
+  words.erase(words.begin(), words.begin() + argument_count);
+  return arguments;
 }
 
-void serve(const child_arguments& given, options how, const std::string& ops_listen) {
+void serve(const child_arguments& arguments, options settings, const std::string& ops_listen) {
   constexpr seconds silence_min{45};
   constexpr seconds rest_time_max{5};
-  detail::raise_fd_limit(how.log);
-  adjust(how);
-  if (given.only_emits) adjust_for_emitter(how);
+  detail::raise_fd_limit(settings.log);
+  adjust(settings);
+  if (arguments.only_emits) adjust_for_emitter(settings);
   const auto parts = std::make_shared<event_parts>();
-  how.parser =
-      opaque_parser({given.has_default_parser, how.connection_state_recovery.has_value(), parts});
+  settings.parser = opaque_parser(
+      {arguments.has_default_parser, settings.connection_state_recovery.has_value(), parts});
   std::optional<worker_group> group;
-  if (!given.folder.empty()) {
-    group.emplace(given.folder, given.application, given.description)
-        .configure(how.cluster, given.only_emits);
+  if (!arguments.folder.empty()) {
+    group.emplace(arguments.folder, arguments.application, arguments.description)
+        .configure(settings.cluster, arguments.only_emits);
   }
-  child_server io(how);
-  if (!given.only_emits) listen_for_operators(io, ops_listen);
+  child_server io(settings);
+  if (!arguments.only_emits) listen_for_operators(io, ops_listen);
   auto inside = io.inside();
   inside.entered.unlock();
   std::optional<host_ops> host;
-  if (!given.only_emits && !given.host_ops_listen.empty())
-    host.emplace(*inside.lanes, given.host_ops_listen, *inside.metrics);
+  if (!arguments.only_emits && !arguments.host_ops_listen.empty())
+    host.emplace(*inside.lanes, arguments.host_ops_listen, *inside.metrics);
   // Nothing throws from here on, because the lane uses the driver until the process ends.
-  app_driver driver(
-      io, inside, given, *parts,
-      std::max(silence_min, std::chrono::ceil<seconds>(how.ping_interval + how.ping_timeout)));
+  app_driver driver(io, inside, arguments, *parts,
+                    std::max(silence_min, std::chrono::ceil<seconds>(settings.ping_interval +
+                                                                     settings.ping_timeout)));
   inside.open();
-  if (given.only_emits) inside.cluster->mark_as_emitter();
+  if (arguments.only_emits) inside.cluster->mark_as_emitter();
   if (!io.cluster().join()) std::quick_exit(EXIT_FAILURE);  // The log has the reason.
   try {
     if (group) group->announce(io.cluster().self().address);
-  } catch (const std::runtime_error& failed) {
-    how.log.error("{}", failed.what());
+  } catch (const std::runtime_error& error) {
+    settings.log.error("{}", error.what());
     std::quick_exit(EXIT_FAILURE);
   }
   inside.ready->await_others();
@@ -149,11 +149,11 @@ void serve(const child_arguments& given, options how, const std::string& ops_lis
   inside.ready->mark_serving();
   if (host) host->start([&driver] { return driver.obstacle(); });
   const auto last_message = driver.start(group && group->is_first());
-  run_until_link_closes(driver, inside, group, host, how.log);
+  run_until_link_closes(driver, inside, group, host, settings.log);
   if (host) host->withdraw();
   last_message.wait_for(rest_time_max);
   if (group) group->withdraw();
-  how.log.info("stopped clean={}", io.stop({stop_time}).clean);
+  settings.log.info("stopped clean={}", io.stop({stop_time}).clean);
   std::quick_exit(EXIT_SUCCESS);
 }
 

@@ -31,11 +31,12 @@ struct child_arguments {
 
 /// Removes the command and its arguments from the front. Empty if they are for something else.
 /// Errors: throws std::invalid_argument if no package of this version has started the program.
-[[nodiscard]] std::optional<child_arguments> take_arguments(std::vector<std::string>& all);
+[[nodiscard]] std::optional<child_arguments> take_arguments(std::vector<std::string>& words);
 
 /// Ends the process when the application has gone. `ops_listen` may be empty.
 /// Errors: throws std::invalid_argument for a bad option, and std::runtime_error if it cannot
 /// start.
-[[noreturn]] void serve(const child_arguments& given, options how, const std::string& ops_listen);
+[[noreturn]] void serve(const child_arguments& arguments, options settings,
+                        const std::string& ops_listen);
 
 }  // namespace gossamer::npm_child

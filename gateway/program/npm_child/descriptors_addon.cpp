@@ -50,43 +50,43 @@ struct arguments {
   std::array<napi_value, 3> values{};
 
   [[nodiscard]] int integer(std::size_t index) const {
-    std::int32_t found = -1;
-    napi_get_value_int32(env, values[index], &found);
-    return found;
+    std::int32_t number = -1;
+    napi_get_value_int32(env, values[index], &number);
+    return number;
   }
   [[nodiscard]] iovec buffer(std::size_t index) const {
-    iovec found{};
-    napi_get_buffer_info(env, values[index], &found.iov_base, &found.iov_len);
-    return found;
+    iovec span{};
+    napi_get_buffer_info(env, values[index], &span.iov_base, &span.iov_len);
+    return span;
   }
 };
 
-int make_pair(const arguments& given) {
-  std::array<int, 2> made{};
-  const iovec to = given.buffer(1);
-  if (to.iov_len != sizeof made) return -EINVAL;
-  const int type = given.integer(0) == 1 ? SOCK_SEQPACKET : SOCK_STREAM;
-  if (::socketpair(AF_UNIX, type | socket_flags, 0, made.data()) != 0) return -errno;
-  std::memcpy(to.iov_base, made.data(), sizeof made);
+int make_pair(const arguments& input) {
+  std::array<int, 2> fds{};
+  const iovec output = input.buffer(1);
+  if (output.iov_len != sizeof fds) return -EINVAL;
+  const int type = input.integer(0) == 1 ? SOCK_SEQPACKET : SOCK_STREAM;
+  if (::socketpair(AF_UNIX, type | socket_flags, 0, fds.data()) != 0) return -errno;
+  std::memcpy(output.iov_base, fds.data(), sizeof fds);
   return 0;
 }
 
-int connect_to(const arguments& given) {
+int connect_to(const arguments& input) {
   sockaddr_un address{AF_UNIX, {}};
-  const iovec path = given.buffer(0);
+  const iovec path = input.buffer(0);
   if (path.iov_len == 0 || path.iov_len >= sizeof address.sun_path) return -ENAMETOOLONG;
   std::memcpy(address.sun_path, path.iov_base, path.iov_len);
   const int fd = ::socket(AF_UNIX, SOCK_SEQPACKET | socket_flags, 0);
   if (fd < 0) return -errno;
   if (::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0) return fd;
-  const int failed = -errno;
+  const int error = -errno;
   ::close(fd);
-  return failed;
+  return error;
 }
 
-int send_descriptor(const arguments& given) {
-  const int fd = given.integer(1);
-  iovec data = given.buffer(2);
+int send_descriptor(const arguments& input) {
+  const int fd = input.integer(1);
+  iovec data = input.buffer(2);
   alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof fd)> control{};
   msghdr header{};
   header.msg_iov = &data;
@@ -98,24 +98,24 @@ int send_descriptor(const arguments& given) {
   rights->cmsg_type = SCM_RIGHTS;
   rights->cmsg_len = CMSG_LEN(sizeof fd);
   std::memcpy(CMSG_DATA(rights), &fd, sizeof fd);
-  return ::sendmsg(given.integer(0), &header, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
+  return ::sendmsg(input.integer(0), &header, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
 }
 
-int count_unread(const arguments& given) {
+int count_unread(const arguments& input) {
   int size_bytes = 0;
-  return ::ioctl(given.integer(0), SIOCOUTQ, &size_bytes) == 0 ? size_bytes : -errno;
+  return ::ioctl(input.integer(0), SIOCOUTQ, &size_bytes) == 0 ? size_bytes : -errno;
 }
 
-int reap_child(const arguments& given) {
-  if (given.integer(0) <= 0) return -EINVAL;
-  const pid_t pid = ::waitpid(given.integer(0), nullptr, WNOHANG);
+int reap_child(const arguments& input) {
+  if (input.integer(0) <= 0) return -EINVAL;
+  const pid_t pid = ::waitpid(input.integer(0), nullptr, WNOHANG);
   return pid < 0 ? -errno : pid;
 }
 
 /// Node handles a signal in its event loop, which may be stuck. A timer therefore repeats the
 /// signal.
 struct signal_guard {
-  struct sigaction of_node {};
+  struct sigaction node_action {};
   int timer = 0;
   bool has_timer = false;
   int seconds = 0;
@@ -126,10 +126,10 @@ void on_guarded_signal(int signal, siginfo_t* origin, void* /*context*/) {
   const signal_guard& guard = guards[static_cast<std::size_t>(signal)];
   if (origin->si_code == SI_TIMER) {
     (void)std::signal(signal, SIG_DFL);
-    sigset_t only{};
-    ::sigemptyset(&only);
-    ::sigaddset(&only, signal);
-    ::sigprocmask(SIG_UNBLOCK, &only, nullptr);
+    sigset_t signals{};
+    ::sigemptyset(&signals);
+    ::sigaddset(&signals, signal);
+    ::sigprocmask(SIG_UNBLOCK, &signals, nullptr);
     (void)std::raise(signal);
     ::_exit(128 + signal);  // The first process of a container survives its own signals.
   }
@@ -140,19 +140,19 @@ void on_guarded_signal(int signal, siginfo_t* origin, void* /*context*/) {
     time.it_value.tv_sec = guard.seconds;
     ::syscall(SYS_timer_settime, guard.timer, 0, &time, nullptr);
   }
-  guard.of_node.sa_handler(signal);
+  guard.node_action.sa_handler(signal);
   errno = saved_errno;
 }
 
-int guard_signal(const arguments& given) {
-  const int signal = given.integer(0);
+int guard_signal(const arguments& input) {
+  const int signal = input.integer(0);
   if (signal <= 0 || signal >= std::ssize(guards)) return -EINVAL;
   signal_guard& guard = guards[static_cast<std::size_t>(signal)];
   struct sigaction action {};
   if (::sigaction(signal, nullptr, &action) != 0) return -errno;
   const bool is_guarded = action.sa_sigaction == on_guarded_signal;
-  if (given.integer(1) <= 0) {
-    if (is_guarded) ::sigaction(signal, &guard.of_node, nullptr);
+  if (input.integer(1) <= 0) {
+    if (is_guarded) ::sigaction(signal, &guard.node_action, nullptr);
     const itimerspec never{};
     if (guard.has_timer) ::syscall(SYS_timer_settime, guard.timer, 0, &never, nullptr);
     return 0;
@@ -166,7 +166,7 @@ int guard_signal(const arguments& given) {
   repeat.sigev_signo = signal;
   if (!guard.has_timer && ::syscall(SYS_timer_create, CLOCK_MONOTONIC, &repeat, &guard.timer) != 0)
     return -errno;
-  guard = {action, guard.timer, true, given.integer(1)};
+  guard = {action, guard.timer, true, input.integer(1)};
   action.sa_flags |= SA_SIGINFO;
   action.sa_sigaction = on_guarded_signal;
   return ::sigaction(signal, &action, nullptr) == 0 ? 0 : -errno;
@@ -174,12 +174,12 @@ int guard_signal(const arguments& given) {
 
 template <int (*Function)(const arguments&)>
 void define(napi_env env, napi_value exports, const char* name) {
-  const auto call = [](napi_env in, napi_callback_info info) {
-    arguments given{in};
-    std::size_t count = given.values.size();
-    napi_get_cb_info(in, info, &count, given.values.data(), nullptr, nullptr);
+  const auto call = [](napi_env call_env, napi_callback_info info) {
+    arguments input{call_env};
+    std::size_t count = input.values.size();
+    napi_get_cb_info(call_env, info, &count, input.values.data(), nullptr, nullptr);
     napi_value result = nullptr;
-    napi_create_int32(in, Function(given), &result);
+    napi_create_int32(call_env, Function(input), &result);
     return result;
   };
   napi_value function = nullptr;

@@ -35,7 +35,7 @@ bool event_parts::add(const event_part& part, time_point now) {
     event->frames = wire::read_fields<std::vector<bytes>>(joined).value_or(std::vector<bytes>());
   }
   std::size_t kept_bytes = 0;
-  for (const arriving_event& kept : events_) kept_bytes += kept.part_count * part_bytes;
+  for (const arriving_event& kept_event : events_) kept_bytes += kept_event.part_count * part_bytes;
   for (; kept_bytes > kept_bytes_max; events_.pop_front())
     kept_bytes -= events_.front().part_count * part_bytes;
   return true;

@@ -23,7 +23,9 @@ struct event_part {
   std::uint32_t index = 0;
   std::uint32_t count = 0;  // of the parts with data
   std::string_view data{};
-  friend void fields(auto& io, event_part& m) { io(m.key, m.index, m.count, m.data); }
+  friend void fields(auto& io, event_part& self) {
+    io(self.key, self.index, self.count, self.data);
+  }
 };
 
 class event_parts {

@@ -143,9 +143,9 @@ host_ops::host_ops(lane_group& lanes, std::string address, const ops::metrics& m
               {.connections_max = 64, .on_service_lane = true, .log = lanes.options().log}) {
   for (const auto& route : {std::pair("/metrics", &send_metrics), {"/readyz", &send_readiness}}) {
     routes_.get(route.first, [this, send = route.second](const auto&, http::responder& response) {
-      const error_code failed = collectors_.run(
+      const error_code error = collectors_.run(
           [this, send, response]() mutable { send(collect_reports(address_), response); });
-      if (failed) response.status(503).send("too many requests wait\n");
+      if (error) response.status(503).send("too many requests wait\n");
     });
   }
   routes_.get("/healthz", [](const auto&, auto& response) {
@@ -154,9 +154,9 @@ host_ops::host_ops(lane_group& lanes, std::string address, const ops::metrics& m
 }
 
 void host_ops::start(std::function<std::string()> obstacle) {
-  const auto log_failure = [this](const error_code& failed) {
+  const auto log_failure = [this](const error_code& error) {
     server_.options().log.error("GOSSAMER_HOST_OPS_LISTEN: this worker cannot listen on {}: {}",
-                                address_, failed.message());
+                                address_, error.message());
   };
   report_socket_ = unique_fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
   for (unsigned worker = 0; worker < workers_max; ++worker) {

@@ -28,7 +28,7 @@ class batch_reader {
   [[nodiscard]] bool begin_batch();
 
   std::string buffer_;
-  std::size_t taken_bytes_ = 0;
+  std::size_t read_offset_ = 0;
   wire::field_reader batch_{std::string_view()};
   bool has_failed_ = false;
 };
@@ -40,13 +40,13 @@ class batch_writer {
   /// The next bytes to write; empty if there are none.
   [[nodiscard]] std::string_view front();
   void consume(std::size_t size_bytes);
-  [[nodiscard]] std::size_t size_bytes() const { return closed_bytes_ + open_.text.size(); }
+  [[nodiscard]] std::size_t size_bytes() const { return closed_bytes_ + open_batch_.text.size(); }
 
  private:
   void close_batch();
 
-  wire::field_writer open_;
-  std::deque<std::string> closed_;
+  wire::field_writer open_batch_;
+  std::deque<std::string> closed_batches_;
   std::size_t closed_bytes_ = 0;
   std::size_t written_bytes_ = 0;  // of the first batch
 };

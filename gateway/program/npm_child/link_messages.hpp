@@ -29,7 +29,9 @@ struct encoded_packet {
   bool is_volatile = false;
   bool compress = true;
   text_list frames{};
-  friend void fields(auto& io, encoded_packet& m) { io(m.is_volatile, m.compress, m.frames); }
+  friend void fields(auto& io, encoded_packet& self) {
+    io(self.is_volatile, self.compress, self.frames);
+  }
 };
 
 struct socket_selection {
@@ -37,7 +39,9 @@ struct socket_selection {
   name_list rooms{};
   name_list except{};
   bool is_local = false;
-  friend void fields(auto& io, socket_selection& m) { io(m.nsp, m.rooms, m.except, m.is_local); }
+  friend void fields(auto& io, socket_selection& self) {
+    io(self.nsp, self.rooms, self.except, self.is_local);
+  }
 };
 
 /// Comes with the descriptor of a WebSocket, beside the link.
@@ -48,9 +52,9 @@ struct passed_upgrade {
   /// Names the Socket.IO server that has accepted it. It is empty if the worker runs release 0.5.
   std::string_view server{};
   std::string_view session_id{};  // of the session that it joins
-  friend void fields(auto& io, passed_upgrade& m) {
-    io(m.session, m.address, m.request);
-    wire::later_fields(io, m.server, m.session_id);
+  friend void fields(auto& io, passed_upgrade& self) {
+    io(self.session, self.address, self.request);
+    wire::later_fields(io, self.server, self.session_id);
   }
 };
 
@@ -76,10 +80,12 @@ enum class emitter_kind : std::uint8_t {
 /// What an emitter has published in Redis; see `to_app::translate` and `from_app::translation`.
 struct emitter_message {
   emitter_kind kind = emitter_kind::none;
-  socket_selection to{};
+  socket_selection selection{};
   name_list rooms{};  // that the sockets join or leave
   encoded_packet packet{};
-  friend void fields(auto& io, emitter_message& m) { io(m.kind, m.to, m.rooms, m.packet); }
+  friend void fields(auto& io, emitter_message& self) {
+    io(self.kind, self.selection, self.rooms, self.packet);
+  }
 };
 
 namespace from_app {
@@ -88,13 +94,13 @@ namespace from_app {
 struct send {
   std::uint64_t session = 0;
   encoded_packet packet{};
-  friend void fields(auto& io, send& m) { io(m.session, m.packet); }
+  friend void fields(auto& io, send& self) { io(self.session, self.packet); }
 };
 
 struct close {
   std::uint64_t session = 0;
   disconnect_reason reason{};
-  friend void fields(auto& io, close& m) { io(m.session, m.reason); }
+  friend void fields(auto& io, close& self) { io(self.session, self.reason); }
 };
 
 /// The middleware has admitted a socket.
@@ -107,8 +113,8 @@ struct attach {
   std::string_view pid{};  // empty without recovery
   name_list rooms{};
   std::string_view user{};
-  friend void fields(auto& io, attach& m) {
-    io(m.socket, m.session, m.nsp, m.ticket, m.id, m.pid, m.rooms, m.user);
+  friend void fields(auto& io, attach& self) {
+    io(self.socket, self.session, self.nsp, self.ticket, self.id, self.pid, self.rooms, self.user);
   }
 };
 
@@ -118,7 +124,9 @@ struct claim {
   std::uint64_t session = 0;
   std::string_view nsp{};
   std::string_view ticket{};
-  friend void fields(auto& io, claim& m) { io(m.socket, m.session, m.nsp, m.ticket); }
+  friend void fields(auto& io, claim& self) {
+    io(self.socket, self.session, self.nsp, self.ticket);
+  }
 };
 
 /// Only a socket whose data is saved can recover.
@@ -126,13 +134,13 @@ struct save {
   std::uint64_t socket = 0;
   std::string_view data{};
   bool may_move = true;  // It is false if the data stays in the application's process.
-  friend void fields(auto& io, save& m) { io(m.socket, m.data, m.may_move); }
+  friend void fields(auto& io, save& self) { io(self.socket, self.data, self.may_move); }
 };
 
 struct detach {
   std::uint64_t socket = 0;
   disconnect_reason reason{};
-  friend void fields(auto& io, detach& m) { io(m.socket, m.reason); }
+  friend void fields(auto& io, detach& self) { io(self.socket, self.reason); }
 };
 
 /// Both sides count these messages; see `to_app::command`.
@@ -140,25 +148,25 @@ struct change_room {
   std::uint64_t socket = 0;
   bool joins = false;
   std::string_view room{};
-  friend void fields(auto& io, change_room& m) { io(m.socket, m.joins, m.room); }
+  friend void fields(auto& io, change_room& self) { io(self.socket, self.joins, self.room); }
 };
 
 /// From now on, the session's broadcasts come to the application as `outgoing`.
 struct divert {
   std::uint64_t session = 0;
-  friend void fields(auto& io, divert& m) { io(m.session); }
+  friend void fields(auto& io, divert& self) { io(self.session); }
 };
 
 /// Asks for one `drained`.
 struct await_drain {
   std::uint64_t session = 0;
-  friend void fields(auto& io, await_drain& m) { io(m.session); }
+  friend void fields(auto& io, await_drain& self) { io(self.session); }
 };
 
 /// Asks for one `bytes_sent`.
 struct count_bytes {
   std::uint64_t session = 0;
-  friend void fields(auto& io, count_bytes& m) { io(m.session); }
+  friend void fields(auto& io, count_bytes& self) { io(self.session); }
 };
 
 /// A call of the application on the `net.Socket` of a WebSocket.
@@ -167,7 +175,7 @@ struct set_tcp_option {
   std::string_view session{};
   tcp_option option{};
   std::uint16_t value = 0;
-  friend void fields(auto& io, set_tcp_option& m) { io(m.session, m.option, m.value); }
+  friend void fields(auto& io, set_tcp_option& self) { io(self.session, self.option, self.value); }
 };
 
 /// A client's answer to the `ask_clients` of another node.
@@ -175,22 +183,22 @@ struct client_ack {
   std::uint64_t socket = 0;
   std::uint32_t ack_id = 0;
   std::string_view payload{};
-  friend void fields(auto& io, client_ack& m) { io(m.socket, m.ack_id, m.payload); }
+  friend void fields(auto& io, client_ack& self) { io(self.socket, self.ack_id, self.payload); }
 };
 
 /// Makes a namespace that lasts. The others end with their last socket.
 struct declare {
   std::string_view nsp{};
-  friend void fields(auto& io, declare& m) { io(m.nsp); }
+  friend void fields(auto& io, declare& self) { io(self.nsp); }
 };
 
 struct broadcast {
-  socket_selection to{};
+  socket_selection selection{};
   bool skips_own_sockets = false;  // The application has chosen its own receivers.
   bool reports_gap = false;        // It is no part of a feed that all workers relay.
   encoded_packet packet{};
-  friend void fields(auto& io, broadcast& m) {
-    io(m.to, m.skips_own_sockets, m.reports_gap, m.packet);
+  friend void fields(auto& io, broadcast& self) {
+    io(self.selection, self.skips_own_sockets, self.reports_gap, self.packet);
   }
 };
 
@@ -198,16 +206,16 @@ struct broadcast {
 struct deliver {
   std::vector<std::uint64_t> sockets{};
   encoded_packet packet{};
-  friend void fields(auto& io, deliver& m) { io(m.sockets, m.packet); }
+  friend void fields(auto& io, deliver& self) { io(self.sockets, self.packet); }
 };
 
 /// A command for other nodes and for sessions that are away. The application changes its own
 /// sockets one by one.
 struct command {
-  socket_selection to{};
-  command_kind what{};
+  socket_selection selection{};
+  command_kind kind{};
   name_list rooms{};
-  friend void fields(auto& io, command& m) { io(m.to, m.what, m.rooms); }
+  friend void fields(auto& io, command& self) { io(self.selection, self.kind, self.rooms); }
 };
 
 /// A broadcast with acks, for the sockets of other nodes.
@@ -215,10 +223,10 @@ struct ask_clients {
   std::uint64_t number = 0;
   std::uint32_t timeout_ms = 0;
   std::uint32_t ack_id = 0;
-  socket_selection to{};
+  socket_selection selection{};
   encoded_packet packet{};
-  friend void fields(auto& io, ask_clients& m) {
-    io(m.number, m.timeout_ms, m.ack_id, m.to, m.packet);
+  friend void fields(auto& io, ask_clients& self) {
+    io(self.number, self.timeout_ms, self.ack_id, self.selection, self.packet);
   }
 };
 
@@ -228,21 +236,21 @@ struct tell_peers {
   std::uint32_t timeout_ms = 0;
   std::string_view payload{};
   bool only_counts = false;  // The other children answer by themselves, with the same payload.
-  friend void fields(auto& io, tell_peers& m) {
-    io(m.number, m.timeout_ms, m.payload, m.only_counts);
+  friend void fields(auto& io, tell_peers& self) {
+    io(self.number, self.timeout_ms, self.payload, self.only_counts);
   }
 };
 
 struct answer_peer {
   std::uint64_t number = 0;
   std::string_view payload{};
-  friend void fields(auto& io, answer_peer& m) { io(m.number, m.payload); }
+  friend void fields(auto& io, answer_peer& self) { io(self.number, self.payload); }
 };
 
 struct query {
   std::uint64_t number = 0;
-  query_kind what{};
-  friend void fields(auto& io, query& m) { io(m.number, m.what); }
+  query_kind kind{};
+  friend void fields(auto& io, query& self) { io(self.number, self.kind); }
 };
 
 struct request {
@@ -253,20 +261,21 @@ struct request {
   std::string_view address{};
   bool is_complete = false;  // If it is false, `request_body` follows.
   std::string_view body{};
-  friend void fields(auto& io, request& m) {
-    io(m.number, m.method, m.target, m.headers, m.address, m.is_complete, m.body);
+  friend void fields(auto& io, request& self) {
+    io(self.number, self.method, self.target, self.headers, self.address, self.is_complete,
+       self.body);
   }
 };
 
 struct request_body {
   std::uint64_t number = 0;
   std::string_view body{};
-  friend void fields(auto& io, request_body& m) { io(m.number, m.body); }
+  friend void fields(auto& io, request_body& self) { io(self.number, self.body); }
 };
 
 struct request_aborted {
   std::uint64_t number = 0;
-  friend void fields(auto& io, request_aborted& m) { io(m.number); }
+  friend void fields(auto& io, request_aborted& self) { io(self.number); }
 };
 
 /// Answers the child's `alive`.
@@ -277,7 +286,7 @@ struct alive {
 /// The server has closed. The child ends its sessions and hands them over, but still sends events.
 struct retire {
   std::uint64_t number = 0;  // Unless it is 0, an `outcome` follows the handover.
-  friend void fields(auto& io, retire& m) { io(m.number); }
+  friend void fields(auto& io, retire& self) { io(self.number); }
 };
 
 /// The application has changed its user or group.
@@ -285,14 +294,14 @@ struct credentials {
   std::uint32_t user = 0;
   std::uint32_t group = 0;
   std::vector<std::uint32_t> groups{};
-  friend void fields(auto& io, credentials& m) { io(m.user, m.group, m.groups); }
+  friend void fields(auto& io, credentials& self) { io(self.user, self.group, self.groups); }
 };
 
 /// Answers the oldest `translate`, with the child's names and the frames of the application's
 /// parser. The only frame of a `server_event` is the payload of a `peer_message`.
 struct translation {
   emitter_message content{};
-  friend void fields(auto& io, translation& m) { io(m.content); }
+  friend void fields(auto& io, translation& self) { io(self.content); }
 };
 
 /// Answers an `operator_event`.
@@ -300,9 +309,9 @@ struct operator_result {
   std::uint64_t number = 0;
   std::string_view failure{};
   std::uint64_t socket_count = 0;
-  socket_selection to{};  // If it has a namespace, the child counts these sockets instead.
-  friend void fields(auto& io, operator_result& m) {
-    io(m.number, m.failure, m.socket_count, m.to);
+  socket_selection selection{};  // If it has a namespace, the child counts these sockets instead.
+  friend void fields(auto& io, operator_result& self) {
+    io(self.number, self.failure, self.socket_count, self.selection);
   }
 };
 
@@ -311,7 +320,7 @@ struct name_user {
   std::uint64_t socket = 0;
   std::string_view user{};
   bool is_connecting = false;  // The handlers of `connection` still run.
-  friend void fields(auto& io, name_user& m) { io(m.socket, m.user, m.is_connecting); }
+  friend void fields(auto& io, name_user& self) { io(self.socket, self.user, self.is_connecting); }
 };
 
 /// A client's event, while its session is `traced`.
@@ -320,7 +329,9 @@ struct received {
   std::string_view name{};
   std::string_view items{};  // the beginning of the arguments' JSON
   std::uint64_t size_bytes = 0;
-  friend void fields(auto& io, received& m) { io(m.socket, m.name, m.items, m.size_bytes); }
+  friend void fields(auto& io, received& self) {
+    io(self.socket, self.name, self.items, self.size_bytes);
+  }
 };
 
 /// A middleware has refused a connect or an event.
@@ -330,7 +341,9 @@ struct refusal {
   std::string_view id{};
   std::string_view user{};
   std::string_view reason{};
-  friend void fields(auto& io, refusal& m) { io(m.session, m.nsp, m.id, m.user, m.reason); }
+  friend void fields(auto& io, refusal& self) {
+    io(self.session, self.nsp, self.id, self.user, self.reason);
+  }
 };
 
 using message =
@@ -347,43 +360,43 @@ namespace to_app {
 struct text {
   std::uint64_t session = 0;
   std::string_view data{};
-  friend void fields(auto& io, text& m) { io(m.session, m.data); }
+  friend void fields(auto& io, text& self) { io(self.session, self.data); }
 };
 
 struct binary {
   std::uint64_t session = 0;
   std::string_view data{};
-  friend void fields(auto& io, binary& m) { io(m.session, m.data); }
+  friend void fields(auto& io, binary& self) { io(self.session, self.data); }
 };
 
 struct opened {
   std::uint64_t session = 0;
   std::string_view id{};
-  friend void fields(auto& io, opened& m) { io(m.session, m.id); }
+  friend void fields(auto& io, opened& self) { io(self.session, self.id); }
 };
 
 /// The upgrade has been handled. If no `opened` came before, it was refused.
 struct settled {
   std::uint64_t session = 0;
-  friend void fields(auto& io, settled& m) { io(m.session); }
+  friend void fields(auto& io, settled& self) { io(self.session); }
 };
 
 struct upgraded {
   std::uint64_t session = 0;
-  friend void fields(auto& io, upgraded& m) { io(m.session); }
+  friend void fields(auto& io, upgraded& self) { io(self.session); }
 };
 
 struct heartbeat {
   std::uint64_t session = 0;
   bool is_pong = false;
-  friend void fields(auto& io, heartbeat& m) { io(m.session, m.is_pong); }
+  friend void fields(auto& io, heartbeat& self) { io(self.session, self.is_pong); }
 };
 
 struct closed {
   std::uint64_t session = 0;
   disconnect_reason reason{};
   std::string_view fault;  // the cause of a transport error, if it is known
-  friend void fields(auto& io, closed& m) { io(m.session, m.reason, m.fault); }
+  friend void fields(auto& io, closed& self) { io(self.session, self.reason, self.fault); }
 };
 
 struct response {
@@ -391,14 +404,16 @@ struct response {
   std::uint32_t status = 0;
   text_list headers{};
   std::string_view body{};
-  friend void fields(auto& io, response& m) { io(m.number, m.status, m.headers, m.body); }
+  friend void fields(auto& io, response& self) {
+    io(self.number, self.status, self.headers, self.body);
+  }
 };
 
 struct socket_change {
   std::uint64_t socket = 0;
   command_kind kind{};
   std::string room{};
-  friend void fields(auto& io, socket_change& m) { io(m.socket, m.kind, m.room); }
+  friend void fields(auto& io, socket_change& self) { io(self.socket, self.kind, self.room); }
 };
 
 /// What a command of another node has changed. The application's own change of a room wins if it is
@@ -407,7 +422,9 @@ struct command {
   std::uint64_t change_count = 0;
   name_list selected_rooms{};
   std::vector<socket_change> changes{};
-  friend void fields(auto& io, command& m) { io(m.change_count, m.selected_rooms, m.changes); }
+  friend void fields(auto& io, command& self) {
+    io(self.change_count, self.selected_rooms, self.changes);
+  }
 };
 
 /// All rooms of a socket that commands have changed while the link was blocked.
@@ -415,13 +432,15 @@ struct socket_rooms {
   std::uint64_t socket = 0;
   std::uint64_t change_count = 0;
   text_list rooms{};
-  friend void fields(auto& io, socket_rooms& m) { io(m.socket, m.change_count, m.rooms); }
+  friend void fields(auto& io, socket_rooms& self) {
+    io(self.socket, self.change_count, self.rooms);
+  }
 };
 
 struct outgoing_frame {
   bool is_binary = false;
   std::string_view data{};
-  friend void fields(auto& io, outgoing_frame& m) { io(m.is_binary, m.data); }
+  friend void fields(auto& io, outgoing_frame& self) { io(self.is_binary, self.data); }
 };
 
 /// A packet for a diverted session, which the application must send itself. Without frames, it is
@@ -431,19 +450,21 @@ struct outgoing {
   bool is_foreign = false;  // It comes from another node, and is no replay.
   bool compress = true;
   std::vector<outgoing_frame> frames{};
-  friend void fields(auto& io, outgoing& m) { io(m.session, m.is_foreign, m.compress, m.frames); }
+  friend void fields(auto& io, outgoing& self) {
+    io(self.session, self.is_foreign, self.compress, self.frames);
+  }
 };
 
 /// The kernel or a poll has taken all that was sent before `await_drain`.
 struct drained {
   std::uint64_t session = 0;
-  friend void fields(auto& io, drained& m) { io(m.session); }
+  friend void fields(auto& io, drained& self) { io(self.session); }
 };
 
 struct bytes_sent {
   std::uint64_t session = 0;
   std::uint64_t size_bytes = 0;
-  friend void fields(auto& io, bytes_sent& m) { io(m.session, m.size_bytes); }
+  friend void fields(auto& io, bytes_sent& self) { io(self.session, self.size_bytes); }
 };
 
 struct claimed {
@@ -451,13 +472,13 @@ struct claimed {
   std::string_view id{};  // empty if the session does not recover
   text_list rooms{};
   std::string_view data{};
-  friend void fields(auto& io, claimed& m) { io(m.socket, m.id, m.rooms, m.data); }
+  friend void fields(auto& io, claimed& self) { io(self.socket, self.id, self.rooms, self.data); }
 };
 
 struct peer_message {
   std::uint64_t number = 0;  // 0 if it wants no answer
   std::string_view payload{};
-  friend void fields(auto& io, peer_message& m) { io(m.number, m.payload); }
+  friend void fields(auto& io, peer_message& self) { io(self.number, self.payload); }
 };
 
 /// Ends an `ask_clients`, `tell_peers`, `query` or `retire`.
@@ -466,20 +487,22 @@ struct outcome {
   bool is_complete = false;
   text_list items{};
   name_list missing{};  // the nodes that have not answered
-  friend void fields(auto& io, outcome& m) { io(m.number, m.is_complete, m.items, m.missing); }
+  friend void fields(auto& io, outcome& self) {
+    io(self.number, self.is_complete, self.items, self.missing);
+  }
 };
 
 struct gap_found {
   std::string_view cause{};
   std::string_view node{};
   bool affects_clients = false;
-  friend void fields(auto& io, gap_found& m) { io(m.cause, m.node, m.affects_clients); }
+  friend void fields(auto& io, gap_found& self) { io(self.cause, self.node, self.affects_clients); }
 };
 
 struct ready {
   bool is_first_worker = false;
   bool has_redis = false;
-  friend void fields(auto& io, ready& m) { io(m.is_first_worker, m.has_redis); }
+  friend void fields(auto& io, ready& self) { io(self.is_first_worker, self.has_redis); }
 };
 
 /// Comes each second, and after many messages of clients. Only the former has the two counts.
@@ -487,28 +510,30 @@ struct alive {
   bool is_periodic = false;
   std::uint64_t change_count = 0;   // No later `command` has a lower one.
   std::uint64_t relayed_count = 0;  // of the WebSockets whose sessions are on other hosts
-  friend void fields(auto& io, alive& m) { io(m.is_periodic, m.change_count, m.relayed_count); }
+  friend void fields(auto& io, alive& self) {
+    io(self.is_periodic, self.change_count, self.relayed_count);
+  }
 };
 
 /// Has the emitter's own names. The frames of an event are its JSON, with the marks of
 /// gossamer/json_marks.hpp, and then its attachments.
 struct translate {
   emitter_message content{};
-  friend void fields(auto& io, translate& m) { io(m.content); }
+  friend void fields(auto& io, translate& self) { io(self.content); }
 };
 
 /// The event of `gossamer emit`, as the JSON of a `control::emit_request`.
 struct operator_event {
   std::uint64_t number = 0;
   std::string_view request{};
-  friend void fields(auto& io, operator_event& m) { io(m.number, m.request); }
+  friend void fields(auto& io, operator_event& self) { io(self.number, self.request); }
 };
 
 /// Says whether a trace wants the session's following events.
 struct traced {
   std::uint64_t session = 0;
   bool is_traced = false;
-  friend void fields(auto& io, traced& m) { io(m.session, m.is_traced); }
+  friend void fields(auto& io, traced& self) { io(self.session, self.is_traced); }
 };
 
 using message =

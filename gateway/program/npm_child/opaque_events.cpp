@@ -30,7 +30,7 @@ class frame_parser final : public parser {
  public:
   explicit frame_parser(parser_settings settings) : settings_(std::move(settings)) {}
 
-  void encode(const outgoing_packet& packet, message_list& out) const override {
+  void encode(const outgoing_packet& packet, message_list& output) const override {
     std::string offset = offset_in(packet.json);
     const auto frames = packet.attachments.empty()
                             ? settings_.parts->find(last_number_in(packet.json))
@@ -42,7 +42,8 @@ class frame_parser final : public parser {
                            : is_text          ? set_last_argument(content, offset)
                                               : std::nullopt;
       if (changed) offset.clear();
-      is_text ? out.text(changed ? *changed : content) : out.binary(changed ? *changed : content);
+      is_text ? output.text(changed ? *changed : content)
+              : output.binary(changed ? *changed : content);
     }
   }
   [[nodiscard]] result<std::optional<incoming_packet>> decode_text(
@@ -56,7 +57,7 @@ class frame_parser final : public parser {
 
  private:
   struct earlier_frames final : parser_memory {
-    std::vector<bytes> all;
+    std::vector<bytes> frames;
   };
 
   static std::optional<std::string> replace_marker(std::string_view content,
@@ -83,10 +84,10 @@ class frame_parser final : public parser {
   static std::optional<incoming_packet> with_frame(char kind, std::string_view content,
                                                    parser_memory_ptr& memory) {
     if (memory == nullptr) memory = std::make_unique<earlier_frames>();
-    auto& frames = static_cast<earlier_frames&>(*memory).all;
-    frames.push_back(bytes::filled(content.size() + 1, [&](char* to) {
-      *to = kind;
-      content.copy(to + 1, content.size());
+    auto& frames = static_cast<earlier_frames&>(*memory).frames;
+    frames.push_back(bytes::filled(content.size() + 1, [&](char* output) {
+      *output = kind;
+      content.copy(output + 1, content.size());
     }));
     return incoming_packet{packet_type::event, "/", {}, R"(["frames"])", frames};
   }
@@ -101,21 +102,21 @@ std::shared_ptr<const parser> opaque_parser(parser_settings settings) {
 }
 
 socketio::frame_set frames_of(const encoded_packet& packet) {
-  socketio::frame_set made;
+  socketio::frame_set output;
   if (packet.frames.size() == 1) {
-    made = socketio::frame_set(frame_of(packet.frames.front()));
+    output = socketio::frame_set(frame_of(packet.frames.front()));
   } else {
-    std::vector<shared_frame> all(packet.frames.size());
-    std::ranges::transform(packet.frames, all.begin(), frame_of);
-    made = socketio::frame_set(std::move(all));
+    std::vector<shared_frame> frames(packet.frames.size());
+    std::ranges::transform(packet.frames, frames.begin(), frame_of);
+    output = socketio::frame_set(std::move(frames));
   }
-  if (!packet.compress) made.set_plain_only();
-  return made;
+  if (!packet.compress) output.set_plain_only();
+  return output;
 }
 
 cluster::event_image image_of(const from_app::ask_clients& request) {
   const encoded_packet& packet = request.packet;
-  return {std::string(request.to.nsp),
+  return {std::string(request.selection.nsp),
           bytes(std::string(before_argument) + std::to_string(request.ack_id) + "]"),
           std::vector<bytes>(packet.frames.begin(), packet.frames.end()), packet.is_volatile,
           packet.compress};

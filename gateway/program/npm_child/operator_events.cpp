@@ -18,16 +18,17 @@ void operator_events::send(const control::emit_request& request, const result_ha
   link_.send(to_app::operator_event{last_number_, to_json(request)});
 }
 
-void operator_events::execute(from_app::operator_result& m) {
-  const auto waiting = unanswered_.extract(m.number);
-  if (!waiting) return;
-  const result_handler& done = waiting.mapped();
-  if (!m.failure.empty()) return done(failure{"request_failed", std::string(m.failure)});
-  if (m.to.nsp.empty()) return done(std::size_t{m.socket_count});
+void operator_events::execute(from_app::operator_result& message) {
+  const auto entry = unanswered_.extract(message.number);
+  if (!entry) return;
+  const result_handler& done = entry.mapped();
+  if (!message.failure.empty())
+    return done(failure{"request_failed", std::string(message.failure)});
+  if (message.selection.nsp.empty()) return done(std::size_t{message.socket_count});
   detail::recipients receivers;
-  receivers.sockets = {std::move(m.to.rooms), std::move(m.to.except)};
-  detail::nsp_core& nsp = sockets_.enter(m.to.nsp);
-  detail::count_sockets(nsp.ref(), receivers, [done](const auto& found) { done(found.sockets); });
+  receivers.sockets = {std::move(message.selection.rooms), std::move(message.selection.except)};
+  detail::nsp_core& nsp = sockets_.enter(message.selection.nsp);
+  detail::count_sockets(nsp.ref(), receivers, [done](const auto& count) { done(count.sockets); });
   server_.leave(nsp);
 }
 

@@ -21,7 +21,7 @@ class operator_events {
 
   /// This function and its result run on any thread.
   [[nodiscard]] control::emit_function emit_function();
-  void execute(from_app::operator_result& m);
+  void execute(from_app::operator_result& message);
   /// The application has gone, so the waiting events and all further ones fail.
   void end();
 

@@ -16,8 +16,8 @@ namespace gossamer::npm_child {
 namespace {
 
 ino_t inode_of(int fd) {
-  struct stat found {};
-  return ::fstat(fd, &found) == 0 ? found.st_ino : 0;
+  struct stat status {};
+  return ::fstat(fd, &status) == 0 ? status.st_ino : 0;
 }
 
 void set_option(int fd, int level, int name, int value) {
@@ -27,8 +27,8 @@ void set_option(int fd, int level, int name, int value) {
 }  // namespace
 
 void passed_websockets::add_source(unique_fd fd) {
-  source& added = sources_.emplace_back(*this, std::move(fd));
-  if (!server_.home().watch(added.fd.get(), added, EPOLLIN)) sources_.pop_back();
+  source& new_source = sources_.emplace_back(*this, std::move(fd));
+  if (!server_.home().watch(new_source.fd.get(), new_source, EPOLLIN)) sources_.pop_back();
 }
 
 void passed_websockets::listen(node_tag tag) {
@@ -45,13 +45,13 @@ void passed_websockets::listen(node_tag tag) {
           session_id(home.random(), tag, home.index()).string().substr(random_characters);
   ::unlink(path_.c_str());
   const auto address = http::parse_address("unix:" + path_, 0);
-  unique_fd made(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
-  if (!address || ::bind(made.get(), address->get(), address->size) != 0 ||
-      ::listen(made.get(), SOMAXCONN) != 0 || !home.watch(made.get(), *this, EPOLLIN)) {
+  unique_fd socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!address || ::bind(socket.get(), address->get(), address->size) != 0 ||
+      ::listen(socket.get(), SOMAXCONN) != 0 || !home.watch(socket.get(), *this, EPOLLIN)) {
     return home.log().warn("cannot listen on {}, so other workers relay this one's WebSockets: {}",
                            path_, address ? last_error().message() : "the path is too long");
   }
-  listener_ = std::move(made);
+  listener_ = std::move(socket);
 }
 
 void passed_websockets::stop_listening() {
@@ -69,7 +69,7 @@ void passed_websockets::on_ready(std::uint32_t) {
   if (errno != EAGAIN && errno != ECONNABORTED) stop_listening();
 }
 
-void passed_websockets::receive(source& from) {
+void passed_websockets::receive(source& origin) {
   constexpr int upgrades_per_turn = 64;
   const std::span<char> buffer = server_.home().read_buffer();
   for (int i = 0; i < upgrades_per_turn; ++i) {
@@ -80,20 +80,20 @@ void passed_websockets::receive(source& from) {
     header.msg_iovlen = 1;
     header.msg_control = control.data();
     header.msg_controllen = control.size();
-    const auto size = ::recvmsg(from.fd.get(), &header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+    const auto size = ::recvmsg(origin.fd.get(), &header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
     if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
     if (size <= 0) {
-      server_.home().forget(from.fd.get(), from);
-      sources_.remove_if([&from](const source& one) { return &one == &from; });
+      server_.home().forget(origin.fd.get(), origin);
+      sources_.remove_if([&origin](const source& entry) { return &entry == &origin; });
       return;
     }
     int number = -1;  // The kernel drops the descriptor if this process has too many.
     if (const cmsghdr* const rights = CMSG_FIRSTHDR(&header))
       std::memcpy(&number, CMSG_DATA(rights), sizeof number);
-    unique_fd passed(number);
+    unique_fd passed_fd(number);
     const auto upgrade =
         wire::read_fields<passed_upgrade>({buffer.data(), static_cast<std::size_t>(size)});
-    if (upgrade) adopt(*upgrade, std::move(passed));
+    if (upgrade) adopt(*upgrade, std::move(passed_fd));
   }
 }
 
@@ -117,13 +117,13 @@ void passed_websockets::adopt(const passed_upgrade& upgrade, unique_fd fd) {
   }
   set_option(fd.get(), IPPROTO_TCP, TCP_NODELAY, 1);
   remember(upgrade, fd.get());
-  http::detached_connection passed{std::move(fd),
-                                   http::read_peer(upgrade.address).value_or(http::peer_address()),
-                                   std::string(upgrade.request)};
-  const std::size_t most = server_.options().connections_max;
-  if (most != 0 && server_.connections().count() >= most)
-    return server_.turn_away(std::move(passed));
-  server_.begin(std::move(passed), nullptr);
+  http::detached_connection connection{
+      std::move(fd), http::read_peer(upgrade.address).value_or(http::peer_address()),
+      std::string(upgrade.request)};
+  const std::size_t count_max = server_.options().connections_max;
+  if (count_max != 0 && server_.connections().count() >= count_max)
+    return server_.turn_away(std::move(connection));
+  server_.begin(std::move(connection), nullptr);
 }
 
 void passed_websockets::remember(const passed_upgrade& upgrade, int fd) {
@@ -136,26 +136,26 @@ void passed_websockets::remember(const passed_upgrade& upgrade, int fd) {
   adopted_[session] = {fd, inode_of(fd)};
 }
 
-void passed_websockets::execute(const from_app::set_tcp_option& m) const {
-  const auto found = adopted_.find(std::string(m.session));
+void passed_websockets::execute(const from_app::set_tcp_option& message) const {
+  const auto found = adopted_.find(std::string(message.session));
   if (found == adopted_.end() || inode_of(found->second.fd) != found->second.inode) return;
   const int fd = found->second.fd;
-  if (m.option == tcp_option::no_delay) {
-    set_option(fd, IPPROTO_TCP, TCP_NODELAY, m.value);
-  } else if (m.option == tcp_option::keep_alive_seconds) {
-    set_option(fd, SOL_SOCKET, SO_KEEPALIVE, m.value == 0 ? 0 : 1);
-    if (m.value != 0) set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, m.value);
+  if (message.option == tcp_option::no_delay) {
+    set_option(fd, IPPROTO_TCP, TCP_NODELAY, message.value);
+  } else if (message.option == tcp_option::keep_alive_seconds) {
+    set_option(fd, SOL_SOCKET, SO_KEEPALIVE, message.value == 0 ? 0 : 1);
+    if (message.value != 0) set_option(fd, IPPROTO_TCP, TCP_KEEPIDLE, message.value);
   } else {
     const sockaddr nowhere{AF_UNSPEC, {}};  // A TCP socket that connects to this sends a reset.
     (void)::connect(fd, &nowhere, sizeof nowhere);
   }
 }
 
-void add_response_headers(const http::request& upgrade, http::header_fields& to) {
-  upgrade.headers.each([&to](std::string_view name, std::string_view line) {
+void add_response_headers(const http::request& upgrade, http::header_fields& headers) {
+  upgrade.headers.each([&headers](std::string_view name, std::string_view line) {
     const auto colon = line.find(':');
     if (name == response_header && colon != std::string_view::npos)
-      to.add(line.substr(0, colon), trimmed(line.substr(colon + 1)));
+      headers.add(line.substr(0, colon), trimmed(line.substr(colon + 1)));
   });
 }
 

@@ -31,12 +31,12 @@ class passed_websockets final : private pollable {
   /// Listens for the sessions with this tag. Does nothing if its socket is still in the folder.
   void listen(node_tag tag);
   void stop_listening();
-  void execute(const from_app::set_tcp_option& m) const;
+  void execute(const from_app::set_tcp_option& message) const;
 
  private:
   struct source final : pollable {
-    source(passed_websockets& its_owner, unique_fd its_fd)
-        : owner(its_owner), fd(std::move(its_fd)) {}
+    source(passed_websockets& websockets, unique_fd socket)
+        : owner(websockets), fd(std::move(socket)) {}
     void on_ready(std::uint32_t /*events*/) override { owner.receive(*this); }
     passed_websockets& owner;
     unique_fd fd;
@@ -50,7 +50,7 @@ class passed_websockets final : private pollable {
 
   void on_ready(std::uint32_t events) override;
   void remember(const passed_upgrade& upgrade, int fd);
-  void receive(source& from);
+  void receive(source& origin);
   void adopt(const passed_upgrade& upgrade, unique_fd fd);
 
   app_link& link_;
@@ -66,6 +66,6 @@ class passed_websockets final : private pollable {
 };
 
 /// Adds the headers that the application wants in the response to an upgrade.
-void add_response_headers(const http::request& upgrade, http::header_fields& to);
+void add_response_headers(const http::request& upgrade, http::header_fields& headers);
 
 }  // namespace gossamer::npm_child

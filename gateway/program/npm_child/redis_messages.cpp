@@ -36,9 +36,10 @@ emitter_message link_form_of(const cluster::message& message) {
 }
 
 std::size_t estimate_bytes(const emitter_message& content) {
-  std::size_t size_bytes = sizeof content + content.to.nsp.size();
+  std::size_t size_bytes = sizeof content + content.selection.nsp.size();
   for (const std::string_view frame : content.packet.frames) size_bytes += frame.size();
-  for (const name_list* const rooms : {&content.to.rooms, &content.to.except, &content.rooms}) {
+  for (const name_list* const rooms :
+       {&content.selection.rooms, &content.selection.except, &content.rooms}) {
     for (const std::string& room : *rooms) size_bytes += room.size();
   }
   return size_bytes;
@@ -46,8 +47,9 @@ std::size_t estimate_bytes(const emitter_message& content) {
 
 /// Makes the message that the child of another worker would have sent.
 std::optional<cluster::message> cluster_form_of(emitter_message& content) {
-  const std::string nsp(content.to.nsp);
-  cluster::selection sockets{std::move(content.to.rooms), std::move(content.to.except)};
+  const std::string nsp(content.selection.nsp);
+  cluster::selection sockets{std::move(content.selection.rooms),
+                             std::move(content.selection.except)};
   const auto& [is_volatile, compress, frames] = content.packet;
   switch (content.kind) {
     case emitter_kind::join:
@@ -89,10 +91,10 @@ redis_messages::redis_messages(app_link& link, detail::server_core& server,
   });
 }
 
-void redis_messages::execute(from_app::translation& m) {
+void redis_messages::execute(from_app::translation& message) {
   if (unanswered_.empty()) return;
-  if (m.content.kind == emitter_kind::lost) adapter_->report_lost_event();
-  finish_oldest(cluster_form_of(m.content));
+  if (message.content.kind == emitter_kind::lost) adapter_->report_lost_event();
+  finish_oldest(cluster_form_of(message.content));
   advance();
 }
 

@@ -28,7 +28,7 @@ class redis_messages {
   redis_messages(app_link& link, detail::server_core& server, redis::bridged_adapter* adapter);
 
   [[nodiscard]] bool is_used() const { return adapter_ != nullptr; }
-  void execute(from_app::translation& m);
+  void execute(from_app::translation& message);
   /// The application has gone. Further messages are dropped, and no session recovers after one.
   void end();
 

@@ -4,49 +4,50 @@
 
 namespace gossamer::npm_child {
 
-void relayed_requests::execute(const from_app::request& m) {
+void relayed_requests::execute(const from_app::request& message) {
   auto head = std::make_unique<http::request>();
-  head->method = http::method_from(m.method);
-  head->target = m.target;
-  for (std::size_t i = 0; i + 1 < m.headers.size(); i += 2)
-    head->headers.add(m.headers[i], m.headers[i + 1]);
-  head->peer = http::read_peer(m.address).value_or(http::peer_address());
+  head->method = http::method_from(message.method);
+  head->target = message.target;
+  for (std::size_t i = 0; i + 1 < message.headers.size(); i += 2)
+    head->headers.add(message.headers[i], message.headers[i + 1]);
+  head->peer = http::read_peer(message.address).value_or(http::peer_address());
   server_.options().proxies.identify_client(*head);
   server_.count_request();
-  const auto place = static_cast<std::uint32_t>(m.number);
+  const auto place = static_cast<std::uint32_t>(message.number);
   const auto handler = server_.routes().choose(*head).handler;
   http::exchange_owner& owner = *this;
-  const auto opened =
+  const auto exchange =
       std::make_shared<http::exchange>(owner, place, server_.next_number(), std::move(head));
-  open_[place] = {m.number, opened, handler};
-  m.is_complete ? execute(from_app::request_body{m.number, m.body}) : handler->on_head(opened);
+  open_[place] = {message.number, exchange, handler};
+  message.is_complete ? execute(from_app::request_body{message.number, message.body})
+                      : handler->on_head(exchange);
 }
 
-void relayed_requests::execute(const from_app::request_body& m) {
-  const auto found = open_.find(static_cast<std::uint32_t>(m.number));
+void relayed_requests::execute(const from_app::request_body& message) {
+  const auto found = open_.find(static_cast<std::uint32_t>(message.number));
   if (found == open_.end() || found->second.exchange->complete()) return;
-  const open_request asked = found->second;  // The answer may come at once, and erases the entry.
-  asked.exchange->req().body = m.body;
-  mark_complete(*asked.exchange);
-  asked.handler->on_body(asked.exchange);
+  const open_request request = found->second;  // The answer may come at once, and erases the entry.
+  request.exchange->req().body = message.body;
+  mark_complete(*request.exchange);
+  request.handler->on_body(request.exchange);
 }
 
-void relayed_requests::execute(const from_app::request_aborted& m) {
-  const auto gone = open_.extract(static_cast<std::uint32_t>(m.number));
-  if (!gone) return;
-  detach(*gone.mapped().exchange);
-  gone.mapped().handler->on_abort(gone.mapped().exchange->number());
+void relayed_requests::execute(const from_app::request_aborted& message) {
+  const auto entry = open_.extract(static_cast<std::uint32_t>(message.number));
+  if (!entry) return;
+  detach(*entry.mapped().exchange);
+  entry.mapped().handler->on_abort(entry.mapped().exchange->number());
 }
 
-void relayed_requests::answer(std::uint32_t place, http::response&& with) {
-  const auto answered = open_.extract(place);
-  if (!answered) return;
-  to_app::response out{answered.mapped().number, with.status};
-  with.headers.each([&out](std::string_view name, std::string_view value) {
-    out.headers.insert(out.headers.end(), {name, value});
+void relayed_requests::answer(std::uint32_t place, http::response&& response) {
+  const auto entry = open_.extract(place);
+  if (!entry) return;
+  to_app::response message{entry.mapped().number, response.status};
+  response.headers.each([&message](std::string_view name, std::string_view value) {
+    message.headers.insert(message.headers.end(), {name, value});
   });
-  out.body = with.shared ? with.shared.payload() : std::string_view(with.body);
-  link_.send(std::move(out));
+  message.body = response.shared ? response.shared.payload() : std::string_view(response.body);
+  link_.send(std::move(message));
 }
 
 }  // namespace gossamer::npm_child

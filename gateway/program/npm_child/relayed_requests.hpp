@@ -17,9 +17,9 @@ class relayed_requests final : private http::exchange_owner {
  public:
   relayed_requests(app_link& link, http::lane_server& server) : link_(link), server_(server) {}
 
-  void execute(const from_app::request& m);
-  void execute(const from_app::request_body& m);
-  void execute(const from_app::request_aborted& m);
+  void execute(const from_app::request& message);
+  void execute(const from_app::request_body& message);
+  void execute(const from_app::request_aborted& message);
 
  private:
   struct open_request {
@@ -28,7 +28,7 @@ class relayed_requests final : private http::exchange_owner {
     std::shared_ptr<http::request_handler> handler;
   };
 
-  void answer(std::uint32_t place, http::response&& with) override;
+  void answer(std::uint32_t place, http::response&& response) override;
   void dropped(std::uint32_t /*place*/) override {}  // `open_` keeps each one until its answer.
 
   app_link& link_;

@@ -38,7 +38,7 @@ send_status session_gate::write(std::span<const shared_frame> frames) {
   for (const shared_frame& frame : frames) sent_bytes_ += frame.size_bytes();
   if (round_ == 0) return session_->send(frames);
   for (const shared_frame& frame : frames) {
-    held_.push_back({round_, frame});
+    held_frames_.push_back({round_, frame});
     held_bytes_ += frame.size_bytes();
   }
   return held_bytes_ > held_bytes_max ? send_held(round_) : send_status::queued;
@@ -50,14 +50,14 @@ bool session_gate::hold(std::uint64_t round) {
 
 send_status session_gate::send_held(std::uint64_t round) {
   if (round >= round_) round_ = 0;
-  const auto end = std::ranges::upper_bound(held_, round, {}, &held_frame::round);
+  const auto end = std::ranges::upper_bound(held_frames_, round, {}, &held_frame::round);
   std::vector<shared_frame> frames;
-  for (held_frame& held : std::span(held_.begin(), end)) {
-    held_bytes_ -= held.frame.size_bytes();
-    frames.push_back(std::move(held.frame));
+  for (held_frame& entry : std::span(held_frames_.begin(), end)) {
+    held_bytes_ -= entry.frame.size_bytes();
+    frames.push_back(std::move(entry.frame));
   }
-  held_.erase(held_.begin(), end);
-  if (held_.empty()) held_.shrink_to_fit();
+  held_frames_.erase(held_frames_.begin(), end);
+  if (held_frames_.empty()) held_frames_.shrink_to_fit();
   return frames.empty() ? send_status::queued : session_->send(frames);
 }
 
@@ -79,7 +79,7 @@ void session_gate::on_drain() {
 
 void session_gate::on_close() {
   last_account_ = std::exchange(session_, nullptr)->account();
-  held_ = {};
+  held_frames_ = {};
   held_bytes_ = 0;
 }
 

@@ -47,7 +47,7 @@ class session_gate final : public engine_session {
   /// Ends this round and all earlier ones.
   void release(std::uint64_t round);
   /// True if all packets so far are in the session's queue, or have left it.
-  [[nodiscard]] bool is_direct() const { return !is_diverted_ && held_.empty(); }
+  [[nodiscard]] bool is_direct() const { return !is_diverted_ && held_frames_.empty(); }
   /// Tells the application once, when no packet waits any more, and a WebSocket or a poll could
   /// take the next one.
   void await_drain();
@@ -91,7 +91,7 @@ class session_gate final : public engine_session {
   const session_id id_;
   gate_context& context_;
   const std::uint64_t number_;
-  std::vector<held_frame> held_;
+  std::vector<held_frame> held_frames_;
   std::size_t held_bytes_ = 0;
   const std::shared_ptr<const handshake_info> handshake_;
   detail::account_id last_account_{};

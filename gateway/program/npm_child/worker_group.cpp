@@ -23,10 +23,10 @@ namespace fs = std::filesystem;
 constexpr std::string_view any_application = "*";
 
 template <class T>
-T value_or_throw(config::checked<T> found) {
-  if (const auto* const wrong = std::get_if<config::problem>(&found))
-    throw std::runtime_error(wrong->text);
-  return std::get<T>(std::move(found));
+T value_or_throw(config::checked<T> outcome) {
+  if (const auto* const problem = std::get_if<config::problem>(&outcome))
+    throw std::runtime_error(problem->text);
+  return std::get<T>(std::move(outcome));
 }
 
 unique_fd open_locked(const fs::path& path, int flags, int lock) {
@@ -70,9 +70,9 @@ bool is_missing(const fs::path& path) {
 void make_private_folder(const fs::path& path) {
   fs::create_directories(path.parent_path());
   (void)::mkdir(path.c_str(), S_IRWXU);
-  struct stat found {};
-  if (::lstat(path.c_str(), &found) != 0 || !S_ISDIR(found.st_mode) ||
-      found.st_uid != ::geteuid() || (found.st_mode & (S_IRWXG | S_IRWXO)) != 0)
+  struct stat status {};
+  if (::lstat(path.c_str(), &status) != 0 || !S_ISDIR(status.st_mode) ||
+      status.st_uid != ::geteuid() || (status.st_mode & (S_IRWXG | S_IRWXO)) != 0)
     throw std::runtime_error(path.string() + " is not private to this user");
 }
 
@@ -109,8 +109,8 @@ worker_group::worker_group(fs::path folder, std::string application, std::string
   constexpr seconds repair_time_max{3};
   make_private_folder(folder_.parent_path());
   start_lock_ = open_locked(folder_.parent_path() / "lock", O_RDWR | O_CREAT, LOCK_EX);
-  for (const auto& other : fs::directory_iterator(folder_.parent_path())) {
-    if (other.is_directory()) remove_if_unused(other);
+  for (const auto& entry : fs::directory_iterator(folder_.parent_path())) {
+    if (entry.is_directory()) remove_if_unused(entry);
   }
   fs::create_directory(folder_);
   folder_lock_ = open_locked(folder_, O_RDONLY, LOCK_SH);
@@ -137,46 +137,47 @@ void worker_group::read_members() {
     const auto content = read_small_file(file.path(), text_file_bytes_max);
     if (!content) continue;  // The member has just withdrawn.
     const std::string& text = *content;
-    const std::string other = text.substr(text.find(' ') + 1);
+    const std::string peer_application = text.substr(text.find(' ') + 1);
     // A process that only emits takes the workers' name, because release 0.5 refuses any other.
-    if (application_ == any_application) application_ = other;
-    if (other != application_ && other != any_application) {
+    if (application_ == any_application) application_ = peer_application;
+    if (peer_application != application_ && peer_application != any_application) {
       throw std::runtime_error(
           fmt::format("the applications '{}' and '{}' have the same GOSSAMER_CLUSTER_LISTEN; give "
                       "each its own port and secret",
-                      other, application_));
+                      peer_application, application_));
     }
     seeds_.push_back(text.substr(0, text.find(' ')));
   }
 }
 
-void worker_group::configure(cluster_options& how, bool only_emits) {
+void worker_group::configure(cluster_options& options, bool only_emits) {
   const std::string_view mark = only_emits ? "-job-" : "-";
-  how.join.insert(how.join.end(), seeds_.begin(), seeds_.end());
-  how.legacy_links = false;
-  if (how.listen.empty()) {
-    how.listen = "127.0.0.1:0";
-    how.advertise = "auto";
-    how.secret.clear();
-    how.secret_file = value_or_throw(supervisor::own_secret_file(folder_));
-    secret_ = read_text_file(how.secret_file);
+  options.join.insert(options.join.end(), seeds_.begin(), seeds_.end());
+  options.legacy_links = false;
+  if (options.listen.empty()) {
+    options.listen = "127.0.0.1:0";
+    options.advertise = "auto";
+    options.secret.clear();
+    options.secret_file = value_or_throw(supervisor::own_secret_file(folder_));
+    secret_ = read_text_file(options.secret_file);
   }
-  membership::address own = *net::parse_host_and_port(how.listen)->endpoint;
-  if (own.port == 0) {
-    how.name = with_suffix(how.name, mark, ::getpid());
-    how.state_dir.clear();
+  membership::address own_address = *net::parse_host_and_port(options.listen)->endpoint;
+  if (own_address.port == 0) {
+    options.name = with_suffix(options.name, mark, ::getpid());
+    options.state_dir.clear();
     return;
   }
   // A worker with a higher port also listens on the configured one once that is free, so the seeds
   // of other hosts stay valid while workers come and go.
-  const std::uint16_t shared_port = own.port;
-  own.port = first_free_port(net::parse_host_and_port(how.listen)->host, shared_port);
-  if (own.port != shared_port) how.spare_listen = own.text();
-  how.name = with_suffix(how.name, mark, own.port);
-  if (!how.state_dir.empty()) how.state_dir += fmt::format("/{}", own.port);
-  if (auto told = net::parse_host_and_port(how.advertise, shared_port); told && told->endpoint) {
-    told->endpoint->port += own.port - shared_port;
-    how.advertise = told->endpoint->text();
+  const std::uint16_t shared_port = own_address.port;
+  own_address.port = first_free_port(net::parse_host_and_port(options.listen)->host, shared_port);
+  if (own_address.port != shared_port) options.spare_listen = own_address.text();
+  options.name = with_suffix(options.name, mark, own_address.port);
+  if (!options.state_dir.empty()) options.state_dir += fmt::format("/{}", own_address.port);
+  if (auto advertised = net::parse_host_and_port(options.advertise, shared_port);
+      advertised && advertised->endpoint) {
+    advertised->endpoint->port += own_address.port - shared_port;
+    options.advertise = advertised->endpoint->text();
   }
 }
 

@@ -30,7 +30,7 @@ class worker_group {
   worker_group(std::filesystem::path folder, std::string application, std::string description);
 
   /// Adds this worker's own name and port, and the other workers as seeds.
-  void configure(cluster_options& how, bool only_emits);
+  void configure(cluster_options& options, bool only_emits);
   /// Makes the node a seed for later workers, and lets the next one start.
   void announce(const std::string& address);
   /// Writes the files again that have been removed. It logs the first failure, and does not throw.

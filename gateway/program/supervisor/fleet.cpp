@@ -25,23 +25,23 @@ std::string why_unready(const std::string& obstacle) {
 }
 
 /// Reads numbers with blanks between them. What is missing stays as it is.
-void read_numbers(std::string_view text, std::initializer_list<std::size_t*> to) {
-  const char* at = text.data();
-  const char* const end = at + text.size();
-  for (std::size_t* const number : to) {
-    while (at != end && *at == ' ') ++at;
-    at = std::from_chars(at, end, *number).ptr;
+void read_numbers(std::string_view text, std::initializer_list<std::size_t*> numbers) {
+  const char* position = text.data();
+  const char* const end = position + text.size();
+  for (std::size_t* const number : numbers) {
+    while (position != end && *position == ' ') ++position;
+    position = std::from_chars(position, end, *number).ptr;
   }
 }
 
 }  // namespace
 
-std::string rough(duration time) {
+std::string rough_text(duration time) {
   return gossamer::node::rough_time(std::chrono::duration_cast<seconds>(time));
 }
 
-std::string_view text(phase of) {
-  switch (of) {
+std::string_view text(phase state) {
+  switch (state) {
     case phase::starting: return "starting";
     case phase::up: return "up";
     case phase::leaving: return "leaving";
@@ -52,28 +52,28 @@ std::string_view text(phase of) {
   return "ended";
 }
 
-std::string text(const exit_status& how) {
-  if (how.signal == 0) return fmt::format("exit code {}", how.code);
-  return fmt::format("signal {}, {}", how.signal, ::strsignal(how.signal));
+std::string text(const exit_status& status) {
+  if (status.signal == 0) return fmt::format("exit code {}", status.code);
+  return fmt::format("signal {}, {}", status.signal, ::strsignal(status.signal));
 }
 
-supervision::supervision(settings how) : settings_(std::move(how)) {
+supervision::supervision(settings config) : settings_(std::move(config)) {
   nodes_.resize(settings_.names.size());
-  others_.resize(nodes_.size());
+  siblings_.resize(nodes_.size());
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
-    nodes_[i].name = others_[i].name = settings_.names[i];
+    nodes_[i].name = siblings_[i].name = settings_.names[i];
     nodes_[i].process = i;
-    others_[i].process = nodes_.size() + i;
+    siblings_[i].process = nodes_.size() + i;
   }
 }
 
 supervision::supervised_node& supervision::process(std::size_t number) {
   const std::size_t node = number % nodes_.size();
-  return nodes_[node].process == number ? nodes_[node] : others_[node];
+  return nodes_[node].process == number ? nodes_[node] : siblings_[node];
 }
 
-bool supervision::is_other(const supervised_node& which) const {
-  return &which == &others_[index_of(which)];
+bool supervision::is_sibling(const supervised_node& child) const {
+  return &child == &siblings_[index_of(child)];
 }
 
 std::vector<node> supervision::nodes() const {
@@ -83,69 +83,70 @@ std::vector<node> supervision::nodes() const {
 // -- what happens ---------------------------------------------------------------------------------
 
 command_list supervision::begin(time_point now) {
-  for (supervised_node& each : nodes_) start(each, now);
+  for (supervised_node& child : nodes_) start(child, now);
   return finish(now);
 }
 
-command_list supervision::heard(std::size_t number, std::string_view notice, time_point now) {
-  supervised_node& from = process(number);
+command_list supervision::on_notice(std::size_t number, std::string_view notice, time_point now) {
+  supervised_node& sender = process(number);
   while (!notice.empty()) {
     const auto end = std::min(notice.find('\n'), notice.size());
-    const auto one = notice.substr(0, end);
+    const auto entry = notice.substr(0, end);
     notice.remove_prefix(std::min(end + 1, notice.size()));
     constexpr std::string_view numbers = "X_GOSSAMER=";
     constexpr std::string_view extension = "EXTEND_TIMEOUT_USEC=";
-    if (one.starts_with(numbers)) {
-      read_numbers(one.substr(numbers.size()), {&from.clients, &from.rooms, &from.members});
-    } else if (one.starts_with("STATUS=")) {
+    if (entry.starts_with(numbers)) {
+      read_numbers(entry.substr(numbers.size()), {&sender.clients, &sender.rooms, &sender.members});
+    } else if (entry.starts_with("STATUS=")) {
       constexpr std::string_view mark = "; not ready: ";
-      const auto at = one.find(mark);
-      from.obstacle = at == std::string_view::npos ? "" : one.substr(at + mark.size());
-    } else if (one.starts_with(extension) && from.state == phase::starting) {
-      extend_start(from, one.substr(extension.size()), now);
-    } else if (one == "X_GOSSAMER_LOST=1") {
-      from.has_lost_copies = true;
-    } else if (one == "WATCHDOG=1") {  // a node with a hanging lane still sends the rest
-      from.heard_at = now;
-    } else if (one == "READY=1" && from.state == phase::starting) {
-      ready(from, now);
-    } else if (one == "STOPPING=1" && from.state == phase::up) {
-      change(from, phase::leaving, now);  // somebody else has told it to
-      from.act_at = now + settings_.leave_time;
+      const auto position = entry.find(mark);
+      sender.obstacle =
+          position == std::string_view::npos ? "" : entry.substr(position + mark.size());
+    } else if (entry.starts_with(extension) && sender.state == phase::starting) {
+      extend_start(sender, entry.substr(extension.size()), now);
+    } else if (entry == "X_GOSSAMER_LOST=1") {
+      sender.has_lost_copies = true;
+    } else if (entry == "WATCHDOG=1") {  // a node with a hanging lane still sends the rest
+      sender.heard_at = now;
+    } else if (entry == "READY=1" && sender.state == phase::starting) {
+      on_ready(sender, now);
+    } else if (entry == "STOPPING=1" && sender.state == phase::up) {
+      set_phase(sender, phase::leaving, now);  // somebody else has told it to
+      sender.act_at = now + settings_.leave_time;
     }
   }
   return finish(now);
 }
 
-command_list supervision::ended(std::size_t number, const exit_status& how, time_point now) {
-  supervised_node& which = process(number);
-  const bool was_told = which.state == phase::leaving;
-  const bool is_replaced = rolling_ == index_of(which) && was_told;
-  if (std::exchange(which.has_lost_copies, false)) note_loss(which);
-  change(which, phase::ended, now);
-  if (stopping_) {
-    if (how.code != 0 || how.signal != 0) {
-      say(log_level::warn, fmt::format("{} has ended ({})", which.name, text(how)));
+command_list supervision::on_exit(std::size_t number, const exit_status& status, time_point now) {
+  supervised_node& child = process(number);
+  const bool was_leaving = child.state == phase::leaving;
+  const bool is_replaced = rolling_index_ == index_of(child) && was_leaving;
+  if (std::exchange(child.has_lost_copies, false)) note_loss(child);
+  set_phase(child, phase::ended, now);
+  if (is_stopping_) {
+    if (status.code != 0 || status.signal != 0) {
+      log(log_level::warn, fmt::format("{} has ended ({})", child.name, text(status)));
     }
-  } else if (is_other(which)) {
-    other_ended(which, was_told, how, now);
+  } else if (is_sibling(child)) {
+    on_sibling_exit(child, was_leaving, status, now);
   } else if (is_replaced) {
-    start(which, now);
+    start(child, now);
   } else if (!was_whole_) {
-    const bool is_cause_known = how.signal != 0 || how.code == exit_status::bad_configuration;
-    fail(fmt::format("{} ended before all nodes were ready ({}). {}", which.name, text(how),
+    const bool is_cause_known = status.signal != 0 || status.code == exit_status::bad_configuration;
+    fail(fmt::format("{} ended before all nodes were ready ({}). {}", child.name, text(status),
                      is_cause_known ? "" : hint),
          now);
   } else {
-    died(which, how, now);
+    on_death(child, status, now);
   }
   return finish(now);
 }
 
 command_list supervision::roll(time_point now) {
-  if (stopping_) return finish(now);
+  if (is_stopping_) return finish(now);
   if (!was_whole_) {
-    say(log_level::warn, "no roll: the nodes are still starting");
+    log(log_level::warn, "no roll: the nodes are still starting");
   } else if (is_rolling()) {
     roll_again_ = true;
   } else {
@@ -155,10 +156,10 @@ command_list supervision::roll(time_point now) {
 }
 
 command_list supervision::stop(time_point now) {
-  if (stopping_) {
+  if (is_stopping_) {
     // `timeout` and others send one signal to the process and one to its group.
     if (now - stop_began_ < same_signal) return finish(now);
-    say(log_level::warn, "the nodes that are left are killed, after a second signal");
+    log(log_level::warn, "the nodes that are left are killed, after a second signal");
     for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) {
       if (process(i).runs()) kill(process(i));
     }
@@ -176,136 +177,136 @@ command_list supervision::tick(time_point now) {
   }
   last_tick_ = now;
   if (surge_ != surge::none) continue_surge(now);  // its deadline comes before those of its nodes
-  for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) check(process(i), now);
+  for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) check_deadlines(process(i), now);
   return finish(now);
 }
 
 // -- one node -------------------------------------------------------------------------------------
 
-void supervision::change(supervised_node& of, phase to, time_point now) {
-  of.state = to;
-  of.since = now;
-  of.act_at = of.warn_at = time_point::max();
+void supervision::set_phase(supervised_node& child, phase state, time_point now) {
+  child.state = state;
+  child.since = now;
+  child.act_at = child.warn_at = time_point::max();
 }
 
-void supervision::start(supervised_node& which, time_point now) {
-  change(which, phase::starting, now);
-  which.warn_at = now + slow_start;
-  which.act_at = now + settings_.start_time;
-  which.clients = which.rooms = which.members = 0;
-  which.obstacle.clear();
-  which.restarts = which.starts++;
-  const supervised_node& sibling = (is_other(which) ? nodes_ : others_)[index_of(which)];
-  out_.commands.push_back({command::kind::start, which.process, sibling.runs()});
+void supervision::start(supervised_node& child, time_point now) {
+  set_phase(child, phase::starting, now);
+  child.warn_at = now + slow_start;
+  child.act_at = now + settings_.start_time;
+  child.clients = child.rooms = child.members = 0;
+  child.obstacle.clear();
+  child.restarts = child.starts++;
+  const supervised_node& other_process = (is_sibling(child) ? nodes_ : siblings_)[index_of(child)];
+  output_.commands.push_back({command::kind::start, child.process, other_process.runs()});
 }
 
-void supervision::terminate(supervised_node& which, time_point now) {
-  change(which, phase::leaving, now);
-  which.act_at = now + settings_.leave_time;
-  out_.commands.push_back({command::kind::terminate, which.process});
+void supervision::terminate(supervised_node& child, time_point now) {
+  set_phase(child, phase::leaving, now);
+  child.act_at = now + settings_.leave_time;
+  output_.commands.push_back({command::kind::terminate, child.process});
 }
 
-void supervision::kill(supervised_node& which) {
-  which.act_at = time_point::max();
-  out_.commands.push_back({command::kind::kill, which.process});
+void supervision::kill(supervised_node& child) {
+  child.act_at = time_point::max();
+  output_.commands.push_back({command::kind::kill, child.process});
 }
 
-void supervision::ready(supervised_node& which, time_point now) {
-  change(which, phase::up, now);
-  which.heard_at = now;
-  which.pause = first_pause;
-  which.has_hung = false;
-  say(log_level::info, (is_other(which) ? "the replacement of " : "") + which.name + " is up");
-  const auto is_up = [](const supervised_node& each) { return each.state == phase::up; };
+void supervision::on_ready(supervised_node& child, time_point now) {
+  set_phase(child, phase::up, now);
+  child.heard_at = now;
+  child.pause = first_pause;
+  child.has_hung = false;
+  log(log_level::info, (is_sibling(child) ? "the replacement of " : "") + child.name + " is up");
+  const auto is_up = [](const supervised_node& candidate) { return candidate.state == phase::up; };
   if (!was_whole_ && std::all_of(nodes_.begin(), nodes_.end(), is_up)) was_whole_ = true;
 }
 
-void supervision::extend_start(supervised_node& which, std::string_view microseconds,
+void supervision::extend_start(supervised_node& child, std::string_view microseconds,
                                time_point now) {
   constexpr std::size_t hour = 3'600'000'000;
   std::size_t count = 0;
   read_numbers(microseconds, {&count});
   const time_point until = now + std::chrono::microseconds(std::min(count, hour));
-  which.act_at = std::max(which.act_at, until);
+  child.act_at = std::max(child.act_at, until);
   roll_until_ = std::max(roll_until_, until);
 }
 
-void supervision::note_loss(const supervised_node& which) {
-  has_lost_copies_ |= stopping_;
-  if (!rolling_ && surge_ != surge::draining) return;
-  stop_roll(which.name + " has lost last copies in its stop");
+void supervision::note_loss(const supervised_node& child) {
+  has_lost_copies_ |= is_stopping_;
+  if (!rolling_index_ && surge_ != surge::draining) return;
+  stop_roll(child.name + " has lost last copies in its stop");
   if (surge_ == surge::draining) surge_ = surge::stopped;
 }
 
-void supervision::died(supervised_node& which, const exit_status& how, time_point now) {
-  say(log_level::warn, fmt::format("{} has ended ({})", which.name, text(how)));
-  if (rolling_ == index_of(which)) stop_roll(which.name + " does not come back");
-  auto& deaths = which.deaths;
+void supervision::on_death(supervised_node& child, const exit_status& status, time_point now) {
+  log(log_level::warn, fmt::format("{} has ended ({})", child.name, text(status)));
+  if (rolling_index_ == index_of(child)) stop_roll(child.name + " does not come back");
+  auto& deaths = child.deaths;
   deaths.push_back(now);
   while (now - deaths.front() > deaths_count_for) deaths.pop_front();
   if (deaths.size() >= deaths_max) {
-    change(which, phase::given_up, now);
-    say(log_level::error,
+    set_phase(child, phase::given_up, now);
+    log(log_level::error,
         fmt::format("{} has ended {} times in a minute, at last with {}: it is not started again "
                     "before a roll",
-                    which.name, deaths.size(), text(how)));
+                    child.name, deaths.size(), text(status)));
     return;
   }
-  change(which, phase::waiting, now);
-  which.act_at = now + which.pause;
-  which.pause = std::min(2 * which.pause, longest_pause);
+  set_phase(child, phase::waiting, now);
+  child.act_at = now + child.pause;
+  child.pause = std::min(2 * child.pause, longest_pause);
 }
 
-void supervision::check(supervised_node& which, time_point now) {
-  const bool is_due = which.act_at <= now;
+void supervision::check_deadlines(supervised_node& child, time_point now) {
+  const bool is_due = child.act_at <= now;
   const time_point silent_since =
-      std::max(which.heard_at, checks_health_ ? roll_began_ : time_point{});
-  if (which.state == phase::waiting && is_due) {
-    start(which, now);
-  } else if (which.state == phase::leaving && is_due) {
-    say(log_level::warn, fmt::format("{} has not ended after {}: it is killed", which.name,
-                                     rough(settings_.leave_time)));
-    kill(which);
-  } else if (which.state == phase::starting && is_due) {
-    const auto why = fmt::format("{} is not ready after {}. {}", which.name,
-                                 rough(settings_.start_time), why_unready(which.obstacle));
-    if (!was_whole_) return fail(why, now);
-    say(log_level::error, why);
-    kill(which);
-  } else if (which.state == phase::starting && which.warn_at <= now) {
-    which.warn_at = time_point::max();
-    say(log_level::warn, fmt::format("{} has not said yet that it is ready. {}", which.name,
-                                     why_unready(which.obstacle)));
-  } else if (which.state == phase::up && settings_.watchdog != duration::zero() &&
+      std::max(child.heard_at, checks_health_ ? roll_began_ : time_point{});
+  if (child.state == phase::waiting && is_due) {
+    start(child, now);
+  } else if (child.state == phase::leaving && is_due) {
+    log(log_level::warn, fmt::format("{} has not ended after {}: it is killed", child.name,
+                                     rough_text(settings_.leave_time)));
+    kill(child);
+  } else if (child.state == phase::starting && is_due) {
+    const auto reason = fmt::format("{} is not ready after {}. {}", child.name,
+                                    rough_text(settings_.start_time), why_unready(child.obstacle));
+    if (!was_whole_) return fail(reason, now);
+    log(log_level::error, reason);
+    kill(child);
+  } else if (child.state == phase::starting && child.warn_at <= now) {
+    child.warn_at = time_point::max();
+    log(log_level::warn, fmt::format("{} has not said yet that it is ready. {}", child.name,
+                                     why_unready(child.obstacle)));
+  } else if (child.state == phase::up && settings_.watchdog != duration::zero() &&
              now - silent_since >= watchdog()) {
-    say(log_level::error, fmt::format("{} hangs: it has sent no heartbeat for {}. It is killed",
-                                      which.name, rough(now - which.heard_at)));
-    which.heard_at = now;  // said once
-    which.has_hung = true;
-    kill(which);
+    log(log_level::error, fmt::format("{} hangs: it has sent no heartbeat for {}. It is killed",
+                                      child.name, rough_text(now - child.heard_at)));
+    child.heard_at = now;  // said once
+    child.has_hung = true;
+    kill(child);
   }
 }
 
 // -- all nodes ------------------------------------------------------------------------------------
 
-void supervision::fail(std::string why, time_point now) {
-  say(log_level::error, std::move(why));
-  failed_ = true;
+void supervision::fail(std::string reason, time_point now) {
+  log(log_level::error, std::move(reason));
+  has_failed_ = true;
   end_all(now);
 }
 
 void supervision::end_all(time_point now) {
-  stopping_ = true;
+  is_stopping_ = true;
   checks_health_ = false;
-  rolling_.reset();
+  rolling_index_.reset();
   surge_ = surge::none;
   for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) {
-    supervised_node& each = process(i);
-    if (each.state == phase::leaving) continue;  // a second SIGTERM would end it at once
-    if (each.runs()) {
-      terminate(each, now);
+    supervised_node& child = process(i);
+    if (child.state == phase::leaving) continue;  // a second SIGTERM would end it at once
+    if (child.runs()) {
+      terminate(child, now);
     } else {
-      change(each, phase::ended, now);
+      set_phase(child, phase::ended, now);
     }
   }
 }
@@ -313,26 +314,27 @@ void supervision::end_all(time_point now) {
 command_list supervision::finish(time_point now) {
   if (checks_health_) check_health(now);
   if (surge_ != surge::none) continue_surge(now);
-  if (rolling_) continue_roll(now);
-  const auto is_left = [](const supervised_node& each) { return each.runs(); };
-  const auto is_given_up = [](const supervised_node& each) {
-    return each.state == phase::given_up;
+  if (rolling_index_) continue_roll(now);
+  const auto is_running = [](const supervised_node& child) { return child.runs(); };
+  const auto is_given_up = [](const supervised_node& child) {
+    return child.state == phase::given_up;
   };
   const bool any_runs =
-      std::ranges::any_of(nodes_, is_left) || std::ranges::any_of(others_, is_left);
-  if (stopping_ && !any_runs) {
-    out_.exit_code = failed_ ? 1 : has_lost_copies_ ? exit_status::lost_copies : 0;
+      std::ranges::any_of(nodes_, is_running) || std::ranges::any_of(siblings_, is_running);
+  if (is_stopping_ && !any_runs) {
+    output_.exit_code = has_failed_ ? 1 : has_lost_copies_ ? exit_status::lost_copies : 0;
   } else if (!any_runs && std::all_of(nodes_.begin(), nodes_.end(), is_given_up)) {
-    out_.exit_code = 1;
+    output_.exit_code = 1;
   }
   for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) {
-    out_.wake = std::min({out_.wake, process(i).act_at, process(i).warn_at});
+    output_.wake = std::min({output_.wake, process(i).act_at, process(i).warn_at});
   }
-  if (rolling_ || surge_ == surge::starting) out_.wake = std::min(out_.wake, roll_until_);
+  if (rolling_index_ || surge_ == surge::starting)
+    output_.wake = std::min(output_.wake, roll_until_);
   if (settings_.watchdog != duration::zero()) {
-    out_.wake = std::min(out_.wake, now + watchdog() / 4);
+    output_.wake = std::min(output_.wake, now + watchdog() / 4);
   }
-  return std::exchange(out_, {});
+  return std::exchange(output_, {});
 }
 
 // -- rolls ----------------------------------------------------------------------------------------
@@ -350,9 +352,9 @@ void supervision::begin_health_check(time_point now) {
 }
 
 void supervision::check_health(time_point now) {
-  const auto is_awaited = [this](const supervised_node& one) {
-    if (one.has_hung) return one.state != phase::given_up;
-    return one.state == phase::up && one.heard_at < roll_began_;
+  const auto is_awaited = [this](const supervised_node& child) {
+    if (child.has_hung) return child.state != phase::given_up;
+    return child.state == phase::up && child.heard_at < roll_began_;
   };
   const bool may_wait =
       settings_.watchdog != duration::zero() && now < roll_began_ + settings_.start_time;
@@ -366,48 +368,49 @@ void supervision::begin_roll(time_point now) {
   // No other member has to reach such a trial, so it needs no port that a firewall passes.
   const bool is_trial = settings_.may_run_beside && has_only_node_up() && nodes_[0].members <= 1;
   if (!settings_.has_spare_ports && !is_trial) return begin_in_place(now);
-  say(log_level::info, settings_.has_spare_ports ? "replacements start beside the nodes"
+  log(log_level::info, settings_.has_spare_ports ? "replacements start beside the nodes"
                                                  : "the program is tried beside the only node");
   surge_ = surge::starting;
   roll_until_ = now + settings_.start_time;
   for (std::size_t i = 0; i < nodes_.size(); ++i) {
-    others_[i].starts = nodes_[i].starts;
-    others_[i].deaths.clear();
-    others_[i].replaced = true;
-    start(others_[i], now);
+    siblings_[i].starts = nodes_[i].starts;
+    siblings_[i].deaths.clear();
+    siblings_[i].is_replaced = true;
+    start(siblings_[i], now);
   }
 }
 
 void supervision::end_roll(time_point now) {
-  rolling_.reset();
+  rolling_index_.reset();
   surge_ = surge::none;
   if (std::exchange(roll_again_, false)) return begin_health_check(now);
-  say(log_level::info, fmt::format("all nodes were replaced in {}", rough(now - roll_began_)));
+  log(log_level::info, fmt::format("all nodes were replaced in {}", rough_text(now - roll_began_)));
 }
 
-void supervision::stop_roll(const std::string& why) {
-  rolling_.reset();
+void supervision::stop_roll(const std::string& reason) {
+  rolling_index_.reset();
   roll_again_ = false;
-  say(log_level::error, fmt::format("the roll stops: {}. The other nodes stay as they are", why));
+  log(log_level::error,
+      fmt::format("the roll stops: {}. The other nodes stay as they are", reason));
 }
 
-std::string supervision::discord(const std::vector<supervised_node>& of,
-                                 const supervised_node* left_out) const {
-  const auto up =
+std::string supervision::find_disagreement(const std::vector<supervised_node>& children,
+                                           const supervised_node* left_out) const {
+  const auto up_count =
       static_cast<std::size_t>(std::ranges::count(nodes_, phase::up, &supervised_node::state) +
-                               std::ranges::count(others_, phase::up, &supervised_node::state));
+                               std::ranges::count(siblings_, phase::up, &supervised_node::state));
   const supervised_node* first = nullptr;
-  for (const supervised_node& each : of) {
-    if (&each == left_out || (each.state == phase::given_up && !each.replaced)) continue;
-    if (each.state != phase::up) return fmt::format("{} is {}", each.name, text(each.state));
-    if (first == nullptr) first = &each;
+  for (const supervised_node& child : children) {
+    if (&child == left_out || (child.state == phase::given_up && !child.is_replaced)) continue;
+    if (child.state != phase::up) return fmt::format("{} is {}", child.name, text(child.state));
+    if (first == nullptr) first = &child;
     // Programs without a cluster see no members.
-    if (each.members != 0 && each.members < up) {
-      return fmt::format("{} sees {} of {} nodes", each.name, each.members, up);
+    if (child.members != 0 && child.members < up_count) {
+      return fmt::format("{} sees {} of {} nodes", child.name, child.members, up_count);
     }
-    if (each.members != first->members) {
+    if (child.members != first->members) {
       return fmt::format("{} sees {} members and {} sees {}", first->name, first->members,
-                         each.name, each.members);
+                         child.name, child.members);
     }
   }
   return {};
@@ -415,94 +418,97 @@ std::string supervision::discord(const std::vector<supervised_node>& of,
 
 // -- replacements first ---------------------------------------------------------------------------
 
-void supervision::end_others(surge next, time_point now) {
+void supervision::end_siblings(surge next, time_point now) {
   surge_ = next;
-  for (supervised_node& each : others_) {
-    if (!each.runs()) {
-      change(each, phase::ended, now);
-    } else if (each.state != phase::leaving) {
-      terminate(each, now);
+  for (supervised_node& child : siblings_) {
+    if (!child.runs()) {
+      set_phase(child, phase::ended, now);
+    } else if (child.state != phase::leaving) {
+      terminate(child, now);
     }
   }
 }
 
-void supervision::other_ended(supervised_node& which, bool was_told, const exit_status& how,
-                              time_point now) {
+void supervision::on_sibling_exit(supervised_node& child, bool was_leaving,
+                                  const exit_status& status, time_point now) {
   const bool is_hopeless =
-      how.code == exit_status::bad_configuration || how.code == exit_status::cannot_run;
+      status.code == exit_status::bad_configuration || status.code == exit_status::cannot_run;
   if (surge_ == surge::starting && is_hopeless) {
-    stop_roll(fmt::format("the replacement of {} cannot start ({})", which.name, text(how)));
-    end_others(surge::stopped, now);
+    stop_roll(fmt::format("the replacement of {} cannot start ({})", child.name, text(status)));
+    end_siblings(surge::stopped, now);
   } else if (surge_ == surge::starting && has_only_node_up()) {
     stop_roll(
         fmt::format("the replacement of {}, the only node, has ended ({}). If its program cannot "
                     "run beside the old one, restart with --roll-in-place",
-                    which.name, text(how)));
-    end_others(surge::stopped, now);
+                    child.name, text(status)));
+    end_siblings(surge::stopped, now);
   } else if (surge_ == surge::starting) {
-    say(log_level::warn,
+    log(log_level::warn,
         fmt::format("the replacement of {} has ended ({}). Its program may be unable to run beside "
                     "the old one, so the roll is done in place",
-                    which.name, text(how)));
-    end_others(surge::before_in_place, now);
-  } else if (surge_ == surge::draining && (!was_told || how.code != 0 || how.signal != 0)) {
-    say(log_level::warn, fmt::format("the old {} has ended ({})", which.name, text(how)));
+                    child.name, text(status)));
+    end_siblings(surge::before_in_place, now);
+  } else if (surge_ == surge::draining &&
+             (!was_leaving || status.code != 0 || status.signal != 0)) {
+    log(log_level::warn, fmt::format("the old {} has ended ({})", child.name, text(status)));
   }
 }
 
 void supervision::continue_surge(time_point now) {
   if (surge_ == surge::starting) {
-    const auto why = discord(others_, nullptr);
-    if (!settings_.has_spare_ports && others_.front().state == phase::up) {
-      end_others(surge::before_in_place, now);
-    } else if (why.empty()) {
-      say(log_level::info, "all replacements are up: the old nodes drain");
-      nodes_.swap(others_);
-      end_others(surge::draining, now);
+    const auto reason = find_disagreement(siblings_, nullptr);
+    if (!settings_.has_spare_ports && siblings_.front().state == phase::up) {
+      end_siblings(surge::before_in_place, now);
+    } else if (reason.empty()) {
+      log(log_level::info, "all replacements are up: the old nodes drain");
+      nodes_.swap(siblings_);
+      end_siblings(surge::draining, now);
     } else if (now >= roll_until_) {
-      stop_roll("the replacement of " + why);
-      end_others(surge::stopped, now);
+      stop_roll("the replacement of " + reason);
+      end_siblings(surge::stopped, now);
     }
   }
-  if (surge_ == surge::starting || std::ranges::any_of(others_, &supervised_node::runs)) return;
-  const surge ended = std::exchange(surge_, surge::none);
-  if (ended == surge::draining) return end_roll(now);
-  if (ended == surge::before_in_place) return begin_in_place(now);
+  if (surge_ == surge::starting || std::ranges::any_of(siblings_, &supervised_node::runs)) return;
+  const surge finished_step = std::exchange(surge_, surge::none);
+  if (finished_step == surge::draining) return end_roll(now);
+  if (finished_step == surge::before_in_place) return begin_in_place(now);
   if (std::exchange(roll_again_, false)) begin_health_check(now);
 }
 
 // -- in place -------------------------------------------------------------------------------------
 
 void supervision::begin_in_place(time_point now) {
-  say(log_level::info, "the nodes are replaced, one by one");
-  for (supervised_node& each : nodes_) each.replaced = false;
-  rolling_ = next_to_replace();
+  log(log_level::info, "the nodes are replaced, one by one");
+  for (supervised_node& child : nodes_) child.is_replaced = false;
+  rolling_index_ = next_to_replace();
   roll_until_ = now + settings_.start_time;
 }
 
 std::optional<std::size_t> supervision::next_to_replace() const {
-  auto next =
-      std::ranges::find_if(nodes_, [](const auto& one) { return !one.replaced && !one.runs(); });
-  if (next == nodes_.end()) next = std::ranges::find(nodes_, false, &supervised_node::replaced);
+  auto next = std::ranges::find_if(
+      nodes_, [](const auto& child) { return !child.is_replaced && !child.runs(); });
+  if (next == nodes_.end()) next = std::ranges::find(nodes_, false, &supervised_node::is_replaced);
   return next == nodes_.end() ? std::nullopt : std::optional(index_of(*next));
 }
 
 void supervision::continue_roll(time_point now) {
-  while (rolling_) {
-    if (!nodes_[*rolling_].replaced) rolling_ = next_to_replace();  // one may have been given up
-    supervised_node& next = nodes_[*rolling_];
+  while (rolling_index_) {
+    if (!nodes_[*rolling_index_].is_replaced)
+      rolling_index_ = next_to_replace();  // one may have been given up
+    supervised_node& next = nodes_[*rolling_index_];
     // A node that does not run needs nobody's consent to be started.
-    const auto why = discord(nodes_, !next.replaced && !next.runs() ? &next : nullptr);
-    if (!why.empty()) {
-      if (now >= roll_until_) stop_roll(why);
+    const auto reason =
+        find_disagreement(nodes_, !next.is_replaced && !next.runs() ? &next : nullptr);
+    if (!reason.empty()) {
+      if (now >= roll_until_) stop_roll(reason);
       return;
     }
     roll_until_ = now + settings_.leave_time + settings_.start_time;
-    if (!std::exchange(next.replaced, true)) {
+    if (!std::exchange(next.is_replaced, true)) {
       return next.runs() ? terminate(next, now) : start(next, now);
     }
-    rolling_ = next_to_replace();
-    if (!rolling_) end_roll(now);
+    rolling_index_ = next_to_replace();
+    if (!rolling_index_) end_roll(now);
   }
 }
 

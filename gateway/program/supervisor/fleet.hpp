@@ -43,7 +43,7 @@
 namespace gossamer::supervisor {
 
 enum class phase : std::uint8_t { starting, up, leaving, waiting, given_up, ended };
-[[nodiscard]] std::string_view text(phase of);
+[[nodiscard]] std::string_view text(phase state);
 
 /// How a process ended.
 struct exit_status {
@@ -55,7 +55,7 @@ struct exit_status {
   int signal = 0;  // 0 if it exited by itself
 };
 /// `exit code 3` or `signal 9, Killed`.
-[[nodiscard]] std::string text(const exit_status& how);
+[[nodiscard]] std::string text(const exit_status& status);
 
 /// A node, for people.
 struct node {
@@ -86,7 +86,7 @@ struct settings {
 
 struct command {
   enum class kind : std::uint8_t { start, terminate, kill };
-  kind what;
+  kind action;
   std::size_t process;
   bool is_beside = false;  // start: the node's other process runs
 };
@@ -96,13 +96,13 @@ struct line {
 };
 struct command_list {
   std::vector<command> commands;
-  std::vector<line> said;
+  std::vector<line> log_lines;
   std::optional<int> exit_code;  // set when no process is left and none will be started
   time_point wake = time_point::max();
 };
 
 /// `2 min`, for people.
-[[nodiscard]] std::string rough(duration time);
+[[nodiscard]] std::string rough_text(duration time);
 
 class supervision {
  public:
@@ -114,12 +114,12 @@ class supervision {
   /// Replaces a longer `watchdog` before a roll. Nodes send a heartbeat every second.
   static constexpr duration watchdog_before_roll = seconds(5);
 
-  explicit supervision(settings how);
+  explicit supervision(settings config);
 
   [[nodiscard]] command_list begin(time_point now);
   /// The process with this number sent a notice in the form of sd_notify(3).
-  [[nodiscard]] command_list heard(std::size_t number, std::string_view notice, time_point now);
-  [[nodiscard]] command_list ended(std::size_t number, const exit_status& how, time_point now);
+  [[nodiscard]] command_list on_notice(std::size_t number, std::string_view notice, time_point now);
+  [[nodiscard]] command_list on_exit(std::size_t number, const exit_status& status, time_point now);
   [[nodiscard]] command_list roll(time_point now);
   /// The second call kills the nodes that are left, unless it comes at once.
   [[nodiscard]] command_list stop(time_point now);
@@ -129,9 +129,9 @@ class supervision {
   /// All nodes have been ready once.
   [[nodiscard]] bool has_been_whole() const { return was_whole_; }
   [[nodiscard]] bool is_rolling() const {
-    return checks_health_ || rolling_.has_value() || surge_ != surge::none;
+    return checks_health_ || rolling_index_.has_value() || surge_ != surge::none;
   }
-  [[nodiscard]] bool is_stopping() const { return stopping_; }
+  [[nodiscard]] bool is_stopping() const { return is_stopping_; }
 
  private:
   struct supervised_node : node {
@@ -144,7 +144,7 @@ class supervision {
     bool has_hung = false;         // until it is ready again
     bool has_lost_copies = false;  // in its stop
     std::string obstacle;          // why it is not ready, in its own words
-    bool replaced = false;         // by the present roll
+    bool is_replaced = false;      // by the present roll
     [[nodiscard]] bool runs() const {
       return state == phase::starting || state == phase::up || state == phase::leaving;
     }
@@ -158,9 +158,10 @@ class supervision {
   enum class surge : std::uint8_t { none, starting, before_in_place, stopped, draining };
 
   [[nodiscard]] supervised_node& process(std::size_t number);
-  [[nodiscard]] bool is_other(const supervised_node& which) const;
-  void other_ended(supervised_node& which, bool was_told, const exit_status& how, time_point now);
-  void end_others(surge next, time_point now);
+  [[nodiscard]] bool is_sibling(const supervised_node& child) const;
+  void on_sibling_exit(supervised_node& child, bool was_leaving, const exit_status& status,
+                       time_point now);
+  void end_siblings(surge next, time_point now);
   void continue_surge(time_point now);
   void begin_in_place(time_point now);
   /// Empty if the roll has replaced all.
@@ -169,46 +170,48 @@ class supervision {
     return nodes_.size() == 1 && nodes_.front().state == phase::up;
   }
   void end_roll(time_point now);
-  void say(log_level level, std::string text) { out_.said.push_back({level, std::move(text)}); }
-  void change(supervised_node& of, phase to, time_point now);
-  void start(supervised_node& which, time_point now);
-  void terminate(supervised_node& which, time_point now);
-  void kill(supervised_node& which);
-  void ready(supervised_node& which, time_point now);
-  void extend_start(supervised_node& which, std::string_view microseconds, time_point now);
-  void note_loss(const supervised_node& which);
-  void died(supervised_node& which, const exit_status& how, time_point now);
-  void fail(std::string why, time_point now);
+  void log(log_level level, std::string text) {
+    output_.log_lines.push_back({level, std::move(text)});
+  }
+  void set_phase(supervised_node& child, phase state, time_point now);
+  void start(supervised_node& child, time_point now);
+  void terminate(supervised_node& child, time_point now);
+  void kill(supervised_node& child);
+  void on_ready(supervised_node& child, time_point now);
+  void extend_start(supervised_node& child, std::string_view microseconds, time_point now);
+  void note_loss(const supervised_node& child);
+  void on_death(supervised_node& child, const exit_status& status, time_point now);
+  void fail(std::string reason, time_point now);
   void end_all(time_point now);
-  void check(supervised_node& which, time_point now);
+  void check_deadlines(supervised_node& child, time_point now);
   void continue_roll(time_point now);
-  void stop_roll(const std::string& why);
+  void stop_roll(const std::string& reason);
   [[nodiscard]] duration watchdog() const;
   void begin_health_check(time_point now);
   void check_health(time_point now);
   void begin_roll(time_point now);
   /// Why these nodes are not one whole cluster with all that are up, or empty. Leaves out one that
   /// the roll replaces next.
-  [[nodiscard]] std::string discord(const std::vector<supervised_node>& of,
-                                    const supervised_node* left_out) const;
+  [[nodiscard]] std::string find_disagreement(const std::vector<supervised_node>& children,
+                                              const supervised_node* left_out) const;
   [[nodiscard]] command_list finish(time_point now);
-  [[nodiscard]] std::size_t index_of(const supervised_node& which) const {
-    return which.process % nodes_.size();
+  [[nodiscard]] std::size_t index_of(const supervised_node& child) const {
+    return child.process % nodes_.size();
   }
 
   const settings settings_;
   std::vector<supervised_node> nodes_;
-  std::vector<supervised_node> others_;  // the other process of each node
+  std::vector<supervised_node> siblings_;  // the other process of each node
   surge surge_ = surge::none;
-  command_list out_;
+  command_list output_;
   bool was_whole_ = false;
-  bool stopping_ = false;
+  bool is_stopping_ = false;
   time_point stop_began_{};
-  bool failed_ = false;
-  bool has_lost_copies_ = false;        // in the stop of all nodes
-  std::optional<std::size_t> rolling_;  // in place: the node whose turn it is
-  bool checks_health_ = false;          // before a roll
-  bool roll_again_ = false;             // asked for while one was under way
+  bool has_failed_ = false;
+  bool has_lost_copies_ = false;              // in the stop of all nodes
+  std::optional<std::size_t> rolling_index_;  // in place: the node whose turn it is
+  bool checks_health_ = false;                // before a roll
+  bool roll_again_ = false;                   // asked for while one was under way
   time_point roll_began_{};
   time_point roll_until_{};  // deadline of its present step
   time_point last_tick_{};

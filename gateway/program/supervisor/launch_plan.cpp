@@ -21,7 +21,7 @@ using config::problem;
 
 constexpr mode_t only_owner = 0600;
 
-std::string at(const std::string& host, std::uint16_t port) {
+std::string address_text(const std::string& host, std::uint16_t port) {
   const bool is_v6 = host.find(':') != std::string::npos;
   return (is_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
@@ -32,10 +32,10 @@ int bind_error(const std::string& host, std::uint16_t port, int type) {
   if (!address) return EINVAL;
   const unique_fd fd(::socket(address->family(), type | SOCK_CLOEXEC, 0));
   if (!fd) return errno;
-  const int on = 1;
+  const int enabled = 1;
   // As the node does: connections of an earlier process may still be closing.
   if (type == SOCK_STREAM) {
-    (void)::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
+    (void)::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof enabled);
   }
   if (::bind(fd.get(), address->get(), address->size) != 0) return errno;
   return type == SOCK_STREAM && ::listen(fd.get(), 1) != 0 ? errno : 0;
@@ -43,57 +43,63 @@ int bind_error(const std::string& host, std::uint16_t port, int type) {
 
 }  // namespace
 
-std::vector<std::string> names_of(const launch_options& how) {
+std::vector<std::string> names_of(const launch_options& options) {
   std::vector<std::string> names;
-  for (std::size_t i = 1; i <= how.nodes; ++i) names.push_back(how.name + std::to_string(i));
+  for (std::size_t i = 1; i <= options.nodes; ++i)
+    names.push_back(options.name + std::to_string(i));
   return names;
 }
 
-std::string cluster_name_of(const launch_options& how, const node_ports& ports, std::size_t node) {
-  auto name = names_of(how)[node];
-  if (how.keeps_name || (how.is_local() && how.join.empty())) return name;
-  auto host = how.advertise.empty() ? how.cluster_host : how.advertise;
+std::string cluster_name_of(const launch_options& options, const node_ports& ports,
+                            std::size_t node) {
+  auto name = names_of(options)[node];
+  if (options.keeps_name || (options.is_local() && options.join.empty())) return name;
+  auto host = options.advertise.empty() ? options.cluster_host : options.advertise;
   std::erase_if(host, [](char c) { return c == '[' || c == ']'; });
-  const bool has_port = config::read_address(how.advertise).has_value();
-  auto unique = name + "@" + (has_port ? how.advertise : at(host, ports.cluster[node]));
+  const bool has_port = config::read_address(options.advertise).has_value();
+  auto unique =
+      name + "@" + (has_port ? options.advertise : address_text(host, ports.cluster[node]));
   // Only a configured name is that long.
   return unique.size() <= membership::name_bytes_max ? unique : name;
 }
 
-std::string state_dir_of(const launch_options& how, std::size_t node) {
-  if (how.state_dir.empty() || node == 0) return how.state_dir;
-  return fmt::format("{}/{}", how.state_dir, node + 1);
+std::string state_dir_of(const launch_options& options, std::size_t node) {
+  if (options.state_dir.empty() || node == 0) return options.state_dir;
+  return fmt::format("{}/{}", options.state_dir, node + 1);
 }
 
-std::vector<variable> environment_of(const launch_options& how, const node_ports& ports,
+std::vector<variable> environment_of(const launch_options& options, const node_ports& ports,
                                      std::size_t node, const std::string& control_folder) {
   // Every node knows all others, so that any of them may be the first.
-  auto seeds = how.join;
-  const auto own_host = how.is_on_all_addresses() ? "127.0.0.1" : how.cluster_host;
+  auto seeds = options.join;
+  const auto own_host = options.is_on_all_addresses() ? "127.0.0.1" : options.cluster_host;
   for (std::size_t i = 0; i < ports.cluster.size(); ++i) {
-    if (i != node) seeds.push_back(at(own_host, ports.cluster[i]));
+    if (i != node) seeds.push_back(address_text(own_host, ports.cluster[i]));
   }
-  std::vector<variable> all{
-      {"GOSSAMER_CLUSTER_NAME", cluster_name_of(how, ports, node)},
-      {"GOSSAMER_CLUSTER_LISTEN", at(how.cluster_host, ports.cluster[node])},
+  std::vector<variable> variables{
+      {"GOSSAMER_CLUSTER_NAME", cluster_name_of(options, ports, node)},
+      {"GOSSAMER_CLUSTER_LISTEN", address_text(options.cluster_host, ports.cluster[node])},
       {"GOSSAMER_CLUSTER_JOIN", fmt::format("{}", fmt::join(seeds, ","))},
       {"GOSSAMER_CLUSTER_CONTROL_DIR", control_folder},
-      {"GOSSAMER_OPS_LISTEN", how.serves_ops ? at(how.ops_host, ports.ops[node]) : ""},
-      {"GOSSAMER_DRAIN_TIME", std::to_string(how.drain_time)}};
-  if (!how.secret_file.empty()) all.push_back({"GOSSAMER_CLUSTER_SECRET_FILE", how.secret_file});
-  if (!how.state_dir.empty())
-    all.push_back({"GOSSAMER_CLUSTER_STATE_DIR", state_dir_of(how, node)});
-  if (!how.label.empty()) all.push_back({"GOSSAMER_CLUSTER_LABEL", how.label});
-  if (how.node_ports != 0) {
-    const auto port = static_cast<std::uint16_t>(how.node_ports + node);
-    all.push_back({"GOSSAMER_LISTEN", at(how.host, port)});
+      {"GOSSAMER_OPS_LISTEN",
+       options.serves_ops ? address_text(options.ops_host, ports.ops[node]) : ""},
+      {"GOSSAMER_DRAIN_TIME", std::to_string(options.drain_time)}};
+  if (!options.secret_file.empty())
+    variables.push_back({"GOSSAMER_CLUSTER_SECRET_FILE", options.secret_file});
+  if (!options.state_dir.empty())
+    variables.push_back({"GOSSAMER_CLUSTER_STATE_DIR", state_dir_of(options, node)});
+  if (!options.label.empty()) variables.push_back({"GOSSAMER_CLUSTER_LABEL", options.label});
+  if (options.node_ports != 0) {
+    const auto port = static_cast<std::uint16_t>(options.node_ports + node);
+    variables.push_back({"GOSSAMER_LISTEN", address_text(options.host, port)});
   }
-  return all;
+  return variables;
 }
 
-variable spare_address_of(const launch_options& how, std::size_t process) {
-  const auto port = static_cast<std::uint16_t>(how.spare_port == 0 ? 0 : how.spare_port + process);
-  return {"GOSSAMER_CLUSTER_SPARE_LISTEN", at(how.cluster_host, port)};
+variable spare_address_of(const launch_options& options, std::size_t process) {
+  const auto port =
+      static_cast<std::uint16_t>(options.spare_port == 0 ? 0 : options.spare_port + process);
+  return {"GOSSAMER_CLUSTER_SPARE_LISTEN", address_text(options.cluster_host, port)};
 }
 
 reservations::reservations(const std::string& folder)
@@ -111,48 +117,50 @@ bool reservations::take(std::uint16_t number, const std::string& host) const {
 }
 
 config::checked<std::vector<std::uint16_t>> free_ports(const std::string& host, std::uint16_t first,
-                                                       std::size_t count, bool exactly,
-                                                       const reservations* ours) {
-  std::vector<std::uint16_t> found;
-  for (int port = first; port <= UINT16_MAX && found.size() < count; ++port) {
-    const auto one = static_cast<std::uint16_t>(port);
-    int error = bind_error(host, one, SOCK_STREAM);
-    if (error == 0) error = bind_error(host, one, SOCK_DGRAM);
-    if (error == 0 && ours != nullptr && !ours->take(one, host)) error = EADDRINUSE;
+                                                       std::size_t count, bool is_exact,
+                                                       const reservations* reserved_ports) {
+  std::vector<std::uint16_t> ports;
+  for (int port = first; port <= UINT16_MAX && ports.size() < count; ++port) {
+    const auto candidate = static_cast<std::uint16_t>(port);
+    int error = bind_error(host, candidate, SOCK_STREAM);
+    if (error == 0) error = bind_error(host, candidate, SOCK_DGRAM);
+    if (error == 0 && reserved_ports != nullptr && !reserved_ports->take(candidate, host))
+      error = EADDRINUSE;
     if (error == 0) {
-      found.push_back(one);
-    } else if (exactly || error != EADDRINUSE) {
-      return problem{fmt::format("{} cannot be used: {}", at(host, one), std::strerror(error))};
+      ports.push_back(candidate);
+    } else if (is_exact || error != EADDRINUSE) {
+      return problem{fmt::format("{} cannot be used: {}", address_text(host, candidate),
+                                 std::strerror(error))};
     }
   }
-  if (found.size() == count) return found;
+  if (ports.size() == count) return ports;
   return problem{fmt::format("{}: no {} free ports from {} on", host, count, first)};
 }
 
 std::optional<problem> check_secret_file(const std::string& path) {
-  struct stat found {};
-  if (::stat(path.c_str(), &found) != 0) {
+  struct stat status {};
+  if (::stat(path.c_str(), &status) != 0) {
     return problem{fmt::format("secret file {}: {}", path, std::strerror(errno))};
   }
-  if ((found.st_mode & (S_IWGRP | S_IRWXO)) == 0) return std::nullopt;
+  if ((status.st_mode & (S_IWGRP | S_IRWXO)) == 0) return std::nullopt;
   return problem{fmt::format("secret file {}: others may use it: chmod 600 {}", path, path)};
 }
 
 config::checked<std::string> own_secret_file(const std::string& folder) {
   const auto path = folder + "/secret";
-  const unique_fd made(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, only_owner));
-  if (!made && errno != EEXIST) {
+  const unique_fd file(::open(path.c_str(), O_WRONLY | O_CREAT | O_EXCL | O_CLOEXEC, only_owner));
+  if (!file && errno != EEXIST) {
     return problem{fmt::format("cannot make the secret file {}: {}", path, std::strerror(errno))};
   }
-  if (made) {
+  if (file) {
     kernel_random random;
     const auto secret = fmt::format("{:016x}{:016x}{:016x}{:016x}\n", random.next(), random.next(),
                                     random.next(), random.next());
-    if (::write(made.get(), secret.data(), secret.size()) != static_cast<ssize_t>(secret.size())) {
+    if (::write(file.get(), secret.data(), secret.size()) != static_cast<ssize_t>(secret.size())) {
       return problem{fmt::format("cannot write the secret file {}", path)};
     }
   }
-  if (auto wrong = check_secret_file(path)) return *wrong;
+  if (auto error = check_secret_file(path)) return *error;
   return path;
 }
 

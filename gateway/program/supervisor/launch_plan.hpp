@@ -71,22 +71,22 @@ struct node_ports {
 };
 
 /// Names of the nodes, in order.
-[[nodiscard]] std::vector<std::string> names_of(const launch_options& how);
+[[nodiscard]] std::vector<std::string> names_of(const launch_options& options);
 /// A node's name in the cluster. If other launchers may add nodes, `node1` is
 /// `node1@10.0.0.1:7946`, which no other node can be.
-[[nodiscard]] std::string cluster_name_of(const launch_options& how, const node_ports& ports,
+[[nodiscard]] std::string cluster_name_of(const launch_options& options, const node_ports& ports,
                                           std::size_t node);
 /// The folder in which a node remembers its peers; empty if it has none.
-[[nodiscard]] std::string state_dir_of(const launch_options& how, std::size_t node);
+[[nodiscard]] std::string state_dir_of(const launch_options& options, std::size_t node);
 /// What a node gets in its environment, without what the supervisor adds for each start of a
 /// process. Pure.
-[[nodiscard]] std::vector<variable> environment_of(const launch_options& how,
+[[nodiscard]] std::vector<variable> environment_of(const launch_options& options,
                                                    const node_ports& ports, std::size_t node,
                                                    const std::string& control_folder);
 
 /// The variable that a process gets besides, if it starts beside its predecessor. Processes count
 /// as in fleet.hpp.
-[[nodiscard]] variable spare_address_of(const launch_options& how, std::size_t process);
+[[nodiscard]] variable spare_address_of(const launch_options& options, std::size_t process);
 
 /// Numbers that this process has for itself among the `gossamer cluster`s of this user, until it
 /// ends. So a cluster that starts does not take the port of a node that is just being started
@@ -103,12 +103,10 @@ class reservations {
 };
 
 /// So many ports that are free for TCP and UDP on this address, from `first` on.
-/// Errors: a sentence for the operator. If `exactly`, a port that is in use is one.
-[[nodiscard]] config::checked<std::vector<std::uint16_t>> free_ports(const std::string& host,
-                                                                     std::uint16_t first,
-                                                                     std::size_t count,
-                                                                     bool exactly,
-                                                                     const reservations* ours);
+/// Errors: a sentence for the operator. If `is_exact`, a port that is in use is one.
+[[nodiscard]] config::checked<std::vector<std::uint16_t>> free_ports(
+    const std::string& host, std::uint16_t first, std::size_t count, bool is_exact,
+    const reservations* reserved_ports);
 /// The secret in this private folder. Makes it, readable by this user only, if there is none.
 /// Errors: the file cannot be written, or others may read it.
 [[nodiscard]] config::checked<std::string> own_secret_file(const std::string& folder);

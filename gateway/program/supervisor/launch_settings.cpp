@@ -13,23 +13,24 @@ using config::effective_settings;
 using config::problem;
 using flag_test = std::function<bool(const std::string&)>;
 
-problem refusal(const effective_settings& nodes, std::string_view option, std::string_view why) {
-  return {fmt::format("{} ({}): {}", option, nodes.place_of(option), why)};
+problem refusal(const effective_settings& node_config, std::string_view option,
+                std::string_view reason) {
+  return {fmt::format("{} ({}): {}", option, node_config.place_of(option), reason)};
 }
 
 /// The nodes get such a flag themselves, and it wins over what the launcher sets.
-bool is_flag_of_nodes(const effective_settings& nodes, std::string_view option) {
-  return nodes.place_of(option).starts_with("--");
+bool is_flag_of_nodes(const effective_settings& node_config, std::string_view option) {
+  return node_config.place_of(option).starts_with("--");
 }
 
 /// Only one process can listen there.
-bool is_fixed(const std::string& address) {
-  const auto at = config::read_address(address);
-  return at && (at->port != 0 || at->host.starts_with("unix:"));
+bool is_fixed(const std::string& text) {
+  const auto address = config::read_address(text);
+  return address && (address->port != 0 || address->host.starts_with("unix:"));
 }
 
-void warn_of_overridden_flags(launch_options& how, const effective_settings& nodes,
-                              const flag_test& has) {
+void warn_of_overridden_flags(launch_options& options, const effective_settings& node_config,
+                              const flag_test& has_flag) {
   constexpr std::pair<const char*, const char*> pairs[] = {{"--name", "cluster_name"},
                                                            {"--cluster-host", "cluster_listen"},
                                                            {"--cluster-port", "cluster_listen"},
@@ -39,82 +40,90 @@ void warn_of_overridden_flags(launch_options& how, const effective_settings& nod
                                                            {"--control-dir", "cluster_control_dir"},
                                                            {"--drain-time", "drain_time"}};
   for (const auto& [flag, option] : pairs) {
-    if (!has(flag) || !is_flag_of_nodes(nodes, option)) continue;
-    how.warnings.push_back(
-        fmt::format("{} has no effect, because {} after -- wins", flag, nodes.place_of(option)));
+    if (!has_flag(flag) || !is_flag_of_nodes(node_config, option)) continue;
+    options.warnings.push_back(fmt::format("{} has no effect, because {} after -- wins", flag,
+                                           node_config.place_of(option)));
   }
 }
 
 /// The nodes then take all their seeds from the launcher.
 void remove_join_flags(std::vector<std::string>& program) {
   constexpr std::string_view flag = "--cluster-join";
-  for (auto at = program.begin(); at != program.end();) {
-    if (*at == flag && at + 1 != program.end()) {
-      at = program.erase(at, at + 2);
+  for (auto argument = program.begin(); argument != program.end();) {
+    if (*argument == flag && argument + 1 != program.end()) {
+      argument = program.erase(argument, argument + 2);
     } else {
-      at = at->starts_with(std::string(flag) + "=") ? program.erase(at) : at + 1;
+      argument =
+          argument->starts_with(std::string(flag) + "=") ? program.erase(argument) : argument + 1;
     }
   }
 }
 
-std::optional<problem> check_for_several(const launch_options& how,
-                                         const effective_settings& nodes) {
-  if (how.nodes == 1) return std::nullopt;
+std::optional<problem> check_for_several(const launch_options& options,
+                                         const effective_settings& node_config) {
+  if (options.nodes == 1) return std::nullopt;
   for (const auto* option : {"cluster_name", "cluster_listen", "cluster_state_dir", "ops_listen"}) {
-    if (!is_flag_of_nodes(nodes, option)) continue;
-    if (option == std::string_view("ops_listen") && !is_fixed(nodes.values().ops_listen)) continue;
-    return refusal(nodes, option,
+    if (!is_flag_of_nodes(node_config, option)) continue;
+    if (option == std::string_view("ops_listen") && !is_fixed(node_config.values().ops_listen))
+      continue;
+    return refusal(node_config, option,
                    "all nodes would have the same: set it in the environment or the file, so that "
                    "each gets its own");
   }
-  if (is_fixed(nodes.values().admin_ui_listen))
-    return refusal(nodes, "admin_ui_listen",
+  if (is_fixed(node_config.values().admin_ui_listen))
+    return refusal(node_config, "admin_ui_listen",
                    "several nodes cannot open one address: leave it out, and give --ops-host");
-  const bool is_replaced = how.node_ports != 0 && !is_flag_of_nodes(nodes, "listen");
-  if (!is_replaced && std::ranges::any_of(nodes.values().listen, is_fixed)) {
-    return refusal(nodes, "listen",
+  const bool is_replaced = options.node_ports != 0 && !is_flag_of_nodes(node_config, "listen");
+  if (!is_replaced && std::ranges::any_of(node_config.values().listen, is_fixed)) {
+    return refusal(node_config, "listen",
                    "several nodes cannot open one address: give host and port, which they share");
   }
-  const auto told = net::parse_host_and_port(nodes.values().server.cluster.advertise, 0);
-  if (!told || told->port == 0) return std::nullopt;
-  return refusal(nodes, "cluster_advertise", "several nodes cannot have one port: leave it out");
+  const auto advertised =
+      net::parse_host_and_port(node_config.values().server.cluster.advertise, 0);
+  if (!advertised || advertised->port == 0) return std::nullopt;
+  return refusal(node_config, "cluster_advertise",
+                 "several nodes cannot have one port: leave it out");
 }
 
-std::optional<problem> adopt_ops(launch_options& how, const effective_settings& nodes,
-                                 const flag_test& has) {
-  if (!nodes.is_given("ops_listen") || is_flag_of_nodes(nodes, "ops_listen")) return std::nullopt;
-  const auto at = config::read_address(nodes.values().ops_listen);
-  const bool has_flags = has("--ops-host") || has("--ops-port");
-  how.serves_ops = at || has_flags;
-  if (!at) return std::nullopt;
-  if (at->host.starts_with("unix:")) {
+std::optional<problem> adopt_ops(launch_options& options, const effective_settings& node_config,
+                                 const flag_test& has_flag) {
+  if (!node_config.is_given("ops_listen") || is_flag_of_nodes(node_config, "ops_listen"))
+    return std::nullopt;
+  const auto address = config::read_address(node_config.values().ops_listen);
+  const bool has_flags = has_flag("--ops-host") || has_flag("--ops-port");
+  options.serves_ops = address || has_flags;
+  if (!address) return std::nullopt;
+  if (address->host.starts_with("unix:")) {
     if (has_flags) return std::nullopt;
-    return refusal(nodes, "ops_listen", "the nodes need ports: give an IP address, or --ops-port");
+    return refusal(node_config, "ops_listen",
+                   "the nodes need ports: give an IP address, or --ops-port");
   }
-  if (!has("--ops-host")) how.ops_host = at->host == "localhost" ? "127.0.0.1" : at->host;
-  if (!has("--ops-port")) how.ops_port = at->port;
+  if (!has_flag("--ops-host"))
+    options.ops_host = address->host == "localhost" ? "127.0.0.1" : address->host;
+  if (!has_flag("--ops-port")) options.ops_port = address->port;
   return std::nullopt;
 }
 
-void adopt_cluster(launch_options& how, const effective_settings& nodes, const flag_test& has) {
-  const auto& cluster = nodes.values().server.cluster;
+void adopt_cluster(launch_options& options, const effective_settings& node_config,
+                   const flag_test& has_flag) {
+  const auto& cluster = node_config.values().server.cluster;
   if (const auto listen = net::parse_host_and_port(cluster.listen); listen && listen->endpoint) {
-    const auto at = config::read_address(listen->endpoint->text());
-    if (at && !has("--cluster-host")) how.cluster_host = at->host;
-    if (at && !has("--cluster-port")) how.cluster_port = at->port;
+    const auto address = config::read_address(listen->endpoint->text());
+    if (address && !has_flag("--cluster-host")) options.cluster_host = address->host;
+    if (address && !has_flag("--cluster-port")) options.cluster_port = address->port;
   }
-  const bool is_flag = is_flag_of_nodes(nodes, "cluster_join");
-  how.has_only_seeds_of_nodes = is_flag && how.join.empty();
-  if (is_flag) remove_join_flags(how.program);
-  how.join.insert(how.join.end(), cluster.join.begin(), cluster.join.end());
-  if (!has("--name")) how.name = cluster.name;
-  how.keeps_name = has("--name");
-  how.has_label = nodes.is_given("cluster_label");
-  how.has_join_time = nodes.is_given("cluster_join_time");
-  how.has_secret = !cluster.secret.empty() || !cluster.secret_file.empty();
-  how.state_dir = cluster.state_dir;
-  if (!has("--control-dir")) how.control_dir = cluster.control_dir;
-  if (cluster.advertise != "auto") how.advertise = cluster.advertise;
+  const bool is_flag = is_flag_of_nodes(node_config, "cluster_join");
+  options.has_only_seeds_of_nodes = is_flag && options.join.empty();
+  if (is_flag) remove_join_flags(options.program);
+  options.join.insert(options.join.end(), cluster.join.begin(), cluster.join.end());
+  if (!has_flag("--name")) options.name = cluster.name;
+  options.keeps_name = has_flag("--name");
+  options.has_label = node_config.is_given("cluster_label");
+  options.has_join_time = node_config.is_given("cluster_join_time");
+  options.has_secret = !cluster.secret.empty() || !cluster.secret_file.empty();
+  options.state_dir = cluster.state_dir;
+  if (!has_flag("--control-dir")) options.control_dir = cluster.control_dir;
+  if (cluster.advertise != "auto") options.advertise = cluster.advertise;
 }
 
 }  // namespace
@@ -123,37 +132,38 @@ bool concerns_launcher(std::string_view option) {
   return option.starts_with("cluster_") || option.starts_with("drain_") || option == "ops_listen";
 }
 
-std::optional<problem> adopt_settings(launch_options& how, const effective_settings& nodes,
+std::optional<problem> adopt_settings(launch_options& options,
+                                      const effective_settings& node_config,
                                       const flag_test& has_flag) {
-  const auto& server = nodes.values().server;
-  if (auto wrong = check_for_several(how, nodes)) return wrong;
-  if (auto wrong = adopt_ops(how, nodes, has_flag)) return wrong;
-  if (!how.secret_file.empty() && !server.cluster.secret.empty()) {
-    return refusal(nodes, "cluster_secret", "must not be given together with --secret-file");
+  const auto& server = node_config.values().server;
+  if (auto error = check_for_several(options, node_config)) return error;
+  if (auto error = adopt_ops(options, node_config, has_flag)) return error;
+  if (!options.secret_file.empty() && !server.cluster.secret.empty()) {
+    return refusal(node_config, "cluster_secret", "must not be given together with --secret-file");
   }
-  warn_of_overridden_flags(how, nodes, has_flag);
-  adopt_cluster(how, nodes, has_flag);
+  warn_of_overridden_flags(options, node_config, has_flag);
+  adopt_cluster(options, node_config, has_flag);
   // Other nodes would look for a replacement at the advertised port.
-  const auto told = net::parse_host_and_port(server.cluster.advertise, 0);
-  how.rolls_in_place = how.rolls_in_place || (told && told->port != 0);
-  if (nodes.is_given("cluster_spare_listen")) {
-    return refusal(nodes, "cluster_spare_listen", "the launcher sets it: give --spare-port");
+  const auto advertised = net::parse_host_and_port(server.cluster.advertise, 0);
+  options.rolls_in_place = options.rolls_in_place || (advertised && advertised->port != 0);
+  if (node_config.is_given("cluster_spare_listen")) {
+    return refusal(node_config, "cluster_spare_listen", "the launcher sets it: give --spare-port");
   }
-  if (nodes.is_given("host") && !has_flag("--host")) how.host = nodes.values().host;
-  if (nodes.is_given("port") && !has_flag("--port")) {
-    how.port = static_cast<std::uint16_t>(nodes.values().port);
+  if (node_config.is_given("host") && !has_flag("--host")) options.host = node_config.values().host;
+  if (node_config.is_given("port") && !has_flag("--port")) {
+    options.port = static_cast<std::uint16_t>(node_config.values().port);
   }
-  if (nodes.is_given("drain_time") && !has_flag("--drain-time")) {
-    how.drain_time = static_cast<int>(server.drain_time.count());
+  if (node_config.is_given("drain_time") && !has_flag("--drain-time")) {
+    options.drain_time = static_cast<int>(server.drain_time.count());
   }
-  const auto& backend = nodes.values().backend;
-  const auto needed = server.drain_delay + milliseconds(how.drain_time) +
+  const auto& backend = node_config.values().backend;
+  const auto needed = server.drain_delay + milliseconds(options.drain_time) +
                       std::max(server.cluster.handover_time, timeouts::handover_max) +
                       timeouts::leave_margin() +
                       (backend.hooks.empty() ? milliseconds(0) : backend.hook_timeout);
   if (!has_flag("--leave-time")) {
-    how.leave_time =
-        static_cast<int>(std::clamp<std::int64_t>(needed.count(), how.leave_time, INT32_MAX));
+    options.leave_time =
+        static_cast<int>(std::clamp<std::int64_t>(needed.count(), options.leave_time, INT32_MAX));
   }
   return std::nullopt;
 }

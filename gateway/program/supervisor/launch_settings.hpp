@@ -17,11 +17,11 @@ namespace gossamer::supervisor {
 /// True for the options that `adopt_settings` reads and `gossamer::launched` does too.
 [[nodiscard]] bool concerns_launcher(std::string_view option);
 
-/// `nodes` is what a node would read by itself. `has_flag("--ops-port")` is true if the launcher
-/// has that flag, which then wins. Seeds of both count. Errors: a value cannot apply to several
-/// nodes.
+/// `node_config` is what a node would read by itself. `has_flag("--ops-port")` is true if the
+/// launcher has that flag, which then wins. Seeds of both count. Errors: a value cannot apply to
+/// several nodes.
 [[nodiscard]] std::optional<config::problem> adopt_settings(
-    launch_options& how, const config::effective_settings& nodes,
+    launch_options& options, const config::effective_settings& node_config,
     const std::function<bool(const std::string& flag)>& has_flag);
 
 }  // namespace gossamer::supervisor

@@ -17,24 +17,24 @@
 namespace gossamer::supervisor {
 namespace {
 
-std::vector<std::string> row_of(const node& of, int pid, time_point now) {
-  const auto age = std::chrono::duration_cast<seconds>(now - of.since);
-  return {of.name,
-          std::string(text(of.state)),
+std::vector<std::string> row_of(const node& child, int pid, time_point now) {
+  const auto age = std::chrono::duration_cast<seconds>(now - child.since);
+  return {child.name,
+          std::string(text(child.state)),
           pid == 0 ? "no process" : fmt::format("pid {}", pid),
-          fmt::format("{} clients", of.clients),
-          fmt::format("{} rooms", of.rooms),
-          fmt::format("{} members", of.members),
+          fmt::format("{} clients", child.clients),
+          fmt::format("{} rooms", child.rooms),
+          fmt::format("{} members", child.members),
           gossamer::node::rough_time(age),
-          fmt::format("{} restarts", of.restarts)};
+          fmt::format("{} restarts", child.restarts)};
 }
 
 }  // namespace
 
-std::vector<std::string> status_lines(std::span<const node> all, std::span<const int> pids,
+std::vector<std::string> status_lines(std::span<const node> nodes, std::span<const int> pids,
                                       time_point now) {
   std::vector<std::vector<std::string>> rows;
-  for (std::size_t i = 0; i < all.size(); ++i) rows.push_back(row_of(all[i], pids[i], now));
+  for (std::size_t i = 0; i < nodes.size(); ++i) rows.push_back(row_of(nodes[i], pids[i], now));
   return control::lines_of(rows);
 }
 
@@ -46,13 +46,13 @@ std::string json_line(log_level level, std::string_view message) {
 std::string json_line_of(const std::string& node, const std::string& line) {
   const bool is_object =
       line.starts_with("{\"") && line.ends_with('}') && is_utf8(line) && is_json(line);
-  std::string made =
+  std::string output =
       is_object
           ? line
           : json_line(line.starts_with("gossamer: ") ? log_level::error : log_level::info, line);
-  made.back() = ',';
-  append_json_string(made += R"("node":)", node);
-  return made += '}';
+  output.back() = ',';
+  append_json_string(output += R"("node":)", node);
+  return output += '}';
 }
 
 screen::screen(bool is_json)
@@ -68,31 +68,31 @@ void screen::relay(const std::string& node, const std::string& line) {
 }
 
 void screen::append(const std::string& line) {
-  if (new_.size() + unwritten_.size() > waiting_max) {
-    ++dropped_;
+  if (new_lines_.size() + unwritten_.size() > waiting_max) {
+    ++dropped_count_;
     return;
   }
-  if (dropped_ != 0) {
-    print(log_level::warn,
-          fmt::format("({} lines were dropped: nobody reads them)", std::exchange(dropped_, 0)));
+  if (dropped_count_ != 0) {
+    print(log_level::warn, fmt::format("({} lines were dropped: nobody reads them)",
+                                       std::exchange(dropped_count_, 0)));
   }
-  new_ += line + "\n";
+  new_lines_ += line + "\n";
 }
 
 void screen::show(const std::vector<std::string>& status) {
   if (!is_terminal_) {
-    unwritten_ += std::exchange(new_, {});
+    unwritten_ += std::exchange(new_lines_, {});
     return write();
   }
-  if (new_.empty() && (status == shown_ || has_unwritten())) return write();
+  if (new_lines_.empty() && (status == shown_status_ || has_unwritten())) return write();
   winsize size{};
   if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col != 0) width_ = size.ws_col;
   // Up to the first line of the old status, and clear all below.
-  if (!shown_.empty()) unwritten_ += fmt::format("\x1b[{}F\x1b[J", shown_.size());
-  unwritten_ += std::exchange(new_, {});
+  if (!shown_status_.empty()) unwritten_ += fmt::format("\x1b[{}F\x1b[J", shown_status_.size());
+  unwritten_ += std::exchange(new_lines_, {});
   // A line that wraps would need two.
   for (const auto& line : status) unwritten_ += line.substr(0, width_ - 1) + "\n";
-  shown_ = status;
+  shown_status_ = status;
   write();
 }
 

@@ -15,7 +15,7 @@
 namespace gossamer::supervisor {
 
 /// One line for each node, in columns. Pure.
-[[nodiscard]] std::vector<std::string> status_lines(std::span<const node> all,
+[[nodiscard]] std::vector<std::string> status_lines(std::span<const node> nodes,
                                                     std::span<const int> pids, time_point now);
 
 /// A node's line as a JSON object with the member `node`. A line that is no such object becomes the
@@ -46,10 +46,10 @@ class screen {
   std::size_t width_ = 80;
   void write();
   static constexpr std::size_t waiting_max = std::size_t{1} << 20U;
-  std::string new_;
+  std::string new_lines_;
   std::string unwritten_;
-  std::size_t dropped_ = 0;  // lines beyond waiting_max
-  std::vector<std::string> shown_;
+  std::size_t dropped_count_ = 0;  // lines beyond waiting_max
+  std::vector<std::string> shown_status_;
 };
 
 }  // namespace gossamer::supervisor

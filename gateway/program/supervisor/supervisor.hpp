@@ -23,7 +23,7 @@ namespace gossamer::supervisor {
 class supervisor {
  public:
   /// `folder` is private to this user. `url` is what clients connect to.
-  supervisor(const launch_options& how, const node_ports& ports, unique_fd listening,
+  supervisor(const launch_options& options, const node_ports& ports, unique_fd listener,
              std::string url, const std::string& folder);
   supervisor(const supervisor&) = delete;
   supervisor& operator=(const supervisor&) = delete;
@@ -45,23 +45,23 @@ class supervisor {
     std::string unfinished_line;
   };
 
-  void execute(const command_list& what);
-  void start(std::size_t node);
+  void execute(const command_list& decisions);
+  void start(std::size_t number);
   /// False if the system has no process or pipe for it; errno says why.
-  [[nodiscard]] bool start_process(std::size_t node);
-  [[noreturn]] void become(const process& node, int output, pid_t parent) const;
-  void read_notices(std::size_t node);
-  void read_output(std::size_t node);
+  [[nodiscard]] bool start_process(std::size_t number);
+  [[noreturn]] void exec_node(const process& child, int output, pid_t parent) const;
+  void read_notices(std::size_t number);
+  void read_output(std::size_t number);
   void read_signals();
   void reap();
-  void tell_state(std::string notice);
-  void tell_manager();
+  void notify_state(std::string notice);
+  void notify_manager();
   void warn_if_alone();
   void show();
 
   supervision core_;
   std::vector<std::string> program_;
-  unique_fd listening_;
+  unique_fd listener_;
   const std::string url_;
   const bool has_seeds_;
   const bool has_join_time_;

@@ -48,9 +48,10 @@ void serve(transport over, std::string_view lines) {
     const auto line = lines.substr(0, lines.find('\n'));
     lines.remove_prefix(std::min(lines.size(), line.size() + 1));
     if (line.starts_with('p') && std::exchange(driver.is_polling, false))
-      session.polled(line.substr(1));
-    if (line.starts_with('s') && std::exchange(driver.is_posting, false)) session.posted();
-    if (line.starts_with('f') && driver.is_open) session.frame_received(line.substr(1));
+      session.on_poll_response(line.substr(1));
+    if (line.starts_with('s') && std::exchange(driver.is_posting, false))
+      session.on_post_response();
+    if (line.starts_with('f') && driver.is_open) session.on_frame(line.substr(1));
     if (line.starts_with('l') && driver.is_ready) session.leave();
     if (line.starts_with('e') && driver.is_ready) session.emit(line.substr(1));
   }

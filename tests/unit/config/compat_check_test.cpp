@@ -31,7 +31,8 @@ TEST(CompatCheck, KnowsOptions) {
               testing::ElementsAre("pingInterval same", "wsEngine differs",
                                    "connectionStateRecovery differs", "skipMiddlewares same",
                                    "pingIntervall unknown", "keepAliveTimeout differs"));
-  EXPECT_EQ(all[0].here, "`ping_interval`: jittered, so that clients are not pinged together");
+  EXPECT_EQ(all[0].explanation,
+            "`ping_interval`: jittered, so that clients are not pinged together");
 }
 
 }  // namespace

@@ -50,7 +50,7 @@ std::string rows_of_page(const std::string& page, std::string_view start, std::s
 std::string rows_of_table(std::span<const compat_row> table) {
   std::string rows;
   for (const auto& row : table) {
-    rows += fmt::format("{} | {} | {}\n", fmt::join(row.names, " "), row.state, row.here);
+    rows += fmt::format("{} | {} | {}\n", fmt::join(row.names, " "), row.state, row.explanation);
   }
   return rows;
 }
@@ -67,10 +67,10 @@ TEST(CompatTable, HasTheOptionsOfTheParityPage) {
 
 TEST(CompatTable, EnforcesTheReleasesThatItsNotesName) {
   for (const auto& row : package_rows()) {
-    const auto at = row.here.find("release ");
+    const auto at = row.explanation.find("release ");
     const int named =
-        at == std::string_view::npos ? 0 : std::stoi(std::string(row.here.substr(at + 8)));
-    EXPECT_EQ(row.major_version_min, named) << row.here;
+        at == std::string_view::npos ? 0 : std::stoi(std::string(row.explanation.substr(at + 8)));
+    EXPECT_EQ(row.major_version_min, named) << row.explanation;
   }
 }
 

@@ -96,7 +96,7 @@ TEST(Config, ReadsBackWhatItPrints) {
   auto before = config.values();
   auto after = again.values();
   for (std::size_t i = 0; i < known_options().size(); ++i) {
-    EXPECT_EQ(shown(all_options(after)[i].value), shown(all_options(before)[i].value));
+    EXPECT_EQ(toml_text(all_options(after)[i].value), toml_text(all_options(before)[i].value));
   }
 }
 
@@ -163,7 +163,9 @@ TEST(Config, SuggestsASimilarKey) {
 }
 
 TEST(Config, RefusesAMisspeltVariable) {
-  const auto checked = [](std::vector<std::string> names) { return strangers(names); };
+  const auto checked = [](std::vector<std::string> names) {
+    return check_unknown_variables(names);
+  };
   using names = std::vector<std::string>;
   EXPECT_EQ(std::get<names>(checked({"PATH", "GOSSAMER_PORT", "GOSSAMER_CONFIG"})), names{});
   EXPECT_EQ(std::get<problem>(checked({"GOSSAMER_PING_INTERVALL"})).text,
@@ -254,7 +256,7 @@ TEST(Config, MatchesThePageOfOptions) {
   const std::string head = "| Option | Default | Allowed | What it is |\n|---|---|---|---|\n";
   auto table = head;
   for (const auto& one : known_options()) {
-    table += fmt::format("| `{}` | `{}` | {} | {} |\n", one.name, shown(one.value),
+    table += fmt::format("| `{}` | `{}` | {} | {} |\n", one.name, toml_text(one.value),
                          allowed_text(one), one.help);
   }
   const auto start = page.find(head);

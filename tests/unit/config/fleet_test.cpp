@@ -29,11 +29,11 @@ class fleet_of_three : public testing::Test {
   void take(const command_list& what) {
     for (const command& one : what.commands) {
       constexpr std::array<const char*, 3> words{"start ", "terminate ", "kill "};
-      done.push_back(words.at(static_cast<std::size_t>(one.what)) +
+      done.push_back(words.at(static_cast<std::size_t>(one.action)) +
                      core.nodes()[one.process % 3].name + (one.process < 3 ? "" : "'") +
                      (one.is_beside ? " beside" : ""));
     }
-    for (const line& one : what.said) said += one.text + "\n";
+    for (const line& one : what.log_lines) said += one.text + "\n";
     wake = what.wake;
     if (what.exit_code) exit_code = what.exit_code;
   }
@@ -43,12 +43,12 @@ class fleet_of_three : public testing::Test {
     (void)orders_so_far();
   }
   void ready(std::size_t node, int members = 3) {
-    take(core.heard(node, "READY=1\nX_GOSSAMER=7 2 " + std::to_string(members) + "\n", now));
+    take(core.on_notice(node, "READY=1\nX_GOSSAMER=7 2 " + std::to_string(members) + "\n", now));
   }
   void see(std::size_t node, int members) {
-    take(core.heard(node, "X_GOSSAMER=7 2 " + std::to_string(members) + "\n", now));
+    take(core.on_notice(node, "X_GOSSAMER=7 2 " + std::to_string(members) + "\n", now));
   }
-  void end(std::size_t node, exit_status how = {}) { take(core.ended(node, how, now)); }
+  void end(std::size_t node, exit_status how = {}) { take(core.on_exit(node, how, now)); }
   /// Ticks when it asks for that. The nodes that are up say so each second.
   void pass(duration time) {
     const auto until = now + time;
@@ -56,7 +56,7 @@ class fleet_of_three : public testing::Test {
       now = std::min({until, std::max(wake, now + milliseconds(1)), now + seconds(1)});
       for (std::size_t i = 0; i < 3; ++i) {
         if (i != silent && core.nodes()[i].state == phase::up) {
-          take(core.heard(i, "WATCHDOG=1\n", now));
+          take(core.on_notice(i, "WATCHDOG=1\n", now));
         }
       }
       take(core.tick(now));
@@ -92,7 +92,7 @@ TEST_F(Fleet, WaitsForANodeForAsLongAsItsCopiesArrive) {
   ready(0);
   ready(1);
   for (int i = 0; i < 10; ++i) {
-    take(core.heard(2, "EXTEND_TIMEOUT_USEC=30000000\n", now));
+    take(core.on_notice(2, "EXTEND_TIMEOUT_USEC=30000000\n", now));
     pass(seconds(20));
   }
   EXPECT_EQ(state(2), phase::starting);
@@ -103,7 +103,7 @@ TEST_F(Fleet, WaitsForANodeForAsLongAsItsCopiesArrive) {
 TEST_F(Fleet, EndsARollAtANodeThatLosesLastCopies) {
   begin();
   take(core.roll(now));
-  take(core.heard(0, "X_GOSSAMER_LOST=1\n", now));
+  take(core.on_notice(0, "X_GOSSAMER_LOST=1\n", now));
   end(0, {exit_status::lost_copies});
   ready(0);
   EXPECT_THAT(orders_so_far(), ElementsAre("terminate a", "start a"));
@@ -361,7 +361,7 @@ TEST_F(Fleet, ReplacesAHungNodeBeforeARollThatHasWaited) {
 
 TEST_F(Fleet, RepeatsWhyANodeIsNotReady) {
   take(core.begin(now));
-  take(core.heard(0, "STATUS=0 clients, 0 rooms; not ready: too few members\n", now));
+  take(core.on_notice(0, "STATUS=0 clients, 0 rooms; not ready: too few members\n", now));
   pass(supervision::slow_start);
   EXPECT_THAT(said, HasSubstr("a has not said yet that it is ready. It says: too few members\n"));
 }
@@ -484,16 +484,16 @@ std::string roll_of_only_node(settings how, int members, std::optional<exit_stat
   std::string done;
   const auto take = [&done](const command_list& what) {
     for (const command& one : what.commands) {
-      done += one.what == command::kind::start ? " start" : " end";
+      done += one.action == command::kind::start ? " start" : " end";
       done += one.process == 0 ? " a" : " a'";
     }
   };
   (void)core.begin(now);
-  (void)core.heard(0, "READY=1\nX_GOSSAMER=0 0 " + std::to_string(members), now);
+  (void)core.on_notice(0, "READY=1\nX_GOSSAMER=0 0 " + std::to_string(members), now);
   take(core.roll(now));
   if (done != " start a'") return done;
-  if (!replacement) take(core.heard(1, "READY=1\nX_GOSSAMER=0 0 2", now));
-  take(core.ended(1, replacement.value_or(exit_status()), now));
+  if (!replacement) take(core.on_notice(1, "READY=1\nX_GOSSAMER=0 0 2", now));
+  take(core.on_exit(1, replacement.value_or(exit_status()), now));
   return done;
 }
 

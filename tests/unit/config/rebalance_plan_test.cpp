@@ -18,7 +18,7 @@ verdict run_plan(control::clients_by_node& clients, std::size_t rate, std::size_
   for (int rounds = 0; rounds < 10'000; ++rounds) {
     const auto round = plan.next(clients);
     for (; away != 0; --away) ++clients[std::to_string(random.below(reachable))];
-    if (round.what != verdict::goes_on) return round.what;
+    if (round.decision != verdict::goes_on) return round.decision;
     for (const auto& [name, count] : round.to_close) {
       EXPECT_LE(count, clients[name]);
       clients[name] -= count;
@@ -45,8 +45,8 @@ TEST(RebalancePlan, EvensOutNodesBehindARandomBalancer) {
 
 TEST(RebalancePlan, ClosesNobodyIfTheNodesAreEven) {
   rebalance_plan plan(100, 10);
-  EXPECT_EQ(plan.next({{"a", 105}, {"b", 95}}).what, verdict::even);
-  EXPECT_EQ(rebalance_plan(100, 10).next({{"a", 1}, {"b", 0}}).what, verdict::even);
+  EXPECT_EQ(plan.next({{"a", 105}, {"b", 95}}).decision, verdict::even);
+  EXPECT_EQ(rebalance_plan(100, 10).next({{"a", 1}, {"b", 0}}).decision, verdict::even);
   EXPECT_EQ(plan.closed(), 0U);
 }
 
@@ -55,10 +55,10 @@ TEST(RebalancePlan, WaitsForClosedClientsAndSaysIfTheyStayAway) {
   EXPECT_EQ(plan.next({{"a", 60}, {"b", 0}}).to_close.at("a"), 30U);
   for (std::size_t i = 1; i < rebalance_plan::returning_rounds; ++i) {
     const auto round = plan.next({{"a", 30}, {"b", 0}});
-    EXPECT_EQ(round.what, verdict::goes_on);
+    EXPECT_EQ(round.decision, verdict::goes_on);
     EXPECT_TRUE(round.to_close.empty());
   }
-  EXPECT_EQ(plan.next({{"a", 30}, {"b", 0}}).what, verdict::away);
+  EXPECT_EQ(plan.next({{"a", 30}, {"b", 0}}).decision, verdict::away);
 }
 
 TEST(RebalancePlan, GivesUpIfTheEmptyNodeGetsNobody) {

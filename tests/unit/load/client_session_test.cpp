@@ -47,16 +47,16 @@ constexpr std::string_view handshake = R"(0{"sid":"s","upgrades":["websocket"],"
 
 TEST(ClientSession, UpgradesWhenBothRequestsHaveEnded) {
   recorded_session it(transport::upgrade, "/chat", R"({"a":1})");
-  it.session.polled(handshake);
+  it.session.on_poll_response(handshake);
   EXPECT_THAT(it.calls(), ElementsAre("poll", R"(post 40/chat,{"a":1})", "open", "poll"));
-  it.session.websocket_opened();
-  it.session.frame_received("3probe");
-  it.session.polled(
+  it.session.on_websocket_open();
+  it.session.on_frame("3probe");
+  it.session.on_poll_response(
       "40/chat,{}\x1e"
       "2\x1e"
       "6");
   EXPECT_THAT(it.calls(), ElementsAre("frame 2probe"));
-  it.session.posted();
+  it.session.on_post_response();
   EXPECT_THAT(it.calls(), ElementsAre("close polling", "frame 5", "frame 3", "ready"));
   it.session.emit("[1]", 7);
   it.session.stop();
@@ -65,11 +65,11 @@ TEST(ClientSession, UpgradesWhenBothRequestsHaveEnded) {
 
 TEST(ClientSession, KeepsEachPostWithinTheServersLimit) {
   recorded_session it(transport::polling);
-  it.session.polled(handshake);
+  it.session.on_poll_response(handshake);
   (void)it.calls();
   for (const auto* json : {"[11111]", "[22222]", "[33333]", "[444444444444444444444]"})
     it.session.emit(json);
-  for (int i = 0; i < 4; ++i) it.session.posted();
+  for (int i = 0; i < 4; ++i) it.session.on_post_response();
   EXPECT_THAT(it.calls(), ElementsAre("post 42[11111]\x1e"
                                       "42[22222]",
                                       "post 42[33333]", "post 42[444444444444444444444]"));
@@ -77,8 +77,8 @@ TEST(ClientSession, KeepsEachPostWithinTheServersLimit) {
 
 TEST(ClientSession, StaysOnPollingIfNoUpgradeIsOffered) {
   recorded_session it(transport::upgrade);
-  it.session.polled(R"(0{"sid":"s","upgrades":[]})");
-  it.session.polled("40{}");
+  it.session.on_poll_response(R"(0{"sid":"s","upgrades":[]})");
+  it.session.on_poll_response("40{}");
   EXPECT_THAT(it.calls(), ElementsAre("poll", "post 40", "poll", "ready", "poll"));
 }
 
@@ -86,7 +86,7 @@ TEST(ClientSession, ReadsOnlyItsNamespace) {
   recorded_session it(transport::websocket);
   for (const auto text :
        {handshake, {"40{}"}, {"42/other,[1]"}, {"425[2]"}, {"461-3[3]"}, {"41"}, {"42[4]"}}) {
-    it.session.frame_received(text);
+    it.session.on_frame(text);
   }
   EXPECT_THAT(it.calls(), ElementsAre("open", "frame 40", "ready", "event 5 [2]", "ack 3 [3]",
                                       HasSubstr("has disconnected")));
@@ -95,14 +95,14 @@ TEST(ClientSession, ReadsOnlyItsNamespace) {
 TEST(ClientSession, SaysWhatIsWrongOnce) {
   for (const auto* page : {"<html>", "", "0{}", R"(0{"sid":"a\r\nb"})"}) {
     recorded_session it(transport::polling);
-    it.session.polled(page);
+    it.session.on_poll_response(page);
     EXPECT_THAT(it.calls(), ElementsAre("poll", HasSubstr("no Engine.IO handshake"))) << page;
   }
 }
 
 TEST(ClientSession, FailsIfEventsPileUp) {
   recorded_session it(transport::polling);
-  it.session.polled(handshake);
+  it.session.on_poll_response(handshake);
   (void)it.calls();
   const std::string large(client_session::waiting_bytes_max, '1');
   it.session.emit(large);

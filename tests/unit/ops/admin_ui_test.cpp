@@ -55,13 +55,13 @@ TEST(AdminOverview, TellsANodeFromItsReplacement) {
   const node_id earlier{0, 1};
   const node_id later{0, 2};
   overview seen(10);
-  (void)seen.requests({earlier, later});
+  (void)seen.begin_round({earlier, later});
   const auto id_of = [&](const node_id& from, std::uint64_t uptime_s) {
     node_report one;
     one.name = "node1";
     one.pid = from.low;
     one.uptime_s = uptime_s;
-    return serialize(seen.take(from, one, 0).at(0).arguments.at(0).at("serverId"));
+    return serialize(seen.on_report(from, one, 0).at(0).arguments.at(0).at("serverId"));
   };
   EXPECT_EQ(id_of(earlier, 60), R"("node1")");
   EXPECT_EQ(id_of(later, 1), R"("node1")");
@@ -74,11 +74,11 @@ TEST(AdminOverview, FollowsASessionThatMovesAndDropsASilentNode) {
   const node_id b{0, 2};
   overview seen(10);
   const auto round = [&](const std::map<node_id, std::vector<listed_socket>>& reports) {
-    (void)seen.requests({a, b});
+    (void)seen.begin_round({a, b});
     for (const auto& [id, sockets] : reports) {
       node_report one;
       one.sockets = sockets;
-      (void)seen.take(id, one, 0);
+      (void)seen.on_report(id, one, 0);
     }
     std::string names;
     for (const ui_event& one : seen.changes(0)) names.append(one.name).append(" ");
