@@ -84,7 +84,10 @@ std::string redaction::shortened(std::string_view text) const {
 json::object redaction::redacted(const json::object& members, std::size_t& values_left) const {
   json::object output;
   for (const auto& [key, value] : members) {
-    if (values_left == 0) return output["..."] = nullptr, output;
+    if (values_left == 0) {
+      output["..."] = nullptr;
+      break;
+    }
     --values_left;
     const std::string field = lower_case(std::string_view(key).substr(0, text_bytes_max));
     output[shortened(key)] =
@@ -101,7 +104,10 @@ json::value redaction::redacted(const json::value& input, std::string_view field
   if (!input.is_array()) return input;
   json::array output;
   for (const json::value& value : input.get_array()) {
-    if (values_left == 0) return output.emplace_back("..."), output;
+    if (values_left == 0) {
+      output.emplace_back("...");
+      break;
+    }
     output.push_back(redacted(value, field, --values_left));
   }
   return output;

@@ -124,7 +124,11 @@ void reporter::on_roster(const cluster::roster& roster) {
 void reporter::post(const node_id& target, const message& outgoing) {
   (void)service_lane().post(
       [this, self = shared_from_this(), target, encoded = wire::write_message(outgoing)] {
-        target == self_ ? on_message(target, encoded) : send(target, encoded);
+        if (target == self_) {
+          on_message(target, encoded);
+        } else {
+          send(target, encoded);
+        }
       });
 }
 

@@ -187,7 +187,10 @@ bool watch::admits(bool is_event) {
   const time_point now = clock::now();
   const std::lock_guard lock(mutex_);
   time_point& state = rates_.at(is_event ? 1 : 0);
-  if (limit.allows_at(state) > now || lines_.size() >= waiting_max) return ++skipped_count_, false;
+  if (limit.allows_at(state) > now || lines_.size() >= waiting_max) {
+    ++skipped_count_;
+    return false;
+  }
   state = limit.spend(state, now);
   return true;
 }

@@ -37,7 +37,10 @@ boost::json::value cut_value(const boost::json::value& input, std::size_t& bytes
   }
   boost::json::array output;
   for (const auto& value : input.get_array()) {
-    if (output.size() == items_max) return output.emplace_back("..."), output;
+    if (output.size() == items_max) {
+      output.emplace_back("...");
+      break;
+    }
     output.push_back(cut_value(value, bytes_left));
   }
   return output;

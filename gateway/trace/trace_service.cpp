@@ -145,9 +145,11 @@ time_point trace_service::turn(time_point now) {
     std::string text;
     for (trace_line& line : trace.lines->take()) text += text_of(std::move(line));
     if (text.empty()) continue;
-    trace.poller == roster_.self
-        ? keep(id, text)
-        : send(trace.poller, wire::write_message(trace_message(trace_lines{id, std::move(text)})));
+    if (trace.poller == roster_.self) {
+      keep(id, text);
+    } else {
+      send(trace.poller, wire::write_message(trace_message(trace_lines{id, std::move(text)})));
+    }
   }
   return local_.empty() ? time_point::max() : now + flush_interval;
 }

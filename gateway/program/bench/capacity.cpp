@@ -63,8 +63,12 @@ capacity_outcome find_capacity(const settings& first, const capacity_settings& s
         if (!failing_load) capacity.limited_by = "nothing yet: the search was interrupted";
         break;
       }
-      (step.failures.empty() ? capacity.ceiling : failing_load.emplace()) = load;
-      if (!step.failures.empty()) capacity.limited_by = limit_of(step);
+      if (step.failures.empty()) {
+        capacity.ceiling = load;
+      } else {
+        failing_load = load;
+        capacity.limited_by = limit_of(step);
+      }
       capacity.steps.push_back(std::move(step));
     } catch (const std::invalid_argument& error) {
       if (capacity.steps.empty()) throw;

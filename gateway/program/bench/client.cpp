@@ -104,7 +104,11 @@ http_channel::handlers client::handlers_for(bool is_poll) {
     for (const auto& cookie : response.cookies) {
       if (cookies_.size() < cookies_max) cookies_[cookie.substr(0, cookie.find('='))] = cookie;
     }
-    is_poll ? session_->on_poll_response(response.body) : session_->on_post_response();
+    if (is_poll) {
+      session_->on_poll_response(response.body);
+    } else {
+      session_->on_post_response();
+    }
   };
   return {on_response, [this](std::string_view error) { on_failed(error); }};
 }

@@ -54,8 +54,12 @@ void client_pool::on_failed(client& participant, std::string_view error) {
   const phase before = std::exchange(phases_[participant.slot()], phase::failed);
   if (before == phase::failed) return;
   context_.counts.fail(error);
-  --(before == phase::admitted ? admitted_count_ : connecting_count_);
-  if (before == phase::admitted) on_gone(participant);
+  if (before == phase::admitted) {
+    --admitted_count_;
+    on_gone(participant);
+  } else {
+    --connecting_count_;
+  }
 }
 
 void client_pool::finish() {

@@ -121,8 +121,11 @@ class script_reader {
   void read_event(const toml::table& table) {
     const bool emits = table.contains("emit");
     const std::string_view verb = emits ? "emit" : "expect";
-    emits ? allow(table, {"emit", "args", "ack", "save"})
-          : allow(table, {"expect", "args", "save"});
+    if (emits) {
+      allow(table, {"emit", "args", "ack", "save"});
+    } else {
+      allow(table, {"expect", "args", "save"});
+    }
     const auto name = table[verb].value<std::string>();
     if (!name) refuse(table, fmt::format("{} takes the name of an event, in quotes", verb));
     json::array event{checked(*table.get(verb))};

@@ -74,7 +74,11 @@ void script_player::take_step(time_point now) {
     rounds_.push_back(0);
   } else if (step.action == step_kind::again) {
     const bool is_over = static_cast<std::uint64_t>(++rounds_.back()) == step.count;
-    is_over ? rounds_.pop_back() : void(step_index_ = step.first);
+    if (is_over) {
+      rounds_.pop_back();
+    } else {
+      step_index_ = step.first;
+    }
   }
   variables_["round"] = rounds_.empty() ? 0 : rounds_.back();
 }
@@ -88,7 +92,10 @@ void script_player::receive(const packet& incoming, time_point now) {
     return context_.counts.fail("the server has sent an event that is no array");
   const bool awaits_ack = state_ == state::awaiting && context_.program.steps[step_index_].ack;
   if (incoming.is_ack) {
-    if (!awaits_ack || incoming.id != ack_id_) return void(++context_.counts.doubled);
+    if (!awaits_ack || incoming.id != ack_id_) {
+      ++context_.counts.doubled;
+      return;
+    }
     if (!matches(pattern_, arrival.content))
       return fail(fmt::format("the ack is {}", incoming.json));
     complete(*items, now);
@@ -117,7 +124,11 @@ void script_player::complete(const boost::json::array& args, time_point time) {
     variables_[name] = *value;
   }
   const duration latency = std::max(time - emitted_at_, duration{});
-  has_emitted_ ? context_.counts.complete(latency) : void(++context_.counts.completed);
+  if (has_emitted_) {
+    context_.counts.complete(latency);
+  } else {
+    ++context_.counts.completed;
+  }
   context_.counts.steps[step_index_++].add(latency);
   scheduled_ = std::max(scheduled_, time);
   state_ = state::pausing;

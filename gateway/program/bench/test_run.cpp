@@ -186,7 +186,11 @@ class test_run {
         until = std::min(until, now + drain_after_interrupt);
       }
       if (is_interrupted_ && !is_draining) return;
-      now >= last_.time + sample_interval ? take_sample(phase) : collect_progress();
+      if (now >= last_.time + sample_interval) {
+        take_sample(phase);
+      } else {
+        collect_progress();
+      }
       refuse_if_hopeless();
       if (is_over()) return;
       std::this_thread::sleep_until(

@@ -138,7 +138,11 @@ gossamer::task<gossamer::outcome<message>> transcript::change(gossamer::socket c
   const auto author = page->entries.front().arguments.get<std::string>(1);
   if (!author || *author != key) co_return not_yours();
   message changed{post->id, room, post->from, text, post->time};
-  (text.empty() ? changed.deleted : changed.edited) = true;
+  if (text.empty()) {
+    changed.deleted = true;
+  } else {
+    changed.edited = true;
+  }
   const auto replacing = text.empty() ? log.deletes(position) : log.replaces(position);
   auto publishing = replacing.publish("message-changed", changed, key);
   const auto stored = co_await publishing;

@@ -145,8 +145,12 @@ std::optional<int> run_compat_check(int argc, char** argv) {
     }
     if (auto entry = compare_redis_parser(content, parser))
       comparisons.push_back(std::move(*entry));
-    (is_package ? project.package : project.options) = content;
-    if (is_package) project.folder = std::filesystem::absolute(file).parent_path();
+    if (is_package) {
+      project.package = content;
+      project.folder = std::filesystem::absolute(file).parent_path();
+    } else {
+      project.options = content;
+    }
   }
   print_advice(project);
   std::size_t widest = 0;

@@ -28,7 +28,13 @@ rebalance_plan::round rebalance_plan::next(const control::clients_by_node& clien
   const std::size_t mean = mean_of(total_);
   std::size_t excess = 0;
   std::size_t lack = 0;
-  for (const auto& [name, count] : clients) (count > mean ? excess : lack) += distance(count, mean);
+  for (const auto& [name, count] : clients) {
+    if (count > mean) {
+      excess += count - mean;
+    } else {
+      lack += mean - count;
+    }
+  }
   if (lack < least_lack_) {
     least_lack_ = lack;
     rounds_since_progress_ = 0;

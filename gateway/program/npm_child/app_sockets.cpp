@@ -191,8 +191,12 @@ void app_sockets::on_heartbeat(const app_session& session, bool is_pong) {
   if (server_.recovering == nullptr || (!is_pong && !session.gate->is_direct())) return;
   for (const std::uint64_t number : session.sockets) {
     const detail::socket_core& socket = *find(number)->core;
-    if (socket.is_open())
-      is_pong ? server_.recovering->ponged(socket) : server_.recovering->pinged(socket);
+    if (!socket.is_open()) continue;
+    if (is_pong) {
+      server_.recovering->ponged(socket);
+    } else {
+      server_.recovering->pinged(socket);
+    }
   }
 }
 
@@ -246,8 +250,11 @@ void app_sockets::execute(const from_app::change_room& message) {
   const mirror* const member = find(message.socket);
   if (member == nullptr) return;
   is_own_change_ = true;
-  (void)(message.joins ? detail::join : detail::leave)(member->core->ref(),
-                                                       {std::string(message.room)});
+  if (message.joins) {
+    (void)detail::join(member->core->ref(), {std::string(message.room)});
+  } else {
+    (void)detail::leave(member->core->ref(), {std::string(message.room)});
+  }
   is_own_change_ = false;
 }
 

@@ -42,8 +42,12 @@ class frame_parser final : public parser {
                            : is_text          ? set_last_argument(content, offset)
                                               : std::nullopt;
       if (changed) offset.clear();
-      is_text ? output.text(changed ? *changed : content)
-              : output.binary(changed ? *changed : content);
+      const std::string_view payload = changed ? std::string_view(*changed) : content;
+      if (is_text) {
+        output.text(payload);
+      } else {
+        output.binary(payload);
+      }
     }
   }
   [[nodiscard]] result<std::optional<incoming_packet>> decode_text(

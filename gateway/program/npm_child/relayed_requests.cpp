@@ -19,8 +19,11 @@ void relayed_requests::execute(const from_app::request& message) {
   const auto exchange =
       std::make_shared<http::exchange>(owner, place, server_.next_number(), std::move(head));
   open_[place] = {message.number, exchange, handler};
-  message.is_complete ? execute(from_app::request_body{message.number, message.body})
-                      : handler->on_head(exchange);
+  if (message.is_complete) {
+    execute(from_app::request_body{message.number, message.body});
+  } else {
+    handler->on_head(exchange);
+  }
 }
 
 void relayed_requests::execute(const from_app::request_body& message) {

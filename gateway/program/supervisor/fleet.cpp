@@ -505,7 +505,12 @@ void supervision::continue_roll(time_point now) {
     }
     roll_until_ = now + settings_.leave_time + settings_.start_time;
     if (!std::exchange(next.is_replaced, true)) {
-      return next.runs() ? terminate(next, now) : start(next, now);
+      if (next.runs()) {
+        terminate(next, now);
+      } else {
+        start(next, now);
+      }
+      return;
     }
     rolling_index_ = next_to_replace();
     if (!rolling_index_) end_roll(now);
