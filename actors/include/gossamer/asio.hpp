@@ -61,9 +61,9 @@ struct asio_outcome<error_code, Ts...> {
   using value = typename one_value<Ts...>::type;
   using type = result<value>;
   template <class Done>
-  static void give(const Done& done, const error_code& failed, Ts... values) {
-    if (failed) {
-      done(type(boost::system::in_place_error, failed));
+  static void give(const Done& done, const error_code& error, Ts... values) {
+    if (error) {
+      done(type(boost::system::in_place_error, error));
     } else if constexpr (sizeof...(Ts) == 0) {
       done(type());
     } else {
@@ -89,11 +89,11 @@ class boost::asio::async_result<gossamer::use_lane_t, void(Ts...)> {
         std::forward<Initiation>(begin), std::forward<Args>(args)...);
     const auto when_awaited = [call = std::move(call)](auto done) {
       std::apply(
-          [&](auto& start, auto&... with) {
+          [&](auto& start, auto&... arguments) {
             const auto handler = [done = std::move(done)](std::decay_t<Ts>... values) {
               outcome::give(done, std::move(values)...);
             };
-            std::move(start)(handler, std::move(with)...);
+            std::move(start)(handler, std::move(arguments)...);
           },
           *call);
     };
