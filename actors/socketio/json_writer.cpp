@@ -150,7 +150,8 @@ void json_writer::json(const boost::json::value& input) {
     case boost::json::kind::int64: return integer(input.get_int64());
     case boost::json::kind::uint64: return unsigned_integer(input.get_uint64());
     case boost::json::kind::double_:  // a tree could not tell the lossless form from an object
-      return std::isfinite(input.get_double()) ? number(input.get_double()) : null();
+      if (!std::isfinite(input.get_double())) return null();
+      return number(input.get_double());
     case boost::json::kind::string:
       return string({input.get_string().data(), input.get_string().size()});
     case boost::json::kind::array:

@@ -75,7 +75,9 @@ class reader {
       if (has_failed_) return 0;
       if (shift == 63 && byte > 1) break;
       value |= static_cast<std::uint64_t>(byte & 0x7fU) << shift;
-      if ((byte & 0x80U) == 0) return value <= max ? value : (fail(), 0);
+      if ((byte & 0x80U) != 0) continue;
+      if (value > max) break;
+      return value;
     }
     fail();
     return 0;

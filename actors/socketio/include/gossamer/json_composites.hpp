@@ -156,9 +156,7 @@ struct tuple_codec {
   template <std::size_t... I>
   static bool read_at(json_reader& reader, Tuple& output, std::size_t index,
                       std::index_sequence<I...>) {
-    bool is_read = false;
-    static_cast<void>(((I == index && (is_read = reader.value(std::get<I>(output)), true)) || ...));
-    return is_read;
+    return ((I == index && reader.value(std::get<I>(output))) || ...);
   }
   template <std::size_t... I>
   static bool rest_may_be_missing(json_reader& reader, std::size_t count,
