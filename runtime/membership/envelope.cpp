@@ -40,9 +40,7 @@ std::string envelope::header(std::uint8_t format) const {
 }
 
 std::string envelope::seal(std::string_view payload) {
-  if (mode() == encryption::off || mode() == encryption::open_both) {
-    return header(format_plain).append(payload);
-  }
+  if (mode() == encryption::off) return header(format_plain).append(payload);
   aead_nonce nonce{};
   for (std::size_t i = 0; i < nonce.size(); i += 8) {
     const std::uint64_t bits = random_.next();

@@ -19,13 +19,9 @@
 
 namespace gossamer::membership {
 
-/// To turn on encryption in a running cluster, set `open_both`, `seal_open_both` and `required` in
-/// this order, each on all nodes before the next.
 enum class encryption : std::uint8_t {
-  off,             // send plain, accept plain
-  open_both,       // send plain, accept both
-  seal_open_both,  // send sealed, accept both
-  required,        // send sealed, accept sealed
+  off,       // The node sends plain datagrams, and accepts them.
+  required,  // The node sends and accepts only sealed datagrams.
 };
 
 class envelope {
@@ -36,18 +32,16 @@ class envelope {
   /// The largest datagram that a node accepts. It sends smaller ones, see codec.hpp.
   static constexpr std::size_t datagram_bytes_max = 1400;
 
-  /// Cuts `label` at `label_bytes_max`. Modes that seal need a key in `keys`; without a key the
-  /// mode is `encryption::off`.
+  /// Cuts `label` at `label_bytes_max`. If `keys` is empty, the mode is `encryption::off`.
   envelope(std::string_view label, encryption mode, key_ring keys, aead& cipher,
            random_source& random);
 
   [[nodiscard]] std::string seal(std::string_view payload);
   [[nodiscard]] result<std::string> open(std::string_view datagram);
 
-  /// The keys and the mode may change at any time, for key rotation or to turn on encryption.
+  /// The keys may change at any time, so that a running cluster can rotate them.
   [[nodiscard]] key_ring& keys() { return keys_; }
   [[nodiscard]] const key_ring& keys() const { return keys_; }
-  void set_mode(encryption mode) { mode_ = mode; }
   [[nodiscard]] encryption mode() const { return keys_.empty() ? encryption::off : mode_; }
 
  private:

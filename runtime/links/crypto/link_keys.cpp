@@ -63,14 +63,13 @@ link_keys::link_keys(std::string_view label, encryption mode, const membership::
   label = label.substr(0, membership::envelope::label_bytes_max);
   label_hash_ = number_of<std::uint64_t>(
       hkdf<8>(text_of(aead_key{}), std::string(label), "gossamer link label").data());
-  if (mode != encryption::off) {
+  if (mode == encryption::required) {
     for (const aead_key& key : ring.keys()) keys_.push_back(derive_link_key(key, label));
   }
-  if (mode == encryption::required && !keys_.empty()) return;
+  if (!keys_.empty()) return;
   link_key fallback_key = derive_link_key(aead_key{}, label);
   fallback_key.id = no_secret;
-  // The first key is the one that this node prefers.
-  keys_.insert(mode == encryption::seal_open_both ? keys_.end() : keys_.begin(), fallback_key);
+  keys_.push_back(fallback_key);
 }
 
 std::vector<link_key_id> link_keys::ids() const {

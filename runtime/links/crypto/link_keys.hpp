@@ -1,9 +1,8 @@
 // The keys of links: one for each key of the cluster.
 //
 // All are derived with HKDF-SHA256 (RFC 5869), as `docs/internals/wire/links.md` describes. So
-// links never use a key that also seals datagrams. A node that may speak without a secret has one
-// more key, which is derived from the label alone. It protects nothing, but all links work the same
-// way.
+// links never use a key that also seals datagrams. A node without a secret has a single key, which
+// is derived from the label alone. That key protects nothing, but lets all links work the same way.
 //
 // Errors: a failure of OpenSSL itself fails a check.
 #pragma once
@@ -49,14 +48,14 @@ struct link_key {
   membership::aead_key key{};
 };
 
-/// What a node needs to know about its cluster to begin links. Make a new one when the key ring or
-/// the mode changes.
+/// What a node needs to know about its cluster to begin links. Make a new object when the key ring
+/// changes.
 class link_keys {
  public:
   static constexpr std::size_t keys_max = membership::key_ring::keys_max + 1;
 
-  /// `label`, `mode` and `ring` are those of the node's `membership::envelope`. So turning on
-  /// encryption, or changing the key, in the same steps also keeps all links possible.
+  /// `label`, `mode` and `ring` are those of the node's `membership::envelope`. So the steps that
+  /// rotate the key of datagrams also keep all links possible.
   link_keys(std::string_view label, membership::encryption mode, const membership::key_ring& ring);
 
   /// Only a hint that distinguishes another cluster from a wrong key. The keys depend on the label.

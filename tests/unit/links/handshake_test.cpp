@@ -2,7 +2,6 @@
 
 #include <gtest/gtest.h>
 
-#include <array>
 #include <vector>
 
 namespace gossamer::links {
@@ -67,19 +66,6 @@ TEST(LinkHandshake, SucceedsWithAnyCommonKeyDuringARotation) {
       if (common) continue;
       EXPECT_EQ(c.dialler_error, errc::secret_differs);
       EXPECT_EQ(c.acceptor_error, errc::secret_differs);
-    }
-  }
-}
-
-/// The same steps as for datagrams.
-TEST(LinkHandshake, SucceedsWhileEncryptionIsTurnedOn) {
-  const std::array steps{encryption::off, encryption::open_both, encryption::seal_open_both,
-                         encryption::required};
-  for (std::size_t a = 0; a < steps.size(); ++a) {
-    for (std::size_t b = 0; b < steps.size(); ++b) {
-      conversation c(keys_of({1}, "prod", steps[a]), keys_of({1}, "prod", steps[b]));
-      c.run();
-      EXPECT_EQ(c.is_open(), std::max(a, b) - std::min(a, b) < 3) << a << ' ' << b;
     }
   }
 }

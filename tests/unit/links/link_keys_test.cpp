@@ -47,8 +47,6 @@ TEST(LinkKeys, SayWhichNodesHaveNoSecret) {
   EXPECT_EQ(text_of(keys_of({1}, "prod", encryption::off).ids()), "none");
   const std::string id = text_of(keys_of({1}).ids());
   EXPECT_EQ(id.size(), 8U);
-  EXPECT_EQ(text_of(keys_of({1}, "prod", encryption::open_both).ids()), "none " + id);
-  EXPECT_EQ(text_of(keys_of({1}, "prod", encryption::seal_open_both).ids()), id + " none");
 }
 
 }  // namespace

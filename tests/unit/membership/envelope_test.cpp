@@ -120,18 +120,6 @@ TEST_F(GossipEnvelope, RotatesKeysWithoutLosingDatagrams) {
   EXPECT_FALSE(a.open(old.seal("x")).has_value());
 }
 
-TEST_F(GossipEnvelope, TurnsOnEncryptionWithoutLosingDatagrams) {
-  envelope a = make(encryption::off, key_ring(key_of(1)));
-  envelope b = make(encryption::off, key_ring(key_of(1)));
-  for (const encryption step :
-       {encryption::open_both, encryption::seal_open_both, encryption::required}) {
-    for (envelope* e : {&a, &b}) {
-      e->set_mode(step);
-      EXPECT_TRUE(a.open(b.seal("x")).has_value() && b.open(a.seal("x")).has_value());
-    }
-  }
-}
-
 TEST(KeyRing, KeepsItsPrimaryKeyAndItsLimit) {
   key_ring ring(key_of(1));
   EXPECT_EQ(ring.remove(key_of(1)).error(), errc::key_in_use);
