@@ -352,7 +352,10 @@ void bridge::hear_request(const std::string& nsp, std::string_view payload) {
   const auto deliver_query = [&](cluster::message query) {
     if (incoming.id.empty() || is_passive_) return;
     forget_old_requests();
-    if (incoming_requests_.size() >= requests_max) return (void)++counters_.refused;
+    if (incoming_requests_.size() >= requests_max) {
+      ++counters_.refused;
+      return;
+    }
     incoming_requests_[id] = {{incoming.type, incoming.uid, incoming.id},
                               nsp,
                               {incoming.id},
@@ -467,7 +470,11 @@ void bridge::publish(const channel_message& message) {
 }
 
 void bridge::on_published(bool is_confirmed) noexcept {
-  ++(is_confirmed ? counters_.published : counters_.lost);
+  if (is_confirmed) {
+    ++counters_.published;
+  } else {
+    ++counters_.lost;
+  }
   --counters_.unconfirmed;
 }
 

@@ -207,7 +207,10 @@ error_code bridged_adapter::ask(cluster::message query, duration timeout, outcom
   } else if (const auto error = inner_->ask(query, timeout, on_part)) {
     return error;
   }
-  if (!uses_redis) return (void)first_lane_->post([on_part] { on_part({}); }), error_code();
+  if (!uses_redis) {
+    (void)first_lane_->post([on_part] { on_part({}); });
+    return {};
+  }
   post([first = first_lane_, query = std::move(query), timeout, on_part](bridge& redis_bridge) {
     redis_bridge.ask(query, timeout, [first, on_part](cluster::request_outcome outcome) {
       (void)first->post(
@@ -226,7 +229,10 @@ error_code bridged_adapter::ask(cluster::broadcast_ack query, acks_handler done)
   } else if (const auto error = inner_->ask(query, on_part)) {
     return error;
   }
-  if (!uses_redis) return (void)first_lane_->post([on_part] { on_part({}); }), error_code();
+  if (!uses_redis) {
+    (void)first_lane_->post([on_part] { on_part({}); });
+    return {};
+  }
   post([first = first_lane_, query = std::move(query), on_part](bridge& redis_bridge) {
     redis_bridge.ask(query, [first, on_part](cluster::ack_outcome outcome) {
       (void)first->post(

@@ -52,7 +52,10 @@ class old_reader {
     if (head <= 0x9f) return copy(1) && copy_values(short_count, depth + 1);
     if (head <= 0xbf) return copy(1 + (head & 0x1fU));
     switch (head) {
-      case 0xc4: input_.remove_prefix(1), output_ += '\xc0'; return true;  // undefined
+      case 0xc4:  // `undefined` becomes nil.
+        input_.remove_prefix(1);
+        output_ += '\xc0';
+        return true;
       case 0xd8: return copy_sized(2, 0xc5);
       case 0xd9: return copy_sized(4, 0xc6);
       case 0xda: return copy_sized(2, head);

@@ -95,7 +95,8 @@ void peer_store::on_timer(time_point now) {
       writing_.valid() && writing_.wait_for(seconds(0)) != std::future_status::ready;
   if (!is_writing && latest_ == written_ && !failing_) return;
   // The next look finds out whether the write has failed.
-  home_.arm(*this, write_at_ = now + write_interval);
+  write_at_ = now + write_interval;
+  home_.arm(*this, write_at_);
   if (is_writing) return;  // the disk is slow
   writing_ = std::async(std::launch::async, [this, content = latest_] { write(content); });
   written_ = latest_;

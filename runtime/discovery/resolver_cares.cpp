@@ -27,8 +27,11 @@ class resolver_cares::watched_socket final : public pollable {
   /// If the lane cannot watch the socket, the lookup ends by its time limits.
   void want(bool readable, bool writable) {
     const std::uint32_t events = (readable ? EPOLLIN : 0U) | (writable ? EPOLLOUT : 0U);
-    static_cast<void>(watched_ ? owner_.home_.modify(fd_, *this, events)
-                               : owner_.home_.watch(fd_, *this, events));
+    if (watched_) {
+      static_cast<void>(owner_.home_.modify(fd_, *this, events));
+    } else {
+      static_cast<void>(owner_.home_.watch(fd_, *this, events));
+    }
     watched_ = true;
   }
   void on_ready(std::uint32_t events) override {

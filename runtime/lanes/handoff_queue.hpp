@@ -48,7 +48,8 @@ class handoff_queue {
   /// True if the consumer must post another run.
   [[nodiscard]] bool runs_again(bool has_rest) {
     const std::lock_guard lock(mutex_);
-    return scheduled_ = has_rest || !waiting_.empty();
+    scheduled_ = has_rest || !waiting_.empty();
+    return scheduled_;
   }
 
   /// True if no item waits, and the consumer has handled all items that it took.

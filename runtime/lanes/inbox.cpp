@@ -44,7 +44,11 @@ void delivery_list::push_front(std::unique_ptr<delivery> entry) noexcept {
 
 void delivery_list::append(delivery_list other) noexcept {
   if (other.first_ == nullptr) return;
-  (last_ == nullptr ? first_ : last_->next_) = other.first_;
+  if (last_ == nullptr) {
+    first_ = other.first_;
+  } else {
+    last_->next_ = other.first_;
+  }
   last_ = other.last_;
   other.first_ = other.last_ = nullptr;
 }

@@ -122,7 +122,11 @@ void lane::dispose(std::shared_ptr<void> object) {
   std::unique_ptr<delivery> entry = std::make_unique<disposal>(std::move(object));
   // The delivery is pushed as if from a lane, because the gate refuses other senders during a stop.
   const auto pushed = core_->box.push(entry, post_kind::control, inbox::sender::lane);
-  pushed.wake ? core_->poke() : wake_now();
+  if (pushed.wake) {
+    core_->poke();
+  } else {
+    wake_now();
+  }
   if (entry != nullptr) core_->keep(std::move(entry));
 }
 

@@ -62,7 +62,13 @@ struct lane_core {
 
   // -- any thread
   [[nodiscard]] time_point read_clock() const noexcept { return time_on(virtual_time.get()); }
-  void wake() noexcept { box.interrupt() ? poke() : self.wake_now(); }
+  void wake() noexcept {
+    if (box.interrupt()) {
+      poke();
+    } else {
+      self.wake_now();
+    }
+  }
   void poke() noexcept;
 
   // -- pausing (lane_pause.cpp)

@@ -119,7 +119,8 @@ void link_attempt::on_ready(std::uint32_t) {
 
 void link_attempt::on_closed(error_code code, std::string_view reason) {
   if (end_ == link_end::acceptor || !uses_tls_ || has_heard_) {
-    return reason.empty() ? fail(code) : fail(code, reason);
+    if (reason.empty()) return fail(code);
+    return fail(code, reason);
   }
   if (!self_.allows_legacy) {
     return fail(errc::legacy_off,

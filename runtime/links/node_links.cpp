@@ -130,7 +130,8 @@ void node_links::flush() {
   const time_point next = std::min(
       {table_.wake(), close_silent(home_.now()), links_.empty() ? time_point::max() : look_at_});
   if (next != time_point::max() && (next != armed_for_ || !armed())) {
-    home_.arm(*this, armed_for_ = next);
+    armed_for_ = next;
+    home_.arm(*this, next);
   }
 }
 

@@ -40,7 +40,8 @@ result<void> tls_handshake::receive(std::string_view bytes) {
       end() == link_end::acceptor) {
     return fail(errc::not_a_link);
   }
-  if ((input_bytes_ += bytes.size()) > input_bytes_max) return fail(errc::malformed);
+  input_bytes_ += bytes.size();
+  if (input_bytes_ > input_bytes_max) return fail(errc::malformed);
   if (!tls_->is_secure()) {
     const auto outcome = tls_->handshake(bytes);
     if (!outcome) return fail_in_tls(outcome.error());

@@ -79,7 +79,11 @@ actions swim::receive(time_point now, const address& source, std::string_view pa
   const std::size_t max = transport == channel::datagram ? datagram_payload_max : link_payload_max;
   const auto decoded = decode(payload, self_.versions, max);
   if (!decoded) {
-    ++(decoded.error() == errc::wrong_version ? counters_.wrong_version : counters_.malformed);
+    if (decoded.error() == errc::wrong_version) {
+      ++counters_.wrong_version;
+    } else {
+      ++counters_.malformed;
+    }
     return take_actions(now);
   }
   counters_.skipped_messages += decoded->skipped_count;

@@ -118,7 +118,10 @@ dialer::step dialer::resolved(const std::vector<std::string>& addresses) {
 void dialer::note_failure(const std::string& server_name, const failure& error) {
   constexpr std::size_t text_max = 600;
   const auto text = server_name + ": " + error.text;
-  if (!failure_) return (void)failure_.emplace(error.code, text);
+  if (!failure_) {
+    failure_.emplace(error.code, text);
+    return;
+  }
   if (failure_->text.size() < text_max) failure_->text += "; " + text;
   if (failure_->code != posix::permission_denied) failure_->code = error.code;
 }

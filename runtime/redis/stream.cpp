@@ -90,7 +90,10 @@ std::optional<failure> stream::read() {
   if (size == 0) return ended({ECONNRESET, boost::system::system_category()});
   has_read_ = true;
   const std::string_view bytes(buffer.data(), static_cast<std::size_t>(size));
-  if (!tls_) return reader_.feed(bytes), std::nullopt;
+  if (!tls_) {
+    reader_.feed(bytes);
+    return std::nullopt;
+  }
   std::string plain;
   auto error = tls_->read(bytes, plain);
   reader_.feed(plain);

@@ -93,12 +93,19 @@ bool apply_parameter(std::string_view as_written, const std::string& value, url&
   auto name = lower_case(as_written);
   std::erase(name, '_');
   const auto word = lower_case(value);
-  if (auto* const text = text_parameter(name, location)) return *text = value, true;
-  if (name == "family" && is_one_of(word, {"0", "4", "6"}))
-    return location.family = word[0] - '0', true;
+  if (auto* const text = text_parameter(name, location)) {
+    *text = value;
+    return true;
+  }
+  if (name == "family" && is_one_of(word, {"0", "4", "6"})) {
+    location.family = word[0] - '0';
+    return true;
+  }
   if (is_one_of(name, {"tls", "ssl"})) {
     if (is_one_of(word, {"false", "0"})) return !location.tls;
-    return is_one_of(word, {"true", "1", ""}) && (location.tls = true);
+    if (!is_one_of(word, {"true", "1", ""})) return false;
+    location.tls = true;
+    return true;
   }
   if (name == "sslcertreqs") return is_one_of(word, {"required", "cert_required"});
   return is_one_of(name, {"db", "database"}) || (name == "protocol" && word == "2");

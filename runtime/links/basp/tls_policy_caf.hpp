@@ -41,7 +41,8 @@ class tls_policy {
       if (has_buffered()) {
         const auto plain_bytes = state_.tls->read(input_, {static_cast<char*>(output), size_max});
         if (!plain_bytes) return rw_state::failure;
-        if ((size = *plain_bytes) != 0) return rw_state::success;
+        size = *plain_bytes;
+        if (size != 0) return rw_state::success;
       }
       if (std::exchange(waits_for_event_, false)) return rw_state::success;
       buffer_.resize(buffer_bytes);
@@ -54,7 +55,10 @@ class tls_policy {
   }
 
   /// The kernel reports no event for bytes that are here already.
-  bool must_read_more(int, std::size_t) { return waits_for_event_ = has_buffered(); }
+  bool must_read_more(int, std::size_t) {
+    waits_for_event_ = has_buffered();
+    return waits_for_event_;
+  }
 
   static rw_state write_some(std::size_t& size, int fd, const void* data, std::size_t size_max) {
     return caf::policy::tcp::write_some(size, fd, data, size_max);
