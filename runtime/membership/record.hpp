@@ -77,16 +77,16 @@ inline constexpr std::chrono::microseconds epoch_ahead_max = std::chrono::years(
 [[nodiscard]] std::uint64_t next_epoch(std::uint64_t persisted, std::uint64_t wall_microseconds);
 
 /// The state of a member as another node sees it. `left` is final for an id; `dead` is not.
-enum class status : std::uint8_t { alive, suspect, dead, left };
+enum class status : std::uint8_t { alive = 0, suspect = 1, dead = 2, left = 3 };
 [[nodiscard]] std::string_view text_of(status state);
 
 /// Why a node does not accept another one as a member.
 enum class refusal : std::uint8_t {
-  other,     // a reason that this version does not know
-  clock,     // the clocks of the two nodes differ too much
-  epoch,     // its boot epoch is damaged
-  versions,  // there is no protocol version that both can read
-  full,      // the node has as many members as its limit allows
+  other = 0,     // a reason that this version does not know
+  clock = 1,     // the clocks of the two nodes differ too much
+  epoch = 2,     // its boot epoch is damaged
+  versions = 3,  // there is no protocol version that both can read
+  full = 4,      // the node has as many members as its limit allows
 };
 [[nodiscard]] std::string_view text_of(refusal reason);
 
