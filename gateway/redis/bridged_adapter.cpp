@@ -99,7 +99,7 @@ void bridged_adapter::run() {
   queue_.take(commands);
   if (queue_.runs_again(false)) (void)service_->post([self = shared_from_this()] { self->run(); });
   if (bridge_ == nullptr) return;  // it does not listen yet, or no more
-  named new_namespaces;
+  namespace_map new_namespaces;
   {
     const std::lock_guard lock(mutex_);
     new_namespaces.swap(new_namespaces_);

@@ -71,8 +71,9 @@ class bridged_adapter final : public cluster::adapter,
   [[nodiscard]] std::optional<node_id> other_origin() const override { return bridge::others; }
 
  private:
-  using in_use = std::weak_ptr<const std::atomic<std::uint64_t>>;  // until the namespace ends
-  using named = std::map<std::string, in_use, std::less<>>;
+  using namespace_lifetime =
+      std::weak_ptr<const std::atomic<std::uint64_t>>;  // until the namespace ends
+  using namespace_map = std::map<std::string, namespace_lifetime, std::less<>>;
   using command = std::function<void(bridge&)>;
   /// In order, on the service lane.
   void post(command action, std::size_t bytes = 0);
@@ -101,14 +102,14 @@ class bridged_adapter final : public cluster::adapter,
 
   handoff_queue<command> queue_;
   std::mutex mutex_;
-  named new_namespaces_;
+  namespace_map new_namespaces_;
 
   std::mutex receiving_;
   receiver* receiver_ = nullptr;
 
   // Only on the service lane.
   std::unique_ptr<bridge> bridge_;
-  named namespaces_;
+  namespace_map namespaces_;
   time_point sweep_at_{};
 };
 
