@@ -160,7 +160,11 @@ void relayed_websockets::receive(const node_id& sender, const cluster::forward_f
           for (const auto& [channel, group] : lane_channels) {
             if (channel->front == nullptr) continue;
             const auto& frames = (*lists)[group];
-            frames ? channel->give_to_client(*frames) : channel->front->end(true);
+            if (frames) {
+              channel->give_to_client(*frames);
+            } else {
+              channel->front->end(true);
+            }
           }
         },
         cost);

@@ -54,7 +54,8 @@ class buffer_audit final : private timer, private flushable {
   void remove(void* holder) { holders_.erase(holder); }
   /// The registered holders have grown by about so much.
   void note_growth(std::size_t size_bytes) {
-    if ((growth_bytes_ += size_bytes) >= growth_max_) home_.mark_dirty(*this);
+    growth_bytes_ += size_bytes;
+    if (growth_bytes_ >= growth_max_) home_.mark_dirty(*this);
   }
   /// False while it does not matter who is stalled.
   [[nodiscard]] bool is_under_pressure() const {

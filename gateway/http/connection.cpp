@@ -83,7 +83,11 @@ void connection::send(const shared_frame& frame) {
   if (queue_.empty()) last_progress_ = home().now();
   queue_.push(frame, owner_->chunks_);
   drain_wanted_ = true;
-  blocked_ ? note_buffered(frame.share_bytes()) : home().mark_dirty(*this);
+  if (blocked_) {
+    note_buffered(frame.share_bytes());
+  } else {
+    home().mark_dirty(*this);
+  }
 }
 
 void connection::note_buffered(std::size_t size_bytes) {
@@ -120,7 +124,11 @@ void connection::close_after_flush(milliseconds timeout, errc reason) {
   rounds_ = static_cast<std::uint8_t>(std::min<std::int64_t>(timeout / stall_time, 255));
   home().arm(*this, home().now() + timeout - rounds_ * stall_time);
   // The flush mostly sends all, and then the connection reads again. That saves two system calls.
-  blocked_ ? update_interest() : home().mark_dirty(*this);
+  if (blocked_) {
+    update_interest();
+  } else {
+    home().mark_dirty(*this);
+  }
 }
 
 bool connection::has_delivered(milliseconds period) const {
@@ -227,7 +235,13 @@ void connection::read_some() {
   }
   const auto data = buffer.first(static_cast<std::size_t>(size));
   owner_->counters_.bytes_in.fetch_add(data.size(), std::memory_order_relaxed);
-  share.measure(data.size(), home(), [&] { tls_ == nullptr ? deliver(data) : read_tls(data); });
+  share.measure(data.size(), home(), [&] {
+    if (tls_ == nullptr) {
+      deliver(data);
+    } else {
+      read_tls(data);
+    }
+  });
   read_halvings_ = share.halvings() & 7U;
 }
 

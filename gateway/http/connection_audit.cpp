@@ -19,7 +19,10 @@ void connection_audit::on_timer(time_point) {
   const time_point began_at = home.read_clock();
   const std::size_t capacity = pool_.capacity;
   const resource_ledger::bounds bounds{capacity, capacity, std::max<std::size_t>(capacity / 8, 64)};
-  if (--rounds_left_ == 0) return (void)pool_.ledger.report(home.index(), {}, bounds);
+  if (--rounds_left_ == 0) {
+    (void)pool_.ledger.report(home.index(), {}, bounds);
+    return;
+  }
 
   std::vector<holding> holdings;
   connections_.each([&holdings](connection& client) {

@@ -110,7 +110,12 @@ std::optional<std::string_view> header_fields::find(std::string_view name) const
 std::optional<std::string> header_fields::joined(std::string_view name) const {
   std::optional<std::string> values;
   for (std::string_view rest = text_; skip_to(rest, name);) {
-    (values ? values->append(", ") : values.emplace()).append(take(rest).value);
+    const auto value = take(rest).value;
+    if (values) {
+      values->append(", ").append(value);
+    } else {
+      values.emplace(value);
+    }
   }
   return values;
 }
@@ -119,7 +124,11 @@ std::optional<std::string> header_fields::combined(std::string_view name) const 
   std::optional<std::string> values;
   for (std::string_view rest = text_; skip_to(rest, name);) {
     const auto value = take(rest).value;
-    values ? add_repeated(*values, name, value) : void(values.emplace(value));
+    if (values) {
+      add_repeated(*values, name, value);
+    } else {
+      values.emplace(value);
+    }
   }
   return values;
 }

@@ -234,7 +234,10 @@ bool http_protocol::send_body(const body_source& source) {
   if (transfer_ == nullptr) transfer_ = std::make_shared<body_transfer>();
   const std::size_t left_bytes = source.size_bytes() - transfer_->sent_bytes;
   if (connection_.queued_bytes() != 0) return false;
-  if (left_bytes == 0) return transfer_.reset(), true;
+  if (left_bytes == 0) {
+    transfer_.reset();
+    return true;
+  }
   if (std::exchange(transfer_->is_reading, true)) return false;
   source.read(transfer_->sent_bytes, std::min(left_bytes, body_piece_bytes),
               [this, home = server_.home().shared_from_this(),

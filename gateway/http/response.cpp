@@ -60,7 +60,8 @@ std::string head_of(const response& answer, const head_context& context) {
   std::string head;
   head.reserve(160 + answer.headers.text().size());
   const auto add_line = [&](auto... parts) {
-    ((head += std::string_view(parts)), ..., (head += "\r\n"));
+    ((head += std::string_view(parts)), ...);
+    head += "\r\n";
   };
   add_line("HTTP/1.1 ", fmt::format_int(answer.status).c_str(), " ", reason_phrase(answer.status));
   head += answer.headers.text();

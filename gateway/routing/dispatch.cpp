@@ -81,7 +81,10 @@ using kind = step::kind;
 
 void report_on(lane& home, std::string_view name, const std::exception_ptr& exception) {
   const auto rethrow = [&] { std::rethrow_exception(exception); };
-  if (home.is_current()) return (void)call_user(home, name, rethrow);
+  if (home.is_current()) {
+    (void)call_user(home, name, rethrow);
+    return;
+  }
   try {
     rethrow();
   } catch (...) {
@@ -254,7 +257,10 @@ bool dispatch::runs_mounted(const std::shared_ptr<routed_state>& state, const st
     state->deliver_file(guarded_path ? redirect_to(*guarded_path, *head_) : files->answer(*head_));
     return true;
   }
-  if (exchange_ == nullptr) return state->deliver(plain_response(501)), true;
+  if (exchange_ == nullptr) {
+    state->deliver(plain_response(501));
+    return true;
+  }
   // It has the exchange alone, so that dropping it gives 500.
   auto incoming = std::move(exchange_);
   own_head_ = std::make_unique<request>(*head_);

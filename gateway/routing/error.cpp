@@ -46,7 +46,11 @@ error::error(const std::exception_ptr& exception) : error(500) {
     *this = http_error;
   } catch (const boost::system::system_error& system_failure) {
     const failure problem(system_failure.code());
-    status_for(problem) <= 500 ? void(cause_ = exception) : void(*this = error(problem));
+    if (status_for(problem) <= 500) {
+      cause_ = exception;
+    } else {
+      *this = error(problem);
+    }
   } catch (...) {
     cause_ = exception;
   }

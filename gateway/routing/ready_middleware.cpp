@@ -100,7 +100,10 @@ route_function serve_files(const std::string& directory) {
     const auto& state = routed_access::state(incoming);
     routing::open_file(state->dispatcher->home(), {root, std::move(*name), true},
                        [state, incoming, next](const routing::opened_file& file) {
-                         if (file.fd == nullptr) return file.failure ? next(*file.failure) : next();
+                         if (file.fd == nullptr) {
+                           if (file.failure) return next(*file.failure);
+                           return next();
+                         }
                          if (auto redirect = guard_redirect(incoming))
                            return state->deliver(std::move(*redirect));
                          const bool lacks_slash =

@@ -86,8 +86,11 @@ task<> compress_elsewhere(response& answer, coding encoding, int level) {
       };
       if (!on_compression_thread(size, std::move(work))) done(false);
     };
-    answer.source != nullptr ? answer.source->read(0, answer.body_bytes(), begin)
-                             : begin(answer.body);
+    if (answer.source != nullptr) {
+      answer.source->read(0, answer.body_bytes(), begin);
+    } else {
+      begin(answer.body);
+    }
   });
   if (!is_smaller) co_return;
   answer.body.clear();

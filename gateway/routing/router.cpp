@@ -81,7 +81,8 @@ struct definition : std::enable_shared_from_this<definition> {
       index_meaning(routes->by_meaning, routes->layers[i].pattern, i);
     }
     const std::unique_lock lock(built_mutex);
-    return built = std::move(routes);
+    built = std::move(routes);
+    return built;
   }
 
   table content;                                              // without the index and inner tables

@@ -339,8 +339,9 @@ void lane_sessions::close_some(time_point now) {
     if (session != nullptr) session->close(close_as_);
   }
   if (closes_left == 0 && !to_close_.empty()) {
-    return (void)home_.post(
+    (void)home_.post(
         [owner_engine = engine_.shared_from_this(), this] { close_some(home_.now()); });
+    return;
   }
   if (!to_close_.empty()) return home_.arm(*this, next_close_);
   if (all_closed_ && sessions_.size() != 0) home_.arm(*this, cut_off_at_);

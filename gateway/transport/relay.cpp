@@ -89,7 +89,9 @@ void relay_front::pace_reading() {
 }
 
 void relay_front::wake_by(time_point time) {
-  if (time < wakes_at_) connection_.wake_at(wakes_at_ = time);
+  if (time >= wakes_at_) return;
+  wakes_at_ = time;
+  connection_.wake_at(time);
 }
 
 void relay_front::on_timer(time_point now) {
@@ -144,7 +146,8 @@ void relay_front::report_closed() {
 
 bool relay_front::on_half_closed() {
   report_closed();
-  wake_by(ends_at_ = connection_.home().now() + last_frames_take);
+  ends_at_ = connection_.home().now() + last_frames_take;
+  wake_by(ends_at_);
   return true;
 }
 

@@ -375,7 +375,11 @@ void session_driver::execute(effect action, const request_key& request) {
 void session_driver::close_probe(websocket_stream& probe) const {
   probe.detach();
   if (session_.cause() == close_cause::slow_client) return probe.abort();
-  is_python_ ? probe.end() : probe.close(websocket::close_code::no_status);
+  if (is_python_) {
+    probe.end();
+  } else {
+    probe.close(websocket::close_code::no_status);
+  }
 }
 
 void session_driver::adopt_probe() {

@@ -42,7 +42,8 @@ class credit_receiver {
   [[nodiscard]] std::optional<std::uint64_t> report(std::size_t held_bytes = 0,
                                                     std::size_t step = stream_step_bytes) {
     if (received_ < reported_ + held_bytes + step) return std::nullopt;
-    return reported_ = received_ - held_bytes;
+    reported_ = received_ - held_bytes;
+    return reported_;
   }
 
  private:
