@@ -8,7 +8,7 @@
 namespace gossamer::engineio {
 
 enum class close_cause : std::uint8_t {
-  none,              // not closed
+  none = 0,          // not closed
   client_closed,     // packet `1`
   websocket_closed,  // the WebSocket connection ended
   websocket_error,   // the client broke RFC 6455, or a message was too big
@@ -27,12 +27,24 @@ enum class close_cause : std::uint8_t {
 inline constexpr std::size_t close_cause_count = 15;
 
 [[nodiscard]] constexpr std::string_view text(close_cause cause) {
-  constexpr std::string_view names[close_cause_count] = {
-      "none",         "client_closed", "websocket_closed", "websocket_error", "poll_aborted",
-      "poll_overlap", "post_overlap",  "post_aborted",     "bad_content",     "wrong_heartbeat",
-      "bad_packet",   "ping_timeout",  "slow_client",      "application",     "shutting_down"};
-  const auto index = static_cast<std::size_t>(cause);
-  return index < close_cause_count ? names[index] : names[0];
+  switch (cause) {
+    case close_cause::client_closed: return "client_closed";
+    case close_cause::websocket_closed: return "websocket_closed";
+    case close_cause::websocket_error: return "websocket_error";
+    case close_cause::poll_aborted: return "poll_aborted";
+    case close_cause::poll_overlap: return "poll_overlap";
+    case close_cause::post_overlap: return "post_overlap";
+    case close_cause::post_aborted: return "post_aborted";
+    case close_cause::bad_content: return "bad_content";
+    case close_cause::wrong_heartbeat: return "wrong_heartbeat";
+    case close_cause::bad_packet: return "bad_packet";
+    case close_cause::ping_timeout: return "ping_timeout";
+    case close_cause::slow_client: return "slow_client";
+    case close_cause::application: return "application";
+    case close_cause::shutting_down: return "shutting_down";
+    case close_cause::none: break;
+  }
+  return "none";
 }
 
 }  // namespace gossamer::engineio

@@ -4,8 +4,6 @@
 #include "runtime/base/error_category.hpp"
 #include "runtime/base/utf8.hpp"
 
-#include <array>
-
 namespace gossamer::engineio {
 namespace {
 
@@ -15,26 +13,25 @@ struct row {
   std::string_view context;
 };
 
-// In the order of errc. Texts and codes are the protocol's (reference implementation, `errors`).
-constexpr std::array rows{
-    row{0, "Transport unknown", "UNKNOWN_TRANSPORT"},
-    row{1, "Session ID unknown", "UNKNOWN_SID"},
-    row{2, "Bad handshake method", "BAD_HANDSHAKE_METHOD"},
-    row{3, "Bad request", "INVALID_ORIGIN"},
-    row{3, "Bad request", "TRANSPORT_MISMATCH"},
-    row{3, "Bad request", "TRANSPORT_HANDSHAKE_ERROR"},
-    row{3, "Bad request", "ID_GENERATION_ERROR"},
-    row{3, "Bad request", "MIDDLEWARE_FAILURE"},
-    row{3, "Bad request", "PROTOCOL_MISMATCH"},
-    row{4, "Forbidden", "FORBIDDEN"},
-    row{5, "Unsupported protocol version", "UNSUPPORTED_PROTOCOL_VERSION"},
-    row{3, "Bad request", "BAD_PACKET"},
-    row{3, "Bad request", "BAD_BASE64"},
-};
-
-const row& row_of(errc error) {
-  const auto index = static_cast<std::size_t>(error) - 1;
-  return index < rows.size() ? rows[index] : rows[3];
+// The texts and codes are those of the protocol (`errors` in the reference implementation).
+row row_of(errc error) {
+  switch (error) {
+    case errc::unknown_transport: return {0, "Transport unknown", "UNKNOWN_TRANSPORT"};
+    case errc::unknown_sid: return {1, "Session ID unknown", "UNKNOWN_SID"};
+    case errc::bad_handshake_method: return {2, "Bad handshake method", "BAD_HANDSHAKE_METHOD"};
+    case errc::transport_mismatch: return {3, "Bad request", "TRANSPORT_MISMATCH"};
+    case errc::transport_handshake_error: return {3, "Bad request", "TRANSPORT_HANDSHAKE_ERROR"};
+    case errc::id_generation_error: return {3, "Bad request", "ID_GENERATION_ERROR"};
+    case errc::middleware_failure: return {3, "Bad request", "MIDDLEWARE_FAILURE"};
+    case errc::protocol_mismatch: return {3, "Bad request", "PROTOCOL_MISMATCH"};
+    case errc::forbidden: return {4, "Forbidden", "FORBIDDEN"};
+    case errc::unsupported_version:
+      return {5, "Unsupported protocol version", "UNSUPPORTED_PROTOCOL_VERSION"};
+    case errc::bad_packet: return {3, "Bad request", "BAD_PACKET"};
+    case errc::bad_base64: return {3, "Bad request", "BAD_BASE64"};
+    case errc::invalid_origin: break;
+  }
+  return {3, "Bad request", "INVALID_ORIGIN"};
 }
 
 std::string_view context_of(errc error) {
@@ -56,7 +53,7 @@ std::string json_string(std::string_view text) {
 }
 
 refusal refuse(errc error, request_form form, std::string_view message) {
-  const row& error_row = row_of(error);
+  const row error_row = row_of(error);
   const bool has_own_text = error == errc::forbidden && !message.empty();
   const std::string_view text = has_own_text ? message : error_row.message;
   refusal answer;

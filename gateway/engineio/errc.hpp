@@ -34,7 +34,7 @@ enum class errc : std::uint8_t {
 [[nodiscard]] error_code make_error_code(errc error) noexcept;
 
 /// The form of a request: plain HTTP or a WebSocket upgrade.
-enum class request_form : std::uint8_t { http, upgrade };
+enum class request_form : std::uint8_t { http = 0, upgrade = 1 };
 
 /// The whole answer to a refused request.
 struct refusal {

@@ -11,7 +11,7 @@
 namespace gossamer::engineio {
 
 /// A transport as a request names it.
-enum class transport_name : std::uint8_t { polling, websocket };
+enum class transport_name : std::uint8_t { polling = 0, websocket = 1 };
 
 struct transport_set {
   bool polling = true;

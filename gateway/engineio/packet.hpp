@@ -16,7 +16,15 @@
 
 namespace gossamer::engineio {
 
-enum class packet_type : std::uint8_t { open, close, ping, pong, message, upgrade, noop };
+enum class packet_type : std::uint8_t {
+  open = 0,
+  close = 1,
+  ping = 2,
+  pong = 3,
+  message = 4,
+  upgrade = 5,
+  noop = 6
+};
 
 /// One received packet. `data` points into the decoded input.
 struct packet {

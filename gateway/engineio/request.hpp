@@ -15,7 +15,7 @@
 
 namespace gossamer::engineio {
 
-enum class http_method : std::uint8_t { get, post, other };
+enum class http_method : std::uint8_t { get = 0, post = 1, other = 2 };
 
 /// The parameters that matter. Cheap to copy, since they are sent to the session's lane.
 struct request {

@@ -12,7 +12,17 @@ using transport::websocket_request;
 namespace {
 
 // The parameters of a request, one byte each.
-enum parameter : std::size_t { what, octets, method, form, name, revision, base64, jsonp, count };
+enum parameter : std::size_t {
+  request_type = 0,
+  octets = 1,
+  method = 2,
+  form = 3,
+  name = 4,
+  revision = 5,
+  base64 = 6,
+  jsonp = 7,
+  count = 8,
+};
 // Older nodes do not send this one.
 constexpr std::size_t confirms = count;
 
@@ -28,7 +38,7 @@ auto fields_of(Request& request) {
 
 bytes parameters_of(const session_request& request, std::string_view entrance) {
   std::array<char, count + 1> encoded{};
-  encoded[what] = static_cast<char>(request.type);
+  encoded[request_type] = static_cast<char>(request.type);
   encoded[octets] = static_cast<char>(request.octet_stream);
   encoded[method] = static_cast<char>(request.parameters.method);
   encoded[form] = static_cast<char>(request.parameters.form);
@@ -61,7 +71,7 @@ std::optional<session_request> request_with(std::string_view parameters) {
     if (static_cast<unsigned char>(parameters[i]) > largest[i]) return std::nullopt;
   }
   session_request request;
-  request.type = static_cast<session_request::kind>(parameters[what]);
+  request.type = static_cast<session_request::kind>(parameters[request_type]);
   request.octet_stream = parameters[octets] != 0;
   request.parameters.method = static_cast<engineio::http_method>(parameters[method]);
   request.parameters.form = static_cast<engineio::request_form>(parameters[form]);

@@ -12,7 +12,6 @@
 namespace gossamer::http {
 namespace {
 
-constexpr std::array<std::string_view, coding_count> names{"", "gzip", "deflate", "br"};
 // The best first: decides between equal weights.
 constexpr std::array<coding, coding_count> by_merit{coding::br, coding::gzip, coding::deflate,
                                                     coding::identity};
@@ -66,7 +65,13 @@ std::optional<std::string> with_brotli(std::string_view content, int level) {
 }  // namespace
 
 std::string_view text(coding value) {
-  return names[static_cast<std::size_t>(value)];
+  switch (value) {
+    case coding::gzip: return "gzip";
+    case coding::deflate: return "deflate";
+    case coding::br: return "br";
+    case coding::identity: break;
+  }
+  return "";
 }
 
 coding choose_coding(std::optional<std::string_view> accept, codings available) {
@@ -81,9 +86,9 @@ coding choose_coding(std::optional<std::string_view> accept, codings available) 
     const int weight =
         semicolon == std::string_view::npos ? 1000 : weight_of(item.substr(semicolon + 1));
     if (name == "*") wildcard_weight = weight;
-    if (equal_ignoring_case(name, "identity")) weights[0] = weight;
-    for (std::size_t i = 1; i < coding_count; ++i) {
-      if (equal_ignoring_case(name, names[i])) weights[i] = weight;
+    for (const coding candidate : by_merit) {
+      const std::string_view token = candidate == coding::identity ? "identity" : text(candidate);
+      if (equal_ignoring_case(name, token)) weights[static_cast<std::size_t>(candidate)] = weight;
     }
   });
   coding best = coding::identity;

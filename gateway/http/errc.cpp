@@ -2,7 +2,6 @@
 
 #include "runtime/base/error_category.hpp"
 
-#include <array>
 #include <string_view>
 #include <utility>
 
@@ -35,22 +34,26 @@ struct refusal_row {
   std::string_view text;
 };
 
-// What the client sees and what is logged, in the order of the enum.
-constexpr std::array<refusal_row, refusal_count> refusals{{
-    {400, "malformed"},
-    {400, "bad_host"},
-    {400, "bad_framing"},
-    {400, "bad_chunk"},
-    {501, "transfer_coding"},
-    {505, "bad_version"},
-    {417, "bad_expectation"},
-    {431, "head_too_large"},
-    {431, "too_many_fields"},
-    {413, "body_too_large"},
-    {408, "head_timeout"},
-    {408, "body_timeout"},
-    {503, "server_full"},
-}};
+// Returns the status that the client gets, and the name that is logged.
+refusal_row refusal_row_of(refusal reason) {
+  switch (reason) {
+    case refusal::malformed: return {400, "malformed"};
+    case refusal::bad_host: return {400, "bad_host"};
+    case refusal::bad_framing: return {400, "bad_framing"};
+    case refusal::bad_chunk: return {400, "bad_chunk"};
+    case refusal::transfer_coding: return {501, "transfer_coding"};
+    case refusal::bad_version: return {505, "bad_version"};
+    case refusal::bad_expectation: return {417, "bad_expectation"};
+    case refusal::head_too_large: return {431, "head_too_large"};
+    case refusal::too_many_fields: return {431, "too_many_fields"};
+    case refusal::body_too_large: return {413, "body_too_large"};
+    case refusal::head_timeout: return {408, "head_timeout"};
+    case refusal::body_timeout: return {408, "body_timeout"};
+    case refusal::server_full: return {503, "server_full"};
+    case refusal::count: break;
+  }
+  return {400, "unknown"};
+}
 
 }  // namespace
 
@@ -64,11 +67,11 @@ error_code make_error_code(errc value) {
 }
 
 unsigned status_of(refusal reason) {
-  return refusals[static_cast<std::size_t>(reason)].status;
+  return refusal_row_of(reason).status;
 }
 
 std::string_view text(refusal reason) {
-  return refusals[static_cast<std::size_t>(reason)].text;
+  return refusal_row_of(reason).text;
 }
 
 }  // namespace gossamer::http

@@ -1,15 +1,16 @@
 #include "gossamer/http/request.hpp"
 
 #include <algorithm>
-#include <array>
-#include <cstddef>
+#include <utility>
 
 namespace gossamer::http {
 namespace {
 
-// In the order of the enum.
-constexpr std::array<std::string_view, 8> method_names{"GET",   "HEAD",   "POST",    "PUT",
-                                                       "PATCH", "DELETE", "OPTIONS", "OTHER"};
+constexpr std::pair<method, std::string_view> method_names[] = {
+    {method::get, "GET"},         {method::head, "HEAD"},   {method::post, "POST"},
+    {method::put, "PUT"},         {method::patch, "PATCH"}, {method::delete_, "DELETE"},
+    {method::options, "OPTIONS"},
+};
 
 // `http://host/path` -> `/path`: a proxy's form, which a server must accept too.
 std::string_view origin_form(std::string_view target) {
@@ -23,12 +24,15 @@ std::string_view origin_form(std::string_view target) {
 }  // namespace
 
 std::string_view text(method value) {
-  return method_names[static_cast<std::size_t>(value)];
+  for (const auto& [verb, verb_name] : method_names) {
+    if (verb == value) return verb_name;
+  }
+  return "OTHER";
 }
 
 method method_from(std::string_view name) {
-  for (std::size_t i = 0; i + 1 < method_names.size(); ++i) {
-    if (method_names[i] == name) return static_cast<method>(i);
+  for (const auto& [verb, verb_name] : method_names) {
+    if (verb_name == name) return verb;
   }
   return method::other;
 }

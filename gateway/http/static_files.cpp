@@ -173,7 +173,8 @@ result<void> static_files::add(static_file file) {
   new_file.content_type =
       file.content_type.empty() ? std::string(content_type_of(file.path)) : file.content_type;
   new_file.etag = '"' + (file.etag.empty() ? tag_of(file.content) : file.etag) + '"';
-  new_file.forms[0] = shared_frame::make(frame_kind::raw, {file.content});
+  new_file.forms[static_cast<std::size_t>(coding::identity)] =
+      shared_frame::make(frame_kind::raw, {file.content});
   if (file.content.size() >= compress_from && is_compressible(new_file.content_type)) {
     for (const coding encoding : {coding::gzip, coding::deflate, coding::br}) {
       const auto compressed_form = compressed(encoding, file.content, compress_level);

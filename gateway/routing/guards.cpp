@@ -19,6 +19,10 @@ namespace {
 /// Which other spellings of a segment the function takes for the same.
 enum class tolerance : std::uint8_t { none, any_case, escapes, scalars };
 
+bool ignores_escapes(tolerance accepts) {
+  return accepts == tolerance::escapes || accepts == tolerance::scalars;
+}
+
 struct seen_segment {
   std::string spelling;
   tolerance accepts = tolerance::none;
@@ -57,7 +61,7 @@ bool is_same(const seen_segment& segment, std::string_view literal, bool guard_i
     const bool ignores_case = guard_ignores_case || segment.accepts == tolerance::any_case;
     return ignores_case ? equal_ignoring_case(a, b) : a == b;
   };
-  if (segment.accepts < tolerance::escapes) return equal(segment.spelling, literal);
+  if (!ignores_escapes(segment.accepts)) return equal(segment.spelling, literal);
   if (segment.accepts == tolerance::escapes)
     return equal(decoded(segment.spelling), decoded(literal));
   return equal(canonical_scalar(decoded(segment.spelling)), canonical_scalar(decoded(literal)));

@@ -19,8 +19,18 @@ enum class forward_refusal : std::uint8_t {
   no_answer,       // the client got 504
   full,            // this node holds too much for others: the client got 503
 };
-inline constexpr std::array<std::string_view, 5> forward_refusal_names{
-    "unknown_stream", "malformed", "too_large", "no_answer", "full"};
+inline constexpr std::size_t forward_refusal_count = 5;
+
+[[nodiscard]] constexpr std::string_view label_of(forward_refusal reason) {
+  switch (reason) {
+    case forward_refusal::unknown_stream: return "unknown_stream";
+    case forward_refusal::malformed: return "malformed";
+    case forward_refusal::too_large: return "too_large";
+    case forward_refusal::no_answer: return "no_answer";
+    case forward_refusal::full: return "full";
+  }
+  return "unknown";
+}
 
 struct forward_counters {
   void count(forward_refusal reason) { ++refusals[static_cast<std::size_t>(reason)]; }
@@ -28,7 +38,7 @@ struct forward_counters {
   std::atomic<std::uint64_t> requests{0};
   std::atomic<std::uint64_t> websockets{0};
   std::atomic<std::uint64_t> bytes{0};  // bodies and WebSocket data, for clients and for sessions
-  std::array<std::atomic<std::uint64_t>, forward_refusal_names.size()> refusals{};
+  std::array<std::atomic<std::uint64_t>, forward_refusal_count> refusals{};
 };
 
 }  // namespace gossamer::transport

@@ -32,14 +32,14 @@ struct request_key {
 
 struct session_request {
   enum class kind : std::uint8_t {
-    poll,
-    post,
-    post_begins,
-    post_body,
-    other_method,
-    aborted,
-    find,       // of another node: 200 if there is such a session, else 404
-    passed_on,  // of another node: it has written the answer of this poll to its client
+    poll = 0,
+    post = 1,
+    post_begins = 2,
+    post_body = 3,
+    other_method = 4,
+    aborted = 5,
+    find = 6,       // of another node: 200 if there is such a session, else 404
+    passed_on = 7,  // of another node: it has written the answer of this poll to its client
   };
   kind type = kind::poll;
   bool octet_stream = false;
