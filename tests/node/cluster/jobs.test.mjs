@@ -66,6 +66,18 @@ describe('jobs', concurrently, () => {
     assert.deepEqual(await runTasks(), ['delivered', 'delivered']);
   }));
 
+  // The workers' second server may have other users, and may just be down. Its events must not go to their first server.
+  it('a second server of a job does not reach the clients of the first, and says so', staged(async (stage) => {
+    const host = await clusterVariables();
+    const client = await (await stage.app({}, host)).client(websocket);
+    const job = await runJob(stage, await clusterVariables(host), `io.emit('news', 'first');
+      const second = new io.constructor();
+      second.emit('news', 'second');
+      require('../../../gateway/npm_package').attach(second).delivered().catch(() => io.emit('news', 'last'));`);
+    assert.match(job.log, /reached nobody.*only one Server for each path/);
+    await client.gets('news', ['first', 'last']);
+  }));
+
   it('a job counts towards no minimum, and no request waits for it', staged(async (stage) => {
     // The name shows that a worker is not mistaken for a job.
     const host = { ...await clusterVariables(), GOSSAMER_CLUSTER_MEMBERS_MIN: '2', GOSSAMER_CLUSTER_NAME: 'web-emitter' };
