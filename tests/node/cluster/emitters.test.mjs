@@ -232,6 +232,26 @@ describe('Redis emitters', { concurrency: 2 }, () => {
     assert.deepEqual(await worker.takeNotes(1), ['refused']);
   }));
 
+  itOnGossamer('an event that the parser cannot encode is a gap, and later events arrive', staged(async (stage) => {
+    const { deployment, workers: [worker], emitter } = await startDeployment(stage, 1, recovery);
+    const [present, absent] = await deployment.spread([worker, worker]);
+    await worker.run(({ attach, io, notes }) => {
+      attach(io).on('gap', ({ cause }) => notes.push(cause));
+      const encode = io.encoder.encode.bind(io.encoder);
+      io.encoder.encode = (packet) => {
+        if (packet.data?.[1] === 'unencodable') throw new Error('the schema has no such value');
+        return encode(packet);
+      };
+    });
+    await equip(absent, {});
+    await goAway(absent);
+    for (const value of ['before', 'unencodable', 'after']) emitter.emit('news', value);
+    await present.gets('news', ['before', 'after']);
+    assert.match(String(await deployment.warnings(worker)), /the parser cannot encode it/);
+    assert.deepEqual(await worker.takeNotes(1), ['refused']);
+    assert.equal(await comeBack(absent, worker), false);
+  }));
+
   itOnGossamer('while Redis is away, workers serve, and wait for no handover', staged(async (stage) => {
     const env = { GOSSAMER_REDIS: `redis://127.0.0.1:${await freePorts(1)}`, GOSSAMER_CLUSTER_HANDOVER_TIME: '5min' };
     const app = await stage.app({ workers: 2, ...recovery }, env);
