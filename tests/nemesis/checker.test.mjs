@@ -117,6 +117,7 @@ const accepted = {
   'a gap for a node that started in a partition': [cut, lateStart, gets(), gap()],
   'a gap for a node that stopped in a partition': [cut, stop, gets(), gap({ cause: 'unreachable' })],
   'the loss of the last events of a crashed node': [crash, gets(0, 1)],
+  'the loss of the last event of a child, although its successor delivers': [onNode, ends(true, 11_500), gets(0, 2)],
   'the loss of the last events of a node that stopped alone': [silentSender, stop, gets(0)],
   'a refused event of a node that stops': [ends(false, 11_500), refuses(2), gets(0, 1)],
   'a refused event of a node that starts': [(history) => { history.boots[0].readyAt = 10_500; }, refuses(0), gets(1, 2)],
@@ -184,6 +185,7 @@ const refused = {
     'events of a foreign room': [outside],
   },
   losses: {
+    'a hole among the events that a child has sent before its crash': [onNode, ends(true, 12_005), gets(0, 2)],
     'the loss of an event just after a Node application has synced the join': [syncs(9900), gets(1, 2)],
     'the loss of all events of a sender that dies 17 s later': [ends(true, 29_000), gets()],
     'a loss with a sender that dies after the partition has settled': [cut, ends(true, 29_000), gets()],
