@@ -2,7 +2,6 @@
 
 #include "runtime/base/field_codec.hpp"
 
-#include <array>
 #include <utility>
 
 namespace gossamer::admin_ui {
@@ -12,6 +11,16 @@ namespace json = boost::json;
 
 seconds wall_now() {
   return std::chrono::floor<seconds>(std::chrono::microseconds(wall_microseconds()));
+}
+
+const char* admin_action_name(admin_action action) {
+  switch (action) {
+    case admin_action::join: return "join";
+    case admin_action::leave: return "leave";
+    case admin_action::disconnect: return "disconnect";
+    case admin_action::close: break;
+  }
+  return "close";
 }
 
 args args_of(const ui_event& event) {
@@ -117,7 +126,6 @@ void endpoint::on_disconnect() {
 }
 
 void endpoint::on_command(const socket& admin, admin_action action, const args& arguments) {
-  constexpr std::array names{"join", "leave", "disconnect", "close"};
   const auto shown_command = command_in(action, arguments);
   admin_command real_command = shown_command.value_or(admin_command());
   const auto node = shown_command ? overview_->resolve(real_command) : std::nullopt;
@@ -128,8 +136,8 @@ void endpoint::on_command(const socket& admin, admin_action action, const args& 
   service_->post(*node,
                  command_request{std::move(real_command), wall_microseconds() / 1000 + 5'000});
   log_.info("admin ui: {} nsp={} target={} room={} address={}",
-            names.at(static_cast<std::size_t>(shown_command->action)), shown_command->nsp,
-            shown_command->target, shown_command->room, admin.handshake().address());
+            admin_action_name(shown_command->action), shown_command->nsp, shown_command->target,
+            shown_command->room, admin.handshake().address());
 }
 
 void endpoint::ask_nodes() {

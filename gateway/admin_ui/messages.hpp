@@ -28,6 +28,10 @@ struct listed_socket {
 
 enum class trace_kind : std::uint8_t { received, sent, disconnect };
 
+[[nodiscard]] constexpr bool is_event(trace_kind kind) {
+  return kind == trace_kind::received || kind == trace_kind::sent;
+}
+
 struct trace {
   std::uint64_t number = 0;
   trace_kind kind = trace_kind::received;

@@ -107,7 +107,7 @@ std::vector<ui_event> overview::on_report(const node_id& sender, node_report rep
                                             {"aggregatedEvents", increases(before, report, now)}}));
   for (const trace& entry : std::exchange(report.traces, {})) {
     if (entry.number <= before.last_trace) continue;
-    if (entry.kind < trace_kind::disconnect) {
+    if (is_event(entry.kind)) {
       json::value event = parse_or_null(entry.text);
       if (!event.is_array()) continue;
       events.push_back(ui_event_of(entry.kind == trace_kind::sent ? "event_sent" : "event_received",

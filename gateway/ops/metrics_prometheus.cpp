@@ -80,8 +80,10 @@ void collect_sessions(scrape& output, const transport::engine_stats& stats) {
                  number(stats.throttled));
   auto& closed_sessions =
       output.counter("gossamer_sessions_closed_total", "Engine.IO sessions that ended, by reason.");
-  for (std::size_t i = 1; i < engineio::close_cause_count; ++i) {
-    const auto reason = engineio::text(static_cast<engineio::close_cause>(i));
+  for (std::size_t i = 0; i < engineio::close_cause_count; ++i) {
+    const auto cause = static_cast<engineio::close_cause>(i);
+    if (cause == engineio::close_cause::none) continue;
+    const auto reason = engineio::text(cause);
     closed_sessions.add(number(stats.closed[i]), {{"reason", std::string(reason)}});
   }
   output.counter("gossamer_upgrades_total", "Upgrades from polling to WebSocket, by result.")

@@ -3,7 +3,7 @@
 #include "runtime/links/errc.hpp"
 #include "runtime/node/cluster_view.hpp"
 
-#include <array>
+#include <algorithm>
 #include <set>
 
 namespace gossamer::ops {
@@ -24,32 +24,36 @@ using membership::status;
 using node::cluster_view;
 
 /// Metric labels for the states that `gossamer members` prints.
-constexpr std::array<std::string_view, 4> states{"up", "suspect", "down", "left"};
+constexpr std::pair<status, const char*> member_state_labels[] = {
+    {status::alive, "up"},
+    {status::suspect, "suspect"},
+    {status::dead, "down"},
+    {status::left, "left"},
+};
 
-/// By the values of links::errc, which begin at 1.
-constexpr std::array<std::string_view, 12> link_errors{"",
-                                                       "not_a_link",
-                                                       "malformed",
-                                                       "wrong_version",
-                                                       "other_cluster",
-                                                       "secret_differs",
-                                                       "not_authentic",
-                                                       "too_slow",
-                                                       "refused",
-                                                       "other_key",
-                                                       "downgrade",
-                                                       "legacy_off"};
-static_assert(static_cast<std::size_t>(links::errc::legacy_off) + 1 == link_errors.size());
+constexpr std::pair<links::errc, const char*> link_error_labels[] = {
+    {links::errc::not_a_link, "not_a_link"},
+    {links::errc::malformed, "malformed"},
+    {links::errc::wrong_version, "wrong_version"},
+    {links::errc::other_cluster, "other_cluster"},
+    {links::errc::secret_differs, "secret_differs"},
+    {links::errc::not_authentic, "not_authentic"},
+    {links::errc::too_slow, "too_slow"},
+    {links::errc::refused, "refused"},
+    {links::errc::other_key, "other_key"},
+    {links::errc::downgrade, "downgrade"},
+    {links::errc::legacy_off, "legacy_off"},
+};
+static_assert(static_cast<std::size_t>(links::errc::legacy_off) == std::size(link_error_labels));
 
 void collect_members(scrape& output, const cluster_view& view) {
-  std::array<std::uint64_t, states.size()> count{};
-  for (const auto& member : view.members) ++count.at(static_cast<std::size_t>(member.state));
   auto& members =
       output.gauge("gossamer_cluster_members",
                    "Nodes of the cluster, with this one, by state. Nodes that are down or "
                    "have left are counted for a day.");
-  for (std::size_t i = 0; i < states.size(); ++i) {
-    members.add(number(count[i]), {{"state", std::string(states[i])}});
+  for (const auto& [state, label] : member_state_labels) {
+    const auto count = std::ranges::count(view.members, state, &node::member_view::state);
+    members.add(static_cast<double>(count), {{"state", label}});
   }
   output.gauge("gossamer_cluster_health",
                "0 if this node answers and is answered in time. Up to 7: it doubts itself.",
@@ -93,15 +97,14 @@ void collect_links(scrape& output, const cluster_view& view) {
       number(view.slowed));
   auto& failures = output.counter("gossamer_link_handshake_failures_total",
                                   "Connections that became no link, by reason.");
-  std::array<std::uint64_t, link_errors.size()> count{};
-  std::uint64_t system_count = 0;  // the log has their many reasons
-  for (const auto& [error, times] : view.links.failures) {
-    const auto index = static_cast<std::size_t>(error.value());
-    const bool is_known = error.category() == links::category() && index < count.size();
-    (is_known ? count.at(index) : system_count) += times;
-  }
-  for (std::size_t i = 1; i < count.size(); ++i) {
-    failures.add(number(count.at(i)), {{"reason", std::string(link_errors.at(i))}});
+  // Failures without a label count as `system`. The log has their many reasons.
+  std::uint64_t system_count = 0;
+  for (const auto& [error, count] : view.links.failures) system_count += count;
+  for (const auto& [error, label] : link_error_labels) {
+    const auto found = view.links.failures.find(error);
+    const std::uint64_t count = found == view.links.failures.end() ? 0 : found->second;
+    failures.add(number(count), {{"reason", label}});
+    system_count -= count;
   }
   failures.add(number(system_count), {{"reason", "system"}});
   failures.add(number(view.links.crowded_out), {{"reason", "crowded_out"}});

@@ -65,6 +65,17 @@ trace_note connection_note(const watch& trace, const socket_core& socket, const 
   return note;
 }
 
+const char* line_kind_of(detail::socket_step step) {
+  switch (step) {
+    case detail::socket_step::connect: return "connect";
+    case detail::socket_step::refusal: return "refusal";
+    case detail::socket_step::user: return "present";
+    case detail::socket_step::join: return "join";
+    case detail::socket_step::leave: break;
+  }
+  return "leave";
+}
+
 class broadcast_trace final : public detail::emit_trace {
  public:
   broadcast_trace(watch_list watches, const nsp_core& nsp, const detail::recipients& receivers)
@@ -302,9 +313,8 @@ void recorder::on_dropped(const socket_core& socket, const socketio::frame_set& 
 
 void recorder::on_step(const socket_core& socket, detail::socket_step step, std::string_view text) {
   using detail::socket_step;
-  constexpr std::array kinds{"connect", "refusal", "present", "join", "leave"};
-  const char* const kind = kinds.at(static_cast<std::size_t>(step));
-  const bool is_about_room = step >= socket_step::join;
+  const char* const kind = line_kind_of(step);
+  const bool is_about_room = step == socket_step::join || step == socket_step::leave;
   // The line of the connect has the rooms that the socket has got before it.
   if (is_about_room && socket.state == detail::socket_state::connecting) return;
   each_watch([&](const auto& trace) {

@@ -1,6 +1,5 @@
 #include "gateway/program/bench/outcome.hpp"
 
-#include <array>
 #include <fmt/format.h>
 
 namespace gossamer::bench {
@@ -21,11 +20,18 @@ std::string_view contract_of(const settings& config) {
   }
 }
 
+const char* transport_text(transport mode) {
+  switch (mode) {
+    case transport::upgrade: return "polling, then WebSocket";
+    case transport::websocket: return "WebSocket";
+    case transport::polling: break;
+  }
+  return "polling";
+}
+
 std::string setup_of(const settings& config) {
-  constexpr std::array transports{"polling, then WebSocket", "WebSocket", "polling"};
-  std::string text = config.kind == scenario_kind::http
-                         ? config.method
-                         : transports.at(static_cast<std::size_t>(config.transport_mode));
+  std::string text =
+      config.kind == scenario_kind::http ? config.method : transport_text(config.transport_mode);
   if (!contract_of(config).empty()) {
     text += fmt::format(", {} bytes", config.payload_bytes);
     if (config.rate == 0) text += fmt::format(", {} in flight", config.in_flight);

@@ -35,8 +35,11 @@ constexpr const char* bench_introduction =
     "The path of a URL is the namespace. Exit codes: 0 passed, 1 failed, 2 could not run,\n"
     "130 interrupted.";
 
-constexpr std::array<std::string_view, 6> scenario_names{"idle",  "echo",  "broadcast",
-                                                         "rooms", "churn", "http"};
+constexpr std::pair<std::string_view, scenario_kind> built_in_scenarios[] = {
+    {"idle", scenario_kind::idle},           {"echo", scenario_kind::echo},
+    {"broadcast", scenario_kind::broadcast}, {"rooms", scenario_kind::rooms},
+    {"churn", scenario_kind::churn},         {"http", scenario_kind::http},
+};
 
 /// As CLI11's range, which lets NaN pass and prints many zeros.
 CLI::Validator between(double minimum, double maximum) {
@@ -180,12 +183,18 @@ class bench_arguments {
 
   void read_scenario(const std::string& name) {
     config_.name = name;
-    config_.kind = static_cast<scenario_kind>(std::ranges::find(scenario_names, name) -
-                                              scenario_names.begin());
-    if (config_.kind != scenario_kind::script) return;
+    std::vector<std::string_view> known_names;
+    for (const auto& [known_name, kind] : built_in_scenarios) {
+      if (name == known_name) {
+        config_.kind = kind;
+        return;
+      }
+      known_names.push_back(known_name);
+    }
+    config_.kind = scenario_kind::script;
     if (name.find_first_of("./") == std::string::npos) {
       throw std::invalid_argument(fmt::format("{}: a scenario is {} or a script's file", name,
-                                              fmt::join(scenario_names, ", ")));
+                                              fmt::join(known_names, ", ")));
     }
     config_.steps = std::make_shared<bench::script>(bench::read_script(content_of(name), name));
   }

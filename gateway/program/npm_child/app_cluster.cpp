@@ -75,7 +75,8 @@ void app_cluster::note_refusal(const error_code& error) const {
 // A node of release 0.5 would lose the parts silently. If the event is too large, it reports a gap.
 bool app_cluster::do_peers_take_parts() const {
   return !is_alone() && std::ranges::none_of(io_.cluster().members(), [](const member& peer) {
-    return peer.state < member_state::down && peer.version.starts_with("0.5.");
+    const bool is_alive = peer.state == member_state::up || peer.state == member_state::suspect;
+    return is_alive && peer.version.starts_with("0.5.");
   });
 }
 

@@ -218,6 +218,7 @@ void app_sockets::execute(const from_app::save& message) {
 }
 
 void app_sockets::execute(const from_app::detach& message) {
+  // The decoder accepts any number as a reason, so this limits it to the known ones.
   if (mirror* const target = find(message.socket))
     end(*target, std::min(message.reason, disconnect_reason::server_namespace_disconnect));
 }

@@ -10,7 +10,8 @@ void room_reports::begin_command(const name_list& selected_rooms) {
 void room_reports::add(std::uint64_t number, const detail::socket_core& socket, command_kind kind,
                        std::string_view room) {
   link_.request_turn();
-  const bool ends_socket = kind >= command_kind::disconnect;
+  const bool ends_socket =
+      kind == command_kind::disconnect || kind == command_kind::disconnect_and_close;
   if (ends_socket && marked_.contains(number)) send_all();
   if (!ends_socket && (link_.is_blocked() || marked_.contains(number))) {
     marked_.emplace(number, &socket);
