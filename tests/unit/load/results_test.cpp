@@ -22,6 +22,14 @@ TEST(Url, HasTheUsualDefaults) {
   }
 }
 
+TEST(Url, KeepsItsPartsAsTheyAreWritten) {
+  EXPECT_EQ(read_url("http://127.1:81").authority(), "127.1:81");
+  EXPECT_EQ(read_url("http://[0:0:0:0:0:0:0:1]").authority(), "[0:0:0:0:0:0:0:1]");
+  EXPECT_EQ(read_url("http://[fe80::1%251]").host, "fe80::1%251");
+  EXPECT_EQ(read_url("http://[127.0.0.1]").host, "127.0.0.1");
+  EXPECT_EQ(read_url("ws://h/a/../${client%20}").path, "/a/../${client%20}");
+}
+
 TEST(ServerUsage, AddsUpTheSamplesOfItsTwoMetrics) {
   const auto found = usage_in(
       "# HELP process_cpu_seconds_total 9\nprocess_cpu_seconds_total{a=\"}\"} 1.5 1700000\r\n"
