@@ -13,7 +13,8 @@ namespace gossamer::bench {
 
 using step_kind = script::step::kind;
 
-script_player::script_player(const stage& context, boost::json::object variables, emitter emit)
+script_player::script_player(const shared_context& context, boost::json::object variables,
+                             emitter emit)
     : context_(context), variables_(std::move(variables)), emit_(std::move(emit)) {}
 
 std::string script_player::auth() const {

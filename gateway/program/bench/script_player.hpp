@@ -25,7 +25,7 @@ class script_player {
   static constexpr std::size_t steps_per_turn_max = 100;
 
   /// What the players of a thread share.
-  struct stage {
+  struct shared_context {
     const script& program;
     duration timeout;
     tally& counts;
@@ -33,7 +33,7 @@ class script_player {
   };
   using emitter = std::function<void(std::string_view json, std::optional<std::uint64_t> ack_id)>;
 
-  script_player(const stage& context, boost::json::object variables, emitter emit);
+  script_player(const shared_context& context, boost::json::object variables, emitter emit);
 
   [[nodiscard]] std::string auth() const;
   void begin(time_point now);
@@ -62,7 +62,7 @@ class script_player {
   void fail(std::string_view error);
   void stop();
 
-  const stage& context_;
+  const shared_context& context_;
   boost::json::object variables_;
   const emitter emit_;
   state state_ = state::pausing;

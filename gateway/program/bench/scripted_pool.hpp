@@ -28,7 +28,7 @@ class scripted_pool final : public client_pool {
   void reschedule(std::size_t slot);
 
   seeded_random random_;
-  const script_player::stage player_context_;
+  const script_player::shared_context player_context_;
   std::deque<script_player> players_;  // by slot
   std::vector<time_point> wakes_;      // by slot
   std::set<std::pair<time_point, std::size_t>> queue_;

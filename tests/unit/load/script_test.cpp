@@ -69,7 +69,7 @@ class played_script {
  public:
   explicit played_script(std::string_view text)
       : play_(read_script(text, "s.toml")),
-        player(stage_, play_.variables_of(5, 0xab), [this](std::string_view json, auto id) {
+        player(context_, play_.variables_of(5, 0xab), [this](std::string_view json, auto id) {
           emitted.push_back(fmt::format("{}{}", id ? std::to_string(*id) : "", json));
         }) {}
   void begin() {
@@ -84,7 +84,7 @@ class played_script {
  private:
   const script play_;
   seeded_random random_{1};
-  const script_player::stage stage_{play_, seconds(1), counts, random_};
+  const script_player::shared_context context_{play_, seconds(1), counts, random_};
 
  public:
   script_player player;
