@@ -41,11 +41,10 @@ error_code send_command(context& app, const command& instruction) {
 /// logs its removal.
 void note_command(context& app, const command& instruction) {
   if (instruction.op == route::emit) return;
-  const std::string action =
-      !instruction.until
-          ? fmt::format("{}_requested", route_names.at(static_cast<std::size_t>(instruction.op)))
-      : *instruction.until < wall_seconds() ? "unbarred"
-                                            : "barred";
+  const std::string action = !instruction.until
+                                 ? fmt::format("{}_requested", row_of(instruction.op).name)
+                             : *instruction.until < wall_seconds() ? "unbarred"
+                                                                   : "barred";
   if (instruction.all) app.access.add({action, "api", "", instruction.rooms, "to all"});
   for (const std::string& target : instruction.to) {
     if (is_user_room(target)) {
@@ -67,18 +66,21 @@ names names_in(const std::string& body) {
   };
   for (const char* const field : {"/to", "/room", "/rooms", "/user"}) {
     const boost::json::value* const member_json = document.find_pointer(field, ignored);
-    if (member_json != nullptr)
-      member_json->is_array() ? void(std::ranges::for_each(member_json->get_array(), add))
-                              : add(*member_json);
+    if (member_json == nullptr) continue;
+    if (member_json->is_array()) {
+      std::ranges::for_each(member_json->get_array(), add);
+    } else {
+      add(*member_json);
+    }
   }
   return targets;
 }
 
 void trace_request(const context& app, std::string_view label, const std::string& body,
                    unsigned status) {
-  const auto* const name = std::ranges::find(route_names, label);
-  if (name == route_names.end()) return;
-  const auto commands = read_commands(static_cast<route>(name - route_names.begin()), body);
+  const route_row* const row = find_route(label);
+  if (row == nullptr) return;
+  const auto commands = read_commands(row->op, body);
   if (!commands)
     return app.io.trace(
         {"api",
@@ -87,12 +89,11 @@ void trace_request(const context& app, std::string_view label, const std::string
          names_in(body),
          {{"route", label}, {"status", status}, {"reason", commands.error().message}}});
   for (const command& instruction : *commands) {
-    trace_note note{
-        "api",
-        instruction.user,
-        {},
-        instruction.to,
-        {{"route", route_names.at(static_cast<std::size_t>(instruction.op))}, {"status", status}}};
+    trace_note note{"api",
+                    instruction.user,
+                    {},
+                    instruction.to,
+                    {{"route", row_of(instruction.op).name}, {"status", status}}};
     note.rooms.insert(note.rooms.end(), instruction.rooms.begin(), instruction.rooms.end());
     if (!instruction.room.empty()) note.rooms.push_back(instruction.room);
     if (!instruction.event.empty()) note.details["event"] = instruction.event;
@@ -230,6 +231,14 @@ task<> require_cluster(context& app) {
   }
 }
 
+/// Errors: throws http::error for a key of a wrong size.
+std::optional<std::string> idempotency_key_of(const http::routed_request& request) {
+  auto key = request.header("idempotency-key");
+  if (key && (key->empty() || key->size() > idempotency_key_bytes_max))
+    throw http::error(400, "bad_request", "Idempotency-Key: must have 1 to 255 bytes");
+  return key;
+}
+
 /// False for a repeat.
 bool is_granted(const result<idempotency_keys::claimed_key>& claimed) {
   if (!claimed) throw unavailable("the node that remembers this Idempotency-Key does not answer");
@@ -265,50 +274,64 @@ class api {
         app_->io.cluster().members().size() > 1)
       throw http::error(
           failure{"bad_request", "event has over 4096 bytes, or args is nested over 512 deep"});
-    if (op > route::revoke && op < route::publish) {
-      const std::string json = co_await answer_query(*app_, commands->front());
-      co_return response.json(json);
+    const route_kind kind = row_of(op).kind;
+    const auto key = kind == route_kind::query ? std::nullopt : idempotency_key_of(request);
+    switch (kind) {
+      case route_kind::query: {
+        const std::string json = co_await answer_query(*app_, commands->front());
+        response.json(json);
+        break;
+      }
+      case route_kind::history:
+        co_await answer_history_route(*app_, commands->front(), key, response);
+        break;
+      case route_kind::change: co_await answer_change(op, *commands, key, request, response); break;
     }
-    const auto key = request.header("idempotency-key");
-    if (key && (key->empty() || key->size() > idempotency_key_bytes_max)) {
-      throw http::error(400, "bad_request", "Idempotency-Key: must have 1 to 255 bytes");
-    }
-    if (op >= route::publish)
-      co_return co_await answer_history_route(*app_, commands->front(), key, response);
+  }
+
+ private:
+  task<> answer_change(route op, const std::vector<command>& commands,
+                       const std::optional<std::string>& key, const http::routed_request& request,
+                       http::responder& response) const {
     batch_publishes publishes(*app_, key);
     http::reply<names> unconfirmed = names();
     if (key) {
-      const auto id = identify(*key, route_names.at(static_cast<std::size_t>(op)), request.body());
+      const auto id = identify(*key, row_of(op).name, request.body());
       const auto claimed = co_await repeats_.claim(id);
       if (is_granted(claimed)) {
-        unconfirmed = co_await run_commands(*app_, op, *commands, publishes);
+        unconfirmed = co_await run_commands(*app_, op, commands, publishes);
         co_await repeats_.settle(id, *claimed, unconfirmed.has_value());
       } else {
         response.header("Idempotent-Replayed", "true");
-        unconfirmed = co_await find_positions(*commands, publishes);
+        unconfirmed = co_await find_positions(commands, publishes);
       }
     } else {
-      unconfirmed = co_await run_commands(*app_, op, *commands, publishes);
+      unconfirmed = co_await run_commands(*app_, op, commands, publishes);
     }
     if (!unconfirmed) throw unconfirmed.error();
     if (op == route::emit) co_return response.json(R"({"ok":true})");
     auto answering = op == route::revoke || !unconfirmed->empty()
                          ? answer_when_revoked(*app_, *unconfirmed)
-                         : answer_when_applied(*app_, *commands);
+                         : answer_when_applied(*app_, commands);
     std::string json = co_await answering;
     publishes.add_to(json);
     response.json(json);
   }
 
- private:
   const context_ptr app_;
   const idempotency_keys repeats_;
   std::vector<digest> keys_;
 };
 
 std::string_view route_label(std::string_view path) {
-  const auto* const name = std::ranges::find(route_names, path.substr(path.empty() ? 0 : 1));
-  return name == route_names.end() ? "other" : *name;
+  const route_row* const row = find_route(path.substr(path.empty() ? 0 : 1));
+  return row == nullptr ? "other" : row->name;
+}
+
+std::string route_names() {
+  std::string list;
+  for (const route_row& row : route_table) list.append(list.empty() ? "" : ", ").append(row.name);
+  return list;
 }
 
 void add_routes(http::application& routes, const std::shared_ptr<const api>& service) {
@@ -321,12 +344,12 @@ void add_routes(http::application& routes, const std::shared_ptr<const api>& ser
     pass_on(http::error(401, "unauthorized",
                         "the API key is wrong, or not given as Authorization: Bearer KEY"));
   });
-  for (std::size_t i = 0; i < route_names.size(); ++i) {
-    routes.route("/" + std::string(route_names[i]))
-        .post([service, op = static_cast<route>(i)](const http::routed_request& request,
-                                                    http::responder& response) {
-          return service->answer(op, request, response);
-        })
+  for (const route_row& row : route_table) {
+    routes.route("/" + std::string(row.name))
+        .post(
+            [service, op = row.op](const http::routed_request& request, http::responder& response) {
+              return service->answer(op, request, response);
+            })
         .any([](http::responder& response, const http::route_next& pass_on) {
           response.header("Allow", "POST");
           pass_on(http::error(405, "use POST"));
@@ -336,19 +359,20 @@ void add_routes(http::application& routes, const std::shared_ptr<const api>& ser
 
 }  // namespace
 
-void run_as_api_command(context& app, const admin_command& action) {
-  const route op = action.action == admin_action::join    ? route::join
-                   : action.action == admin_action::leave ? route::leave
-                                                          : route::disconnect;
+void run_as_api_command(context& app, const admin_command& request) {
+  const route op = request.action == admin_action::join    ? route::join
+                   : request.action == admin_action::leave ? route::leave
+                                                           : route::disconnect;
   boost::json::object body;
-  action.target.empty() ? body["all"] = true
-                        : body["to"].emplace_array().emplace_back(action.target);
-  if (op != route::disconnect) body["rooms"].emplace_array().emplace_back(action.room);
+  if (request.target.empty()) {
+    body["all"] = true;
+  } else {
+    body["to"].emplace_array().emplace_back(request.target);
+  }
+  if (op != route::disconnect) body["rooms"].emplace_array().emplace_back(request.room);
   const auto commands = read_commands(op, to_json(body));
   const error_code error = commands ? execute(app, *commands) : error_code();
-  app.metrics.count_api(route_names.at(static_cast<std::size_t>(op)), !commands ? 400
-                                                                      : error   ? 503
-                                                                                : 200);
+  app.metrics.count_api(row_of(op).name, !commands ? 400 : error ? 503 : 200);
   if (!commands || error)
     throw std::runtime_error(error ? error.message() : commands.error().message);
 }
@@ -366,8 +390,8 @@ void serve_api(const context_ptr& app, const std::vector<std::string>& keys) {
   });
   if (!keys.empty()) add_routes(routes, std::make_shared<const api>(app, keys));
   routes.on_not_found([is_on = !keys.empty()](const http::route_next& pass_on) {
-    pass_on(http::error(404, is_on ? fmt::format("the routes are {}", fmt::join(route_names, ", "))
-                                   : "the API is off: set api_key"));
+    pass_on(http::error(404,
+                        is_on ? "the routes are " + route_names() : "the API is off: set api_key"));
   });
   app->io.http().use("/api/v1", routes);
 }

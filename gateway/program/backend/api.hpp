@@ -13,6 +13,6 @@ namespace gossamer::backend {
 void serve_api(const context_ptr& app, const std::vector<std::string>& keys);
 /// Checks, runs and counts it as a request of the API, also if that is off. Errors: throws
 /// std::runtime_error. Runs on: a lane.
-void run_as_api_command(context& app, const admin_command& action);
+void run_as_api_command(context& app, const admin_command& request);
 
 }  // namespace gossamer::backend

@@ -32,36 +32,20 @@ bool fits_depth(json_reader& reader, std::size_t depth) {
 
 class command_reader {
  public:
-  command_reader(json_reader& reader, command& parsed) : reader_(reader), command_(parsed) {}
+  command_reader(json_reader& reader, command& parsed)
+      : reader_(reader), command_(parsed), row_(row_of(parsed.op)) {}
 
   bool read(bool is_in_batch) {
     return reader_.each_member([&](std::string_view name) {
-      return is_in_batch && name == "op" ? !reader_.take().empty() : field(name);
+      return is_in_batch && name == "op" ? !reader_.take().empty() : read_field(name);
     }) && is_complete();
   }
 
  private:
-  [[nodiscard]] bool has_field(std::string_view name) const {
-    const route op = command_.op;
-    if (op == route::publish &&
-        (name == "event" || name == "args" || name == "replaces" || name == "deletes"))
-      return true;
-    if (op >= route::presence) return name == "room";
-    if (op == route::revoke) return name == "user" || name == "until";
-    if (name == "event" || name == "args") return op == route::emit || op == route::ask;
-    if (name == "rooms") return op == route::join || op == route::leave;
-    if (name == "until") return op == route::leave;
-    if (name == "volatile") return op == route::emit;
-    if (name == "reconnect") return op == route::disconnect;
-    if (name == "limit") return op == route::sockets;
-    if (name == "timeout") return op == route::ask;
-    return name == "to" || name == "except" || name == "all";
-  }
-
-  bool field(std::string_view name) {
+  bool read_field(std::string_view name) {
+    if (!row_.has_field(name)) return reader_.fail("unknown field");
     if (command_.op == route::history && name != "room")
       return read_range_field(reader_, name, command_.range);
-    if (!has_field(name)) return reader_.fail("unknown field");
     if (take_null(reader_)) return true;
     if (name == "room") {
       return reader_.string(command_.room) &&
@@ -103,20 +87,21 @@ class command_reader {
   }
 
   bool is_complete() {
-    const route op = command_.op;
-    if (op == route::publish && command_.event.empty()) return reader_.fail("event is missing");
-    if (op >= route::presence) return !command_.room.empty() || reader_.fail("room is missing");
-    if (op == route::revoke) return !command_.user.empty() || reader_.fail("user is missing");
-    if (has_to_ == command_.all) return reader_.fail(R"(give either "to" or "all":true)");
-    if (command_.until && !can_bar()) return false;
-    if (op == route::join || op == route::leave)
-      return has_rooms_ || reader_.fail("rooms is missing");
-    const bool has_event = op == route::emit || op == route::ask;
-    return !has_event || !command_.event.empty() || reader_.fail("event is missing");
+    if (row_.target == route_target::sockets && has_to_ == command_.all)
+      return reader_.fail(R"(give either "to" or "all":true)");
+    if (command_.bars_rooms() && !can_bar()) return false;
+    return require("event", !command_.event.empty()) && require("rooms", has_rooms_) &&
+           require("room", !command_.room.empty()) && require("user", !command_.user.empty());
+  }
+
+  /// Fails if the route has this field, and the body lacks it.
+  bool require(std::string_view field, bool is_present) {
+    return is_present || !row_.has_field(field) || reader_.fail(std::string(field) + " is missing");
   }
 
   json_reader& reader_;
   command& command_;
+  const route_row& row_;
   bool has_to_ = false;
   bool has_rooms_ = false;
 };
@@ -129,9 +114,10 @@ bool read_batch_command(json_reader& reader, command& parsed) {
     return name == "op" ? reader.string(op) : !reader.take().empty();
   });
   if (!is_object) return false;
-  parsed.op = static_cast<route>(std::ranges::find(route_names, op) - route_names.begin());
-  if (parsed.op >= route::batch && parsed.op != route::publish)
+  const route_row* const row = find_route(op);
+  if (row == nullptr || row->batching == batchable::no)
     return reader.fail("op must be emit, join, leave, disconnect or publish");
+  parsed.op = row->op;
   reader.rewind(begin);
   return command_reader(reader, parsed).read(true);
 }

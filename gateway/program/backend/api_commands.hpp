@@ -3,42 +3,20 @@
 // Pure.
 #pragma once
 
+#include "gateway/program/backend/api_routes.hpp"
 #include "gateway/program/backend/grant.hpp"
 #include "gateway/program/backend/history_range.hpp"
 #include "gossamer/args.hpp"
 #include "gossamer/errc.hpp"
 
-#include <array>
 #include <chrono>
 #include <cstddef>
-#include <cstdint>
 #include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace gossamer::backend {
-
-/// Those up to `revoke` change something, and their answers have `"ok":true`. Those from `publish`
-/// on concern history.
-enum class route : std::uint8_t {
-  emit,
-  join,
-  leave,
-  disconnect,
-  batch,
-  revoke,
-  ask,
-  sockets,
-  count,
-  presence,
-  publish,
-  history,
-  forget
-};
-inline constexpr std::array<std::string_view, 13> route_names{
-    "emit",    "join",  "leave",    "disconnect", "batch",   "revoke", "ask",
-    "sockets", "count", "presence", "publish",    "history", "forget"};
 
 struct command {
   route op = route::emit;

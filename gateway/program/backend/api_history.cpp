@@ -29,7 +29,7 @@ http::error error_of_history(const failure& error) {
 
 void check_history_commands(const context& app, route op, const std::vector<command>& commands) {
   for (const command& instruction : commands) {
-    if (instruction.op < route::publish) continue;
+    if (row_of(instruction.op).kind != route_kind::history) continue;
     auto error = check_history(app, instruction.room, instruction.range);
     if (!error && instruction.replaces) error = room_for(app, instruction).check();
     const std::size_t size = instruction.event.size() + instruction.arguments.items().size();

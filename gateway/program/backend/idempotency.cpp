@@ -32,7 +32,9 @@ struct idempotency_keys::cluster_view {
   std::array<std::atomic<bool>, idempotency_table::tables_count_0_3> is_old_table_empty{};
 
   void update(std::vector<member> members) {
-    std::erase_if(members, [](const member& node) { return node.state > member_state::suspect; });
+    std::erase_if(members, [](const member& node) {
+      return node.state == member_state::down || node.state == member_state::left;
+    });
     nodes_count = std::max<std::size_t>(1, members.size());
     // The releases before 0.4 all give this version.
     const bool has_old = std::ranges::count(members, "0.1.0", &member::version) != 0;

@@ -60,7 +60,7 @@ void as_whisper(std::string_view input) {
 
 void fuzz(std::string_view input) {
   for (const auto type : {hook_type::connect, hook_type::event}) as_reply(type, input);
-  for (std::size_t i = 0; i < route_names.size(); ++i) as_api_body(static_cast<route>(i), input);
+  for (const route_row& row : route_table) as_api_body(row.op, input);
   (void)tokens::read_claims(input, {.issuer = "i", .audience = {"a"}}, 1);
   if (const auto claims = tokens::read_claims(input, {}, 1)) {
     if (const auto granted = grant_of(*claims)) check_grant(*granted);
