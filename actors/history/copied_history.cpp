@@ -1,6 +1,6 @@
 #include "actors/history/copied_history.hpp"
 
-#include "runtime/history/reader_table.hpp"
+#include "runtime/history/memory/reader_table.hpp"
 
 #include <utility>
 

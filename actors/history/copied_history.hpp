@@ -4,7 +4,7 @@
 #pragma once
 
 #include "actors/history/history_driver.hpp"
-#include "runtime/history/history_node.hpp"
+#include "runtime/history/memory/history_node.hpp"
 
 #include <bitset>
 #include <memory>

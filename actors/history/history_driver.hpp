@@ -5,7 +5,7 @@
 #pragma once
 
 #include "actors/history/lane_readers.hpp"
-#include "runtime/history/log_store.hpp"
+#include "runtime/history/memory/log_store.hpp"
 #include "runtime/node/service_driver.hpp"
 
 #include <cstddef>

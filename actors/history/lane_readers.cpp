@@ -7,8 +7,8 @@
 #include "gossamer/detail/data_types.hpp"
 #include "runtime/base/accounts.hpp"
 #include "runtime/base/room_pattern.hpp"
-#include "runtime/history/reader_table.hpp"
-#include "runtime/history/stored_readers.hpp"
+#include "runtime/history/database/stored_readers.hpp"
+#include "runtime/history/memory/reader_table.hpp"
 
 #include <boost/describe/class.hpp>
 

@@ -1,7 +1,7 @@
 #include "actors/history/public_forms.hpp"
 
 #include "actors/socketio/image.hpp"
-#include "runtime/history/stored_page.hpp"
+#include "runtime/history/database/stored_page.hpp"
 
 #include <utility>
 

@@ -1,7 +1,7 @@
 #include "actors/history/stored_history.hpp"
 
-#include "runtime/history/stored_readers.hpp"
-#include "runtime/history/stored_removal.hpp"
+#include "runtime/history/database/stored_readers.hpp"
+#include "runtime/history/database/stored_removal.hpp"
 
 namespace gossamer::detail {
 

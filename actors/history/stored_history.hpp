@@ -6,8 +6,8 @@
 
 #include "actors/history/history_driver.hpp"
 #include "actors/store/store_service.hpp"
-#include "runtime/history/stored_feeds.hpp"
-#include "runtime/history/stored_rules.hpp"
+#include "runtime/history/database/stored_feeds.hpp"
+#include "runtime/history/database/stored_rules.hpp"
 
 #include <memory>
 #include <optional>

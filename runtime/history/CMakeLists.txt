@@ -1,4 +1,5 @@
-add_library(gossamer_history STATIC call_router.cpp history_codec.cpp history_node.cpp log_head.cpp log_server.cpp log_store.cpp
-  reader_table.cpp room_log.cpp stored_calls.cpp stored_feeds.cpp stored_page.cpp stored_readers.cpp stored_rules.cpp)
+add_library(gossamer_history STATIC history_codec.cpp log_head.cpp
+  memory/call_router.cpp memory/history_node.cpp memory/log_server.cpp memory/log_store.cpp memory/reader_table.cpp memory/room_log.cpp
+  database/stored_calls.cpp database/stored_feeds.cpp database/stored_page.cpp database/stored_readers.cpp database/stored_rules.cpp)
 gossamer_library(gossamer_history)
 target_link_libraries(gossamer_history PUBLIC gossamer_shards)

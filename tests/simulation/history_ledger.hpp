@@ -5,7 +5,7 @@
 // checks that depend on the run.
 #pragma once
 
-#include "runtime/history/reader_table.hpp"
+#include "runtime/history/memory/reader_table.hpp"
 #include "tests/simulation/world.hpp"
 
 #include <cstddef>

@@ -2,7 +2,7 @@
 // `reader_table` on each lane. It connects them as actors/history does.
 #pragma once
 
-#include "runtime/history/history_node.hpp"
+#include "runtime/history/memory/history_node.hpp"
 #include "tests/simulation/history_ledger.hpp"
 #include "tests/simulation/model_lanes.hpp"
 #include "tests/simulation/service_node.hpp"

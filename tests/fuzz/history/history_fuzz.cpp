@@ -1,8 +1,8 @@
 // The input is parts that the byte 0xff separates. Each goes to all decoders, and what they accept
 // goes to a node and a store.
 #include "runtime/base/check.hpp"
-#include "runtime/history/history_node.hpp"
-#include "runtime/history/stored_feeds.hpp"
+#include "runtime/history/database/stored_feeds.hpp"
+#include "runtime/history/memory/history_node.hpp"
 
 #include <algorithm>
 

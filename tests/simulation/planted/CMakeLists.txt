@@ -19,7 +19,7 @@ plant_into(directory expected_interest.cpp local_interest.cpp own_counts.cpp roo
 plant_into(cluster ack_gatherer.cpp exchange.cpp incoming_link.cpp outgoing_link.cpp)
 plant_into(recovery cursor_table.cpp session_handover.cpp)
 plant_into(entities entity_calls.cpp moved_entities.cpp shard_ownership.cpp)
-plant_into(history log_server.cpp reader_table.cpp)
+plant_into(history memory/log_server.cpp memory/reader_table.cpp)
 plant_into(node gap_detector.cpp join_rule.cpp node_core.cpp)
 
 # Every build checks that the defects still fit the sources.

@@ -1,4 +1,4 @@
-#include "runtime/history/history_node.hpp"
+#include "runtime/history/memory/history_node.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "runtime/history/log_store.hpp"
+#include "runtime/history/memory/log_store.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,8 +1,8 @@
 // The pure parts of stored history around a real SQLite file, with seeded faults between them.
 #include "gossamer/store.hpp"
 #include "runtime/base/random.hpp"
-#include "runtime/history/stored_feeds.hpp"
-#include "runtime/history/stored_readers.hpp"
+#include "runtime/history/database/stored_feeds.hpp"
+#include "runtime/history/database/stored_readers.hpp"
 #include "runtime/store/store_choice.hpp"
 
 #include <gtest/gtest.h>

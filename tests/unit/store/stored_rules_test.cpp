@@ -1,5 +1,5 @@
 // Which node may trim a room, by its own limits and the recorded ones.
-#include "runtime/history/stored_rules.hpp"
+#include "runtime/history/database/stored_rules.hpp"
 
 #include <gtest/gtest.h>
 

@@ -1,4 +1,4 @@
-#include "runtime/history/log_server.hpp"
+#include "runtime/history/memory/log_server.hpp"
 
 #include <algorithm>
 

@@ -1,4 +1,4 @@
-#include "runtime/history/stored_calls.hpp"
+#include "runtime/history/database/stored_calls.hpp"
 
 #include "runtime/base/check.hpp"
 

@@ -9,7 +9,7 @@
 // `retry_time_max`, and ends after `timeout`.
 #pragma once
 
-#include "runtime/history/stored_page.hpp"
+#include "runtime/history/database/stored_page.hpp"
 #include "runtime/store/database.hpp"
 
 #include <list>

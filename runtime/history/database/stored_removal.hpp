@@ -3,7 +3,7 @@
 // Pure.
 #pragma once
 
-#include "runtime/history/stored_rules.hpp"
+#include "runtime/history/database/stored_rules.hpp"
 #include "runtime/store/log_rows.hpp"
 
 #include <algorithm>

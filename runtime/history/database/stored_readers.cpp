@@ -1,4 +1,4 @@
-#include "runtime/history/stored_readers.hpp"
+#include "runtime/history/database/stored_readers.hpp"
 
 #include <algorithm>
 #include <array>

@@ -10,8 +10,8 @@
 // Pure. Limits: `fetches_max` fetches are under way, and `recent_bytes_max` of pushes wait.
 #pragma once
 
+#include "runtime/history/database/stored_calls.hpp"
 #include "runtime/history/reader_set.hpp"
-#include "runtime/history/stored_calls.hpp"
 
 #include <deque>
 #include <map>

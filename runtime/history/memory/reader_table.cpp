@@ -1,4 +1,4 @@
-#include "runtime/history/reader_table.hpp"
+#include "runtime/history/memory/reader_table.hpp"
 
 #include <algorithm>
 #include <utility>

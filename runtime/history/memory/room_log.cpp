@@ -1,4 +1,4 @@
-#include "runtime/history/room_log.hpp"
+#include "runtime/history/memory/room_log.hpp"
 
 #include "runtime/base/check.hpp"
 

@@ -7,7 +7,7 @@
 // Pure. The driver and the handlers must not call it from their own functions.
 #pragma once
 
-#include "runtime/history/call_router.hpp"
+#include "runtime/history/memory/call_router.hpp"
 
 #include <cstddef>
 #include <cstdint>

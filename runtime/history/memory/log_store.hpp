@@ -8,7 +8,7 @@
 #pragma once
 
 #include "runtime/history/history_codec.hpp"
-#include "runtime/history/room_log.hpp"
+#include "runtime/history/memory/room_log.hpp"
 #include "runtime/shards/shard_replication.hpp"
 
 #include <boost/intrusive/list.hpp>

@@ -8,7 +8,7 @@
 #pragma once
 
 #include "runtime/cluster/service.hpp"
-#include "runtime/history/stored_calls.hpp"
+#include "runtime/history/database/stored_calls.hpp"
 
 #include <deque>
 #include <map>

@@ -1,4 +1,4 @@
-#include "runtime/history/stored_feeds.hpp"
+#include "runtime/history/database/stored_feeds.hpp"
 
 #include "runtime/base/field_codec.hpp"
 

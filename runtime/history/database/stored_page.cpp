@@ -1,4 +1,4 @@
-#include "runtime/history/stored_page.hpp"
+#include "runtime/history/database/stored_page.hpp"
 
 #include <algorithm>
 #include <tuple>

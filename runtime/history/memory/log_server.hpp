@@ -9,7 +9,7 @@
 // `pushed_bytes_max` gets no pushes, and later `pushes_skipped`.
 #pragma once
 
-#include "runtime/history/log_store.hpp"
+#include "runtime/history/memory/log_store.hpp"
 #include "runtime/shards/shard_calls.hpp"
 
 #include <array>

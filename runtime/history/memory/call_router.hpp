@@ -6,7 +6,7 @@
 // `outcome_unknown` if it is a write that was sent.
 #pragma once
 
-#include "runtime/history/log_server.hpp"
+#include "runtime/history/memory/log_server.hpp"
 #include "runtime/shards/shard_calls.hpp"
 
 #include <array>

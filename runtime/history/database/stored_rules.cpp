@@ -1,4 +1,4 @@
-#include "runtime/history/stored_rules.hpp"
+#include "runtime/history/database/stored_rules.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>

@@ -1,4 +1,4 @@
-#include "runtime/history/call_router.hpp"
+#include "runtime/history/memory/call_router.hpp"
 
 #include <algorithm>
 
