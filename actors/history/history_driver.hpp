@@ -5,7 +5,7 @@
 #pragma once
 
 #include "actors/history/lane_readers.hpp"
-#include "runtime/history/memory/log_store.hpp"
+#include "runtime/history/memory/memory_logs.hpp"
 #include "runtime/node/service_driver.hpp"
 
 #include <cstddef>
@@ -17,7 +17,7 @@
 namespace gossamer::detail {
 
 struct history_status {
-  room_history::log_store::totals stored;
+  room_history::memory_logs::totals stored;
   std::size_t shards = 0;
   std::size_t underreplicated = 0;
   std::size_t confined = 0;

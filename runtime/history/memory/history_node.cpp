@@ -12,16 +12,16 @@ history_node::history_node(history_node::driver& owner, const log_limits& limits
     : driver_(owner),
       random_(seed),
       limits_{limits.size, limits.age, limits.bytes_max, limits.copies, limits.digest_of_rules()},
-      store_(limits, random_),
-      copies_(*this, store_, random_, limits.copies),
-      server_(copies_, store_, limits, std::bind_front(&history_node::transmit, this)),
+      logs_(limits, random_),
+      copies_(*this, logs_, random_, limits.copies),
+      server_(copies_, logs_, limits, std::bind_front(&history_node::transmit, this)),
       calls_(copies_, std::bind_front(&history_node::transmit, this)) {
-  store_.set_sender_clock([this](time_point remote) { return driver_.to_local(sender_, remote); });
+  logs_.set_sender_clock([this](time_point remote) { return driver_.to_local(sender_, remote); });
 }
 
 void history_node::set_time(time_point now, wall_time wall) {
   now_ = now;
-  store_.set_time(now, wall);
+  logs_.set_time(now, wall);
 }
 
 void history_node::transmit(const node_id& target, message outgoing) {
@@ -123,7 +123,7 @@ time_point history_node::tick() {
     dispatch(copies_.roster().self, to_self_.front());
     to_self_.pop_front();
   }
-  const bool has_expired = store_.sweep();
+  const bool has_expired = logs_.sweep();
   if (server_.sweep() || has_expired || !to_self_.empty()) return now_;
   const bool is_idle = counts().rooms == 0 && copies_.roster().peers.empty();
   return std::min({copies_.wake(), calls_.wake(), is_idle ? time_point::max() : now_ + seconds(1)});

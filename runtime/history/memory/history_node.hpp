@@ -1,6 +1,6 @@
 // The room history of one node, as a service of the cluster.
 //
-//     call ──> call_router ══ request ══> log_server ──> log_store ══ update ══> the replicas
+//     call ──> call_router ══ request ══> log_server ──> memory_logs ══ update ══> the replicas
 //     done <── call_router <══ reply ════ log_server <══════════ confirmation ══╝
 //     each lane's reader_table <══ push ══╝
 //
@@ -67,11 +67,11 @@ class history_node final : private shards::shard_replication::driver {
   void end_calls() { calls_.tick(time_point::max()); }
 
   [[nodiscard]] const shards::shard_replication& copies() const { return copies_; }
-  [[nodiscard]] const log_store::totals& counts() const { return store_.counts(); }
+  [[nodiscard]] const memory_logs::totals& counts() const { return logs_.counts(); }
   /// Checks the invariants, and aborts if one is broken.
   void audit() const {
     copies_.audit();
-    store_.audit();
+    logs_.audit();
   }
 
  private:
@@ -92,7 +92,7 @@ class history_node final : private shards::shard_replication::driver {
   node_id sender_;  // of the message that is being received
   time_point progress_at_{};
   const shared_limits limits_;
-  log_store store_;
+  memory_logs logs_;
   shards::shard_replication copies_;
   log_server server_;
   call_router calls_;

@@ -31,13 +31,13 @@ void log_server::on(const node_id& sender, request query) {
 
 // A merge may have shown that the shard is older than it was when this log began.
 void log_server::complete_head(shard_index shard, log_head& head) const {
-  head.origin = store_.times_of(shard).origin;
-  if (head.gap == 0 && store_.has_lost(shard)) head.gap = 1;
+  head.origin = logs_.times_of(shard).origin;
+  if (head.gap == 0 && logs_.has_lost(shard)) head.gap = 1;
 }
 
 reply log_server::append(shard_index shard, request& query) {
   if (query.new_entry.digest != 0 || query.repeated_after != 0 || query.op == operation::find) {
-    const room_log& log = store_.find(shard, query.room);
+    const room_log& log = logs_.find(shard, query.room);
     if (const auto offset = log.find(query.new_entry.id)) {
       if (query.op == operation::append && log.at(*offset).digest != query.new_entry.digest)
         return {reply_status::key_reused};
@@ -46,22 +46,22 @@ reply log_server::append(shard_index shard, request& query) {
     if (query.op == operation::find) return {reply_status::not_found};
     const wall_time dropped = log.head().dropped;
     if (query.repeated_after != 0 && dropped != 0 &&
-        dropped + query.repeated_after + wall_second >= store_.time())
+        dropped + query.repeated_after + wall_second >= logs_.time())
       return {reply_status::outcome_unknown};
   }
-  const bool keeps_all = store_.time() - shards_[shard].began < catch_up_time;
+  const bool keeps_all = logs_.time() - shards_[shard].began < catch_up_time;
   shard_data write;
   write.rooms.push_back(
-      {query.room, store_.append(shard, query.room, std::move(query.new_entry), keeps_all)});
+      {query.room, logs_.append(shard, query.room, std::move(query.new_entry), keeps_all)});
   log_slice& appended = write.rooms.front().log;
   write.times.newest = appended.head.time;
-  copies_.write(shard, encode(write, store_.now()));
+  copies_.write(shard, encode(write, logs_.now()));
   const std::uint64_t offset = appended.head.end;
   return {reply_status::ok, std::move(appended), offset};
 }
 
 reply log_server::read(shard_index shard, const request& query) {
-  const room_log& log = store_.find(shard, query.room);
+  const room_log& log = logs_.find(shard, query.room);
   log_head head = log.head();
   complete_head(shard, head);
   const bool is_known = query.op == operation::read_last || head.has(query.read_position);
@@ -89,9 +89,9 @@ reply log_server::read(shard_index shard, const request& query) {
 }
 
 reply log_server::fetch(shard_index shard, const request& query) {
-  const room_log& log = store_.find(shard, query.room);
+  const room_log& log = logs_.find(shard, query.room);
   const log_head& head = log.head();
-  const wall_time lag = query.asked_at - std::min(query.asked_at, store_.time());
+  const wall_time lag = query.asked_at - std::min(query.asked_at, logs_.time());
   std::uint64_t after =
       std::clamp(query.read_position.offset, head.first - 1, head.before_last(query.count));
   // One entry from before that time shows the lane that it has all later ones.
@@ -101,7 +101,7 @@ reply log_server::fetch(shard_index shard, const request& query) {
   for (std::size_t size = 0; last < head.end && size < limits_.fetch_bytes;)
     size += log.at(++last).content.size();
   const bool is_provisional = head.end == 0 && head.evicted == 0 &&
-                              store_.times_of(shard).began_at > store_.now() - provisional_time;
+                              logs_.times_of(shard).began_at > logs_.now() - provisional_time;
   return {is_provisional ? reply_status::provisional : reply_status::ok, log.slice(after, last),
           last, lag};
 }
@@ -110,7 +110,7 @@ void log_server::on_confirmed(shard_index shard) {
   shards_[shard].replies.release(copies_.confirmed(shard), [&](held_reply& waiting) {
     auto& [caller, room, op, answer, is_retry] = waiting;
     if (op <= operation::find && !answer.slice.entries.empty()) {
-      store_.set_answered(shard, room, answer.slice.head.position_at(answer.last));
+      logs_.set_answered(shard, room, answer.slice.head.position_at(answer.last));
       if (answer.status == reply_status::ok) push_entry(shard, room, answer.slice);
       answer.slice.entries.front().content = {};
       if (is_retry) answer.status = reply_status::ok;
@@ -162,7 +162,7 @@ void log_server::on(const node_id& sender, const unwatch& notice) {
 
 void log_server::on_term(shard_index shard) {
   for (auto& [node, rooms] : shards_[shard].watchers) ended_.push_back(std::move(rooms));
-  shards_[shard] = {{}, {}, store_.time()};
+  shards_[shard] = {{}, {}, logs_.time()};
 }
 
 void log_server::on_loss(const node_id& peer_id) {

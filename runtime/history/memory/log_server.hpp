@@ -9,7 +9,7 @@
 // `pushed_bytes_max` gets no pushes, and later `pushes_skipped`.
 #pragma once
 
-#include "runtime/history/memory/log_store.hpp"
+#include "runtime/history/memory/memory_logs.hpp"
 #include "runtime/shards/shard_calls.hpp"
 
 #include <array>
@@ -36,9 +36,9 @@ class log_server {
   static constexpr wall_time catch_up_time = 5 * wall_second;
   static constexpr seconds provisional_time{300};
 
-  log_server(shards::shard_replication& copies, log_store& store, const log_limits& limits,
+  log_server(shards::shard_replication& copies, memory_logs& logs, const log_limits& limits,
              message_sender send)
-      : copies_(copies), store_(store), limits_(limits), send_(std::move(send)) {}
+      : copies_(copies), logs_(logs), limits_(limits), send_(std::move(send)) {}
 
   /// A request of another term gets no reply.
   void on(const node_id& sender, request query);
@@ -82,7 +82,7 @@ class log_server {
   void push_entry(shard_index shard, const std::string& room, const log_slice& appended);
 
   shards::shard_replication& copies_;
-  log_store& store_;
+  memory_logs& logs_;
   const log_limits limits_;
   const message_sender send_;
   std::array<shard_state, shard_count> shards_;

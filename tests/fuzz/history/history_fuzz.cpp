@@ -28,7 +28,7 @@ struct checking_lanes final : stored_feeds::driver {
   void on_compared(std::uint64_t, const std::string&, const position&) override {}
 };
 
-void as_shard_data(log_store& store, const bytes& part, bool merges) {
+void as_shard_data(memory_logs& store, const bytes& part, bool merges) {
   const auto data = decode_shard_data(part.view());
   if (!data) return;
   merges ? store.merge(0, part) : store.apply(0, part);
@@ -43,7 +43,7 @@ void fuzz(std::string_view left) {
   checking_host host;
   std::optional<history_node> node;
   seeded_random random(1);
-  log_store store(limits, random);
+  memory_logs store(limits, random);
   checking_lanes lanes;
   stored_feeds feeds(lanes);
   feeds.set_roster({{1, 1}, true, {{other, cluster::service_state::present}}});

@@ -1,4 +1,4 @@
-#include "runtime/history/memory/log_store.hpp"
+#include "runtime/history/memory/memory_logs.hpp"
 
 #include "runtime/base/check.hpp"
 
@@ -11,7 +11,7 @@ namespace gossamer::room_history {
 
 // -- rooms ----------------------------------------------------------------------------------------
 
-log_store::record* log_store::look_up(shard_index shard, std::string_view room) {
+memory_logs::record* memory_logs::look_up(shard_index shard, std::string_view room) {
   auto& [rooms, times, seed] = shards_[shard];
   const auto room_entry = rooms.find(room);
   if (room_entry == rooms.end()) return nullptr;
@@ -24,7 +24,7 @@ log_store::record* log_store::look_up(shard_index shard, std::string_view room) 
   return nullptr;
 }
 
-log_store::record& log_store::obtain(shard_index shard, std::string_view room) {
+memory_logs::record& memory_logs::obtain(shard_index shard, std::string_view room) {
   if (record* const room_record = look_up(shard, room)) return *room_record;
   auto& [name, room_record] = *shards_[shard].rooms.try_emplace(std::string(room)).first;
   room_record.log = empty_log(shard);
@@ -35,7 +35,7 @@ log_store::record& log_store::obtain(shard_index shard, std::string_view room) {
   return room_record;
 }
 
-room_log log_store::empty_log(shard_index shard) const {
+room_log memory_logs::empty_log(shard_index shard) const {
   const auto [origin, evicted, newest, began_at, is_lost] = shards_[shard].times;
   return room_log({{.origin = origin,
                     .evicted = evicted,
@@ -44,7 +44,7 @@ room_log log_store::empty_log(shard_index shard) const {
                     .dropped = evicted}});
 }
 
-const room_log& log_store::find(shard_index shard, std::string_view room) {
+const room_log& memory_logs::find(shard_index shard, std::string_view room) {
   record* const room_record = look_up(shard, room);
   if (room_record == nullptr) return missing_ = empty_log(shard);
   while (!room_record->log.empty() && has_expired(*room_record, room_record->oldest))
@@ -52,8 +52,8 @@ const room_log& log_store::find(shard_index shard, std::string_view room) {
   return room_record->log;
 }
 
-log_slice log_store::append(shard_index shard, std::string_view room, entry new_entry,
-                            bool keeps_all) {
+log_slice memory_logs::append(shard_index shard, std::string_view room, entry new_entry,
+                              bool keeps_all) {
   record& target = obtain(shard, room);
   room_log& log = target.log;
   const log_head& head = log.head();
@@ -80,7 +80,7 @@ log_slice log_store::append(shard_index shard, std::string_view room, entry new_
   return appended;
 }
 
-void log_store::set_answered(shard_index shard, std::string_view room, const position& place) {
+void memory_logs::set_answered(shard_index shard, std::string_view room, const position& place) {
   record* const room_record = look_up(shard, room);
   if (room_record != nullptr && room_record->log.head().has(place))
     room_record->log.set_answered(place.offset);
@@ -88,7 +88,7 @@ void log_store::set_answered(shard_index shard, std::string_view room, const pos
 
 // -- bounds ---------------------------------------------------------------------------------------
 
-void log_store::account(record& room_record) {
+void memory_logs::account(record& room_record) {
   constexpr std::size_t node_bytes = sizeof(record_map::value_type) + 64;
   const room_log& log = room_record.log;
   const std::size_t size = node_bytes + room_record.room->size() + log.heap_bytes();
@@ -118,14 +118,14 @@ void log_store::account(record& room_record) {
   if (!limits_.rules.empty() && !log.empty()) by_expiry_.insert(room_record);
 }
 
-void log_store::erase(record_map& rooms, record_map::iterator room_entry) {
+void memory_logs::erase(record_map& rooms, record_map::iterator room_entry) {
   counts_.size_bytes -= room_entry->second.size_bytes;
   if (room_entry->second.size_class == 0) empty_log_bytes_ -= room_entry->second.size_bytes;
   --counts_.rooms;
   rooms.erase(room_entry);
 }
 
-void log_store::drop_oldest_of(record& room_record) {
+void memory_logs::drop_oldest_of(record& room_record) {
   if (room_record.log.empty()) {
     auto& [rooms, times, seed] = shards_[room_record.shard];
     times.evicted = std::max(times.evicted, room_record.oldest);
@@ -138,14 +138,14 @@ void log_store::drop_oldest_of(record& room_record) {
   account(room_record);
 }
 
-bool log_store::free_dropped() {
+bool memory_logs::free_dropped() {
   if (dropped_.empty()) return false;
   erase(dropped_.back(), dropped_.back().begin());
   if (dropped_.back().empty()) dropped_.pop_back();
   return true;
 }
 
-log_store::record* log_store::oldest_with_entries() {
+memory_logs::record* memory_logs::oldest_with_entries() {
   record* oldest = nullptr;
   for (by_age& logs : std::span(by_size_).subspan(1)) {
     if (!logs.empty() && (oldest == nullptr || *logs.begin() < *oldest)) oldest = &*logs.begin();
@@ -153,14 +153,14 @@ log_store::record* log_store::oldest_with_entries() {
   return oldest;
 }
 
-log_store::record* log_store::next_expired() {
+memory_logs::record* memory_logs::next_expired() {
   record* const first = by_expiry_.empty() ? oldest_with_entries() : &*by_expiry_.begin();
   return first != nullptr && has_expired(*first, first->oldest) ? first : nullptr;
 }
 
 // A log without entries takes all older logs of its shard with it, so it can go only when it is the
 // oldest of all. If such logs fill half of the bound, the entries go by age until that is so.
-log_store::record& log_store::next_to_evict() {
+memory_logs::record& memory_logs::next_to_evict() {
   record* const oldest = oldest_with_entries();
   by_age& empty_logs = by_size_.front();
   if (oldest == nullptr ||
@@ -175,13 +175,13 @@ log_store::record& log_store::next_to_evict() {
   return *oldest;
 }
 
-void log_store::make_room() {
+void memory_logs::make_room() {
   while (counts_.size_bytes > limits_.bytes_max) {
     if (!free_dropped()) drop_oldest_of(next_to_evict());
   }
 }
 
-bool log_store::sweep() {
+bool memory_logs::sweep() {
   constexpr int steps_max = 200;
   for (int step = 0; step < steps_max; ++step) {
     if (free_dropped()) continue;
@@ -206,7 +206,7 @@ bool log_store::sweep() {
 
 // -- copies ---------------------------------------------------------------------------------------
 
-shards::shard_page log_store::page(shard_index shard, const std::string& cursor) {
+shards::shard_page memory_logs::page(shard_index shard, const std::string& cursor) {
   const auto& [rooms, times, seed] = shards_[shard];
   shard_data data{times, true};
   auto next = rooms.lower_bound(cursor);
@@ -220,7 +220,7 @@ shards::shard_page log_store::page(shard_index shard, const std::string& cursor)
   return {encode(data, now()), next->first};
 }
 
-void log_store::combine(shard_index shard, const shard_times& remote) {
+void memory_logs::combine(shard_index shard, const shard_times& remote) {
   shard_times& times = shards_[shard].times;
   // A copy that began earlier has what the other one has lost.
   if (remote.origin != 0 && (times.origin == 0 || remote.began_at < times.began_at)) {
@@ -233,7 +233,7 @@ void log_store::combine(shard_index shard, const shard_times& remote) {
   times.newest = std::max(times.newest, remote.newest);
 }
 
-void log_store::merge(shard_index shard, const bytes& page) {
+void memory_logs::merge(shard_index shard, const bytes& page) {
   auto data = decode_shard_data(page.view(), clocks_);
   if (!data) return;
   combine(shard, data->times);
@@ -251,7 +251,7 @@ void log_store::merge(shard_index shard, const bytes& page) {
   }
 }
 
-bytes log_store::open(shard_index shard, bool is_lost) {
+bytes memory_logs::open(shard_index shard, bool is_lost) {
   auto& [rooms, times, seed] = shards_[shard];
   seed = random_.next();
   if (times.origin == 0 || is_lost) {
@@ -262,7 +262,7 @@ bytes log_store::open(shard_index shard, bool is_lost) {
   return encode(shard_data{times}, now());
 }
 
-void log_store::apply(shard_index shard, const bytes& data) {
+void memory_logs::apply(shard_index shard, const bytes& data) {
   auto decoded = decode_shard_data(data.view(), clocks_);
   if (!decoded) return;
   combine(shard, decoded->times);
@@ -278,23 +278,23 @@ void log_store::apply(shard_index shard, const bytes& data) {
   }
 }
 
-void log_store::drop(shard_index shard) {
+void memory_logs::drop(shard_index shard) {
   if (!shards_[shard].rooms.empty()) dropped_.push_back(std::move(shards_[shard].rooms));
   shards_[shard] = {};
 }
 
-bool log_store::has_lost(shard_index shard) const {
+bool memory_logs::has_lost(shard_index shard) const {
   const shard_times& times = times_of(shard);
   return times.is_lost && times.began_at > now() - std::chrono::microseconds(limits_.longest_age());
 }
 
-std::size_t log_store::item_count(shard_index shard) const {
+std::size_t memory_logs::item_count(shard_index shard) const {
   return static_cast<std::size_t>(std::ranges::count_if(
       shards_[shard].rooms,
       [](const auto& room_entry) { return room_entry.second.log.content_bytes() != 0; }));
 }
 
-void log_store::audit() const {
+void memory_logs::audit() const {
   totals sum;
   const auto add = [&sum](const record_map& rooms) {
     for (const auto& [name, room_record] : rooms) {

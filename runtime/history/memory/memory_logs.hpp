@@ -24,7 +24,7 @@
 
 namespace gossamer::room_history {
 
-class log_store final : public shards::shard_store {
+class memory_logs final : public shards::shard_store {
  public:
   static constexpr std::size_t page_bytes = std::size_t{64} << 10U;
   static constexpr wall_time empty_log_time = 86'400 * wall_second;
@@ -40,7 +40,7 @@ class log_store final : public shards::shard_store {
     std::uint64_t lost = 0;
   };
 
-  log_store(const log_limits& limits, random_source& random) : limits_(limits), random_(random) {}
+  memory_logs(const log_limits& limits, random_source& random) : limits_(limits), random_(random) {}
 
   /// The other functions work at this time.
   void set_time(time_point now, wall_time wall) {

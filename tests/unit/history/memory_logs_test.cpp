@@ -1,4 +1,4 @@
-#include "runtime/history/memory/log_store.hpp"
+#include "runtime/history/memory/memory_logs.hpp"
 
 #include <gtest/gtest.h>
 
@@ -14,11 +14,11 @@ class two_stores : public testing::Test {
     a.set_time(steady, time + a_ahead);
     b.set_time(steady, time + b_ahead);
   }
-  void take_over(log_store& at) {
+  void take_over(memory_logs& at) {
     set_time(now += 10);
     (void)at.open(0, false);
   }
-  position publish(log_store& at, std::string_view letters, bool is_answered = true,
+  position publish(memory_logs& at, std::string_view letters, bool is_answered = true,
                    const std::string& room = "r") {
     position last;
     for (const char& letter : letters) {
@@ -44,7 +44,7 @@ class two_stores : public testing::Test {
     EXPECT_EQ(shown(a), shown(b));
     return shown(a);
   }
-  static std::string shown(log_store& at) {
+  static std::string shown(memory_logs& at) {
     const room_log& log = at.find(0, "r");
     std::string text;
     for (auto i = log.head().first; i <= log.head().end; ++i) text += log.at(i).content.view();
@@ -56,8 +56,8 @@ class two_stores : public testing::Test {
   wall_time a_ahead = 0;
   wall_time b_ahead = 0;
   seeded_random random{1};
-  log_store a{limits, random};
-  log_store b{limits, random};
+  memory_logs a{limits, random};
+  memory_logs b{limits, random};
 };
 using HistoryStore = two_stores;
 
@@ -132,7 +132,7 @@ TEST_F(HistoryStore, LetsNoReaderContinuePastAForgetOfTheOtherBranch) {
   EXPECT_EQ(healed(), "de0");
   a.merge(0, unmerged);  // as the replica of that side has it
   EXPECT_EQ(shown(a), "de0");
-  for (log_store* const side : {&a, &b}) {
+  for (memory_logs* const side : {&a, &b}) {
     const room_log& log = side->find(0, "r");
     EXPECT_LT(before_forget.offset, log.head().base);
     EXPECT_FALSE(log.head().has(after_forget));
@@ -159,7 +159,7 @@ TEST_F(HistoryStore, KnowsTheEndOfAnExpiredRoomForADay) {
   set_time(now += limits.age);
   EXPECT_EQ(shown(a), "0");
   EXPECT_TRUE(a.find(0, "r").head().has(last));
-  set_time(now += log_store::empty_log_time);
+  set_time(now += memory_logs::empty_log_time);
   EXPECT_FALSE(a.sweep());
   EXPECT_EQ(a.counts().size_bytes, 0U);
   publish(a, "cd");
@@ -275,7 +275,7 @@ TEST_F(HistoryStore, AppendsNoRetryWhoseFirstAttemptItNoLongerKnows) {
 TEST(HistoryRules, ARoomOutlivesThoseWithAShorterAgeInItsShard) {
   constexpr wall_time day = 86'400 * wall_second;
   seeded_random random(1);
-  log_store store(
+  memory_logs store(
       {.age = wall_second, .rules = {{"l*", {1, wall_second}}, {"long*", {5, 9 * day}}}}, random);
   store.set_time({}, day);
   (void)store.open(0, false);
