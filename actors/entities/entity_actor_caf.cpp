@@ -63,7 +63,9 @@ void entity_actor::on_exit_message(caf::error) {
 
 void entity_actor::on_timer(time_point) {
   switch (busy_with_) {
-    case activity::none: return awaits_idleness_ ? stop_when_idle() : proceed();
+    case activity::none:
+      if (awaits_idleness_) return stop_when_idle();
+      return proceed();
     case activity::store: return save();  // no thread was free
     case activity::copy: return resume([this] { end_write(call_status::unknown); });
     case activity::coroutine:
@@ -151,7 +153,10 @@ bool entity_actor::run(run_cause cause, const bytes& request, const call_ticket&
   std::optional<args> answer;
   std::exception_ptr exception;
   try {
-    if (is_coroutine) return start_coroutine(new_run), true;
+    if (is_coroutine) {
+      start_coroutine(new_run);
+      return true;
+    }
     if (new_run->handler != nullptr)
       answer = new_run->handler->run(value_.get(), *new_run, new_run->request.values);
   } catch (...) {

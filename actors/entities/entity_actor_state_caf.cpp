@@ -13,12 +13,18 @@ using entities::call_status;
 // False if no handler can run now.
 bool entity_actor::make_state() {
   if (!read_moved()) {
-    if (!type().load || state_.is_unsaved()) return refuse_waiting(), false;
+    if (!type().load || state_.is_unsaved()) {
+      refuse_waiting();
+      return false;
+    }
     state_.forget();
   }
   if (value_ != nullptr) return true;
   const std::uint64_t term = shard().term;
-  if (type().load) return load(term), false;
+  if (type().load) {
+    load(term);
+    return false;
+  }
   value_ = type().make();
   start_cause_ = entity_start::created;
   state_.create(term);
@@ -73,7 +79,10 @@ void entity_actor::persist() {
   const bool is_holding = holds_answers();
   if (!is_holding) answer_held();
   if (is_holding && type_->has_copies()) return copy();
-  if (!state_.is_unsaved() || !type().save) return void(save_at_ = time_point::max());
+  if (!state_.is_unsaved() || !type().save) {
+    save_at_ = time_point::max();
+    return;
+  }
   const bool is_save_due = home().now() >= save_at_;
   if (is_save_due) save_at_ = time_point::max();
   if (is_holding || is_stopping || is_save_due) {

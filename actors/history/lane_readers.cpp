@@ -138,7 +138,8 @@ void lane_readers::turn(const std::function<void(table&)>& step) {
   for (const auto& removed : std::exchange(removed_, {})) {
     for (const auto& done : removed.mapped().replays) done(not_a_member());
   }
-  if (next > now) return next == time_point::max() ? cancel() : home_->arm(*this, next);
+  if (next == time_point::max()) return cancel();
+  if (next > now) return home_->arm(*this, next);
   home_->end_slice();
   request_turn();
 }

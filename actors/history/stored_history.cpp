@@ -116,7 +116,11 @@ void stored_history::read(std::vector<storage::log_range> ranges) {
         return session.read(options_.nsp, ranges);
       },
       [this](auto parts, auto fault) {
-        fault ? calls_.fail_read(*fault, service_lane().now()) : calls_.end_read(std::move(parts));
+        if (fault) {
+          calls_.fail_read(*fault, service_lane().now());
+        } else {
+          calls_.end_read(std::move(parts));
+        }
       });
 }
 

@@ -56,7 +56,11 @@ session_pool::session_ptr session_pool::acquire() {
 
 void session_pool::release(session_ptr session) {
   const std::lock_guard lock(mutex_);
-  ++(session == nullptr ? status_.lost_sessions : status_.queries);
+  if (session == nullptr) {
+    ++status_.lost_sessions;
+  } else {
+    ++status_.queries;
+  }
   if (session == nullptr || (clock::now() < limited_until_ && session_count_ > limited_count_)) {
     --session_count_;
   } else {

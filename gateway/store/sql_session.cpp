@@ -107,8 +107,10 @@ class sql_session final : public session {
       if (row[1].number == 0) {
         part.head = {{row[2].number, row[3].number}, row[4].number, row[5].number, row[6].number};
         part.oldest = row[7].number;
+      } else if (row[1].number == 1) {
+        part.anchor = log_row_in(row);
       } else {
-        (row[1].number == 1 ? part.anchor.emplace() : part.rows.emplace_back()) = log_row_in(row);
+        part.rows.push_back(log_row_in(row));
       }
     }
     for (log_part& part : parts)

@@ -152,7 +152,11 @@ bool entity_state::take_restored() {
   const auto value = std::move(restored_);
   if (value == nullptr || is_unsaved() || (value->content.empty() && stamp_ == 0)) return false;
   auto decoded = read_entities(value->content.view());
-  decoded && decoded->size() == 1 ? replace(std::move(decoded->front())) : drop();
+  if (decoded && decoded->size() == 1) {
+    replace(std::move(decoded->front()));
+  } else {
+    drop();
+  }
   copy_.unsaved_calls = 0;
   stamp_ = value->stamp;
   return true;

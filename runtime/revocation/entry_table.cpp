@@ -63,8 +63,8 @@ bool entry_table::merge(const entry& candidate, wall_time now) {
   const std::size_t index = bucket_of(candidate.user);
   const std::string& user = buckets_.at(index).emplace(candidate.user, new_times).first->first;
   digests_.at(index) ^= digest_of(user, candidate.called_at, candidate.until);
-  (candidate.until > now ? active_ : ended_)
-      .emplace(std::max(candidate.called_at, candidate.until), user);
+  users_by_end& list = candidate.until > now ? active_ : ended_;
+  list.emplace(std::max(candidate.called_at, candidate.until), user);
   if (size() <= 2 * active_max_) return true;
   erase((ended_.empty() ? active_ : ended_).begin()->second);
   return find(candidate.user) != nullptr;

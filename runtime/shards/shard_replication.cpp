@@ -144,8 +144,11 @@ void shard_replication::send_survey(const node_id& peer_id, survey_cause cause) 
 void shard_replication::on(const node_id& sender, const survey& incoming) {
   if (incoming.cause == survey_cause::loss) forget(sender);
   if (incoming.cause != survey_cause::repeat) {
-    unanswered_.contains(sender) ? send_survey(sender, survey_cause::repeat)
-                                 : void(needs_survey_ = true);
+    if (unanswered_.contains(sender)) {
+      send_survey(sender, survey_cause::repeat);
+    } else {
+      needs_survey_ = true;
+    }
   }
   uninformed_.insert(sender);
   // The sender asks again when one of the two rosters changes.
@@ -380,7 +383,11 @@ void shard_replication::on(const node_id& sender, const confirmation& incoming) 
   }
   if (state.stage == phase::pulling || !state.copies.contains(sender)) return;
   state.copies[sender] = incoming.version;
-  state.stage == phase::copying ? copy_next(incoming.shard) : driver_.on_confirmed(incoming.shard);
+  if (state.stage == phase::copying) {
+    copy_next(incoming.shard);
+  } else {
+    driver_.on_confirmed(incoming.shard);
+  }
 }
 
 std::uint64_t shard_replication::confirmed(shard_index shard) const {

@@ -238,7 +238,11 @@ void stored_calls::end_read(std::vector<storage::log_part> parts) {
     auto& [next_range, response] = result_entry->second;
     if (is_new)
       response = reply_to(waiting.query, next_range, std::move(parts.at(result_entry->first)));
-    response ? answer(waiting, *response) : void(waiting.range = next_range);
+    if (response) {
+      answer(waiting, *response);
+    } else {
+      waiting.range = next_range;
+    }
   }
   drop_answered_reads();
 }

@@ -135,8 +135,10 @@ std::optional<reply> reply_to(const request& query, log_range& range, log_part p
       rows.empty() && std::exchange(start, newest) != newest)
     status = reply_status::entries_removed;
   // The range has one row more than a page takes, to show whether there are more.
-  if (rows.size() > page_entries_max)
-    (range.from_offset != 0 ? rows.back() : rows.front()).content = {};
+  if (rows.size() > page_entries_max) {
+    log_row& surplus = range.from_offset != 0 ? rows.back() : rows.front();
+    surplus.content = {};
+  }
   const bool has_more = std::erase_if(rows, is_cut) != 0;
   return reply{.status = status,
                .page = std::make_shared<const stored_page>(

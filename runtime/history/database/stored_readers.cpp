@@ -163,7 +163,11 @@ void stored_readers::send_fetches() {
     last_sent_ = number;
     unsent_.erase(key_of(*fetch.room_feed, fetch.query));
     fetch.newest_time = fetch.room_feed->newest_time;
-    fetch.readers.empty() ? answered_.push_back(number) : driver_.fetch(fetch.query);
+    if (fetch.readers.empty()) {
+      answered_.push_back(number);
+    } else {
+      driver_.fetch(fetch.query);
+    }
   }
 }
 

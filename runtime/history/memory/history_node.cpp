@@ -100,8 +100,13 @@ void history_node::take_push(const node_id& sender, push incoming) {
 }
 
 void history_node::call(request query, reply_handler done) {
-  if (query.op == operation::append)
-    (query.new_entry.id == 0 ? query.new_entry.id : query.new_entry.call) = random_.next();
+  if (query.op == operation::append) {
+    if (query.new_entry.id == 0) {
+      query.new_entry.id = random_.next();
+    } else {
+      query.new_entry.call = random_.next();
+    }
+  }
   calls_.call(std::move(query), std::move(done), now_);
 }
 

@@ -131,8 +131,11 @@ void reader_table::on_push(const push& incoming, time_point now) {
   const bool is_behind =
       room_feed->before_cache() + room_feed->cache.size() != room_feed->head.end &&
       new_head.base == room_feed->head.base;
-  is_behind ? void(room_feed->head = new_head)
-            : cache_slice(*room_feed, incoming.slice, new_head.end);
+  if (is_behind) {
+    room_feed->head = new_head;
+  } else {
+    cache_slice(*room_feed, incoming.slice, new_head.end);
+  }
   room_feed->head.gap = gap;
   cached_entry uncached{incoming.slice.entries.back(), new_head.position_at(new_head.end)};
   receivers_.clear();
@@ -140,8 +143,11 @@ void reader_table::on_push(const push& incoming, time_point now) {
   if (!receivers_.empty())
     driver_.send(incoming.room, is_behind ? uncached : room_feed->cache.back(), receivers_);
   if (room_feed->hook<cached_entry>::is_linked()) return;
-  receivers_.size() < room_feed->reader_count ? keep_cache(*room_feed, now + pause_time)
-                                              : clear_cache(*room_feed);
+  if (receivers_.size() < room_feed->reader_count) {
+    keep_cache(*room_feed, now + pause_time);
+  } else {
+    clear_cache(*room_feed);
+  }
 }
 
 void reader_table::on_fetched(const std::string& room, const reply& answer, time_point now,
@@ -265,10 +271,11 @@ bool reader_table::resolve_time(reader& subscriber) {
              (older_count != 0 ||
               (start < room_feed.head.first && room_feed.head.removed < start_time))) {
     subscriber.state = placed_at(room_feed.head, start);
+  } else if (room_feed.head.removed < start_time) {
+    block(subscriber);
+    return false;
   } else {
-    room_feed.head.removed < start_time
-        ? block(subscriber)
-        : reset(subscriber, room_feed.head.end, reply_status::entries_removed);
+    reset(subscriber, room_feed.head.end, reply_status::entries_removed);
     return false;
   }
   return true;
