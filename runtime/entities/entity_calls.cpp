@@ -5,6 +5,25 @@
 #include <utility>
 
 namespace gossamer::entities {
+namespace {
+
+/// Returns the status of a reply, or `unknown` if this release does not expect it for such a call.
+call_status status_for_caller(call_status status, bool is_nested) {
+  switch (status) {
+    case call_status::done:
+    case call_status::wrong_term:
+    case call_status::unavailable:
+    case call_status::overloaded:
+    case call_status::no_handler:
+    case call_status::bad_arguments:
+    case call_status::failed:
+    case call_status::unknown: return status;
+    case call_status::cycle: return is_nested ? status : call_status::unknown;
+  }
+  return call_status::unknown;
+}
+
+}  // namespace
 
 void entity_calls::call(std::uint64_t number, std::string key, bytes request, time_point now,
                         std::vector<std::string> callers) {
@@ -94,9 +113,7 @@ void entity_calls::on(const node_id& sender, entity_reply& message) {
     if (shard_route.last == sent_to && pending.is_nested()) shard_route.last = {};
     if (!pending.is_nested() || !try_send(pending)) shard_route.waiting.insert(message.number);
   } else {
-    const bool is_cycle = message.status == call_status::cycle && pending.is_nested();
-    finish(message.number,
-           is_cycle ? message.status : std::min(message.status, call_status::unknown),
+    finish(message.number, status_for_caller(message.status, pending.is_nested()),
            std::move(message.answer));
   }
   if (frees_others) send_waiting(shard);

@@ -32,6 +32,38 @@ enum class operation : std::uint8_t {
   catch_up,  // does the same without delay, because they have just had an entry or missed one
 };
 
+/// True if the request is queued with the writes of its room, and gets a receipt as its reply.
+[[nodiscard]] constexpr bool is_write(operation op) {
+  switch (op) {
+    case operation::append:
+    case operation::find: return true;
+    case operation::read_last:
+    case operation::read_since:
+    case operation::read_before:
+    case operation::fetch:
+    case operation::read_at:
+    case operation::resume:
+    case operation::catch_up: return false;
+  }
+  return false;
+}
+
+/// True if the request fetches for readers that already have a cursor in the room.
+[[nodiscard]] constexpr bool continues_readers(operation op) {
+  switch (op) {
+    case operation::resume:
+    case operation::catch_up: return true;
+    case operation::append:
+    case operation::find:
+    case operation::read_last:
+    case operation::read_since:
+    case operation::read_before:
+    case operation::fetch:
+    case operation::read_at: return false;
+  }
+  return false;
+}
+
 struct request {
   static constexpr std::uint64_t none = ~std::uint64_t{0};
 
@@ -68,6 +100,42 @@ enum class reply_status : std::uint8_t {
   outcome_unknown,
   already_replaced,
 };
+
+/// True if the reply to a write names its entry, which was either added now or found.
+[[nodiscard]] constexpr bool has_receipt(reply_status status) {
+  switch (status) {
+    case reply_status::ok:
+    case reply_status::repeated: return true;
+    case reply_status::key_reused:
+    case reply_status::not_found:
+    case reply_status::entries_removed:
+    case reply_status::unknown_position:
+    case reply_status::provisional:
+    case reply_status::overloaded:
+    case reply_status::unavailable:
+    case reply_status::outcome_unknown:
+    case reply_status::already_replaced: return false;
+  }
+  return false;
+}
+
+/// True if the call was not served, so that the reply to a fetch says nothing about its room.
+[[nodiscard]] constexpr bool is_unserved(reply_status status) {
+  switch (status) {
+    case reply_status::overloaded:
+    case reply_status::unavailable:
+    case reply_status::outcome_unknown:
+    case reply_status::already_replaced: return true;
+    case reply_status::ok:
+    case reply_status::repeated:
+    case reply_status::key_reused:
+    case reply_status::not_found:
+    case reply_status::entries_removed:
+    case reply_status::unknown_position:
+    case reply_status::provisional: return false;
+  }
+  return true;  // A later release has sent a status that this release does not know.
+}
 
 struct stored_page;
 

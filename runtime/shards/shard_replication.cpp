@@ -232,6 +232,17 @@ void shard_replication::announce(const std::set<node_id>& targets,
 
 // -- the takeover ---------------------------------------------------------------------------------
 
+bool shard_replication::has_term(phase stage) {
+  switch (stage) {
+    case phase::pulling:
+    case phase::copying:
+    case phase::serving: return true;
+    case phase::foreign:
+    case phase::waiting: return false;
+  }
+  return false;
+}
+
 std::uint64_t shard_replication::new_term(std::uint64_t generation) {
   return generation << 32U | (random_.next() & 0xffff'fffcU) | 2U;
 }
@@ -376,7 +387,7 @@ void shard_replication::on(const node_id& sender, const update& incoming) {
 
 void shard_replication::on(const node_id& sender, const confirmation& incoming) {
   shard_state& state = shards_[incoming.shard];
-  if (state.stage < phase::pulling || state.term != incoming.term) return;
+  if (!has_term(state.stage) || state.term != incoming.term) return;
   if (incoming.version.term == 0) {
     needs_survey_ = true;
     return end_term(incoming.shard);

@@ -192,6 +192,8 @@ class shard_replication {
   void pull_next(shard_index shard);
   void copy_next(shard_index shard);
   void serve(shard_index shard);
+  /// True if this node has chosen a term for a shard in this phase, and that term has not ended.
+  [[nodiscard]] static bool has_term(phase stage);
   [[nodiscard]] std::uint64_t new_term() { return random_.next() | 1U; }
   [[nodiscard]] std::uint64_t new_term(std::uint64_t generation);
   /// A term for a copy in the middle of a transfer, which equals no other and is as whole as

@@ -40,7 +40,17 @@ enum class fault : std::uint8_t {
 
 /// True if the same query may well succeed in a moment.
 [[nodiscard]] constexpr bool is_transient(fault kind) {
-  return kind <= fault::locked;
+  switch (kind) {
+    case fault::unreachable:
+    case fault::interrupted:
+    case fault::locked: return true;
+    case fault::full:
+    case fault::denied:
+    case fault::unusable:
+    case fault::unshared:
+    case fault::rejected: return false;
+  }
+  return false;
 }
 
 /// Clients may see these texts, so they name no host and no file.

@@ -37,9 +37,9 @@ std::uint64_t history_ledger::called(write what) {
 
 void history_ledger::answered(std::uint64_t id, const room_history::reply& answer) {
   write& one = writes_.at(id);
-  if (answer.status > reply_status::repeated) {
+  if (!has_receipt(answer.status)) {
     const bool lacks_receipt = promised_.evicts && answer.status == reply_status::outcome_unknown;
-    if (answer.status < reply_status::overloaded || (promised_.is_lossless && !lacks_receipt))
+    if (!is_unserved(answer.status) || (promised_.is_lossless && !lacks_receipt))
       wrong(fmt::format("{}: #{} fails with {}", one.room, id, static_cast<int>(answer.status)));
     return;
   }

@@ -37,14 +37,14 @@ reply_status status_of(const request& query, const storage::log_receipt& receipt
 }  // namespace
 
 void stored_calls::call(request query, reply_handler done, time_point now) {
-  const bool is_write = query.op <= operation::find;
-  if ((is_write ? write_bytes_ : reads_.size() * call_overhead_bytes) > bytes_max ||
-      (is_write && write_bytes_ > locked_bytes_max && locked_rooms_.contains(query.room) &&
+  const bool is_writing = is_write(query.op);
+  if ((is_writing ? write_bytes_ : reads_.size() * call_overhead_bytes) > bytes_max ||
+      (is_writing && write_bytes_ > locked_bytes_max && locked_rooms_.contains(query.room) &&
        written_rooms_.contains(query.room)))
     return done({.status = reply_status::overloaded, .cause = "too many calls wait for the store"});
   open_call new_call{std::move(query), std::move(done), now, ++last_number_};
   const std::string& room = new_call.query.room;
-  if (is_write) {
+  if (is_writing) {
     // The hashes of publishers' keys are odd. Ids that follow each other share pages of the index.
     new_call.query.new_entry.call = (seed_ + new_call.number) << 1U;
     write_bytes_ += cost_of_write(new_call.query);
@@ -55,7 +55,7 @@ void stored_calls::call(request query, reply_handler done, time_point now) {
   }
   // Readers get the entries of these writes as pushes.
   if (const auto pending = written_rooms_.find(room);
-      pending != written_rooms_.end() && new_call.query.op < operation::resume)
+      pending != written_rooms_.end() && !continues_readers(new_call.query.op))
     new_call.awaited_write = pending->second.last_number;
   new_call.range = range_for(new_call.query, limits_.retention_of(room), entry_bytes_max_);
   reads_.push_back(std::move(new_call));
@@ -157,7 +157,7 @@ std::vector<stored_push> stored_calls::end_write(std::vector<storage::log_receip
     if (receipt.status == storage::write_status::added)
       receipt.row.content = change.new_entry.content;
     receipt.row.replaces = {change.read_position.epoch, change.read_position.offset};
-    if (status <= reply_status::repeated) pushes.push_back({change.room, std::move(receipt.row)});
+    if (has_receipt(status)) pushes.push_back({change.room, std::move(receipt.row)});
     erase_write(write);
   }
   commit_.clear();

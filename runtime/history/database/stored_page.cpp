@@ -11,7 +11,7 @@ using storage::log_range;
 using storage::log_row;
 
 bool is_for_readers(const request& query) {
-  return query.op == operation::fetch || query.op >= operation::resume;
+  return query.op == operation::fetch || continues_readers(query.op);
 }
 
 bool is_kept(const log_row& row, const log_range& range, const storage::room_head& head) {
@@ -89,7 +89,7 @@ log_range range_for(const request& query, const retention& limits, std::size_t e
     range.anchor_offset = range.from_offset = offset + 1;
     if (is_for_readers(query)) range.count = fetch_entries_max;
     // A burst must not reset a reader that is under way, while the store still has its entries.
-    if (query.op >= operation::resume) range.size = unlimited;
+    if (continues_readers(query.op)) range.size = unlimited;
   }
   return range;
 }
@@ -113,7 +113,7 @@ std::optional<reply> reply_to(const request& query, log_range& range, log_part p
       return std::nullopt;
     if (status == reply_status::ok) start = query.read_position;
     // A member continues right after a `forget`, so it gets what has been published since.
-    if (query.op >= operation::resume && query.read_position.offset < part.head.forgotten &&
+    if (continues_readers(query.op) && query.read_position.offset < part.head.forgotten &&
         !rows.empty())
       start = position_of(rows.front().previous());
     if (status != reply_status::ok && is_for_readers(query)) rows.clear();

@@ -15,8 +15,8 @@ std::size_t bytes_of(const request& query) {
 /// The reply to a read may be large.
 std::size_t units_of(const request& query) {
   constexpr std::size_t unit_bytes = 4096;
-  return query.op <= operation::find ? 1 + query.new_entry.content.size() / unit_bytes
-                                     : call_router::window / 4;
+  return is_write(query.op) ? 1 + query.new_entry.content.size() / unit_bytes
+                            : call_router::window / 4;
 }
 
 }  // namespace

@@ -16,7 +16,7 @@ void log_server::on(const node_id& sender, request query) {
   if (query.term == 0 || query.term != copies_.term_of(shard)) return;
   if (query.op == operation::fetch)
     shards_[shard].watchers[sender][query.room] |= bit_of(query.lane);
-  reply answer = query.op <= operation::find    ? append(shard, query)
+  reply answer = is_write(query.op)             ? append(shard, query)
                  : query.op == operation::fetch ? fetch(shard, query)
                                                 : read(shard, query);
   complete_head(shard, answer.slice.head);
@@ -109,7 +109,7 @@ reply log_server::fetch(shard_index shard, const request& query) {
 void log_server::on_confirmed(shard_index shard) {
   shards_[shard].replies.release(copies_.confirmed(shard), [&](held_reply& waiting) {
     auto& [caller, room, op, answer, is_retry] = waiting;
-    if (op <= operation::find && !answer.slice.entries.empty()) {
+    if (is_write(op) && !answer.slice.entries.empty()) {
       logs_.set_answered(shard, room, answer.slice.head.position_at(answer.last));
       if (answer.status == reply_status::ok) push_entry(shard, room, answer.slice);
       answer.slice.entries.front().content = {};

@@ -154,7 +154,7 @@ void reader_table::on_fetched(const std::string& room, const reply& answer, time
                               wall_time wall) {
   feed& room_feed = *find(room);  // A feed does not end while it fetches.
   room_feed.is_fetching = false;
-  if (answer.status >= reply_status::overloaded) {
+  if (is_unserved(answer.status)) {
     receivers_.clear();
     for (reader& subscriber : room_feed.blocked) receivers_.push_back(&subscriber);
     for (reader* const subscriber : receivers_) {
