@@ -5,33 +5,18 @@
 #pragma once
 
 #include "runtime/history/history_codec.hpp"
+#include "runtime/history/reader_state.hpp"
 
 #include <boost/intrusive/list.hpp>
 
 #include <cstddef>
 #include <cstdint>
 #include <memory>
-#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
 
 namespace gossamer::room_history {
-
-/// Where a reader stands. It is all that must follow a session to another lane or node.
-struct reader_state {
-  /// The start that is not resolved yet: at most one of the three.
-  std::optional<position> since{};
-  std::optional<std::uint64_t> last{};
-  std::optional<wall_time> from_time{};
-  /// The reader has got the entries after the offset `began`, up to `cursor`.
-  std::optional<position> cursor{};
-  std::uint64_t began = 0;
-  /// If not 0, the room had no entry after the cursor up to this time.
-  wall_time quiet_until = 0;
-
-  [[nodiscard]] bool has_start() const { return since || last || from_time; }
-};
 
 class reader_set {
  protected:

@@ -196,23 +196,23 @@ void stored_readers::on_fetched(std::uint64_t number, reply answer) {
 }
 
 bool stored_readers::place(reader& subscriber, const reply& answer) {
-  const reader_state before = subscriber.state;
+  const reader_state old_state = subscriber.state;
   const position start = answer.page->start;
   const bool is_ok = answer.status == reply_status::ok;
-  if (is_ok && !before.has_start()) return true;
-  // A reader that now asks for all entries since a position needs the deletions as well.
-  const std::uint64_t began = std::max(before.began, before.last ? 0 : subscriber.last_skipped_);
-  if (is_ok && before.cursor && start.offset >= began &&
-      (before.last || start.offset <= before.cursor->offset)) {
-    subscriber.state = {.cursor = before.cursor, .began = before.began};
-    if (!before.last) subscriber.first_page_end_ = 0;
+  if (is_ok && !old_state.has_start()) return true;
+  const reader_placement placement =
+      is_ok ? place_reader(old_state,
+                           {.offset = start.offset, .last_skipped = subscriber.last_skipped_})
+            : reader_placement::reset_to_start;
+  if (placement == reader_placement::keep_cursor) {
+    subscriber.state = {.cursor = old_state.cursor, .began = old_state.began};
+    if (!old_state.last) subscriber.first_page_end_ = 0;
     return false;
   }
   subscriber.state = {.cursor = start, .began = start.offset};
-  subscriber.first_page_end_ = before.last ? answer.page->newest.offset : 0;
+  subscriber.first_page_end_ = old_state.last ? answer.page->newest.offset : 0;
   subscriber.last_skipped_ = 0;
-  if (is_ok && !(before.cursor && start.offset < began && before.cursor->offset > before.began))
-    return true;
+  if (placement == reader_placement::move_to_start) return true;
   driver_.on_reset(*feed_of(subscriber).room, subscriber, answer.status);
   return false;
 }

@@ -297,8 +297,9 @@ bool reader_table::resolve_start(reader& subscriber) {
                                                  *state.last, feed_of(subscriber).limits.size));
   const std::uint64_t start =
       state.since ? state.since->offset : std::max(oldest, head.before_last(*state.last));
-  if (state.cursor && head.has(*state.cursor) && start >= state.began &&
-      (state.last || start <= state.cursor->offset)) {
+  const reader_placement placement = place_reader(
+      state, {.offset = start, .is_cursor_known = state.cursor && head.has(*state.cursor)});
+  if (placement == reader_placement::keep_cursor) {
     state = {.cursor = state.cursor, .began = state.began};
   } else if (start < oldest || (state.since && head.precedes_gap(start))) {
     reset(subscriber, head.end, reply_status::entries_removed);
@@ -306,7 +307,7 @@ bool reader_table::resolve_start(reader& subscriber) {
   } else if (!feed_of(subscriber).continues(start)) {
     block(subscriber);  // Entries may have expired, which changes the start.
     return false;
-  } else if (state.cursor && start < state.began && state.cursor->offset > state.began) {
+  } else if (placement == reader_placement::reset_to_start) {
     reset(subscriber, start, reply_status::ok);
     return false;
   } else {

@@ -1,1 +1,1 @@
-gossamer_test(history_test history_node_test.cpp memory_logs_test.cpp LIBS gossamer_history)
+gossamer_test(history_test history_node_test.cpp memory_logs_test.cpp reader_state_test.cpp LIBS gossamer_history)
