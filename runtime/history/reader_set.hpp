@@ -94,6 +94,33 @@ class reader_set {
   /// Does a bounded part of what is due, and returns the time for the next call. Also call it soon
   /// after the other functions.
   [[nodiscard]] virtual time_point run(time_point now, wall_time wall) = 0;
+
+ protected:
+  explicit reader_set(driver& owner) : driver_(owner) {}
+
+  static void move_to(list_of<reader>& list, reader& subscriber) {
+    subscriber.unlink();
+    list.push_back(subscriber);
+  }
+  /// Makes the reader ready. If `start` has a start, the reader takes it and keeps its cursor.
+  void enqueue(reader& subscriber, const reader_state& start) {
+    reader_state& state = subscriber.state;
+    if (start.has_start())
+      state = {start.since, start.last, start.from_time, state.cursor, state.began};
+    move_to(ready_, subscriber);
+  }
+  void make_ready(list_of<reader>& readers) { ready_.splice(ready_.end(), readers); }
+  /// Pauses the reader if its client cannot take entries now, and returns whether it did.
+  [[nodiscard]] bool pause_if_slow(reader& subscriber) {
+    if (driver_.is_writable(subscriber)) return false;
+    move_to(paused_, subscriber);
+    return true;
+  }
+
+  driver& driver_;
+  list_of<reader> ready_;   // `run` looks for the next entries of these readers.
+  list_of<reader> paused_;  // `run` makes these readers ready again within `pause_time`.
+  std::size_t steps_ = 0;   // The work that the current loop of `run` has done.
 };
 
 }  // namespace gossamer::room_history

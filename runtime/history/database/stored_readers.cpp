@@ -21,11 +21,6 @@ std::size_t cost_of_recent(const reader_set::cached_entry& cached) {
 
 }  // namespace
 
-void stored_readers::move_to(list_of<reader>& list, reader& subscriber) {
-  subscriber.unlink();
-  list.push_back(subscriber);
-}
-
 void stored_readers::add(reader& subscriber, std::string_view room, wall_time now) {
   auto& [name, room_feed] = *feeds_.try_emplace(std::string(room)).first;
   room_feed.room = &name;
@@ -36,11 +31,8 @@ void stored_readers::add(reader& subscriber, std::string_view room, wall_time no
 }
 
 void stored_readers::restart(reader& subscriber, const reader_state& start) {
-  if (start.has_start())
-    subscriber.state = {start.since, start.last, start.from_time, subscriber.state.cursor,
-                        subscriber.state.began};
   subscriber.fetch_ = 0;
-  move_to(ready_, subscriber);
+  enqueue(subscriber, start);
 }
 
 void stored_readers::remove(reader& subscriber) {
@@ -132,7 +124,7 @@ stored_readers::fetch_key stored_readers::key_of(const feed& room_feed, const re
 }
 
 void stored_readers::fetch_for(reader& subscriber) {
-  if (!driver_.is_writable(subscriber)) return move_to(paused_, subscriber);
+  if (pause_if_slow(subscriber)) return;
   feed& room_feed = feed_of(subscriber);
   const reader_state& state = subscriber.state;
   request query{.op = operation::fetch,
@@ -279,10 +271,10 @@ time_point stored_readers::run(time_point now, wall_time /*wall*/) {
   for (steps_ = 0; steps_ < steps_max && !checked_.empty() && checked_.front().check_at <= now;
        steps_ += steps_per_reader)
     check(checked_.front(), now);
-  if (now >= retry_at_) ready_.splice(ready_.end(), retrying_);
+  if (now >= retry_at_) make_ready(retrying_);
   if (now >= resume_at_) {
     resume_at_ = now + pause_time;
-    ready_.splice(ready_.end(), paused_);
+    make_ready(paused_);
   }
   for (steps_ = 0; steps_ < steps_max && !ready_.empty(); ++steps_) fetch_for(ready_.front());
   send_fetches();

@@ -28,7 +28,7 @@ class stored_readers final : public reader_set {
   static constexpr std::size_t fetches_max = 512;
   static constexpr std::size_t recent_bytes_max = std::size_t{16} << 20U;
 
-  explicit stored_readers(driver& owner) : driver_(owner) {}
+  explicit stored_readers(driver& owner) : reader_set(owner) {}
 
   void add(reader& subscriber, std::string_view room, wall_time now) override;
   void restart(reader& subscriber, const reader_state& start) override;
@@ -73,7 +73,6 @@ class stored_readers final : public reader_set {
     return *static_cast<feed*>(subscriber.feed_);
   }
   [[nodiscard]] static fetch_key key_of(const feed& room_feed, const request& query);
-  static void move_to(list_of<reader>& list, reader& subscriber);
   void plan_check(feed& room_feed, time_point now);
   void check(feed& room_feed, time_point now);
   void fetch_for(reader& subscriber);
@@ -83,9 +82,6 @@ class stored_readers final : public reader_set {
   void advance(reader& subscriber, open_fetch& fetch, time_point now);
   void take_answers(time_point now);
 
-  driver& driver_;
-  list_of<reader> ready_;
-  list_of<reader> paused_;
   list_of<reader> retrying_;
   list_of<feed> checked_;  // by `check_at`
   std::unordered_map<std::string, feed> feeds_;
@@ -97,7 +93,6 @@ class stored_readers final : public reader_set {
   std::uint64_t last_number_ = 0;
   std::uint64_t last_sent_ = 0;
   std::size_t recent_bytes_ = 0;
-  std::size_t steps_ = 0;
   time_point now_{};  // of the last `run`
   time_point resume_at_{};
   time_point retry_at_{};

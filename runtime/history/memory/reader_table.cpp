@@ -12,11 +12,6 @@ reader_state placed_at(const log_head& head, std::uint64_t offset) {
 
 }  // namespace
 
-void reader_table::move_to(list_of<reader>& list, reader& subscriber) {
-  subscriber.unlink();
-  list.push_back(subscriber);
-}
-
 void reader_table::move_to(list_of<feed>& list, feed& room_feed) {
   room_feed.hook<feed>::unlink();
   list.push_back(room_feed);
@@ -43,11 +38,8 @@ void reader_table::add(reader& subscriber, std::string_view room, wall_time now)
 
 void reader_table::restart(reader& subscriber, const reader_state& start) {
   if (start.has_start()) subscriber.lacks_entries = false;
-  if (start.has_start())
-    subscriber.state = {start.since, start.last, start.from_time, subscriber.state.cursor,
-                        subscriber.state.began};
   subscriber.fetch_ = feed_of(subscriber).fetch_count + 1;
-  move_to(ready_, subscriber);
+  enqueue(subscriber, start);
 }
 
 void reader_table::note_quiet_time(reader& subscriber) const {
@@ -78,8 +70,7 @@ void reader_table::follow_new_log(feed& room_feed, const log_head& new_head) {
   clear_cache(room_feed);
   room_feed.has_seen_first = false;
   for (reader& subscriber : room_feed.live) note_quiet_time(subscriber);
-  if (!room_feed.is_current() || new_head.end > 1)
-    return ready_.splice(ready_.end(), room_feed.live);
+  if (!room_feed.is_current() || new_head.end > 1) return make_ready(room_feed.live);
   for (reader& subscriber : room_feed.live) subscriber.state = placed_at(new_head, 0);
   room_feed.head.end = 0;
 }
@@ -123,9 +114,8 @@ void reader_table::on_push(const push& incoming, time_point now) {
   follow_new_log(*room_feed, new_head);
   const std::uint64_t gap = room_feed->head.gap;  // Only the reply to a fetch has it.
   if (new_head.end != room_feed->head.end + 1 || new_head.base == new_head.end)
-    ready_.splice(ready_.end(), room_feed->live);
-  if (std::exchange(room_feed->is_provisional, false))
-    ready_.splice(ready_.end(), room_feed->blocked);
+    make_ready(room_feed->live);
+  if (std::exchange(room_feed->is_provisional, false)) make_ready(room_feed->blocked);
   room_feed->has_seen_first = room_feed->has_seen_first || new_head.end == 1;
   // The cache may have an earlier part of the log, which a replay needs.
   const bool is_behind =
@@ -164,7 +154,7 @@ void reader_table::on_fetched(const std::string& room, const reply& answer, time
   }
   const auto& [new_head, entries] = answer.slice;
   follow_new_log(room_feed, new_head);
-  if (new_head.end != room_feed.head.end) ready_.splice(ready_.end(), room_feed.live);
+  if (new_head.end != room_feed.head.end) make_ready(room_feed.live);
   ready_.splice(ready_.begin(), room_feed.blocked);
   cache_slice(room_feed, answer.slice, answer.last);
   // The owner decides about the age of entries, so the cache ends when its oldest one may expire.
@@ -346,7 +336,7 @@ void reader_table::advance(reader& subscriber, time_point now) {
   feed& room_feed = feed_of(subscriber);
   if (room_feed.cached_until < now) clear_cache(room_feed);
   if (!room_feed.is_current()) return block(subscriber);
-  if (!driver_.is_writable(subscriber)) return move_to(paused_, subscriber);
+  if (pause_if_slow(subscriber)) return;
   if ((subscriber.state.has_start() && !resolve_start(subscriber)) || !check_cursor(subscriber))
     return;
   subscriber.fetch_ = subscriber.state.quiet_until = 0;
@@ -366,7 +356,7 @@ void reader_table::advance(reader& subscriber, time_point now) {
 
 time_point reader_table::run(time_point now, wall_time wall) {
   constexpr std::size_t steps_per_call = 10;
-  if (now >= resume_at_) ready_.splice(ready_.end(), paused_);
+  if (now >= resume_at_) make_ready(paused_);
   while (now >= retry_at_ && !retrying_.empty()) plan_fetch(retrying_.front());
   for (steps_ = 0; steps_ < steps_max && !ready_.empty(); steps_ += steps_per_call)
     advance(ready_.front(), now);

@@ -30,7 +30,7 @@ class reader_table final : public reader_set {
   static constexpr milliseconds cache_time{2000};
   static constexpr std::size_t cache_bytes_max = std::size_t{16} << 20U;
 
-  reader_table(driver& owner, log_limits limits) : driver_(owner), limits_(std::move(limits)) {}
+  reader_table(driver& owner, log_limits limits) : reader_set(owner), limits_(std::move(limits)) {}
 
   void add(reader& subscriber, std::string_view room, wall_time now) override;
   void restart(reader& subscriber, const reader_state& start) override;
@@ -84,7 +84,7 @@ class reader_table final : public reader_set {
     return *static_cast<feed*>(subscriber.feed_);
   }
   [[nodiscard]] feed* find(const std::string& room);
-  static void move_to(list_of<reader>& list, reader& subscriber);
+  using reader_set::move_to;
   static void move_to(list_of<feed>& list, feed& room_feed);
   wanted_entries& plan_fetch(feed& room_feed);
   void block(reader& subscriber);
@@ -103,10 +103,7 @@ class reader_table final : public reader_set {
   void reset(reader& subscriber, std::uint64_t offset, reply_status reason);
   void advance(reader& subscriber, time_point now);
 
-  driver& driver_;
   const log_limits limits_;
-  list_of<reader> ready_;
-  list_of<reader> paused_;
   list_of<feed> due_;  // They may need a fetch, or have no reader.
   list_of<feed> retrying_;
   list_of<feed, cached_entry> cached_;  // oldest first
@@ -114,7 +111,6 @@ class reader_table final : public reader_set {
   std::array<wall_time, shard_count> progress_{};
   std::vector<reader*> receivers_;
   std::size_t cache_bytes_ = 0;
-  std::size_t steps_ = 0;
   time_point resume_at_ = time_point::max();
   time_point retry_at_ = time_point::max();
 };
