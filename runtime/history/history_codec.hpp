@@ -70,21 +70,21 @@ struct request {
   operation op = operation::append;
   std::string room{};
   entry new_entry{};
-  // A fetch gets the entries after `at.offset`, the last `count`, and those since `from_time`. With
-  // a store it has only one of these, and an append replaces the entry `at`, unless its offset is
-  // 0.
+  // A fetch gets the entries after `read_position`, the last `count` entries, and the entries since
+  // `from_time`. With a store, a fetch uses only one of the three fields.
   position read_position{};
   std::uint64_t count = 0;
   wall_time from_time = 0;
   wall_time asked_at = 0;  // by the same clock as `from_time`
   std::uint8_t lane = 0;
-  // `call_router` sets the rest.
+  // `call_router` sets the next four fields.
   std::uint64_t number = 0;
   std::uint64_t term = 0;
   std::uint64_t repeated_after = 0;  // microseconds since the call; 0 in the first attempt
   std::uint64_t began = 0;  // microseconds of the caller's steady clock; 0 from release 0.4
-  /// The caller sets this for a replacement that is a deletion. No node sends it.
-  bool is_deletion = false;
+  // The caller sets the last two fields, and only for a store. They are never sent to a node.
+  position replaces{};       // The entry that an append replaces. The offset 0 means none.
+  bool is_deletion = false;  // The replacement deletes that entry.
 };
 
 enum class reply_status : std::uint8_t {

@@ -51,14 +51,16 @@ std::variant<position, position_fault> read_position(std::string_view text, std:
 }
 
 position log_head::position_at(std::uint64_t offset) const {
-  if (offset == 0) return {end == 0 ? time : born - 1, 0};
+  if (offset == 0) return empty_position(end == 0 ? time : born - 1);
   const auto next_epoch = std::ranges::upper_bound(epochs, offset, {}, &epoch::first);
   return {next_epoch == epochs.begin() ? 0 : std::prev(next_epoch)->id, offset};
 }
 
 bool log_head::has(const position& place) const {
-  if (place.offset == 0)
-    return place.epoch >= std::max(origin, evicted) && place.epoch <= position_at(0).epoch;
+  if (place.offset == 0) {
+    const wall_time until = empty_until(place);
+    return until >= std::max(origin, evicted) && until <= empty_until(position_at(0));
+  }
   return place.offset <= end && position_at(place.offset) == place;
 }
 

@@ -50,13 +50,24 @@ struct log_limits {
   [[nodiscard]] std::uint64_t digest_of_rules() const;
 };
 
-/// With the offset 0, `epoch` is a time up to which the room had no entry. So an empty room needs
-/// no state.
+/// A place in a room's log: right after the entry with this offset, or with 0 before all entries.
 struct position {
+  /// Tells apart the versions of a log that have used the same offset, as after a partition or a
+  /// restored backup. The number is opaque, except to the engine that has made the position.
   std::uint64_t epoch = 0;
   std::uint64_t offset = 0;
   bool operator==(const position&) const = default;
 };
+
+/// Returns the position of a room in memory that has had no entry up to this time. The position
+/// carries the time, so an empty room needs no state.
+[[nodiscard]] inline position empty_position(wall_time time) {
+  return {time, 0};
+}
+/// Returns the time from which `empty_position` has made this position.
+[[nodiscard]] inline wall_time empty_until(const position& place) {
+  return place.epoch;
+}
 
 enum class position_fault : std::uint8_t { malformed, other_room };
 [[nodiscard]] std::string text_of(const position& place, std::string_view room);

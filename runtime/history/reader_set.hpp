@@ -47,10 +47,12 @@ class reader_set {
    private:
     friend class reader_table;
     friend class stored_readers;
+    /// With a store, true once a fetch has succeeded for the reader since its last `restart`.
+    bool has_fetched_ = false;
     any_feed* feed_ = nullptr;
-    /// In a `reader_table`, the first fetch that began after the reader gave its position. With a
-    /// store, the last one that it has had since then, or 0.
-    std::uint64_t fetch_ = 0;
+    /// In memory, the number of the room's first fetch after the reader's last `restart`. Only its
+    /// reply can prove the reader's position unknown. The number is 0 once the cursor is accepted.
+    std::uint64_t deciding_fetch_ = 0;
     /// With a store, the reader's first page ends at this offset, and so leaves out the deletions
     /// up to it. It is 0 for a reader that began at a position.
     std::uint64_t first_page_end_ = 0;

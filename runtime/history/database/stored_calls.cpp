@@ -74,7 +74,7 @@ void stored_calls::fail(open_call& waiting, storage::fault cause) {
 // -- writes ---------------------------------------------------------------------------------------
 
 bool stored_calls::follows_read(const open_call& write) const {
-  if (!write.query.new_entry.content.empty() && write.query.read_position.offset == 0) return false;
+  if (!write.query.new_entry.content.empty() && write.query.replaces.offset == 0) return false;
   return std::ranges::any_of(reads_, [&write](const open_call& waiting) {
     return waiting.number < write.number && !is_join(waiting.query) &&
            waiting.query.room == write.query.room;
@@ -99,7 +99,7 @@ std::vector<storage::log_write> stored_calls::begin_write(time_point now) {
                      .digest = new_entry.digest,
                      .call = new_entry.call,
                      .number_min = new_entry.number,
-                     .replaces = {change.read_position.epoch, change.read_position.offset},
+                     .replaces = entry_id_of(change.replaces),
                      .content = new_entry.content,
                      .may_repeat = new_entry.id != 0 || write->may_be_applied,
                      .only_finds = change.op == operation::find,
@@ -156,7 +156,7 @@ std::vector<stored_push> stored_calls::end_write(std::vector<storage::log_receip
     // An entry of an earlier attempt may have been erased since.
     if (receipt.status == storage::write_status::added)
       receipt.row.content = change.new_entry.content;
-    receipt.row.replaces = {change.read_position.epoch, change.read_position.offset};
+    receipt.row.replaces = entry_id_of(change.replaces);
     if (has_receipt(status)) pushes.push_back({change.room, std::move(receipt.row)});
     erase_write(write);
   }

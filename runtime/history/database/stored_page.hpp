@@ -1,7 +1,5 @@
 // Converts a read of history into a range of the store, and the store's rows into its reply.
 //
-// With a store, the epoch of a position is the time of its entry.
-//
 // Pure. Limits: a page has at most `page_entries_max` entries, and ends after `page_bytes_max`.
 #pragma once
 
@@ -16,8 +14,14 @@ namespace gossamer::room_history {
 inline constexpr std::uint64_t page_entries_max = 10'000;
 inline constexpr std::uint64_t page_bytes_max = std::uint64_t{16} << 20U;
 
+/// A store gives an offset out again only with a later time, so an entry's time can serve as its
+/// epoch. Only this function and `entry_id_of` rely on that encoding.
 [[nodiscard]] inline position position_of(const storage::entry_id& id) {
   return {id.time, id.offset};
+}
+
+[[nodiscard]] inline storage::entry_id entry_id_of(const position& place) {
+  return {place.epoch, place.offset};
 }
 
 [[nodiscard]] inline entry entry_of(const storage::log_row& row) {

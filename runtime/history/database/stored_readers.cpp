@@ -31,7 +31,7 @@ void stored_readers::add(reader& subscriber, std::string_view room, wall_time no
 }
 
 void stored_readers::restart(reader& subscriber, const reader_state& start) {
-  subscriber.fetch_ = 0;
+  subscriber.has_fetched_ = false;
   enqueue(subscriber, start);
 }
 
@@ -76,9 +76,12 @@ void stored_readers::on_compared(const std::string& room, const position& newest
   const auto feed_entry = feeds_.find(room);
   if (feed_entry == feeds_.end()) return;
   feed& room_feed = feed_entry->second;
-  room_feed.newest_time = std::max(room_feed.newest_time, newest.epoch);
+  const wall_time stored_time = entry_id_of(newest).time;
+  room_feed.newest_time = std::max(room_feed.newest_time, stored_time);
   room_feed.live.remove_and_dispose_if(
-      [&newest](const reader& subscriber) { return subscriber.state.cursor->epoch > newest.epoch; },
+      [stored_time](const reader& subscriber) {
+        return entry_id_of(*subscriber.state.cursor).time > stored_time;
+      },
       [this](reader* subscriber) { ready_.push_back(*subscriber); });
   plan_check(room_feed, now);
 }
@@ -96,12 +99,12 @@ void stored_readers::check(feed& room_feed, time_point now) {
   room_feed.unlink();
   room_feed.live.remove_and_dispose_if(
       [&room_feed](const reader& subscriber) {
-        return subscriber.state.cursor->epoch < room_feed.expected_time;
+        return entry_id_of(*subscriber.state.cursor).time < room_feed.expected_time;
       },
       [this](reader* subscriber) { ready_.push_back(*subscriber); });
   const bool is_unused = room_feed.reader_count + room_feed.fetch_count == 0;
   std::erase_if(room_feed.recent, [&](const auto& recent) {
-    const wall_time time = recent.second.entry.place.epoch;
+    const wall_time time = recent.second.entry.value.time;
     const bool is_obsolete =
         is_unused || time > room_feed.newest_time ||
         time + (room_feed.fetch_count == 0 ? 0 : wall_second) <= room_feed.expected_time;
@@ -119,8 +122,7 @@ void stored_readers::check(feed& room_feed, time_point now) {
 // -- fetches --------------------------------------------------------------------------------------
 
 stored_readers::fetch_key stored_readers::key_of(const feed& room_feed, const request& query) {
-  return {&room_feed,  query.op,       query.read_position.epoch, query.read_position.offset,
-          query.count, query.from_time};
+  return {&room_feed, query.op, entry_id_of(query.read_position), query.count, query.from_time};
 }
 
 void stored_readers::fetch_for(reader& subscriber) {
@@ -133,7 +135,7 @@ void stored_readers::fetch_for(reader& subscriber) {
                 .count = state.last.value_or(0),
                 .from_time = state.from_time.value_or(0)};
   if (!state.has_start()) {
-    query.op = subscriber.fetch_ == 0 ? operation::resume : operation::catch_up;
+    query.op = subscriber.has_fetched_ ? operation::catch_up : operation::resume;
     query.read_position = *state.cursor;
   }
   open_fetch*& fetch = unsent_[key_of(room_feed, query)];
@@ -176,9 +178,10 @@ void stored_readers::on_fetched(std::uint64_t number, reply answer) {
   }
   // The store may have lost what was known before the query.
   feed& room_feed = *fetch.room_feed;
+  const wall_time stored_time = entry_id_of(page->newest).time;
   room_feed.newest_time = room_feed.newest_time == fetch.newest_time
-                              ? page->newest.epoch
-                              : std::max(room_feed.newest_time, page->newest.epoch);
+                              ? stored_time
+                              : std::max(room_feed.newest_time, stored_time);
   room_feed.expected_time = std::min(room_feed.expected_time, room_feed.newest_time);
   auto& page_entries = shared_entries_[page.get()];
   fetch.entries = page_entries.lock();
@@ -218,7 +221,7 @@ void stored_readers::advance(reader& subscriber, open_fetch& fetch, time_point n
     return driver_.on_settled(*room_feed.room, subscriber, fetch.answer.status);
   }
   move_to(ready_, subscriber);
-  subscriber.fetch_ = fetch.query.number;
+  subscriber.has_fetched_ = true;
   const auto is_interrupted = [&subscriber] {
     return subscriber.is_removed() || subscriber.state.has_start();
   };
@@ -242,7 +245,7 @@ void stored_readers::advance(reader& subscriber, open_fetch& fetch, time_point n
   if (is_interrupted() || subscriber.state.cursor != fetch.answer.page->newest) return;
   for (auto next = room_feed.recent.find(subscriber.state.cursor->offset + 1);
        next != room_feed.recent.end() && next->second.previous == subscriber.state.cursor &&
-       next->second.entry.place.epoch <= room_feed.newest_time;
+       next->second.entry.value.time <= room_feed.newest_time;
        ++next) {
     if (!send(next->second.entry)) return;
   }

@@ -58,8 +58,7 @@ class stored_readers final : public reader_set {
     wall_time expected_time = 0;
     time_point check_at{};
   };
-  using fetch_key =
-      std::tuple<const feed*, operation, wall_time, std::uint64_t, std::uint64_t, wall_time>;
+  using fetch_key = std::tuple<const feed*, operation, storage::entry_id, std::uint64_t, wall_time>;
   struct open_fetch {
     feed* room_feed = nullptr;
     request query;

@@ -38,7 +38,7 @@ void reader_table::add(reader& subscriber, std::string_view room, wall_time now)
 
 void reader_table::restart(reader& subscriber, const reader_state& start) {
   if (start.has_start()) subscriber.lacks_entries = false;
-  subscriber.fetch_ = feed_of(subscriber).fetch_count + 1;
+  subscriber.deciding_fetch_ = feed_of(subscriber).fetch_count + 1;
   enqueue(subscriber, start);
 }
 
@@ -241,7 +241,7 @@ void reader_table::reset(reader& subscriber, std::uint64_t offset, reply_status 
 // also be made up, so the lane asks only for the head.
 bool reader_table::is_decided(reader& subscriber, const position& place) {
   if (feed_of(subscriber).head.has(place) ||
-      feed_of(subscriber).answered_fetch >= subscriber.fetch_)
+      feed_of(subscriber).answered_fetch >= subscriber.deciding_fetch_)
     return true;
   move_to(feed_of(subscriber).blocked, subscriber);
   plan_fetch(feed_of(subscriber));
@@ -311,7 +311,8 @@ bool reader_table::check_cursor(reader& subscriber) {
   const log_head& head = room_feed.head;
   const position cursor = *subscriber.state.cursor;
   if (!is_decided(subscriber, cursor)) return false;
-  if (!head.has(cursor) && head.evicted != 0 && head.has({subscriber.state.quiet_until, 0})) {
+  if (!head.has(cursor) && head.evicted != 0 &&
+      head.has(empty_position(subscriber.state.quiet_until))) {
     subscriber.state = placed_at(head, 0);
   } else if (!head.has(cursor) && room_feed.is_provisional) {
     move_to(room_feed.blocked, subscriber);
@@ -339,7 +340,8 @@ void reader_table::advance(reader& subscriber, time_point now) {
   if (pause_if_slow(subscriber)) return;
   if ((subscriber.state.has_start() && !resolve_start(subscriber)) || !check_cursor(subscriber))
     return;
-  subscriber.fetch_ = subscriber.state.quiet_until = 0;
+  subscriber.deciding_fetch_ = 0;
+  subscriber.state.quiet_until = 0;
   const std::array<reader*, 1> receivers{&subscriber};
   for (std::uint64_t offset = subscriber.state.cursor->offset; offset < room_feed.head.end;
        ++offset) {
