@@ -271,4 +271,28 @@ time_point stored_calls::tick(time_point now) {
   return next;
 }
 
+void stored_calls::audit() const {
+  std::map<std::string, std::size_t> write_counts;
+  std::size_t size_bytes = 0;
+  std::size_t committing_count = 0;
+  for (const open_call& write : writes_) {
+    const auto pending = written_rooms_.find(write.query.room);
+    GOSSAMER_CHECK(pending != written_rooms_.end() && write.number <= pending->second.last_number);
+    ++write_counts[write.query.room];
+    size_bytes += cost_of_write(write.query);
+    if (write.is_committing) ++committing_count;
+  }
+  GOSSAMER_CHECK(size_bytes == write_bytes_);
+  for (const auto& [room, pending] : written_rooms_)
+    GOSSAMER_CHECK(pending.count != 0 && pending.count == write_counts[room]);
+  GOSSAMER_CHECK(committing_count == commit_.size() && committing_count <= commit_calls_max);
+  for (const auto write : commit_) GOSSAMER_CHECK(write->is_committing);
+  for (const open_call& waiting : reads_) {
+    GOSSAMER_CHECK(waiting.done && waiting.awaited_write < waiting.number);
+    GOSSAMER_CHECK(is_reading_ || !waiting.part);
+  }
+  GOSSAMER_CHECK(std::ranges::is_sorted(writes_, {}, &open_call::number));
+  GOSSAMER_CHECK(std::ranges::is_sorted(reads_, {}, &open_call::number));
+}
+
 }  // namespace gossamer::room_history

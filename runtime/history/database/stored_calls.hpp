@@ -65,6 +65,8 @@ class stored_calls {
   /// Ends the calls whose time is over, and returns when to call this and the `begin`s again.
   time_point tick(time_point now);
   [[nodiscard]] bool has_writes() const { return !writes_.empty(); }
+  /// Checks the invariants, and aborts if one is broken. Tests call it between other calls.
+  void audit() const;
 
  private:
   struct open_call {

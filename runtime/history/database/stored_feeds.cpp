@@ -1,5 +1,6 @@
 #include "runtime/history/database/stored_feeds.hpp"
 
+#include "runtime/base/check.hpp"
 #include "runtime/base/field_codec.hpp"
 
 #include <algorithm>
@@ -121,6 +122,13 @@ time_point stored_feeds::wake() const {
   if (next_room_) return {};
   return std::min(rooms_.empty() ? never : compare_at_,
                   new_rooms_.empty() ? never : new_rooms_.front().first);
+}
+
+void stored_feeds::audit() const {
+  for (const auto& [name, room] : rooms_) GOSSAMER_CHECK(room.lanes != 0);
+  for (const auto& [id, window] : peers_)
+    GOSSAMER_CHECK(window.owed_bytes <= pushed_bytes_max / 16);
+  GOSSAMER_CHECK(comparing_.size() <= compared_rooms_max);
 }
 
 }  // namespace gossamer::room_history

@@ -58,6 +58,8 @@ class stored_feeds {
   [[nodiscard]] std::vector<storage::log_range> begin_compare(time_point now);
   void end_compare(std::span<const storage::log_part> parts);
   [[nodiscard]] time_point wake() const;
+  /// Checks the invariants, and aborts if one is broken. Tests call it between other calls.
+  void audit() const;
 
  private:
   struct watched_room {

@@ -1,5 +1,7 @@
 #include "runtime/history/database/stored_readers.hpp"
 
+#include "runtime/base/check.hpp"
+
 #include <algorithm>
 #include <array>
 
@@ -285,6 +287,46 @@ time_point stored_readers::run(time_point now, wall_time /*wall*/) {
   constexpr time_point never = time_point::max();
   return std::min({paused_.empty() ? never : resume_at_, retrying_.empty() ? never : retry_at_,
                    checked_.empty() ? never : checked_.front().check_at});
+}
+
+void stored_readers::audit() const {
+  std::map<const feed*, std::size_t> waiting_counts;
+  const auto count_waiting = [&waiting_counts](const list_of<reader>& readers) {
+    for (const reader& subscriber : readers) {
+      GOSSAMER_CHECK(!subscriber.is_removed());
+      GOSSAMER_CHECK(subscriber.state.has_start() || subscriber.state.cursor);
+      ++waiting_counts[&feed_of(subscriber)];
+    }
+  };
+  for (const auto* const readers : {&ready_, &paused_, &retrying_}) count_waiting(*readers);
+
+  std::map<const feed*, std::size_t> fetch_counts;
+  std::size_t unsent_count = 0;
+  for (const auto& [number, fetch] : fetches_) {
+    count_waiting(fetch.readers);
+    ++fetch_counts[fetch.room_feed];
+    if (number > last_sent_) ++unsent_count;
+  }
+  GOSSAMER_CHECK(unsent_count == unsent_.size());
+  for (const std::uint64_t number : answered_)
+    GOSSAMER_CHECK(number <= last_sent_ && fetches_.contains(number));
+
+  std::size_t size_bytes = 0;
+  for (const auto& [room, room_feed] : feeds_) {
+    for (const reader& subscriber : room_feed.live) {
+      GOSSAMER_CHECK(subscriber.feed_ == &room_feed);
+      GOSSAMER_CHECK(subscriber.state.cursor && !subscriber.state.has_start());
+    }
+    // A reader that is in no list would never get another entry.
+    GOSSAMER_CHECK(room_feed.reader_count == room_feed.live.size() + waiting_counts[&room_feed]);
+    GOSSAMER_CHECK(room_feed.fetch_count == fetch_counts[&room_feed]);
+    // Only `check` frees an unused feed, so such a feed must be in `checked_`.
+    GOSSAMER_CHECK(room_feed.reader_count + room_feed.fetch_count != 0 || room_feed.is_linked());
+    GOSSAMER_CHECK(room_feed.expected_time <= room_feed.newest_time);
+    for (const auto& [offset, recent] : room_feed.recent)
+      size_bytes += cost_of_recent(recent.entry);
+  }
+  GOSSAMER_CHECK(size_bytes == recent_bytes_);
 }
 
 }  // namespace gossamer::room_history

@@ -40,6 +40,8 @@ class stored_readers final : public reader_set {
   void on_compared(const std::string& room, const position& newest, time_point now);
   /// Takes the reply to the fetch with this `request::number`.
   void on_fetched(std::uint64_t number, reply answer);
+  /// Checks the invariants, and aborts if one is broken. Tests call it between other calls.
+  void audit() const;
 
  private:
   struct recent_entry {

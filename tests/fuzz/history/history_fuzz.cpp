@@ -56,6 +56,7 @@ void fuzz(std::string_view left) {
       GOSSAMER_CHECK(text_of(*at, "room") == part);
     (void)decode_event(part);
     feeds.receive(other, part);
+    feeds.audit();
     store.set_time(time_point(std::chrono::microseconds(now)), now);
     as_shard_data(store, bytes(part), now % 2 == 0);
     GOSSAMER_CHECK(store.counts().size_bytes <= limits.bytes_max);

@@ -104,6 +104,12 @@ struct test_node final : stored_feeds::driver, reader_set::driver {
     (void)readers.run(in.now, 0);
   }
 
+  void audit() const {
+    calls.audit();
+    feeds.audit();
+    readers.audit();
+  }
+
   world& in;
   const node_id self;
   const node_id other;
@@ -167,8 +173,12 @@ TEST_F(StoredHistory, ReadersGetEachEntryOnceAndInOrderDespiteFaults) {
                                : homes.at(i)->readers.remove(readers.at(i));
         (homes.at(i) = &nodes.at(at))->readers.add(readers.at(i), room, 0);
       }
-      for (auto& one : nodes) one.turn();
+      for (auto& node : nodes) {
+        node.turn();
+        node.audit();
+      }
       all.step();
+      for (const auto& node : nodes) node.audit();
     }
     std::vector<position> expected;
     for (std::uint64_t i = 1; i <= call_count; ++i) expected.push_back(answered[i]);
@@ -197,6 +207,7 @@ TEST_F(StoredHistory, AStormOfReadersSharesFewQueries) {
   }
   for (const auto& one : readers) ASSERT_EQ(one.got.size(), 1U);
   EXPECT_LE(node.query_count, 100);
+  node.audit();
 }
 
 TEST_F(StoredHistory, APageBeginsAtTheOldestKeptEntryAndIsWhole) {
@@ -241,6 +252,7 @@ TEST(StoredPage, AClockThatWasSetBackGivesANewMemberNoOldEntries) {
 
 class open_calls : public testing::Test {
  protected:
+  void TearDown() override { calls.audit(); }
   void call(request what) {
     calls.call(
         std::move(what), [this](const reply& got) { answers.push_back(got.status); }, now);
