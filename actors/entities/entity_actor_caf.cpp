@@ -3,6 +3,7 @@
 #include "actors/handlers/user_call.hpp"
 #include "actors/table/callback_scope.hpp"
 #include "gossamer/actors.hpp"
+#include "runtime/base/check.hpp"
 
 #include <algorithm>
 #include <string>
@@ -219,6 +220,7 @@ void entity_actor::finish(handler_run& ended_run, const std::optional<args>& ans
 }
 
 void entity_actor::abandon() {
+  GOSSAMER_CHECK(coroutine_ != nullptr);
   const auto ended_run = std::exchange(coroutine_, nullptr);
   const bool is_ending = shard().is_stopping || table_.is_closing();
   warn("has abandoned a handler",
@@ -335,6 +337,7 @@ void entity_actor::warn(std::string_view problem, std::string_view reason) const
 }
 
 void entity_actor::end() {
+  GOSSAMER_CHECK(type_ != nullptr);  // An entity ends only once.
   const auto type = std::move(type_);
   set_busy(activity::none);
   value_.reset();

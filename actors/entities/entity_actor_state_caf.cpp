@@ -1,6 +1,7 @@
 // Where the state of an entity comes from and goes to: other nodes, the store, and the copies.
 #include "actors/entities/entity_actor_caf.hpp"
 #include "actors/handlers/user_call.hpp"
+#include "runtime/base/check.hpp"
 
 #include <algorithm>
 #include <stdexcept>
@@ -141,6 +142,7 @@ bool entity_actor::run_in_pool(Work work) {
 }
 
 void entity_actor::load(std::uint64_t fence) {
+  GOSSAMER_CHECK(!state_.exists());  // A load must not overwrite a state.
   if (fence <= state_.fence())
     return refuse_waiting();  // a write with the old one may still arrive
   const auto work = [this, type = type_, fence]() -> std::function<void()> {

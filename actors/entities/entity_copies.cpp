@@ -1,6 +1,7 @@
 #include "actors/entities/entity_copies.hpp"
 
 #include "actors/entities/entity_driver.hpp"
+#include "runtime/base/check.hpp"
 
 #include <utility>
 
@@ -71,6 +72,7 @@ void entity_copies::on_written(shards::shard_index shard, entities::write_result
 
 void entity_copies::restore(shards::shard_index shard,
                             std::vector<entities::record_value> records) {
+  GOSSAMER_CHECK(type_ != nullptr);  // Only `turn` restores shards, and not after `close`.
   type_->post_to_table(shard, 0,
                        [shard, records = std::move(records)](entity_table& table) mutable {
                          table.restore(shard, std::move(records));

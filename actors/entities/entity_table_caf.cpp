@@ -1,5 +1,6 @@
 #include "actors/entities/entity_actor_caf.hpp"
 #include "actors/entities/entity_table.hpp"
+#include "runtime/base/check.hpp"
 
 #include <array>
 #include <map>
@@ -116,13 +117,15 @@ class lane_table final : public entity_table, public entity_home {
     when_empty_ = nullptr;
     for (shard_entities& shard : shards_) shard.is_stopping = false;
     for_each_entity([](entity_actor& actor) { actor.end(); });
+    GOSSAMER_CHECK(count_ == 0);
   }
 
   // For the entities.
   [[nodiscard]] shard_status& status_of(shard_index shard) override { return shards_[shard]; }
   void settle(shard_index shard) override;
   void remove(shard_index shard, std::string_view key) override {
-    shards_[shard].entities.erase(key);
+    const std::size_t erased_count = shards_[shard].entities.erase(key);
+    GOSSAMER_CHECK(erased_count == 1 && count_ != 0);
     --count_;
     report_if_empty();
   }
@@ -193,6 +196,7 @@ void lane_table::settle(shard_index shard) {
   wake_some();
   shard_entities& state = shards_[shard];
   if (!state.is_stopping || state.busy_count != 0) return;
+  GOSSAMER_CHECK(state.coroutine_count == 0);  // No handler may still run in a shard that moves.
   static_cast<shard_status&>(state) = {};
   const auto type = owner_.lock();
   std::vector<bytes> parts;

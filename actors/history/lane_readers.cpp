@@ -6,6 +6,7 @@
 #include "actors/table/server_core.hpp"
 #include "gossamer/detail/data_types.hpp"
 #include "runtime/base/accounts.hpp"
+#include "runtime/base/check.hpp"
 #include "runtime/base/room_pattern.hpp"
 #include "runtime/history/database/stored_readers.hpp"
 #include "runtime/history/memory/reader_table.hpp"
@@ -164,6 +165,7 @@ void lane_readers::add(socket_core& socket, std::string_view room, const reader_
 }
 
 void lane_readers::remove(by_room::node_type removed) {
+  GOSSAMER_CHECK(!removed.empty() && !removed.mapped().is_removed());
   table_->remove(removed.mapped());
   removed_.push_back(std::move(removed));
   request_turn();
@@ -288,6 +290,7 @@ void lane_readers::on_reset(const std::string& room, table::reader& subscriber,
   auto& member = static_cast<socket_reader&>(subscriber);
   if (reason != reply_status::ok) member.reset_cause = reason;
   ++reset_count_;
+  GOSSAMER_CHECK(subscriber.state.cursor.has_value());
   (void)emit(member.socket->ref(), "gossamer:reset",
              make_args(room_position{room, text_of(*subscriber.state.cursor, room)}), {});
 }

@@ -1,5 +1,6 @@
 #include "actors/history/stored_history.hpp"
 
+#include "runtime/base/check.hpp"
 #include "runtime/history/database/stored_readers.hpp"
 #include "runtime/history/database/stored_removal.hpp"
 
@@ -140,6 +141,8 @@ void stored_history::maintain() {
   static constexpr milliseconds batch_pause{50};
   static constexpr milliseconds retry_pause{1000};
   static constexpr milliseconds pass_pause{10'000};
+  // The query uses `rules_` without a lock, so no other such query may be under way.
+  GOSSAMER_CHECK(maintain_at_ != time_point::max());
   maintain_at_ = time_point::max();
   query(
       [this, after = removed_up_to_, removes = is_first_node_,

@@ -2,6 +2,7 @@
 
 #include "actors/table/callback_scope.hpp"
 #include "actors/table/server_core.hpp"
+#include "runtime/base/check.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -92,6 +93,7 @@ presence_driver::socket_rooms* presence_driver::enter(const socket_ref& socket_h
   on_disconnect(socket_handle, [this, self = shared_from_this()](const socket_ref& closed_socket,
                                                                  disconnect_reason) {
     const auto rooms = part_of(closed_socket).sockets.extract(closed_socket.slot);
+    GOSSAMER_CHECK(!rooms.empty());  // Only this handler removes the socket's entry.
     for (const auto& [room, user] : rooms.mapped()) end_entry(closed_socket, room, user);
   });
   return &entry->second;

@@ -2,6 +2,7 @@
 
 #include "actors/sending/emit.hpp"
 #include "actors/table/server_core.hpp"
+#include "runtime/base/check.hpp"
 
 #include <utility>
 
@@ -114,6 +115,7 @@ bool presence_subscribers::send_slice(const list_request& request_list) {
     next_index_ = 0;
     waiting_bytes_ -= publication.size_bytes;
     waiting_.pop_front();
+    GOSSAMER_CHECK(!waiting_.empty() || waiting_bytes_ == 0);
   }
   return !waiting_.empty();
 }

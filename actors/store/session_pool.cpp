@@ -1,5 +1,7 @@
 #include "actors/store/session_pool.hpp"
 
+#include "runtime/base/check.hpp"
+
 #include <algorithm>
 
 namespace gossamer::detail {
@@ -56,6 +58,7 @@ session_pool::session_ptr session_pool::acquire() {
 
 void session_pool::release(session_ptr session) {
   const std::lock_guard lock(mutex_);
+  GOSSAMER_CHECK(session_count_ > idle_.size());  // The count includes the caller's session.
   if (session == nullptr) {
     ++status_.lost_sessions;
   } else {

@@ -1,5 +1,6 @@
 #include "actors/store/store_service.hpp"
 
+#include "runtime/base/check.hpp"
 #include "runtime/base/field_codec.hpp"
 
 namespace gossamer::detail {
@@ -40,6 +41,7 @@ void store_service::close() {
 }
 
 void store_service::probe() {
+  GOSSAMER_CHECK(probed_at_.has_value());  // Only one probe runs at a time.
   probed_at_.reset();
   (void)prober_.run([this] {
     sessions.probe();
