@@ -12,6 +12,7 @@ add_library(gossamer_actors STATIC
   presence/presence_driver.cpp presence/subscribers.cpp
   recovery/moved_data.cpp recovery/recovery.cpp recovery/recovery_log.cpp recovery/recovery_nodes.cpp
   recovery/away_sessions.cpp recovery/return_ticket.cpp recovery/tail_transfer.cpp
+  recovery/lane_mover.cpp recovery/session_router.cpp
   remote/actor_names.cpp remote/named_actors_caf.cpp remote/actor_router_caf.cpp
   remote/remote_proxy_caf.cpp
   sending/acks.cpp sending/broadcast.cpp sending/broadcast_answers.cpp sending/emit.cpp sending/operators.cpp

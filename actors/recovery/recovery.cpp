@@ -1,14 +1,13 @@
 #include "actors/recovery/recovery.hpp"
 
 #include "actors/handlers/dispatch.hpp"
+#include "actors/recovery/lane_mover.hpp"
 #include "actors/recovery/recovery_nodes.hpp"
 #include "actors/recovery/recovery_parts.hpp"
 #include "actors/socketio/read_back.hpp"
 #include "actors/table/member_observer.hpp"
 #include "runtime/base/accounts.hpp"
 #include "runtime/base/random.hpp"
-#include "runtime/base/timeouts.hpp"
-#include "runtime/recovery/lane_move.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -77,7 +76,7 @@ bool is_recoverable(disconnect_reason reason) {
 
 recovery::recovery(server_core& server, const connection_state_recovery_options& options,
                    std::size_t lanes)
-    : server_(server), options_(options) {
+    : server_(server), options_(options), mover_(std::make_unique<lane_mover>(*this, lanes)) {
   // Clients keep their offsets across nodes and restarts, so those of all processes must differ.
   constexpr unsigned spare_bits = 8;
   auto random = random_for(server.lanes());
@@ -103,7 +102,7 @@ recovery::~recovery() = default;
 void recovery::clear_lane(lane_index lane) {
   auto& lane_state = part(lane);
   lane_state.cancel();
-  lane_state.arrivals.clear();
+  mover_->clear(lane);
   if (!node_sides_.empty()) node_sides_[static_cast<std::size_t>(lane)]->clear();
   while (const auto* const session = lane_state.away.oldest()) (void)lane_state.take(session->pid);
 }
@@ -272,7 +271,7 @@ bool recovery::recorder::record_away(const socket_id& id) {
 // -- ending sessions ------------------------------------------------------------------------------
 
 void recovery::discard(lane_index current_lane, const session_id& pid) {
-  if (const auto session = part(current_lane).take(pid)) forget(session->pid, session->id);
+  if (const auto session = part(current_lane).take(pid)) router_.forget(session->pid, session->id);
 }
 
 // Many sessions take long to destroy. So all are marked at once, and end in several turns.
@@ -351,7 +350,7 @@ bool recovery::leave(const socket_core& socket, disconnect_reason reason) {
   if (session == nullptr) return false;
   lane_state.connected.erase(session->pid);
   if (!is_recoverable(reason)) {
-    forget(session->pid, socket.id);
+    router_.forget(session->pid, socket.id);
     return false;
   }
   session->until = lane_state.now() + options_.max_disconnection_duration;
@@ -437,25 +436,7 @@ void recovery::join(lane_index current_lane, const selection_job& job,
   lane_state.arm();
 }
 
-// The session has ended. Without the lock as long as no session has ever moved.
-void recovery::forget(const session_id& pid, const socket_id& id) {
-  if (!any_moved_.load(std::memory_order_relaxed)) return;
-  const std::lock_guard lock(mutex_);
-  moved_.erase(pid);
-  moved_.erase(id);
-}
-
 // -- returning clients ----------------------------------------------------------------------------
-
-// How a client comes back: the move of its session to the client's lane, and the last
-// step.
-
-namespace {
-
-// The turns that a lane runs before it closes an old connection.
-constexpr int turns_waited_max = 4;
-
-}  // namespace
 
 bool recovery::can_resume(lane_index current_lane, const return_ticket& ticket) {
   auto& lane_state = part(current_lane);
@@ -471,64 +452,10 @@ bool recovery::can_resume(lane_index current_lane, const return_ticket& ticket) 
 bool recovery::finish_claim(lane_index current_lane, const return_ticket& ticket) {
   if (can_resume(current_lane, ticket)) return true;
   const auto lost = part(current_lane).take(ticket.pid);
-  if (lost) forget(lost->pid, lost->id);
+  if (lost) router_.forget(lost->pid, lost->id);
   auto& counter = lost ? counts_.gaps : counts_.unknown;
   counter.fetch_add(1, std::memory_order_relaxed);
   return false;
-}
-
-struct recovery::move {
-  move(lane_index source, lane_index target) : route(source, target) {}
-  session_recovery::lane_move route;
-  return_ticket ticket;
-  nsp_core* nsp = nullptr;
-  std::string nsp_name;
-  std::uint64_t number = 0;  // of the arrival that waits for it
-  int turns_waited = 0;
-  // These fields hold the session while it moves.
-  std::vector<rooms::room_ptr> rooms;
-  socket_id id;
-  time_point until;
-  account_id account{};
-  session_recovery::cursor_list cursors;
-  std::optional<carried_tail> tail;  // empty if the session is gone or incomplete
-  session_data data;
-  claim_result result = claim_result::no;
-  [[nodiscard]] bool is_reserved() const { return result == claim_result::yes; }
-};
-
-lane_index recovery::lane_of(const session_id& pid) const {
-  const std::shared_lock lock(mutex_);
-  const auto found = moved_.find(pid);
-  return found == moved_.end() ? pid.lane() : found->second;
-}
-
-bool recovery::is_outdated(const return_ticket& ticket, const recovery_session& session) {
-  return ticket.presented_at != time_point{} &&
-         ticket.presented_at + clock_error < session.connected_at;
-}
-
-bool recovery::is_ending(lane_index current_lane, const session_id& pid) const {
-  const auto found = part(current_lane).connected.find(pid);
-  return found != part(current_lane).connected.end() &&
-         found->second->ending != socket_ending::none;
-}
-
-// Claims the session for one client. Counts a claim that fails for good.
-recovery::claim_result recovery::reserve(lane_index current_lane, const nsp_core& nsp,
-                                         const return_ticket& ticket) {
-  const auto* session = part(current_lane).away.find(ticket.pid);
-  if (session == nullptr)
-    return is_ending(current_lane, ticket.pid) ? claim_result::try_later : claim_result::elsewhere;
-  auto& state = away_state::of(*session);
-  if (state.delays(ticket)) return claim_result::try_later;
-  if (&state.nsp == &nsp && !is_outdated(ticket, *session) &&
-      !std::exchange(state.is_claimed, true)) {
-    state.claimed_at = ticket.presented_at;
-    return claim_result::yes;
-  }
-  counts_.unknown.fetch_add(1, std::memory_order_relaxed);
-  return claim_result::no;
 }
 
 void recovery::claim(nsp_core& nsp, lane_index current_lane, const return_ticket& ticket,
@@ -537,175 +464,7 @@ void recovery::claim(nsp_core& nsp, lane_index current_lane, const return_ticket
     return node_sides_[static_cast<std::size_t>(current_lane)]->claim(
         nsp, ticket, std::move(is_waiting), std::move(done));
   }
-  claim_on_lanes(
-      nsp, current_lane, ticket,
-      [this, &nsp, current_lane, ticket, is_waiting = std::move(is_waiting),
-       done = std::move(done)](claim_result outcome) {
-        lane_part& lane_state = part(current_lane);
-        if (outcome == claim_result::try_later &&
-            lane_state.now() < ticket.presented_at + timeouts::fetch()) {
-          const auto retry = [=, this, &nsp](claim_result) {
-            is_waiting() ? claim(nsp, current_lane, ticket, is_waiting, done) : done(false);
-          };
-          auto pause =
-              std::make_unique<arrival>(*this, current_lane, ++lane_state.last_arrival, retry);
-          pause->at_timeout = outcome;
-          lane_state.home().arm(*pause, 2 * session_recovery::session_handover::retry_pause);
-          return (void)lane_state.arrivals.emplace(lane_state.last_arrival, std::move(pause));
-        }
-        if (outcome >= claim_result::elsewhere)
-          counts_.unknown.fetch_add(1, std::memory_order_relaxed);
-        done(outcome == claim_result::yes);
-      });
-}
-
-void recovery::claim_on_lanes(nsp_core& nsp, lane_index current_lane, const return_ticket& ticket,
-                              std::function<void(claim_result)> done) {
-  const auto session_lane = lane_of(ticket.pid);
-  auto& lane_state = part(current_lane);
-  // The pid of another node may name no lane of this one.
-  const bool is_nowhere = static_cast<std::size_t>(session_lane) >= parts_.size();
-  if (is_nowhere || (session_lane == current_lane && !lane_state.connected.contains(ticket.pid))) {
-    const auto outcome = reserve(current_lane, nsp, ticket);
-    const bool has_gap = outcome == claim_result::yes && !finish_claim(current_lane, ticket);
-    return done(has_gap ? claim_result::no : outcome);
-  }
-  auto moving = std::make_shared<move>(session_lane, current_lane);
-  moving->ticket = ticket;
-  moving->nsp = &nsp;
-  moving->nsp_name = nsp.name();
-  moving->number = ++lane_state.last_arrival;
-  auto waiting = std::make_unique<arrival>(*this, current_lane, moving->number, std::move(done));
-  server_.lanes().at(current_lane).arm(*waiting, timeouts::lane_answer());
-  lane_state.arrivals.emplace(moving->number, std::move(waiting));
-  post_step(moving);
-}
-
-void recovery::end_wait(lane_index current_lane, std::uint64_t number, claim_result outcome) {
-  const auto waiting = std::move(part(current_lane).arrivals.extract(number).mapped());
-  waiting->done(outcome);
-}
-
-void recovery::post_step(const std::shared_ptr<move>& moving) {
-  auto& home = server_.lanes().at(moving->route.next_lane());
-  (void)home.post([this, &home, moving] {
-    const callback_scope scope(home);
-    run_steps(moving);
-  });
-}
-
-// Consecutive steps on one lane run in the same turn.
-void recovery::run_steps(const std::shared_ptr<move>& moving) {
-  using step = session_recovery::lane_move::step;
-  const lane_index current_lane = moving->route.next_lane();
-  while (moving->route.next_lane() == current_lane) {
-    switch (moving->route.next()) {
-      case step::look:
-        if (!look(*moving)) return post_step(moving);
-        break;
-      case step::receive: receive(*moving); break;
-      case step::hand_over: hand_over(*moving); break;
-      case step::complete: complete(*moving); break;
-      case step::settle: return settle(*moving);
-      case step::stay: return give_up(current_lane, moving->ticket.pid);
-    }
-  }
-  post_step(moving);
-}
-
-bool recovery::end_connection(lane_index current_lane, std::string_view nsp,
-                              const return_ticket& ticket, int& turns_waited) {
-  auto& lane_state = part(current_lane);
-  const auto connection = lane_state.connected.find(ticket.pid);
-  if (connection == lane_state.connected.end() || connection->second->nsp.name() != nsp)
-    return true;
-  if (is_outdated(ticket, *lane_state.slot_of(*connection->second).session)) return true;
-  if (++turns_waited <= turns_waited_max) return false;
-  connection->second->owner->replace();
-  return true;
-}
-
-// Runs on: the lane that has the session, or had it.
-bool recovery::look(move& moving) {
-  if (!end_connection(moving.route.source(), moving.nsp_name, moving.ticket, moving.turns_waited)) {
-    return false;
-  }
-  moving.result = reserve(moving.route.source(), *moving.nsp, moving.ticket);
-  moving.route.looked(moving.is_reserved());
-  if (moving.route.next() == session_recovery::lane_move::step::receive) {
-    const auto* session = part(moving.route.source()).away.find(moving.ticket.pid);
-    away_state::of(*session).is_offered = true;
-    moving.rooms = away_state::of(*session).rooms;
-    moving.id = session->id;
-    moving.cursors = session->cursors;
-    moving.until = session->until;
-    moving.account = session->tail.account;
-  }
-  return true;
-}
-
-// Runs on: the lane to which the session goes.
-void recovery::receive(move& moving) {
-  if (!part(moving.route.target()).arrivals.contains(moving.number)) {
-    return moving.route.abandoned();
-  }
-  auto session = std::make_unique<recovery_session>(part(moving.route.target()).log(),
-                                                    moving.ticket.pid, moving.id);
-  session->until = moving.until;
-  session->tail.account = moving.account;
-  session->cursors = std::move(moving.cursors);
-  {
-    const std::lock_guard lock(mutex_);
-    auto state = std::make_shared<away_state>(*moving.nsp, moving.route.target(), moving.id,
-                                              std::move(moving.rooms));
-    state->is_claimed = true;
-    state->claimed_at = moving.ticket.presented_at;
-    session->resources = std::move(state);
-    moving.route.received(++stamp_);
-    moved_[session->pid] = moved_[session->id] = moving.route.target();
-    any_moved_.store(true, std::memory_order_relaxed);
-  }
-  put_away(moving.route.target(), std::move(session));
-  evict_surplus(part(moving.route.target()), moving.ticket.pid);
-}
-
-// Runs on: the lane that the session leaves.
-void recovery::hand_over(move& moving) {
-  auto& lane_state = part(moving.route.source());
-  const auto session = lane_state.take(moving.ticket.pid);
-  if (session != nullptr && !has_ended(*session) &&
-      lane_state.log().confirm(session->tail, moving.ticket.offset)) {
-    moving.tail = lane_state.log().carry(session->tail, [&](const event_stamp& stamp) {
-      return moving.route.is_before_fence(stamp.number);
-    });
-    moving.data = std::move(away_state::of(*session).data);
-  }
-  moving.route.handed_over();
-}
-
-// Runs on: the lane to which the session goes.
-void recovery::complete(move& moving) {
-  auto& lane_state = part(moving.route.target());
-  if (auto* const session = lane_state.away.find(moving.ticket.pid)) {
-    away_state::of(*session).data = std::move(moving.data);
-    const auto is_later = [&](const event_stamp& stamp) {
-      return !moving.route.is_before_fence(stamp.number);
-    };
-    lane_state.log().prepend(session->tail, std::move(moving.tail), is_later, lane_state.now());
-    make_room(lane_state);
-  }
-  moving.route.completed();
-}
-
-// Runs on: the client's lane. The session is there now, if there is one.
-void recovery::settle(const move& moving) {
-  if (part(moving.route.target()).arrivals.contains(moving.number)) {
-    const bool has_gap =
-        moving.is_reserved() && !finish_claim(moving.route.target(), moving.ticket);
-    end_wait(moving.route.target(), moving.number, has_gap ? claim_result::no : moving.result);
-  } else if (moving.is_reserved()) {
-    give_up(moving.route.target(), moving.ticket.pid);
-  }
+  mover_->claim(nsp, current_lane, ticket, std::move(is_waiting), std::move(done));
 }
 
 void recovery::give_up(lane_index current_lane, const session_id& pid) {

@@ -5,19 +5,8 @@
 //                                               └ else: its lane is asked, see below ───┤
 //     socket is admitted ──> resume: rooms, data, what was missed, then CONNECT <───────┘
 //
-// The lane of a session is in its private id, or in `moved_`. If the session is still connected
-// there, its old connection must be dead, since the client has come back. The lane first runs a few
-// turns, to read what the old connection has sent and perhaps its end. Then it closes that
-// connection.
-//
-// A session moves from lane A to lane B without gaps or duplicates. Each broadcast is stamped and
-// posted under a shared lock. The move holds the same lock alone while it takes the next stamp F
-// and makes B interested. So a broadcast with a stamp below F is in A's queue before the move's
-// fence, and B gets all broadcasts from F on:
-//
-//     B: asks A ──> A: describes the session, goes on recording
-//     B: F, interested, records for it ──> fence ──> A: hands over what it has with a stamp below F
-//     B: puts that in front of its own
+// session_router.hpp knows the lane of each session, and stamps events so that a session can move
+// without gaps or duplicates. lane_mover.hpp brings a session to the lane of its returning client.
 //
 // Events that are sent to one socket by its handle take the same path: they are stamped, and go to
 // the lane where the session is at that stamp. So they keep their order with the broadcasts of the
@@ -33,21 +22,17 @@
 #pragma once
 
 #include "actors/recovery/away_sessions.hpp"
+#include "actors/recovery/session_router.hpp"
 #include "actors/sending/selection_job.hpp"
 #include "gossamer/session.hpp"
 #include "runtime/node/service_driver.hpp"
 
 #include <atomic>
-#include <deque>
 #include <functional>
 #include <memory>
 #include <mutex>
 #include <optional>
-#include <shared_mutex>
 #include <span>
-#include <string_view>
-#include <unordered_map>
-#include <unordered_set>
 #include <vector>
 
 namespace gossamer::detail {
@@ -123,17 +108,15 @@ class recovery {
   /// Stamps an event and sends it: calls `post(stamp)` with the lock held. Any thread.
   template <class Post>
   void stamped(Post&& post) {
-    const std::shared_lock lock(mutex_);
-    post(stamp_);
+    router_.stamped(post);
   }
   /// The lane that gets the events for a socket, whatever lane its handle names. Call within
   /// `stamped`.
   [[nodiscard]] lane_index home_of(const socket_ref& socket_handle) const {
-    const auto found = moved_.find(socket_handle.id);
-    return found == moved_.end() ? socket_handle.home : found->second;
+    return router_.home_of(socket_handle.id, socket_handle.home);
   }
   /// True if the socket's session may be on another node. Call within `stamped`.
-  [[nodiscard]] bool may_be_elsewhere(const socket_id& id) const { return offered_.contains(id); }
+  [[nodiscard]] bool may_be_elsewhere(const socket_id& id) const { return router_.was_offered(id); }
   /// A lane has missed an event. Its sessions recover only if their clients are connected after
   /// that. Any thread.
   void missed(lane_index lane);
@@ -227,13 +210,9 @@ class recovery {
 
  private:
   struct away_state;
-  struct arrival;
-  struct move;
+  class lane_mover;
   class node_side;
   class node_service;
-  /// `elsewhere`: no lane has the session. `try_later`: it moves between two nodes, or an earlier
-  /// attempt holds it.
-  enum class claim_result : std::uint8_t { yes, no, elsewhere, try_later };
 
   [[nodiscard]] lane_part& part(lane_index lane) const;
   /// The session has its `until` and its `away_state`.
@@ -246,49 +225,16 @@ class recovery {
   /// True if a cursor of the session has shown a loss that ends it.
   [[nodiscard]] bool has_ended(const recovery_session& session) const;
   void close_ended(lane_index current_lane);
-  void forget(const session_id& pid, const socket_id& id);
-  /// True if the session's client has connected since it presented the ticket. It has given that
-  /// attempt up, so the claim must neither close its connection nor end its session.
-  [[nodiscard]] static bool is_outdated(const return_ticket& ticket,
-                                        const recovery_session& session);
-  /// True if the session's socket has an `ending`, so that the session may soon be away.
-  [[nodiscard]] bool is_ending(lane_index current_lane, const session_id& pid) const;
-  [[nodiscard]] lane_index lane_of(const session_id& pid) const;
-  void claim_on_lanes(nsp_core& nsp, lane_index current_lane, const return_ticket& ticket,
-                      std::function<void(claim_result)> done);
-  [[nodiscard]] claim_result reserve(lane_index current_lane, const nsp_core& nsp,
-                                     const return_ticket& ticket);
-  /// False if the lane must run another turn first.
-  [[nodiscard]] bool end_connection(lane_index current_lane, std::string_view nsp,
-                                    const return_ticket& ticket, int& turns_waited);
   [[nodiscard]] bool can_resume(lane_index current_lane, const return_ticket& ticket);
   [[nodiscard]] bool finish_claim(lane_index current_lane, const return_ticket& ticket);
-  void end_wait(lane_index current_lane, std::uint64_t number, claim_result outcome);
-
-  // These functions execute the steps of runtime/recovery/lane_move.hpp.
-  void post_step(const std::shared_ptr<move>& moving);
-  void run_steps(const std::shared_ptr<move>& moving);
-  /// False if the lane must run another turn first.
-  [[nodiscard]] bool look(move& moving);
-  void receive(move& moving);
-  void hand_over(move& moving);
-  void complete(move& moving);
-  void settle(const move& moving);
 
   server_core& server_;
   const connection_state_recovery_options options_;
   stored_totals stored_;
   std::atomic<std::size_t> shrinking_lanes_{0};
   std::vector<std::unique_ptr<lane_part>> parts_;
-  mutable std::shared_mutex mutex_;
-  std::uint64_t stamp_ = 1;
-  // Sessions that have left their first lane, by both of their ids, until they end. Under the
-  // mutex.
-  std::unordered_map<short_id, lane_index, short_id_hash> moved_;
-  std::atomic<bool> any_moved_{false};
-  // The latest sockets whose sessions were offered to other nodes. Under the mutex.
-  std::unordered_set<socket_id, short_id_hash> offered_;
-  std::deque<socket_id> offered_order_;
+  session_router router_;
+  const std::unique_ptr<lane_mover> mover_;
   // Empty without a cluster.
   std::shared_ptr<node_service> service_;
   std::vector<std::unique_ptr<node_side>> node_sides_;  // by lane

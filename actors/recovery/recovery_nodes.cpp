@@ -55,9 +55,9 @@ void recovery::hear(const node_id& origin, cluster::message& message,
 
 void recovery::receive(const node_id& origin, const cluster::barrier& message) {
   if (node_sides_.empty()) return;
-  const std::lock_guard lock(mutex_);
+  session_router::exclusive_access routes(router_);
   node_sides_[lane_in(message.number, node_sides_.size())]->post(
-      [origin, message, stamp = ++stamp_](session_handover& core, time_point now) {
+      [origin, message, stamp = routes.next_stamp()](session_handover& core, time_point now) {
         core.barrier(origin, message.number, stamp, now, {{origin, message.serial}});
       });
 }
@@ -181,7 +181,7 @@ void recovery::node_service::on_message(const node_id& sender, bytes message) {
     *time = owner_->server_.services->to_local(sender, *time);
   }
   if (session_handover::is_stale(*search, owner_->server_.lanes().now())) return;
-  const auto place = static_cast<std::size_t>(owner_->lane_of(search->claim.pid));
+  const auto place = static_cast<std::size_t>(owner_->router_.lane_of(search->claim.pid));
   sides[place % sides.size()]->post_search(sender, std::move(*search));
 }
 
@@ -205,8 +205,8 @@ void recovery::node_side::post_search(const node_id& sender, session_recovery::f
                                       int turns_waited) {
   post([this, sender, search = std::move(search), turns_waited](session_handover& core,
                                                                 time_point now) mutable {
-    if (!owner_.end_connection(part_.index, search.claim.nsp, ticket_in(search.claim),
-                               turns_waited)) {
+    if (!owner_.mover_->end_connection(part_.index, search.claim.nsp, ticket_in(search.claim),
+                                       turns_waited)) {
       return post_search(sender, std::move(search), turns_waited);
     }
     core.receive(sender, std::move(search), now);
@@ -240,9 +240,9 @@ void recovery::node_side::request_barrier(const node_id& origin,
 void recovery::node_side::send_barrier(const node_id& target, const std::string& nsp,
                                        std::uint64_t peer_number, std::uint64_t own_number) {
   const std::lock_guard cursors_lock(owner_.service_->cursors_mutex);
-  const std::lock_guard lock(owner_.mutex_);
+  session_router::exclusive_access routes(owner_.router_);
   owner_.server_.nodes->send_to(target, cluster::barrier{nsp, peer_number});
-  post([self = self_, own_number, stamp = ++owner_.stamp_,
+  post([self = self_, own_number, stamp = routes.next_stamp(),
         serials = owner_.service_->cursors.heard()](session_handover& core, time_point now) {
     core.barrier(self, own_number, stamp, now, serials);
   });
@@ -265,11 +265,11 @@ void recovery::node_side::try_claim(std::uint64_t number) {
   waiting_client& client = found->second;
   if (!client.is_waiting()) return end_claim(number, false);
   client.is_on_lanes = true;
-  owner_.claim_on_lanes(*client.nsp, part_.index, return_ticket(client.ticket),
-                        [this, number](claim_result result) {
-                          claimed_on_lanes(number, result);
-                          finish_turn();
-                        });
+  owner_.mover_->claim_once(*client.nsp, part_.index, return_ticket(client.ticket),
+                            [this, number](claim_result result) {
+                              claimed_on_lanes(number, result);
+                              finish_turn();
+                            });
 }
 
 void recovery::node_side::claimed_on_lanes(std::uint64_t number, claim_result outcome) {
@@ -350,13 +350,6 @@ void recovery::node_side::on_timer(time_point now) {
 using session_recovery::offered_session;
 using session_recovery::session_batch;
 
-namespace {
-
-// The number of sessions that have gone to other nodes and that kept handles can still emit to.
-constexpr std::size_t offered_max = 100'000;
-
-}  // namespace
-
 session_recovery::barrier_stamps recovery::node_side::with_log_origins(
     session_recovery::barrier_stamps stamps) const {
   if (auto own_stamp = stamps.extract(self_)) stamps[{}] = own_stamp.mapped();
@@ -398,21 +391,16 @@ offered_session recovery::node_side::offer(recovery_session& session) {
 }
 
 void recovery::node_side::note_offered(const std::vector<offered_session>& sessions) {
-  const std::lock_guard lock(owner_.mutex_);
-  for (const auto& offered : sessions) {
-    if (owner_.offered_.insert(offered.id).second) owner_.offered_order_.push_back(offered.id);
-  }
-  for (auto& order = owner_.offered_order_; order.size() > offered_max; order.pop_front()) {
-    owner_.offered_.erase(order.front());
-  }
+  session_router::exclusive_access routes(owner_.router_);
+  for (const auto& offered : sessions) routes.add_offered(offered.id);
+  routes.trim_offered();
 }
 
 std::variant<offered_session, fetch_result> recovery::node_side::reserve(
     const session_recovery::session_claim& claim) {
   auto* const session = part_.away.find(claim.pid);
   if (session == nullptr)
-    return owner_.is_ending(part_.index, claim.pid) ? fetch_result::try_later
-                                                    : fetch_result::absent;
+    return part_.is_ending(claim.pid) ? fetch_result::try_later : fetch_result::absent;
   const auto& state = away_state::of(*session);
   const return_ticket ticket = ticket_in(claim);
   if (state.delays(ticket)) return fetch_result::try_later;
@@ -490,7 +478,7 @@ std::optional<session_recovery::session_states> recovery::node_side::take(
     auto& carried = states.sessions.emplace_back();
     const auto session = part_.take(offered.pid);
     if (session == nullptr) continue;
-    owner_.forget(offered.pid, offered.id);
+    owner_.router_.forget(offered.pid, offered.id);
     const auto tail = part_.log().carry(session->tail, is_earlier);
     if (!tail || owner_.has_ended(*session)) continue;
     if (!may_change_node(*session, away_state::of(*session).data)) continue;
@@ -540,8 +528,7 @@ nsp_core* recovery::node_side::enter_nsp(const std::string& name) {
 
 fetch_result recovery::node_side::prepare(const session_batch& batch, bool) {
   const auto is_here = [this](const offered_session& offered) {
-    const std::shared_lock lock(owner_.mutex_);
-    return owner_.moved_.contains(offered.pid);
+    return owner_.router_.has_moved(offered.pid);
   };
   if (std::ranges::any_of(batch.sessions, is_here)) return fetch_result::try_later;
   nsp_core* const nsp = enter_nsp(batch.nsp);
@@ -556,9 +543,8 @@ fetch_result recovery::node_side::prepare(const session_batch& batch, bool) {
     state->is_claimed = state->is_moving = true;
     session->resources = std::move(state);
     {
-      const std::lock_guard lock(owner_.mutex_);
-      owner_.moved_[offered.pid] = owner_.moved_[offered.id] = part_.index;
-      owner_.any_moved_.store(true, std::memory_order_relaxed);
+      session_router::exclusive_access routes(owner_.router_);
+      routes.set_lane(offered.pid, offered.id, part_.index);
     }
     owner_.put_away(part_.index, std::move(session));
   }

@@ -3,6 +3,7 @@
 //     other nodes ══> node_service (the service lane) ──> node_side (the lane in the message)
 #pragma once
 
+#include "actors/recovery/lane_mover.hpp"
 #include "actors/recovery/recovery_parts.hpp"
 #include "actors/recovery/tail_transfer.hpp"
 #include "runtime/cluster/service.hpp"

@@ -10,9 +10,7 @@
 #include <atomic>
 #include <cstddef>
 #include <cstdint>
-#include <functional>
 #include <memory>
-#include <unordered_map>
 #include <utility>
 #include <vector>
 
@@ -20,6 +18,14 @@ namespace gossamer::detail {
 
 /// The largest error of a time that comes from another lane or node.
 inline constexpr milliseconds clock_error{250};
+
+/// Returns true if the session's client has connected since it presented the ticket. It has given
+/// that attempt up, so the claim must neither close its connection nor end its session.
+[[nodiscard]] inline bool is_outdated(const return_ticket& ticket,
+                                      const recovery_session& session) {
+  return ticket.presented_at != time_point{} &&
+         ticket.presented_at + clock_error < session.connected_at;
+}
 
 // What a lane holds for a session that is away.
 struct recovery::away_state {
@@ -79,24 +85,6 @@ struct recovery::away_state {
   const socket_id id_;
 };
 
-// A client that waits for the lane that has its session, or for its next try.
-struct recovery::arrival final : timer {
-  arrival(recovery& parent, lane_index current_lane, std::uint64_t wait_number,
-          std::function<void(claim_result)> on_done)
-      : owner(parent), lane(current_lane), number(wait_number), done(std::move(on_done)) {}
-  void on_timer(time_point) override {
-    const callback_scope scope(owner.server_.lanes().at(lane));
-    if (at_timeout == claim_result::no)
-      owner.counts_.unknown.fetch_add(1, std::memory_order_relaxed);
-    owner.end_wait(lane, number, at_timeout);  // destroys this
-  }
-  recovery& owner;
-  const lane_index lane;
-  const std::uint64_t number;
-  std::function<void(claim_result)> done;
-  claim_result at_timeout = claim_result::no;
-};
-
 struct recovery::lane_part final : timer {
   /// About so many events of tails are dropped or moved in one turn of the lane.
   static constexpr std::size_t steps_per_turn = 100'000;
@@ -126,6 +114,11 @@ struct recovery::lane_part final : timer {
   }
   [[nodiscard]] lane& home() const { return owner.server_.lanes().at(index); }
   [[nodiscard]] time_point now() const { return home().now(); }
+  /// Returns true if the session's socket is about to end, so that the session may soon be away.
+  [[nodiscard]] bool is_ending(const session_id& pid) const {
+    const auto found = connected.find(pid);
+    return found != connected.end() && found->second->ending != socket_ending::none;
+  }
   /// Makes the session one of `away`, with the rooms of its `away_state`.
   void index_away(session_ptr session);
   /// Null if the session is not away on this lane.
@@ -142,8 +135,6 @@ struct recovery::lane_part final : timer {
   std::vector<session_id> revoked;
   std::vector<socket_slot> sockets;
   boost::unordered_flat_map<session_id, socket_core*, short_id_hash> connected;
-  std::unordered_map<std::uint64_t, std::unique_ptr<arrival>> arrivals;
-  std::uint64_t last_arrival = 0;
   std::atomic<std::uint64_t> gap_count{0};
   std::atomic<std::size_t> away_count{0};
   std::atomic<bool> will_close_ended{false};
