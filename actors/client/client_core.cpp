@@ -415,7 +415,11 @@ void client_core::ask_parent(entry& joining) {
     });
   });
   const auto reply = [on_decision](bool is_match) {
-    is_match ? on_decision() : on_decision(refuse(""));
+    if (is_match) {
+      on_decision();
+    } else {
+      on_decision(refuse(""));
+    }
   };
   const handler_scope watchdog_label(session_.home(), "of_matching");
   if (!call_user(parent, "of_matching", [&] { parent.matcher(name, client_handshake, reply); }))

@@ -32,7 +32,11 @@ void dispatch_room(socket_core& socket, std::string_view room, room_change kind)
 
 void dispatch_own_room(socket_core& socket, room_change kind) {
   if (member_observer* const observer = socket.nsp.observer) {
-    kind == room_change::created ? observer->on_connected(socket) : observer->on_closed(socket);
+    if (kind == room_change::created) {
+      observer->on_connected(socket);
+    } else {
+      observer->on_closed(socket);
+    }
   }
   if (socket.nsp.shard(socket.home().index()).handlers->rooms.empty()) return;
   const auto id = id_of(socket.ref());

@@ -15,7 +15,11 @@ void away_sessions::change_account(account_id account, Change change) {
   total_weight_ -= sessions.weight;
   change(sessions);
   total_weight_ += sessions.weight;
-  sessions.by_age.empty() ? (void)by_account_.erase(account) : (void)ranks_.insert(rank());
+  if (sessions.by_age.empty()) {
+    by_account_.erase(account);
+  } else {
+    ranks_.insert(rank());
+  }
 }
 
 void away_sessions::put(session_ptr session, const void* nsp, std::span<const void* const> rooms,

@@ -298,7 +298,10 @@ void recovery::node_side::fetched(std::uint64_t waiter, fetch_result outcome) {
   if (outcome == fetch_result::unanswered &&
       home_.now() < client->second.since + timeouts::search())
     outcome = fetch_result::try_later;
-  if (outcome != fetch_result::try_later) return void(fetched_.emplace_back(waiter, outcome));
+  if (outcome != fetch_result::try_later) {
+    fetched_.emplace_back(waiter, outcome);
+    return;
+  }
   to_try_again_.push_back(waiter);
   try_again_at_ = std::min(try_again_at_, home_.now() + 2 * session_handover::retry_pause);
 }

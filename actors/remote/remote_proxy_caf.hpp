@@ -63,7 +63,10 @@ class remote_proxy final : public caf::actor_proxy {
   }
   /// CAF's actor links do not reach other nodes. The program is told to monitor instead.
   void add_link(caf::abstract_actor*) override { sink_->warn_of_link(); }
-  bool add_backlink(caf::abstract_actor*) override { return sink_->warn_of_link(), false; }
+  bool add_backlink(caf::abstract_actor*) override {
+    sink_->warn_of_link();
+    return false;
+  }
 
  private:
   const std::shared_ptr<envelope_sink> sink_;

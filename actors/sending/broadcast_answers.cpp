@@ -401,8 +401,11 @@ void count_selected(const nsp_ref& nsp, const recipients& selection, bool with_c
       [with_connecting](const selection_job& job, lane_index current_lane) {
         found_parts lane_parts;
         const auto count = [&](const socket_core&) { ++lane_parts.count; };
-        with_connecting ? job.each<false, true>(current_lane, count)
-                        : job.each(current_lane, count);
+        if (with_connecting) {
+          job.each<false, true>(current_lane, count);
+        } else {
+          job.each(current_lane, count);
+        }
         return lane_parts;
       });
 }

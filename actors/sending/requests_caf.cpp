@@ -182,7 +182,10 @@ error_code try_ask(const nsp_ref& nsp, caf::strong_actor_ptr target, caf::messag
     static_cast<server_request&>(*caf::actor_cast<caf::abstract_actor*>(request_actor))
         .ask(target, message, timeout);
   };
-  if (acting != nullptr) return action(), error_code();
+  if (acting != nullptr) {
+    action();
+    return {};
+  }
   return server_core::to_error(home.post(action, cost, post_kind::data));
 }
 

@@ -81,7 +81,11 @@ void join_late(const socket_ref& socket_handle, const std::vector<std::string>& 
                                                 rooms_of(socket_handle), names);
   if (remaining && socket->left != nullptr)
     remaining = socket->left->remaining(source.issued_at, std::move(*remaining));
-  (void)(remaining ? join(socket_handle, std::move(*remaining)) : close_connection(socket_handle));
+  if (remaining) {
+    (void)join(socket_handle, std::move(*remaining));
+  } else {
+    (void)close_connection(socket_handle);
+  }
 }
 
 /// Runs on: `current_lane`.
@@ -171,8 +175,11 @@ error_code sockets_join(const nsp_ref& nsp, const recipients& selection,
         if (const auto& announce = job.nsp.server().on_command) announce(job.nsp, selected);
         if (sessions != nullptr) sessions->join(current_lane, job, joined->all(), timing.is_late);
         for (const auto& socket_handle : refs_of(job, current_lane)) {
-          timing.is_late ? join_late(socket_handle, joined->names, timing.source)
-                         : (void)join(socket_handle, joined->names);
+          if (timing.is_late) {
+            join_late(socket_handle, joined->names, timing.source);
+          } else {
+            (void)join(socket_handle, joined->names);
+          }
         }
         joined->withdraw(current_lane);
       });

@@ -12,9 +12,11 @@ namespace {
 void end_from(lane& home, socket_endings endings, std::size_t first) {
   const std::size_t end = std::min(endings.size(), first + endings_per_turn);
   for (const auto& [socket_handle, ending] : std::span(endings).subspan(first, end - first)) {
-    (void)(ending == socket_ending::close_connection
-               ? close_connection(socket_handle)
-               : disconnect(socket_handle, ending == socket_ending::disconnect_and_close));
+    if (ending == socket_ending::close_connection) {
+      (void)close_connection(socket_handle);
+    } else {
+      (void)disconnect(socket_handle, ending == socket_ending::disconnect_and_close);
+    }
   }
   if (end == endings.size()) return;
   (void)home.post([endings = std::move(endings), end](lane& current_lane) mutable {

@@ -135,19 +135,28 @@ void session_handover::tick(time_point now) {
   each_erasable(fetches_, [&](auto entry) {
     pending_fetch& search = entry->second;
     if (now >= search.ask_others_at) ask_others(entry->first, search, now);
-    if (now < search.until) return (void)wake_by(std::min(search.until, search.ask_others_at));
+    if (now < search.until) {
+      wake_by(std::min(search.until, search.ask_others_at));
+      return;
+    }
     end_fetch(entry->first,
               search.result == fetch_result::absent ? fetch_result::unanswered : search.result);
   });
   each_erasable(outgoing_, [&](auto entry) { commit_if_ready(entry, now); });
   each_erasable(outgoing_, [&](auto entry) {
-    if (now < entry->second.until) return (void)wake_by(entry->second.until);
+    if (now < entry->second.until) {
+      wake_by(entry->second.until);
+      return;
+    }
     if (!entry->second.peer_number) silent_.insert(entry->second.peer);
     cancel_outgoing(entry, now);
   });
   each_erasable(incoming_, [&](auto entry) { install_if_ready(entry, now); });
   each_erasable(incoming_, [&](auto entry) {
-    if (now < entry->second.until) return (void)wake_by(entry->second.until);
+    if (now < entry->second.until) {
+      wake_by(entry->second.until);
+      return;
+    }
     cancel_incoming(entry);
   });
   // Each tick looks at all that is under way, so close deadlines share one.
