@@ -7,12 +7,14 @@
 #include "actors/sending/snapshot.hpp"
 #include "actors/sending/socket_commands.hpp"
 #include "actors/socketio/image.hpp"
+#include "gossamer/detail/data_types.hpp"
 
 #include <boost/container/static_vector.hpp>
 
 #include <algorithm>
 #include <atomic>
 #include <bit>
+#include <type_traits>
 #include <utility>
 
 namespace gossamer::detail {
@@ -24,6 +26,30 @@ namespace {
 // An answer to fetch_sockets has several parts, so that one message does not delay all others.
 constexpr std::size_t part_sockets_max = 1000;
 constexpr std::size_t part_bytes_max = 256U << 10U;
+
+/// True for the kinds of messages that have no `execute` overload on purpose. Every other kind
+/// needs an overload, or `receive` does not compile.
+template <class Kind>
+constexpr bool is_handled_elsewhere =
+    // Broadcasts go through `receive_events`, which posts them in groups.
+    is_one_of<Kind, cluster::broadcast> ||
+    // The adapter gives each answer to the request that waits for it.
+    is_one_of<Kind, cluster::ack_expect, cluster::ack_answer, cluster::ack_left,
+              cluster::sockets_found, cluster::rooms_found, cluster::socket_count,
+              cluster::server_answer, cluster::request_refusal> ||
+    // These messages carry Engine.IO traffic for gateway/forwarding.
+    is_one_of<Kind, cluster::forward_request, cluster::forward_answer, cluster::forward_data,
+              cluster::forward_frames, cluster::forward_credit, cluster::forward_close> ||
+    // These messages belong to services and other layers, which have receivers of their own.
+    is_one_of<Kind, cluster::service_list, cluster::service_data, cluster::layer_message> ||
+    // The node turns these messages into gaps, which come here through `missed`.
+    is_one_of<Kind, cluster::gap_marker, cluster::earlier_events, cluster::rooms_skipped,
+              cluster::source_ended> ||
+    // The node handles these messages itself, because they need no socket.
+    is_one_of<Kind, cluster::member_list, cluster::room_watched, cluster::barrier_request,
+              cluster::cursor_query> ||
+    // These messages belong to the link, and never leave runtime/cluster.
+    is_one_of<Kind, cluster::credit, cluster::heartbeat, cluster::directory_head>;
 
 bytes as_array(const args& values) {
   std::string text("[");
@@ -149,7 +175,8 @@ void node_messages::receive(const cluster::receipt& receipt, cluster::message&& 
   if (server_.recovering != nullptr) server_.recovering->hear(receipt.from, message, order_lock);
   std::visit(
       [&](auto& content) {
-        if constexpr (requires { execute(incoming, content); }) execute(incoming, content);
+        if constexpr (!is_handled_elsewhere<std::decay_t<decltype(content)>>)
+          execute(incoming, content);
       },
       message);
 }
