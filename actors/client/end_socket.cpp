@@ -11,7 +11,8 @@ namespace gossamer::detail {
 void end_socket(socket_core& socket, disconnect_reason reason) {
   if (socket.state == socket_state::closing || socket.state == socket_state::closed) return;
   // A connection that breaks first must not make the session recoverable.
-  if (socket.ending >= socket_ending::disconnect)
+  if (socket.ending == socket_ending::disconnect ||
+      socket.ending == socket_ending::disconnect_and_close)
     reason = disconnect_reason::server_namespace_disconnect;
   const bool was_connected = socket.state == socket_state::connected;
   socket.state = socket_state::closing;

@@ -42,7 +42,20 @@ class join_procedure {
 
   [[nodiscard]] join_step next() const { return next_; }
   [[nodiscard]] std::size_t index() const { return index_; }
-  [[nodiscard]] bool is_refused() const { return next_ >= join_step::refuse_unknown; }
+  [[nodiscard]] bool is_refused() const {
+    switch (next_) {
+      case join_step::ask_parent:
+      case join_step::make_child:
+      case join_step::claim_session:
+      case join_step::ask_middleware:
+      case join_step::admit: return false;
+      case join_step::refuse_unknown:
+      case join_step::refuse_too_many:
+      case join_step::refuse_as_told:
+      case join_step::refuse_timed_out: break;
+    }
+    return true;
+  }
 
   void parent_said(bool is_match) {
     if (is_match) {

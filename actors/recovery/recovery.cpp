@@ -287,12 +287,12 @@ void recovery::discard(lane_index current_lane, const selection_job& job) {
 
 bool recovery::has_ended(const recovery_session& session) const {
   using session_recovery::cursor_state;
-  const auto threshold =
-      server_.gaps_end_sessions ? cursor_state::lacks_events : cursor_state::lacks_removals;
-  return session.is_revoked ||
-         std::ranges::any_of(session.cursors, [threshold](const auto& cursor) {
-           return cursor->state >= threshold;
-         });
+  const auto ends_session = [this](const auto& cursor) {
+    const cursor_state state = cursor->state;
+    return state == cursor_state::lacks_removals ||
+           (state == cursor_state::lacks_events && server_.gaps_end_sessions);
+  };
+  return session.is_revoked || std::ranges::any_of(session.cursors, ends_session);
 }
 
 // Sessions that are away fail when they are claimed or offered.
