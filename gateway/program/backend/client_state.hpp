@@ -3,12 +3,12 @@
 // Runs on: the socket's lane.
 #pragma once
 
+#include "gateway/program/backend/access_record.hpp"
 #include "gateway/program/backend/hook_messages.hpp"
 #include "gossamer/server.hpp"
 #include "runtime/base/accounts.hpp"
 #include "runtime/base/time.hpp"
 
-#include <algorithm>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,28 +18,15 @@ namespace gossamer::backend {
 class event_sequence;
 struct context;
 
-/// The described members follow a session to another node. Those that release 0.3 lacks are
-/// optional.
-struct client_state {
-  permissions allowed;
-  std::optional<presented_tokens> tokens{};
-  std::optional<backend::removed_rooms> removed_rooms{};
-  names last_rooms{};                   // from the disconnect on
-  std::optional<names> barred_rooms{};  // those of its grant that it has not got
-  std::optional<names> given_back{};    // its barred rooms that the API or a hook has joined
-  pending_call expiry{};
-  std::optional<double> iat{};  // of its token, for revocations
-  std::optional<double> announced_exp{};
-  double notice_seconds = 0;
-  initial_events first_events{};             // until the socket is connected
-  std::shared_ptr<event_sequence> events{};  // from the first one on
-
-  [[nodiscard]] bool was_given_back(std::string_view room) const {
-    return given_back && std::ranges::count(*given_back, room) != 0;
-  }
-  [[nodiscard]] backend::removed_rooms& removed() {
-    return removed_rooms ? *removed_rooms : removed_rooms.emplace();
-  }
+/// The described members follow a session to another node. Their names and the name of this type
+/// are a format.
+struct client_state : access_record {
+  pending_call expiry{};                  // The timer of `watch_expiry`.
+  std::optional<double> iat{};            // When the token was issued, in seconds since 1970.
+  std::optional<double> announced_exp{};  // The `exp` of the last `gossamer:expiring`.
+  double notice_seconds = 0;              // How long before `exp` that event is sent.
+  initial_events first_events{};  // The hook's events wait here until the socket is connected.
+  std::shared_ptr<event_sequence> events{};  // Null until the client sends an event.
 };
 BOOST_DESCRIBE_STRUCT(client_state, (),
                       (allowed, tokens, removed_rooms, last_rooms, barred_rooms, given_back))

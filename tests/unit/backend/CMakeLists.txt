@@ -1,5 +1,5 @@
 if(TARGET gossamer_backend_formats)
-  gossamer_test(backend_test backend_test.cpp LIBS gossamer_backend_formats)
+  gossamer_test(backend_test admission_decision_test.cpp backend_test.cpp LIBS gossamer_backend_formats)
 else()
   gossamer_skipped(backend_test "needs GOSSAMER_PROGRAM")
 endif()
