@@ -61,7 +61,11 @@ void key_store::stop() {
   }
   changed_.notify_one();
   if (http_) http_->wake();
-  thread_.get_id() == std::this_thread::get_id() ? thread_.detach() : thread_.join();
+  if (thread_.get_id() == std::this_thread::get_id()) {
+    thread_.detach();
+  } else {
+    thread_.join();
+  }
 }
 
 void key_store::work() {
@@ -99,7 +103,13 @@ std::string key_store::download() {
   std::optional<outbound::http_answer> answer;
   http_->start({}, {"accept: application/jwk-set+json, application/json"}, options_.timeout,
                [&answer](outbound::http_answer response) { answer = std::move(response); });
-  while (!answer) is_stopping_ ? http_->abort() : http_->run(time_point::max());
+  while (!answer) {
+    if (is_stopping_) {
+      http_->abort();
+    } else {
+      http_->run(time_point::max());
+    }
+  }
   if (answer->status == 0) throw std::runtime_error(answer->problem);
   if (answer->status != 200) throw std::runtime_error(answer->status_text());
   return plain_text(answer->body);

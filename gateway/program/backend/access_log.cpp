@@ -15,7 +15,10 @@ std::optional<std::uint64_t> access_log::admit(const access_change& change) {
   const time_point now = clock::now();
   const std::lock_guard lock(mutex_);
   line_rate& rate = rates_[{change.action, change.cause}];
-  if (limit.allows_at(rate.state) > now) return ++rate.skipped_count, std::nullopt;
+  if (limit.allows_at(rate.state) > now) {
+    ++rate.skipped_count;
+    return std::nullopt;
+  }
   rate.state = limit.spend(rate.state, now);
   return std::exchange(rate.skipped_count, 0);
 }

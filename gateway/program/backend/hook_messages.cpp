@@ -160,7 +160,11 @@ std::string socket_json(std::string_view id, const boost::json::object& profile,
   writer.add("id", id);
   for (const auto& [name, absent] : {std::pair("user", "null"), {"info", "{}"}, {"data", "{}"}}) {
     const auto* const value = profile.if_contains(name);
-    value == nullptr ? writer.add(name, raw_json{absent}) : writer.add(name, *value);
+    if (value == nullptr) {
+      writer.add(name, raw_json{absent});
+    } else {
+      writer.add(name, *value);
+    }
   }
   return writer.add("rooms", rooms).finish();
 }

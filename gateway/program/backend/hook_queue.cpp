@@ -43,7 +43,8 @@ void hook_queue::push(hook_request request, time_point now) {
   if (request.type == hook_type::disconnect) {
     const std::uint64_t current = disconnects_.empty() ? 0 : disconnects_.begin()->first;
     const std::uint64_t round = ++last_rounds_.try_emplace(request.account, current).first->second;
-    return (void)disconnects_.emplace(round, std::move(request));
+    disconnects_.emplace(round, std::move(request));
+    return;
   }
   request.deadline = now + timeout_;
   change_account(request.account,

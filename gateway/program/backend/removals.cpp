@@ -73,7 +73,9 @@ void serve_removals(const context_ptr& app) {
     if (!client.connected()) return;
     auto& rooms = state_of(client).given_back;
     if (rooms) std::erase(*rooms, room);
-    if (is_barred(*app, client, room)) (rooms ? *rooms : rooms.emplace()).emplace_back(room);
+    if (!is_barred(*app, client, room)) return;
+    if (!rooms) rooms.emplace();
+    rooms->emplace_back(room);
   });
   // These sockets have come since the command to disconnect, or this node has missed that command.
   // Admission decides which of them may return.
