@@ -10,6 +10,7 @@
 #include "gossamer/ack.hpp"
 #include "gossamer/json_string.hpp"
 #include "gossamer/waiting.hpp"
+#include "runtime/base/check.hpp"
 
 #include <algorithm>
 #include <iterator>
@@ -375,6 +376,7 @@ std::unique_ptr<client_core::pending_join> client_core::cancel_join(entry& joini
 }
 
 void client_core::proceed(entry& joining) {
+  GOSSAMER_CHECK(joining.pending != nullptr);
   switch (joining.pending->state->next()) {
     case join_step::ask_parent: return ask_parent(joining);
     case join_step::make_child: return make_child(joining);
@@ -478,6 +480,7 @@ void client_core::claim_session(entry& joining) {
 
 void client_core::begin_socket(entry& joining) {
   auto& join = *joining.pending;
+  GOSSAMER_CHECK(join.entered_nsp != nullptr && joining.socket == nullptr);
   auto& socket = make_socket_actor(*join.entered_nsp, *this, session_);
   server().enlist(socket);
   if (!join.auth.empty()) socket.extra().auth = std::move(join.auth);
@@ -541,6 +544,7 @@ void client_core::join_anew(entry& joining, const std::string& nsp) {
 void client_core::admit(entry& joining) {
   if (joining.socket == nullptr) begin_socket(joining);
   auto& socket = *joining.socket;
+  GOSSAMER_CHECK(socket.state == socket_state::connecting);
   const auto join = std::move(joining.pending);
   guard_.reset();
   if (join->ticket && resume(socket, *join)) {
@@ -626,6 +630,7 @@ std::string data_of_old_refusal(const refusal& rejection) {
 }  // namespace
 
 void client_core::refuse_join(entry& joining) {
+  GOSSAMER_CHECK(joining.pending->state->is_refused());
   if (joining.socket != nullptr)
     trace_step(*joining.socket, socket_step::refusal,
                joining.pending->state->next() == join_step::refuse_as_told

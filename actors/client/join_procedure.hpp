@@ -11,6 +11,8 @@
 // If any of these takes too long, the client is refused (`time_is_up`).
 #pragma once
 
+#include "runtime/base/check.hpp"
+
 #include <cstddef>
 #include <cstdint>
 
@@ -58,6 +60,7 @@ class join_procedure {
   }
 
   void parent_said(bool is_match) {
+    GOSSAMER_CHECK(next_ == join_step::ask_parent);
     if (is_match) {
       next_ = join_step::make_child;
     } else {
@@ -65,19 +68,25 @@ class join_procedure {
     }
   }
   void child_made(bool is_made) {
+    GOSSAMER_CHECK(next_ == join_step::make_child);
     if (is_made) return on_namespace_found();
     next_ = join_step::refuse_too_many;
   }
   /// `is_claimed` if the session is there and nothing is missing; otherwise the client begins anew.
   void session_claimed(bool is_claimed, bool skips_middleware) {
+    GOSSAMER_CHECK(next_ == join_step::claim_session);
     ask_middleware(0);
     if (is_claimed && skips_middleware) next_ = join_step::admit;
   }
   void middleware_said(bool is_accepted) {
+    GOSSAMER_CHECK(next_ == join_step::ask_middleware);
     if (is_accepted) return ask_middleware(index_ + 1);
     next_ = join_step::refuse_as_told;
   }
-  void no_more_middleware() { next_ = join_step::admit; }
+  void no_more_middleware() {
+    GOSSAMER_CHECK(next_ == join_step::ask_middleware);
+    next_ = join_step::admit;
+  }
   void time_is_up() { next_ = join_step::refuse_timed_out; }
 
  private:

@@ -9,6 +9,7 @@
 #pragma once
 
 #include "runtime/base/accounts.hpp"
+#include "runtime/base/check.hpp"
 
 #include <algorithm>
 #include <cstddef>
@@ -34,6 +35,7 @@ class unfinished_packets {
   void forget(client_core* holder) {
     const auto entry = packets_.find(holder);
     if (entry == packets_.end()) return;
+    GOSSAMER_CHECK(bytes_ >= entry->second.bytes);
     bytes_ -= entry->second.bytes;
     packets_.erase(entry);
   }

@@ -1,5 +1,7 @@
 #include "actors/recovery/away_sessions.hpp"
 
+#include "runtime/base/check.hpp"
+
 #include <utility>
 
 namespace gossamer::detail {
@@ -25,6 +27,7 @@ void away_sessions::change_account(account_id account, Change change) {
 void away_sessions::put(session_ptr session, const void* nsp, std::span<const void* const> rooms,
                         std::size_t weight) {
   recovery_session& added = *session;
+  GOSSAMER_CHECK(!by_pid_.contains(added.pid));
   const auto position = by_age_.emplace(added.until, entry{std::move(session), {}, weight});
   auto& groups = position->second.groups;
   groups.reserve(rooms.size() + 1);
@@ -55,6 +58,7 @@ session_ptr away_sessions::take(const session_id& pid) {
   by_pid_.erase(found);
   for (const membership& link : removed.mapped().groups) {
     auto& members = by_group_.at(link.group);
+    GOSSAMER_CHECK(link.place < members.size() && members[link.place].back_link == &link);
     members[link.place] = members.back();
     members.back().back_link->place = link.place;
     members.pop_back();
@@ -65,6 +69,7 @@ session_ptr away_sessions::take(const session_id& pid) {
     sessions.weight -= removed.mapped().weight;
   });
   by_id_.erase(removed.mapped().session->id);
+  GOSSAMER_CHECK(!by_pid_.empty() || (total_weight_ == 0 && by_group_.empty() && ranks_.empty()));
   return std::move(removed.mapped().session);
 }
 

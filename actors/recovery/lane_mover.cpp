@@ -1,5 +1,6 @@
 #include "actors/recovery/lane_mover.hpp"
 
+#include "runtime/base/check.hpp"
 #include "runtime/base/timeouts.hpp"
 #include "runtime/recovery/lane_move.hpp"
 #include "runtime/recovery/session_handover.hpp"
@@ -77,6 +78,7 @@ std::uint64_t recovery::lane_mover::begin_wait(lane_index current_lane, duration
 void recovery::lane_mover::end_wait(lane_index current_lane, std::uint64_t number,
                                     claim_result outcome) {
   const auto waiting = waiters_on(current_lane).by_number.extract(number);
+  GOSSAMER_CHECK(!waiting.empty());
   waiting.mapped()->done(outcome);
 }
 
@@ -178,6 +180,7 @@ void recovery::lane_mover::post_step(const std::shared_ptr<move>& moving) {
 void recovery::lane_mover::run_steps(const std::shared_ptr<move>& moving) {
   using step = session_recovery::lane_move::step;
   const lane_index current_lane = moving->route.next_lane();
+  owner_.server_.lanes().at(current_lane).check();
   while (moving->route.next_lane() == current_lane) {
     switch (moving->route.next()) {
       case step::look:

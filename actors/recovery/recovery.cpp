@@ -7,6 +7,7 @@
 #include "actors/socketio/read_back.hpp"
 #include "actors/table/member_observer.hpp"
 #include "runtime/base/accounts.hpp"
+#include "runtime/base/check.hpp"
 #include "runtime/base/random.hpp"
 
 #include <algorithm>
@@ -298,6 +299,7 @@ bool recovery::has_ended(const recovery_session& session) const {
 // Sessions that are away fail when they are claimed or offered.
 void recovery::close_ended(lane_index current_lane) {
   auto& lane_state = part(current_lane);
+  lane_state.home().check();
   lane_state.will_close_ended = false;
   std::vector<socket_ref> ended;
   for (const auto& [pid, socket] : lane_state.connected) {
@@ -314,6 +316,7 @@ void recovery::begin(socket_core& socket, recovery_offset start) {
 
 void recovery::begin(socket_core& socket, recovery_offset start, const session_id& pid) {
   auto& lane_state = part(socket.home_lane);
+  GOSSAMER_CHECK(lane_state.slot_of(socket).session == nullptr);
   lane_state.slot_of(socket) = {
       pid, std::make_unique<recovery_session>(lane_state.log(), pid, socket.id, start)};
   lane_state.slot_of(socket).session->connected_at = lane_state.now();
@@ -372,6 +375,7 @@ void recovery::store_data(socket_core& socket, const session_id& pid) {
 }
 
 void recovery::put_away(lane_index current_lane, session_ptr session) {
+  GOSSAMER_CHECK(away_state::of(*session).home == current_lane);
   auto& lane_state = part(current_lane);
   (void)lane_state.take(session->pid);
   recovery_log::disconnected(session->tail);
@@ -506,6 +510,7 @@ std::optional<recovery::resumed_session> recovery::resume(socket_core& socket,
   // However long this attempt has taken, one that clearly began later is not outdated by it.
   session->connected_at =
       std::min<time_point>(lane_state.now(), ticket.presented_at + 2 * clock_error);
+  GOSSAMER_CHECK(lane_state.slot_of(socket).session == nullptr);
   lane_state.slot_of(socket) = {ticket.pid, std::move(session)};
   lane_state.connected[ticket.pid] = &socket;
   counts_.recovered.fetch_add(1, std::memory_order_relaxed);

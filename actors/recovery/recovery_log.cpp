@@ -1,5 +1,7 @@
 #include "actors/recovery/recovery_log.hpp"
 
+#include "runtime/base/check.hpp"
+
 #include <algorithm>
 
 namespace gossamer::detail {
@@ -15,6 +17,7 @@ recovery_tail::recovery_tail(recovery_log& log, recovery_offset start)
 recovery_tail::~recovery_tail() {
   (void)log_.clear(*this);
   auto& tails = log_.tails_;
+  GOSSAMER_CHECK(place_ < tails.size() && tails[place_] == this);
   tails[place_] = tails.back();
   tails[place_]->place_ = place_;
   tails.pop_back();
@@ -276,6 +279,7 @@ void recovery_log::end_pass(time_point now) {
   is_sweeping_ = false;
   expire_at_ = now + limits_.age_max / 8 + milliseconds(1);
   if (!entries_.empty()) return;
+  GOSSAMER_CHECK(bytes_ == 0 && imported_.empty());
   expire_at_ = time_point::max();
   entries_.rehash(0);
   imported_.rehash(0);

@@ -2,6 +2,7 @@
 #include "actors/recovery/recovery_nodes.hpp"
 
 #include "actors/handlers/user_call.hpp"
+#include "runtime/base/check.hpp"
 #include "runtime/base/timeouts.hpp"
 
 #include <algorithm>
@@ -282,6 +283,7 @@ void recovery::node_side::claimed_on_lanes(std::uint64_t number, claim_result ou
 }
 
 void recovery::node_side::end_claim(std::uint64_t number, bool is_claimed) {
+  GOSSAMER_CHECK(clients_.contains(number));
   clients_.extract(number).mapped().done(is_claimed);
 }
 
@@ -560,6 +562,7 @@ void recovery::node_side::install(const session_batch& batch,
                                   session_recovery::session_states states,
                                   const session_recovery::barrier_stamps& stamps,
                                   const session_recovery::transfer_cuts& cuts) {
+  GOSSAMER_CHECK(states.sessions.size() == batch.sessions.size());
   node_service& service = *owner_.service_;
   std::vector<event_ptr> events;
   {

@@ -4,6 +4,7 @@
 #include "actors/recovery/moved_data.hpp"
 #include "actors/recovery/recovery.hpp"
 #include "actors/table/server_core.hpp"
+#include "runtime/base/check.hpp"
 
 #include <boost/unordered/unordered_flat_map.hpp>
 
@@ -59,6 +60,7 @@ struct recovery::away_state {
     return is_moving || (is_claimed && ticket.presented_at > claimed_at + clock_error);
   }
   [[nodiscard]] static away_state& of(const recovery_session& session) {
+    GOSSAMER_CHECK(session.resources != nullptr);
     return *static_cast<away_state*>(session.resources.get());
   }
   away_state(const away_state&) = delete;

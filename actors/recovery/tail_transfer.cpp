@@ -1,5 +1,7 @@
 #include "actors/recovery/tail_transfer.hpp"
 
+#include "runtime/base/check.hpp"
+
 #include <utility>
 
 namespace gossamer::detail {
@@ -106,6 +108,7 @@ time_point received_events::expire(time_point now) {
     bytes_ -= first.event->cost;
     by_offset_.erase(first.event->offset);
   }
+  GOSSAMER_CHECK(bytes_ == 0 && by_offset_.empty());
   return time_point::max();
 }
 

@@ -1,5 +1,7 @@
 #include "actors/remote/actor_names.hpp"
 
+#include "runtime/base/check.hpp"
+
 namespace gossamer::detail {
 
 bool actor_names::put(const std::string& name, std::uint64_t actor) {
@@ -7,6 +9,7 @@ bool actor_names::put(const std::string& name, std::uint64_t actor) {
   (void)remove(name);
   own_names_[name] = actor;
   by_actor_.emplace(actor, name);
+  GOSSAMER_CHECK(by_actor_.size() == own_names_.size());
   return true;
 }
 

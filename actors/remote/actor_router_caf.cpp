@@ -352,6 +352,7 @@ bool actor_router::push(outgoing_frame&& outgoing) {
 /// A part of the outbox in each turn, because the lane has other work.
 void actor_router::drain_outbox() {
   constexpr std::size_t frames_per_turn = 1000;
+  service_->check();
   if (next_ == sending_.size()) {
     outbox_.take(sending_);
     next_ = 0;

@@ -1,6 +1,7 @@
 #include "actors/revocation/revocation_driver.hpp"
 
 #include "actors/table/callback_scope.hpp"
+#include "runtime/base/check.hpp"
 
 #include <algorithm>
 #include <cmath>
@@ -179,6 +180,7 @@ void revocation_driver::run_on_first_lane(callbacks due) {
 
 void revocation_driver::answer_spread(std::size_t count, std::optional<storage::fault> fault,
                                       callbacks& due) {
+  GOSSAMER_CHECK(count <= spread_.size());
   for (; count != 0; --count, spread_.pop_front()) {
     due.emplace_back([this, call = std::move(spread_.front()), fault] {
       if (!fault) return call.done(members_.missing_names(call.missing));
@@ -220,6 +222,7 @@ time_point revocation_driver::turn(time_point now) {
       for (const auto& handler : handlers) std::ranges::for_each(users, handler);
     });
   }
+  GOSSAMER_CHECK(orders.ended_calls.size() <= calls_.size());
   for (auto& missing : orders.ended_calls) {
     spread_.push_back({std::move(calls_.front()), std::move(missing)});
     calls_.pop_front();

@@ -63,7 +63,8 @@ void room::promise(lane_index lane) {
 }
 
 void room::withdraw(lane_index lane) {
-  shard_of(lane).interest.fetch_sub(1, std::memory_order_acq_rel);
+  const auto interest_before = shard_of(lane).interest.fetch_sub(1, std::memory_order_acq_rel);
+  GOSSAMER_CHECK(interest_before != 0);
 }
 
 membership_change room::join(lane_index lane, member& participant) {
@@ -124,6 +125,8 @@ bool room::remove_at(lane_index lane, member& participant, std::size_t position)
   }
   participant.memberships_.pop_back();
   participant.index_remove(*this);
+  GOSSAMER_CHECK(participant.index_ == nullptr ||
+                 participant.index_->size() == participant.memberships_.size());
 
   lane_shard.interest.fetch_sub(1, std::memory_order_acq_rel);
   const bool is_last = members_.fetch_sub(1, std::memory_order_relaxed) == 1;

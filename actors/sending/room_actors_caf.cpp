@@ -105,6 +105,7 @@ void room_actors::add(pending_join& pending) {
   {
     const std::shared_lock lock(mutex_);
     if (server_ == nullptr) return;
+    server_->lanes().at(pending.room->home()).check();
   }
   const void* key = pending.joiner.get();
   if (pending.room->subscribers() != nullptr && pending.room->subscribers()->has(key)) return;

@@ -5,6 +5,7 @@
 #include "actors/sending/broadcast.hpp"
 #include "actors/sending/socket_endings.hpp"
 #include "gossamer/detail/operations.hpp"
+#include "runtime/base/check.hpp"
 
 #include <atomic>
 #include <bit>
@@ -58,6 +59,7 @@ class promised_rooms {
     }
   }
   void withdraw(lane_index lane) {
+    GOSSAMER_CHECK((lanes_ & cluster::set_of(lane)) != 0);
     lanes_ &= ~cluster::set_of(lane);
     for (const auto& room : rooms_) room->withdraw(lane);
   }

@@ -52,6 +52,7 @@ void nsp_core::take_turns() {
 }
 
 void nsp_core::add(socket_core& socket) {
+  GOSSAMER_CHECK(socket.state == socket_state::connected && &socket.nsp == this);
   auto& lane_shard = shard(socket.home().index());
   socket.place = static_cast<std::uint32_t>(lane_shard.sockets.size());
   lane_shard.sockets.push_back(&socket);

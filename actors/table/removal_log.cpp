@@ -1,5 +1,7 @@
 #include "actors/table/removal_log.hpp"
 
+#include "runtime/base/check.hpp"
+
 #include <boost/container_hash/hash.hpp>
 
 #include <algorithm>
@@ -44,6 +46,7 @@ void removal_log::add(std::string_view nsp, std::shared_ptr<const socket_removal
     forgotten_until_ = std::max(forgotten_until_, oldest.source.issued_at);
     bytes_ -= oldest.size_bytes;
   }
+  GOSSAMER_CHECK(!entries_.empty() || (bytes_ == 0 && index_.empty()));
 }
 
 std::optional<std::vector<std::string>> removal_log::remaining(

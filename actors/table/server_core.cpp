@@ -245,12 +245,14 @@ server_core::entered_child server_core::enter_child(nsp_core& parent, std::strin
 void server_core::hold(nsp_core& nsp) {
   if (nsp.parent == nullptr) return;
   const std::lock_guard lock(mutex_);
+  GOSSAMER_CHECK(nsp.users != 0);
   ++nsp.users;
 }
 
 void server_core::leave(nsp_core& nsp) {
   if (nsp.parent == nullptr) return;
   const std::lock_guard lock(mutex_);
+  GOSSAMER_CHECK(nsp.users != 0);
   --nsp.users;
   if (options_.cleanup_empty_child_namespaces && is_unused(nsp)) take_out(nsp);
 }
@@ -271,12 +273,16 @@ void server_core::end_unused() {
 }
 
 void server_core::take_out(nsp_core& child) {
+  GOSSAMER_CHECK(child.users == 0 && !child.is_new);
   auto& siblings = child.parent->children;
+  GOSSAMER_CHECK(child.place_in_parent < siblings.size() &&
+                 siblings[child.place_in_parent] == &child);
   siblings[child.place_in_parent] = siblings.back();
   siblings[child.place_in_parent]->place_in_parent = child.place_in_parent;
   siblings.pop_back();
   --child_count_;
   auto found = namespaces_.find(child.name());
+  GOSSAMER_CHECK(found != namespaces_.end() && found->second.get() == &child);
   ending_.push_back(std::move(found->second));
   namespaces_.erase(found);
   retire(child);
@@ -322,6 +328,7 @@ void server_core::destroy(nsp_core& ended) {
   if (!ended.rooms().all().empty()) return;  // a handle to a room is left; ends with the server
   const auto found = std::find_if(ending_.begin(), ending_.end(),
                                   [&](const nsp_ptr& nsp) { return nsp.get() == &ended; });
+  GOSSAMER_CHECK(found != ending_.end() && ended.socket_count() == 0);
   last = std::move(*found);
   *found = std::move(ending_.back());
   ending_.pop_back();
@@ -339,6 +346,7 @@ void server_core::enlist(socket_core& socket) {
   socket.slot = table.free.back();
   table.free.pop_back();
   auto& socket_slot = table.slots[socket.slot];
+  GOSSAMER_CHECK(socket_slot.socket == nullptr && socket.state == socket_state::connecting);
   socket_slot.socket = &socket;
   socket.generation = socket_slot.generation;
   // Clients of revision 3 know only the id of their session.
@@ -354,6 +362,7 @@ void server_core::delist(socket_core& socket) {
   auto& table = slots_[static_cast<std::size_t>(socket.home().index())];
   auto& socket_slot = table.slots[socket.slot];
   GOSSAMER_CHECK(socket_slot.socket == &socket);
+  GOSSAMER_CHECK(socket.state == socket_state::closed && socket.memberships().empty());
   socket_slot.socket = nullptr;
   ++socket_slot.generation;
   table.free.push_back(socket.slot);

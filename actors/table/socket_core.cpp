@@ -1,6 +1,7 @@
 #include "actors/table/socket_core.hpp"
 
 #include "actors/table/server_core.hpp"
+#include "runtime/base/check.hpp"
 
 namespace gossamer::detail {
 
@@ -45,6 +46,7 @@ socket_extras& socket_core::extra() {
 }
 
 void socket_core::release_later(disconnect_reason reason) {
+  GOSSAMER_CHECK(state == socket_state::closed);
   const auto end = [this, reason, &socket_nsp = nsp, &current_lane = home()] {
     {
       const callback_scope scope(current_lane);
