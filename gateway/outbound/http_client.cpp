@@ -13,11 +13,12 @@
 namespace gossamer::outbound {
 namespace {
 
-constexpr seconds idle_connection_max{2};  // libcurl would not use it again
+constexpr seconds idle_connection_max{2};  // libcurl would not reuse an older connection.
 
-// One second, which is below the shortest keep-alive of common servers, gunicorn's 2 s. A request
-// into a connection that the server is closing would fail. Up to 8.14, libcurl rounds the idle time
-// down to whole seconds. Later versions may compare milliseconds, and take 0 for no limit.
+// Returns the value of CURLOPT_MAXAGE_CONN that means one second. That is below the shortest
+// keep-alive of common servers, gunicorn's 2 s; a request into a connection that the server is
+// closing would fail. Up to 8.14, libcurl rounds the idle time down to whole seconds. Later
+// versions may compare milliseconds, and take 0 for no limit.
 long idle_connection_limit() {
   constexpr unsigned first_later_version = 0x080f00;
   return curl_version_info(CURLVERSION_NOW)->version_num < first_later_version ? 0 : 1;
@@ -40,7 +41,7 @@ struct http_client::transfer {
     curl_slist_free_all(headers);
   }
 
-  /// Null for a handle of libcurl's own.
+  /// Returns the transfer that owns the handle, or null if libcurl has made the handle for itself.
   static transfer* of(CURL* easy) {
     transfer* request = nullptr;
     curl_easy_getinfo(easy, CURLINFO_PRIVATE, &request);
@@ -79,11 +80,11 @@ struct http_client::transfer {
   curl_slist* headers = nullptr;
   std::string body;
   int sends_left = 0;
-  answer_handler done;  // empty while it is idle
+  answer_handler done;  // Empty while the transfer is idle.
 };
 
 struct http_client::callbacks {
-  // `mark` is null for a socket that is not in the set.
+  // `mark` is what `curl_multi_assign` has stored, so it is null until the socket is in `sockets_`.
   static int on_socket(CURL* easy, curl_socket_t fd, int events, void* context, void* mark) {
     auto& self = *static_cast<http_client*>(context);
     if (events == CURL_POLL_REMOVE) {
@@ -137,7 +138,7 @@ http_client::transfer& http_client::idle_transfer() {
   request.set(CURLOPT_HTTP_VERSION, static_cast<long>(CURL_HTTP_VERSION_1_1));
   request.set(CURLOPT_USERAGENT, "gossamer");
   request.set(CURLOPT_NOSIGNAL, 1L);
-  request.set(CURLOPT_QUICK_EXIT, 1L);  // a timeout does not wait for the resolver
+  request.set(CURLOPT_QUICK_EXIT, 1L);  // A timeout must not wait for the resolver.
   request.set(CURLOPT_MAXAGE_CONN, idle_connection_limit());
   request.set(CURLOPT_PRIVATE, &request);
   request.set(CURLOPT_WRITEFUNCTION, &transfer::on_body);

@@ -1,4 +1,5 @@
-// Concurrent HTTP requests on pooled connections, by libcurl's multi interface.
+// Sends concurrent HTTP requests to one URL, for hooks and key sets. It keeps its connections open,
+// and uses libcurl's multi interface.
 //
 // It verifies certificates against the system's file of authorities, or instead the one in
 // SSL_CERT_FILE, and reads that at most once a day. It follows no redirect, ignores proxy
@@ -25,13 +26,13 @@
 namespace gossamer::outbound {
 
 struct http_answer {
-  long status = 0;  // 0: there is no answer
+  long status = 0;  // The status is 0 if no response has come.
   std::string body{};
-  std::string problem{};  // why there is none; has no part of the URL
+  std::string problem{};  // Why no response has come. The text has no part of the URL.
   bool is_timeout = false;
-  std::string redirect{};  // its target, without the parts that may be secret
+  std::string redirect{};  // The target of a redirect, without the parts that may be secret.
 
-  /// `status 404`, or `status 301, a redirect to URL`.
+  /// Returns a text such as `status 404`, or `status 301, a redirect to URL`.
   [[nodiscard]] std::string status_text() const;
 };
 
@@ -46,8 +47,8 @@ class http_client {
   /// Drops the open requests without an answer.
   ~http_client();
 
-  /// A POST, or a GET if `body` is empty. `body` must live until `done` is called. A header is
-  /// `name: value`.
+  /// Begins a POST, or a GET if `body` is empty. `body` must live until `done` is called. A header
+  /// is `name: value`.
   void start(std::string_view body, const std::vector<std::string>& headers, milliseconds timeout,
              answer_handler done);
   /// Waits for the network, for `wake`, or until that time, and calls the handlers of the requests
@@ -55,27 +56,28 @@ class http_client {
   void run(time_point until);
   /// Ends all open requests with a timeout.
   void abort();
-  /// Any thread.
+  /// Makes `run` return early. Runs on: any thread.
   void wake();
 
  private:
   struct transfer;
   struct callbacks;
   [[nodiscard]] transfer& idle_transfer();
-  /// Returns when the next one is due.
+  /// Closes the connections that have been idle for too long, and returns when to call it again.
   [[nodiscard]] time_point close_idle_connections();
   void finish(transfer& request, int code);
-  /// Lets libcurl act on a socket or on its timers. True if a request has ended.
+  /// Lets libcurl act on a socket or on its timers. Returns true if a request has ended.
   bool advance(int fd, int events);
 
   const std::string url_;
   const std::size_t body_bytes_max_;
   socket_set sockets_;
   void* multi_ = nullptr;
-  time_point timer_at_ = time_point::max();  // when libcurl wants a call
+  time_point timer_at_ = time_point::max();  // When libcurl's next timer is due.
   std::vector<std::unique_ptr<transfer>> transfers_;
-  std::vector<transfer*> idle_;   // The last one has ended last, and is used next.
-  std::size_t closed_count_ = 0;  // So many of the first ones have no connection.
+  std::vector<transfer*> idle_;  // The transfer at the back has ended last, and is used next.
+  /// The number of transfers at the front of `idle_` whose connections are closed.
+  std::size_t closed_count_ = 0;
   /// The open requests whose sockets epoll cannot watch.
   std::map<transfer*, std::error_code> watch_errors_;
 };

@@ -26,7 +26,7 @@ bool control(int set, int operation, int fd, std::uint32_t events) {
 
 socket_set::socket_set()
     : epoll_(::epoll_create1(EPOLL_CLOEXEC)), wake_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
-  // Each write is an edge, so nobody reads the counter.
+  // The eventfd is edge-triggered, so each write wakes the thread and nobody needs to read it.
   if (epoll_.get() < 0 || wake_.get() < 0 ||
       !control(epoll_.get(), EPOLL_CTL_ADD, wake_.get(), EPOLLIN | EPOLLET))
     throw std::system_error(errno, std::system_category(), "the epoll fd of an HTTP client");
@@ -39,7 +39,8 @@ std::error_code socket_set::watch(const socket_state& interest, bool is_new) {
 }
 
 void socket_set::forget(int fd) {
-  (void)control(epoll_.get(), EPOLL_CTL_DEL, fd, 0);  // A socket that is closed has left already.
+  // This fails for a closed socket, which epoll has dropped already.
+  (void)control(epoll_.get(), EPOLL_CTL_DEL, fd, 0);
 }
 
 std::span<const socket_set::socket_state> socket_set::wait(time_point until) {

@@ -1,4 +1,5 @@
-// Checks URLs with libcurl's parser, because that one will choose the host.
+// Checks the URLs in options, and shortens URLs for the log. It uses libcurl's parser, so that a
+// check sees the same host as the later request.
 //
 // Pure.
 #pragma once
@@ -9,10 +10,10 @@
 
 namespace gossamer::outbound {
 
-/// True for `http://` and `https://`, in any case.
+/// Returns true if the text begins with `http://` or `https://`, in upper or lower case.
 [[nodiscard]] bool is_url(std::string_view text);
-/// Says why the option `name` cannot be requested, without repeating its value. With `needs_tls`,
-/// plain HTTP may only go to a loopback address.
+/// Returns an error message if the URL `text` of the option `name` cannot be used. The message does
+/// not repeat the URL. With `needs_tls`, plain HTTP may only go to a loopback address.
 [[nodiscard]] std::optional<std::string> fault_of_url(std::string_view name,
                                                       const std::string& text, bool needs_tls);
 /// The URL without user, password, query and fragment, in at most 256 printable characters.

@@ -23,7 +23,8 @@ struct registered_claims {
   double nbf = 0;
   std::string iss;
   std::vector<std::string> aud;
-  std::string_view client_id, azp;  // They stay JSON, because they count only without `aud`.
+  // These claims stay JSON text, because they count only without `aud`.
+  std::string_view client_id, azp;
 
   bool read(json_reader& reader, std::string_view name, const token_options& rules) {
     if (name == "exp") return read_exp(reader, exp.emplace());
@@ -41,7 +42,7 @@ struct registered_claims {
     return true;
   }
 
-  /// Null if the token is for one of these.
+  /// Returns why the token is for none of the `expected` audiences, or null if it may pass.
   [[nodiscard]] const char* audience_fault(const std::vector<std::string>& expected) const {
     const auto is_expected = [&](const std::string& audience) {
       return std::ranges::count(expected, audience) != 0;
@@ -68,7 +69,7 @@ bool read_user(json_reader& reader, std::string& user) {
 
 bool read_exp(json_reader& reader, double& exp) {
   if (!reader.number(exp)) return false;
-  // Today in milliseconds. Such a token would never expire.
+  // This range has today's dates in milliseconds. Such a token would never expire.
   if (exp >= 1e12 && exp < 5e12) return reader.fail("must be in seconds, not milliseconds");
   return std::isfinite(exp) || reader.fail("is too large");
 }

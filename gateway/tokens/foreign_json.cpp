@@ -12,7 +12,7 @@ namespace gossamer::tokens {
 constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
 
 std::string_view bare_text(std::string_view text) {
-  // PHP prints one for each included file that has it.
+  // PHP prints a byte order mark for each included file that has one, so there may be several.
   for (text = stripped(text); text.starts_with(byte_order_mark);)
     text = stripped(text.substr(byte_order_mark.size()));
   return text;

@@ -14,15 +14,15 @@ namespace gossamer::tokens {
 
 /// The text without a byte order mark, and without white space around it.
 [[nodiscard]] std::string_view bare_text(std::string_view text);
-/// Plain JSON for this object. Empty unless the text is one object in UTF-8.
+/// Returns the object in `text` as standard JSON, or nothing unless `text` is one object in UTF-8.
 [[nodiscard]] std::optional<std::string_view> object_text(std::string_view text);
 /// Takes the next value only if it is null.
 [[nodiscard]] bool take_null(json_reader& reader);
 /// Takes the next value only if it is `[]`.
 [[nodiscard]] bool take_empty_array(json_reader& reader);
 
-/// For a text that `object_text` refuses, the end of a message, as in `: invalid JSON at line 2,
-/// column 7`. Columns count characters from 1.
+/// Says where a text that `object_text` refuses is wrong, as the end of an error message: `:
+/// invalid JSON at line 2, column 7`. Columns count characters from 1.
 [[nodiscard]] std::string place_of_fault(std::string_view text);
 
 }  // namespace gossamer::tokens

@@ -17,7 +17,7 @@ class hmac_key {
   /// `digest` is OpenSSL's name, such as `SHA256`.
   hmac_key(std::string_view secret, const char* digest);
 
-  /// The raw bytes of the code. Empty if OpenSSL refuses the key or the digest.
+  /// Returns the raw bytes of the HMAC, or an empty text if OpenSSL refuses the key or the digest.
   [[nodiscard]] std::string sign(std::string_view text) const;
 
  private:

@@ -36,8 +36,8 @@ outcome<std::vector<verifying_key>> keys_in(std::string_view text) {
   return keys;
 }
 
-/// RFC 8725, 3.11. Issuers give their logins many types, so only those that are known to be none
-/// are refused.
+/// Returns true if the header's `typ` marks a JWT for another purpose than a login (RFC 8725,
+/// 3.11). Issuers use many types for logins, so this lists the types to refuse.
 bool is_other_type(std::string_view typ) {
   constexpr std::array<std::string_view, 10> other_types{"logout+jwt",
                                                          "secevent+jwt",
@@ -107,7 +107,7 @@ verification key_set::verify(std::string_view token) const {
   if (first_dot == last_dot || !header_json) return {};
   const auto header = from_json<boost::json::object>(bare_text(header_json->view()));
   if (!header) return {};
-  // RFC 7515, 4.1.11.
+  // A token with critical extensions that we do not know must be refused (RFC 7515, 4.1.11).
   if (text_at(*header, "crit"))
     return {status::bad, "its header has crit, and no extension is supported"};
   if (is_other_type(text_at(*header, "typ").value_or("")))

@@ -1,4 +1,5 @@
-// The keys that sign tokens. A token can only choose among them, by `alg` and `kid`.
+// Verifies a token's signature with the configured secrets and public keys. A token can only choose
+// among these keys, by its `alg` and `kid`.
 //
 // Pure. Copies share the keys, and any thread may verify.
 #pragma once
@@ -19,12 +20,12 @@ struct verification {
   enum class status : std::uint8_t {
     good,
     bad,
-    unknown_key,  // it is for a public key that this set lacks
+    unknown_key,  // The token is for a public key that this set lacks.
   };
   status verdict = status::bad;
   std::string problem = "it is no JWT";
   bytes payload{};
-  std::string key_id{};  // of an unknown key
+  std::string key_id{};  // The token's `kid`, if its key is unknown.
 };
 
 class key_set {
@@ -32,8 +33,8 @@ class key_set {
   static constexpr std::size_t public_keys_max = 100;
 
   explicit key_set(std::span<const std::string> secrets);
-  /// These secrets with the keys of a JWKS or a PEM file. It ignores those that are not usable.
-  /// Errors: neither format, no usable key, or too many.
+  /// Returns a set with this set's secrets and the usable public keys of a JWKS or a PEM file.
+  /// Errors: the text has neither format, no usable key, or too many keys.
   [[nodiscard]] outcome<key_set> with_public_keys(std::string_view text) const;
 
   /// `token` is a JWS in the compact form.

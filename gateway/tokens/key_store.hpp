@@ -1,4 +1,5 @@
-// The current keys for tokens. It loads `jwks` again and again, and keeps the last good set.
+// Keeps the keys for tokens current while an issuer rotates them. It reloads the file or URL of the
+// option `jwks` at intervals, and keeps the last good set.
 //
 // Runs on: any thread. With `jwks` it has a thread of its own.
 #pragma once
@@ -23,24 +24,24 @@ namespace gossamer::tokens {
 class key_store {
  public:
   static constexpr seconds reload_interval{300};
-  /// Between reloads for unknown keys, and after a failure.
+  /// The least time between reloads for unknown keys, and the pause after a failed load.
   static constexpr seconds retry_interval{10};
   static constexpr std::size_t waiting_max = 10'000;
   static constexpr std::size_t deferred_ids_max = 256;
 
-  /// The thread ends with the last copy of the result, which a handler of `reload` may own.
+  /// Makes a store and starts its thread. The thread ends with the last copy of the returned
+  /// pointer, which a handler of `reload` may own.
   /// Errors: throws std::invalid_argument if `jwks` is a bad file.
   [[nodiscard]] static std::shared_ptr<key_store> start(token_options settings);
-  /// Only for `start`.
+  /// Use `start` instead. This constructor is public only for std::make_shared.
   explicit key_store(token_options settings);
 
   [[nodiscard]] const token_options& options() const { return options_; }
   [[nodiscard]] std::shared_ptr<const key_set> keys() const;
-  /// A token needs a key that the set lacks. Calls `done(true)` after a reload, and `done(false)`
-  /// if that fails or there can be none now.
-  /// If a reload has succeeded since this `key_id` was last put off, the answer is true at once.
-  /// Otherwise only one client in each interval would learn that its key is retired.
-  /// Call it only if there is a `jwks`.
+  /// Reloads the keys, because a token names a key that the set lacks. Calls `done(true)` after the
+  /// reload, and `done(false)` if it fails or must be deferred. If a reload has succeeded since
+  /// this `key_id` was last deferred, the answer is true at once; otherwise only one client in each
+  /// interval would learn that its key is retired. Call it only if there is a `jwks`.
   void reload(const std::string& key_id, std::function<void(bool)> done);
 
  private:
@@ -60,8 +61,10 @@ class key_store {
   std::vector<std::function<void(bool)>> waiting_;
   bool is_loading_ = false;
   time_point next_request_{};
-  std::set<std::string> deferred_ids_;  // the key ids since the last reload
-  std::set<std::string> retired_ids_;   // those before it, if it has succeeded
+  /// The key ids for which `reload` was deferred since the last load.
+  std::set<std::string> deferred_ids_;
+  /// The key ids that were deferred before the last load, if that load has succeeded.
+  std::set<std::string> retired_ids_;
 
   std::thread thread_;
 };

@@ -1,4 +1,4 @@
-// Which options for tokens are safe together.
+// Refuses options for tokens that would admit the wrong clients, such as a short secret.
 //
 // Pure.
 #pragma once

@@ -26,8 +26,9 @@ std::string_view without_scheme(std::string_view text) {
 
 task<outcome<token>> check_with(std::shared_ptr<tokens::key_store> handle, std::string credential) {
   using status = tokens::verification::status;
-  // A parameter would outlive the result. The store's thread could then have the last handle, and
-  // free the keys while the caller exits.
+  // The handle moves into a local variable, because a coroutine's parameter would outlive the
+  // result. The store's thread could then have the last handle, and free the keys while the caller
+  // exits.
   const auto store = std::move(handle);
   const std::string_view text = without_scheme(credential);
   if (text.size() > token_bytes_max) co_return tokens::invalid_token("it has more than 8 KiB");

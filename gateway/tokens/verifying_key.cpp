@@ -50,7 +50,8 @@ constexpr std::array<curve, 3> curves{{{"P-256", "prime256v1", key_kind::p256, 3
                                        {"P-384", "secp384r1", key_kind::p384, 48},
                                        {"P-521", "secp521r1", key_kind::p521, 66}}};
 
-// TLS connections on this thread would take the errors of a bad key or signature for their own.
+// Clears OpenSSL's error queue at the end of a scope. TLS connections on this thread would
+// otherwise take the errors of a bad key or signature for their own.
 struct openssl_error_scope {
   ~openssl_error_scope() { clear_openssl_errors(); }
 };
@@ -83,7 +84,7 @@ std::optional<key_kind> kind_of(const EVP_PKEY* key) {
 
 // -- JWK ------------------------------------------------------------------------------------------
 
-/// Empty if the member is missing or malformed.
+/// Returns the bytes of a base64url member, or an empty text if it is missing or malformed.
 std::string decoded_at(const boost::json::object& jwk, std::string_view name) {
   std::string text = text_at(jwk, name).value_or("");
   text.erase(text.find_last_not_of('=') + 1);  // Some issuers pad their numbers.

@@ -32,27 +32,28 @@ enum class key_kind : std::uint8_t {
   p521,
   ed25519,
   ed448,
-  edwards
-};  // Only an algorithm has the last, for both before it.
+  edwards  // No key has this kind. It marks the algorithm EdDSA, which allows both Edwards curves.
+};
 
 struct algorithm {
   std::string_view name;
   key_kind key;
-  const char* digest;  // OpenSSL's name; null for EdDSA
+  const char* digest;  // OpenSSL's name of the digest, or null for EdDSA.
 };
-/// Null for an unknown name, such as `none`.
+/// Returns null for an unknown name, such as `none`.
 [[nodiscard]] const algorithm* find_algorithm(std::string_view name);
 
-/// Empty unless the text is base64url without padding, of at least one byte.
+/// Decodes base64url without padding. Returns nothing for an empty or malformed text.
 [[nodiscard]] std::optional<bytes> from_base64url(std::string_view text);
-/// A member of a JWK or a header. Absent for null, and empty for any other value that is no string.
+/// Returns a member of a JWK or a header: nothing if it is missing or null, and an empty text if it
+/// is no string.
 [[nodiscard]] std::optional<std::string> text_at(const boost::json::object& object,
                                                  std::string_view name);
 
 class verifying_key {
  public:
   [[nodiscard]] static verifying_key of_secret(const std::string& secret);
-  /// Empty unless it is a usable public key for signatures.
+  /// Returns nothing unless the JWK is a usable public key for signatures.
   [[nodiscard]] static std::optional<verifying_key> of_jwk(const boost::json::object& jwk);
   /// The usable public keys and certificates. Of a chain of certificates, only the first counts.
   [[nodiscard]] static std::vector<verifying_key> of_pem(std::string_view text);

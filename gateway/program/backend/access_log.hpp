@@ -1,8 +1,8 @@
 // Shows each change of access in the log and in `gossamer trace`.
 //
 // Runs on: any thread.
-// Limits: each pair of a change and a cause has its own rate, so that a flood of refusals hides no
-// ban. Its next line says how many were left out.
+// Limits: each pair of an action and a cause has its own rate of lines, so that a flood of refusals
+// hides no ban. The pair's next line says how many lines were left out.
 #pragma once
 
 #include "gateway/program/backend/grant.hpp"
@@ -17,7 +17,7 @@
 namespace gossamer::backend {
 
 struct access_change {
-  /// These two are from fixed lists.
+  /// The action and the cause must come from fixed lists, because each pair keeps a rate.
   std::string action;
   std::string cause;
   std::string user{};
@@ -25,7 +25,8 @@ struct access_change {
   std::string detail{};
 };
 
-/// The id of a client of Engine.IO 3 is secret. Runs on: the socket's lane.
+/// Returns the socket's id, or an alias for a client of Engine.IO 3, whose id is secret.
+/// Runs on: the socket's lane.
 [[nodiscard]] std::string id_for_log(const socket& client);
 
 class access_log {
@@ -35,7 +36,7 @@ class access_log {
   access_log(const server& io, logger log, bool has_secret_ids)
       : io_(io), log_(std::move(log)), has_secret_ids_(has_secret_ids) {}
 
-  /// With a socket, it runs on that one's lane.
+  /// Runs on: the lane of `client`, if one is given.
   void add(const access_change& change, const socket* client = nullptr);
 
  private:
@@ -43,7 +44,7 @@ class access_log {
     time_point state{};
     std::uint64_t skipped_count = 0;
   };
-  /// The number of lines that were left out before this one, or nothing if this one is too.
+  /// Returns nothing if the rate forbids this line, or else the number of lines left out before it.
   [[nodiscard]] std::optional<std::uint64_t> admit(const access_change& change);
 
   const server& io_;

@@ -14,7 +14,8 @@
 namespace gossamer::backend {
 namespace {
 
-/// Closes the connection of a client whose admission has failed. The socket's end cancels it.
+/// Owns the timer of `close_late`. It is stored with the socket, so the socket's end cancels the
+/// timer.
 struct delayed_close {
   delayed_close() = default;
   delayed_close(const delayed_close&) = delete;
@@ -23,7 +24,8 @@ struct delayed_close {
   pending_call call;
 };
 
-/// A token that is no string becomes an empty text, which is invalid.
+/// Returns the token of the handshake. One that is no string becomes an empty text, which is
+/// invalid.
 std::optional<std::string> token_of(const socket& client) {
   const handshake greeting = client.handshake();
   if (client.revision() == 3) return greeting.query("token");
@@ -31,7 +33,8 @@ std::optional<std::string> token_of(const socket& client) {
   return greeting.auth("token").is_null() ? std::nullopt : std::optional<std::string>("");
 }
 
-/// The user's room on this node also has the sockets that the node is about to admit.
+/// Returns true if the user's sockets on this node, with `further_sockets`, exceed the limit. The
+/// user's room also has the sockets that this node is about to admit.
 bool is_over_limit(const context& app, const std::string& user_room, std::size_t further_sockets) {
   return app.io.sockets().room_size(user_room) + further_sockets > app.config.user_sockets_max;
 }
@@ -108,7 +111,8 @@ void log_connect(context& app, const socket& client, const admission_facts& fact
   note_access(app, client, "connected", cause, counted_rooms(client));
 }
 
-// After `connect_error` a client does not try again. After a close it does, at once.
+// Answers a temporary denial by a close, because a client does not try again after `connect_error`.
+// After a close it tries at once, so the close waits until `hook_timeout` has passed.
 void close_late(context& app, const socket& client, time_point began) {
   const auto left = std::chrono::ceil<milliseconds>(began + app.config.hook_timeout - clock::now());
   if (client.stop_token().stop_requested()) return;

@@ -1,4 +1,5 @@
-// Who gets in: the token, then the `connect` hook, then the limits.
+// Lets clients connect and refresh their tokens, by carrying out what admission_decision.hpp
+// decides.
 //
 // Runs on: the socket's lane.
 #pragma once
@@ -13,8 +14,8 @@ namespace gossamer::backend {
 /// Registers the middleware.
 void serve_admission(const context_ptr& app);
 
-/// Repeats admission with a new token, and replaces the grant. Returns why nothing has changed, if
-/// so. `app` must outlive the task.
+/// Repeats admission with a new token, and replaces the socket's grant. After a denial, which it
+/// returns, the old grant stays. `app` must outlive the task.
 [[nodiscard]] task<std::optional<denial>> refresh(context& app, socket client, std::string token);
 
 }  // namespace gossamer::backend

@@ -37,8 +37,8 @@ error_code send_command(context& app, const command& instruction) {
   }
 }
 
-/// A command may select nobody, or sessions that are away. The node of each connected socket also
-/// logs its removal.
+/// Logs the request itself, because it may select nobody, or only sessions that are away. The node
+/// of each connected socket also logs that socket's removal.
 void note_command(context& app, const command& instruction) {
   if (instruction.op == route::emit) return;
   const std::string action = !instruction.until
@@ -56,7 +56,7 @@ void note_command(context& app, const command& instruction) {
   }
 }
 
-/// The targets of a body that is refused, as far as they can be read.
+/// Returns the rooms and users that a refused body names, as far as they can be read.
 names names_in(const std::string& body) {
   error_code ignored;
   const boost::json::value document = boost::json::parse(body, ignored);
@@ -101,7 +101,7 @@ void trace_request(const context& app, std::string_view label, const std::string
   }
 }
 
-/// The failure of a command; it may have reached some of its sockets.
+/// Logs and sends one command. After an error, the command may have reached some of its sockets.
 error_code execute(context& app, const command& instruction) {
   note_command(app, instruction);
   if (instruction.selects_nobody() || instruction.until == 0) return {};
@@ -132,8 +132,9 @@ http::error error_of_revoke(const failure& error) {
   return {507, error.code, "revocations_max is reached: the user is disconnected, but not revoked"};
 }
 
-/// Returns the nodes that have not confirmed the revocation. The disconnect goes first, so that
-/// clients see it, and not the close that follows the revocation at each node.
+/// Disconnects a user and revokes the user's tokens. Returns the nodes that have not confirmed the
+/// revocation. The disconnect goes first, so that clients see it, and not the close that follows
+/// the revocation at each node.
 task<http::reply<names>> revoke(context& app, const command& instruction) {
   constexpr double default_seconds = 86'400;
   const std::chrono::duration<double> until(
@@ -154,7 +155,8 @@ task<http::reply<names>> revoke(context& app, const command& instruction) {
   co_return error_of_revoke(unconfirmed.error());
 }
 
-/// Returns the nodes that have not confirmed it. As in `revoke`, the removal has gone first.
+/// Bars the earlier tokens of the users in a `leave` with `until` from its rooms. Returns the nodes
+/// that have not confirmed the bars. Call it after the `leave` itself was sent.
 task<outcome<names>> bar_rooms(context& app, const command& instruction) {
   names users;
   for (const std::string& room : instruction.to) users.emplace_back(user_of_room(room));
@@ -170,8 +172,9 @@ http::error error_of_bar(const failure& error) {
           "may still give the rooms"};
 }
 
-/// Entries and bars take other paths than the other commands, so each kind waits for the other.
-/// Returns the nodes that have not confirmed a revocation.
+/// Runs the commands of a request in order. Publishes and bars take other paths through the cluster
+/// than the other commands, so it waits wherever the kind changes. Returns the nodes that have not
+/// confirmed a revocation or a bar.
 task<http::reply<names>> run_commands(context& app, route op, std::span<const command> rest,
                                       batch_publishes& publishes) {
   if (op == route::revoke) co_return co_await revoke(app, rest.front());
@@ -214,9 +217,9 @@ task<http::reply<names>> find_positions(const std::vector<command>& commands,
   co_return names();
 }
 
-/// A joining node would answer only for itself. The wait is short, because a caller who has given
-/// up may repeat the call elsewhere, and this one must not run after the commands that follow
-/// there.
+/// Throws unless this node has joined its cluster, because it would answer only for itself. The
+/// wait is short: a caller who has given up may repeat the request at another node, and the first
+/// request must not run after the caller's later ones.
 task<> require_cluster(context& app) {
   constexpr std::chrono::milliseconds poll_interval{20};
   const time_point until = clock::now() + std::chrono::milliseconds(500);
@@ -239,7 +242,7 @@ std::optional<std::string> idempotency_key_of(const http::routed_request& reques
   return key;
 }
 
-/// False for a repeat.
+/// Returns true if the request may run, and false if it repeats one that has run. Throws otherwise.
 bool is_granted(const result<idempotency_keys::claimed_key>& claimed) {
   if (!claimed) throw unavailable("the node that remembers this Idempotency-Key does not answer");
   if (claimed->result == claim_result::key_reused) {

@@ -21,7 +21,7 @@ bool read_until(json_reader& reader, double& until) {
                                   reader.fail("must be a time in seconds since 1970, or 0"));
 }
 
-/// Takes the next value. False if it has more than `depth` levels of arrays and objects.
+/// Skips the next value. Returns false if it has more than `depth` levels of arrays and objects.
 bool fits_depth(json_reader& reader, std::size_t depth) {
   const json_kind kind = reader.next();
   if (kind != json_kind::array && kind != json_kind::object) return !reader.take().empty();
@@ -106,7 +106,7 @@ class command_reader {
   bool has_rooms_ = false;
 };
 
-// `op` may be the last member, and says which others there may be.
+// Reads the object twice, because `op` decides which members are allowed, and may come last.
 bool read_batch_command(json_reader& reader, command& parsed) {
   const auto begin = reader.position();
   std::string op;

@@ -1,4 +1,5 @@
-// The bodies of the HTTP API; docs/reference/openapi.json describes them.
+// Parses and checks the request bodies of the HTTP API; docs/reference/openapi.json describes them.
+// The members of `command` are named after the fields of these bodies.
 //
 // Pure.
 #pragma once
@@ -32,7 +33,7 @@ struct command {
   std::size_t limit = 1'000;
   std::string room{};
   std::string user{};
-  std::optional<double> until{};  // seconds since 1970
+  std::optional<double> until{};  // The end of a revocation in seconds since 1970, or 0 to lift it.
   history_range range{};
   std::optional<std::string> replaces{};
   bool is_deletion = false;  // The position in `replaces` was given as `deletes`.
@@ -41,10 +42,12 @@ struct command {
   [[nodiscard]] bool bars_rooms() const { return op == route::leave && until; }
 };
 
-/// Those of a batch, or else one. Errors: bad_request, with the place and the rule.
+/// Returns the commands of a batch, or the single command of another route.
+/// Errors: bad_request, whose message names the wrong field and its rule.
 [[nodiscard]] outcome<std::vector<command>> read_commands(route op, std::string_view body);
 
-/// False for an event that exceeds the limits for clients, which other nodes would drop.
+/// Returns false if the command's event has so long a name, or so deep arguments, that other nodes
+/// would drop it.
 [[nodiscard]] bool reaches_other_nodes(const command& instruction);
 
 }  // namespace gossamer::backend

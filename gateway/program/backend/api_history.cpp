@@ -71,7 +71,7 @@ task<> answer_history_route(const context& app, const command& instruction,
 void batch_publishes::begin(const command& instruction, bool is_repeat) {
   history_room log = room_for(app_, instruction);
   is_repeat_ = is_repeat;
-  // No header has a line break.
+  // No header has a line break, so this key cannot equal the Idempotency-Key of another request.
   if (key_) log = log.key(fmt::format("{}\n{}", *key_, positions_.size() + begun_.size()));
   begun_.push_back(is_repeat ? log.receipt()
                              : log.publish(instruction.event, instruction.arguments));

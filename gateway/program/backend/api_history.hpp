@@ -1,4 +1,4 @@
-// The routes `publish`, `history` and `forget`, and the publishes of a batch.
+// Answers the API's routes `publish`, `history` and `forget`, and runs the publishes of a batch.
 #pragma once
 
 #include "gateway/program/backend/api_commands.hpp"
@@ -18,18 +18,18 @@ void check_history_commands(const context& app, route op, const std::vector<comm
                                           const std::optional<std::string>& key,
                                           http::responder& response);
 
-/// Each publish of a batch gets a key from that of the batch, so a repeat after a crash adds only
-/// the entries that are missing.
+/// Each publish of a batch gets an idempotency key that is derived from the batch's key. So a
+/// repeat after a crash adds only the entries that are missing.
 class batch_publishes {
  public:
   batch_publishes(const context& app, const std::optional<std::string>& key)
       : app_(app), key_(key) {}
 
-  /// With `is_repeat` it only looks for the earlier position.
+  /// Begins a publish. With `is_repeat`, it only looks up the position of the earlier publish.
   void begin(const command& instruction, bool is_repeat = false);
-  /// Waits for those that have begun, and returns the first failure.
+  /// Waits for the publishes that have begun, and returns the first failure.
   [[nodiscard]] task<std::optional<http::error>> finish();
-  /// Adds `positions` to a JSON object, if there are any.
+  /// Adds the `positions` of the published entries, if there are any, to the text of a JSON object.
   void add_to(std::string& answer) const;
 
  private:

@@ -64,7 +64,7 @@ std::string presence_of(const context& app, const std::string& room) {
   std::string list = json_of(app.presence_lists->list(room));
   const auto missing = app.io.cluster().status().missing;
   if (missing.empty()) return list;
-  list.back() = ',';  // The members of both objects become one.
+  list.back() = ',';  // The members of the second object continue the first.
   return list + object_writer().add("complete", false).add("missing", missing).finish().substr(1);
 }
 
@@ -101,7 +101,7 @@ task<std::string> answer_when_applied(context& app, std::span<const command> com
 }
 
 task<std::string> answer_when_revoked(context& app, const names& unconfirmed) {
-  // Those nodes have had their time.
+  // The revocation has already waited in vain for the unconfirmed nodes, so this wait is shorter.
   const seconds timeout(unconfirmed.empty() ? 5 : 1);
   auto confirming = app.io.sockets().all().timeout(timeout).when_applied();
   applied_commands summary = co_await confirming;

@@ -1,4 +1,5 @@
-// The answers of the API that wait for other nodes.
+// Builds those answers of the HTTP API that wait for other nodes: the results of queries, and the
+// confirmations of commands. Each answer is a JSON text.
 #pragma once
 
 #include "gateway/program/backend/api_commands.hpp"
@@ -10,18 +11,19 @@
 
 namespace gossamer::backend {
 
-/// Not for a command that selects nobody.
+/// The command must not select nobody, because an operator without rooms means all sockets.
 [[nodiscard]] broadcast_operator selection_of(server& io, const command& instruction);
 
-/// The JSON text. Both arguments must outlive the task. Errors: throws an http::error.
+/// Answers `ask`, `sockets`, `count` or `presence`. Both arguments must outlive the task.
+/// Errors: throws http::error.
 [[nodiscard]] task<std::string> answer_query(context& app, const command& instruction);
-/// The JSON text, once the nodes have applied the joins, leaves and disconnects among these
-/// commands, which were sent on this lane. Both arguments must outlive the task.
+/// Answers once the nodes have applied the joins, leaves and disconnects among these commands,
+/// which were sent on this lane. Both arguments must outlive the task.
 [[nodiscard]] task<std::string> answer_when_applied(context& app,
                                                     std::span<const command> commands);
 
-/// The answer to `revoke`, when all nodes have disconnected the user. The `unconfirmed` ones lack
-/// the revocation itself.
+/// Answers `revoke` once all nodes have disconnected the user. The `unconfirmed` nodes lack the
+/// revocation itself, and count as missing.
 [[nodiscard]] task<std::string> answer_when_revoked(context& app, const names& unconfirmed);
 
 }  // namespace gossamer::backend

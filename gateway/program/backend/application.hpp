@@ -1,5 +1,5 @@
-// Backend mode on the main namespace of a server: tokens, hooks, the HTTP API and presence. See
-// docs/backends.md.
+// Backend mode lets a backend in any language serve Socket.IO clients. This class installs its
+// tokens, hooks, HTTP API and presence on the main namespace of a server. See docs/backends.md.
 #pragma once
 
 #include "gateway/program/backend/settings.hpp"
@@ -17,14 +17,14 @@ void prepare(options& server_options);
 
 class application {
  public:
-  /// Errors: throws std::invalid_argument for a bad file.
+  /// Errors: throws std::invalid_argument for a bad file of secrets or keys.
   application(server& io, const settings& config, const server_facts& facts);
   application(const application&) = delete;
   application& operator=(const application&) = delete;
   /// Drops the hooks that wait.
   ~application();
 
-  /// For `admin_ui_options::execute`.
+  /// Returns the function that runs the Admin UI's commands, for `admin_ui_options::execute`.
   [[nodiscard]] std::function<void(const admin_command&)> admin_commands() const;
   /// Call it after the server has stopped. Waits one `hook_timeout` for the last hooks.
   void finish();

@@ -23,7 +23,7 @@ struct client_event {
   std::string name;
   args arguments;
   ack answer;
-  std::shared_ptr<void> reserved{};  // while it waits
+  std::shared_ptr<void> reserved{};  // Holds the event's bytes in the budget while it waits.
   account_id account{};
 };
 
@@ -49,7 +49,7 @@ event_sequence& sequence_of(const socket& client) {
 }
 
 task<hook_reply> ask_join_hook(context& app, const socket& client, const std::string& room) {
-  names rooms;  // those that the hook was shown, and the new one
+  names rooms;  // The rooms that the hook was shown, and the requested room.
   const std::function body = [&] {
     rooms = client.rooms();
     rooms.push_back(room);
@@ -100,7 +100,8 @@ args refuse_join(context& app, const socket& client, const std::string& room, co
   return ack_of(error);
 }
 
-// The next two end their turn before they wait for a history, whose nodes may be silent.
+// `join_room` and `read_room` release their turn before they wait for a history, so that a silent
+// node does not hold up the socket's later events.
 task<args> join_room(context& app, const socket& client, const std::string& room,
                      std::string_view start_json, turn& current_turn) {
   const bool has_history = app.has_history(room);
@@ -172,7 +173,8 @@ task<args> read_room(context& app, const socket& client, const std::string& room
 std::optional<denial> leave_room(const socket& client, const std::string& room) {
   (void)sequence_of(client).rooms_to_leave().extract(room);
   if (room == client.id() || is_user_room(room)) return forbidden();
-  // Since its removal, the API or the hook must have put the socket back.
+  // If the socket is in a room from which it was removed, the API or the hook has put it back. So
+  // the client may join that room again.
   if (is_in(client, room)) state_of(client).removed().allow(room);
   client.leave(room);
   return std::nullopt;
@@ -210,7 +212,8 @@ void run_own_event(const context_ptr& app, const socket& client, client_event ev
 
 // -- the events for the backend -------------------------------------------------------------------
 
-/// `socket_text` is the socket as it was at `position` of `app.removals`.
+/// `socket_text` shows the socket as it was when `app.removals` was at `position`. The rooms that
+/// later removals take are deleted from it before the request is sent.
 void run_event_hook(context& app, std::string_view socket_text, std::uint64_t position,
                     const client_event& event, turn current_turn) {
   hook_request request{hook_type::event};
@@ -248,7 +251,8 @@ void refuse_on_arrival(const context& app, const socket& client, std::string_vie
   answer(error_ack(json_of(error)));
 }
 
-/// A whisper overtakes the events that wait, so a leave among them counts already.
+/// Sends a whisper to the other members of its room. It overtakes the socket's waiting events, so a
+/// waiting leave of that room already forbids it.
 std::optional<failure> pass_whisper(context& app, const socket& client, const args& arguments) {
   if (!is_within_rate(app.whisper_rates, client))
     return failure{"too_fast", "too many whispers, wait a moment"};
@@ -272,7 +276,7 @@ void receive_whisper(context& app, const socket& client, const args& arguments, 
   if (answer.wanted()) answer(args(R"({"ok":true})", 1));
 }
 
-/// False at a bound.
+/// Reserves space for an event that must wait. Returns false if the queue or the budget is full.
 bool reserve_place(context& app, const socket& client, client_event& event) {
   const auto waiting = sequence_of(client).waiting();
   if (!waiting) return true;
@@ -327,7 +331,8 @@ void receive(const context_ptr& app, const socket& client, client_event event) {
 
 // -- the disconnect -------------------------------------------------------------------------------
 
-/// Sends the hook when it is destroyed, so also if the server stops before the count is there.
+/// Sends the `disconnect` hook when it is destroyed, so also if the server stops before the user's
+/// sockets are counted.
 struct pending_disconnect {
   context_ptr app;
   std::shared_ptr<event_sequence> events;
@@ -350,7 +355,7 @@ struct pending_disconnect {
 
 task<> report_disconnect(const context_ptr& app, const socket& client, disconnect_reason reason) {
   client_state& state = state_of(client);
-  auto events = std::move(state.events);  // a session that waits for its client needs none
+  auto events = std::move(state.events);  // A session that waits for its client needs no sequence.
   if (!app->config.has_hook(hook_type::disconnect)) co_return;
   pending_disconnect hook{app, std::move(events), reason, account_of(client, state.allowed.user)};
   if (!state.allowed.user) co_return;

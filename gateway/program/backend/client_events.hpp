@@ -1,8 +1,8 @@
-// What clients send: `gossamer:join`, `gossamer:leave`, `gossamer:refresh`, `gossamer:whisper`, the
-// events for the backend, and at last their disconnect.
+// Handles what clients send in backend mode: gossamer's own events, such as `gossamer:join`, the
+// events for the backend's hook, and at last their disconnect.
 //
-// Limits: the three rates of a user, and `waiting_events_max` for each socket. Further events get
-// an error at once.
+// Limits: a user's rates of events, joins, whispers and history reads, and `waiting_events_max` for
+// each socket. Further events get an error at once.
 #pragma once
 
 #include "gateway/program/backend/context.hpp"

@@ -10,7 +10,7 @@
 namespace gossamer::backend {
 namespace {
 
-// Timers do not follow a wall clock that is set.
+// Timers do not notice when the wall clock is set, so an expiry is checked at least this often.
 constexpr double timer_seconds_max = 600;
 
 }  // namespace
@@ -72,7 +72,7 @@ void watch_expiry(context& app, const socket& client) {
       is_near ? seconds_left : std::min(seconds_left - state.notice_seconds, timer_seconds_max));
   state.expiry = app.io.after(std::chrono::ceil<milliseconds>(wait),
                               [&app, client] { watch_expiry(app, client); });
-  // Only once, or a client that refreshes with the same token would do so without a pause.
+  // Each `exp` is announced once, or a client that refreshes with the same token would never pause.
   if (is_near && std::exchange(state.announced_exp, exp) != exp) {
     client.emit("gossamer:expiring", args(object_writer().add("exp", *exp).finish(), 1));
   }

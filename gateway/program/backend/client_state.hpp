@@ -1,4 +1,5 @@
-// What backend mode keeps with a socket, and the end of its grant.
+// The state that backend mode keeps with each socket, and the helpers that its handlers share. A
+// socket's grant is what its token or the `connect` hook allows it, until the time `exp`.
 //
 // Runs on: the socket's lane.
 #pragma once
@@ -34,14 +35,14 @@ BOOST_DESCRIBE_STRUCT(client_state, (),
 [[nodiscard]] inline client_state& state_of(const socket& client) {
   return client.data<client_state>();
 }
-/// That of the user, or else of the socket's address.
+/// Returns whom shared resources are charged to: the user, or else the socket's address.
 [[nodiscard]] account_id account_of(const socket& client, const std::optional<std::string>& user);
-/// The same for all sockets that one connection has in turn.
+/// Returns a key that is the same for all sockets that one connection has in turn.
 [[nodiscard]] std::uint64_t connection_key(const socket& client);
 
-/// The socket as hooks show it.
+/// Returns the JSON object that describes the socket in a hook's request.
 [[nodiscard]] std::string socket_json(const socket& client);
-/// Those that `socket_rooms_max` counts.
+/// Returns the rooms that `socket_rooms_max` counts: all but those of the socket's id and user.
 [[nodiscard]] names counted_rooms(const socket& client);
 
 [[nodiscard]] bool is_in(const socket& client, std::string_view room);
@@ -52,10 +53,11 @@ void send_left_notice(const socket& client, const std::string& room, const char*
 /// Adds a line about the socket to the `access_log`.
 void note_access(context& app, const socket& client, const char* action, const char* cause,
                  names rooms = {});
-/// Does so, and closes the connection, so that the client is checked again.
+/// Logs the cause and closes the connection, so that the client must pass admission again.
 void close_for(context& app, const socket& client, const char* cause, names rooms = {});
 
-/// Announces the socket's `exp` once, and closes its connection then. Call it after each change.
+/// Sends `gossamer:expiring` shortly before the socket's `exp`, and closes its connection at `exp`.
+/// Call it after each change of the grant.
 void watch_expiry(context& app, const socket& client);
 
 }  // namespace gossamer::backend

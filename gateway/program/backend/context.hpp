@@ -1,4 +1,7 @@
-// What the handlers of backend mode share. Each of them keeps it alive. Any thread.
+// The settings, limits and services that all handlers of backend mode share. Each handler keeps the
+// context alive.
+//
+// Runs on: any thread.
 #pragma once
 
 #include "gateway/program/backend/access_log.hpp"
@@ -54,7 +57,7 @@ struct context {
     return histories && !histories->of(room).check();
   }
 
-  /// Counts and logs it. `action` is connect, refresh or join. Runs on: the socket's lane.
+  /// Counts and logs a refusal. `action` is connect, refresh or join. Runs on: the socket's lane.
   void note_refusal(const std::string& action, const socket& client, std::string user, names rooms,
                     const denial& error) {
     metrics.count_refusal(action, error.cause);
@@ -62,7 +65,7 @@ struct context {
                &client);
   }
 
-  /// Not sent if the socket ends first. Runs on: its lane.
+  /// Asks a hook. The request is not sent if the socket ends first. Runs on: the socket's lane.
   [[nodiscard]] task<hook_reply> call_hook(hook_type type, socket client, account_id account,
                                            std::string body) {
     co_return co_await completion<hook_reply>([&](auto done) {
@@ -74,7 +77,7 @@ struct context {
     });
   }
 
-  server& io;  // only for handlers
+  server& io;  // Only handlers may use the server, because the context can outlive it.
   const settings config;
   const server_facts facts;
   const counters metrics;
@@ -86,13 +89,15 @@ struct context {
   rate_table join_rates;
   rate_table whisper_rates;
   rate_table history_rates;
-  rate_table connect_rates{10};  // by connection
+  rate_table connect_rates{10};  // Limits the connects on each connection.
   // A page of history may have megabytes, so an account reads few at once.
   const keyed_semaphore reads_of_room{1};
   const keyed_semaphore reads_of_account{16};
-  const byte_budget read_bytes{std::size_t{16} << 20U};  // of the requests, while they wait
+  /// Bounds the requests for history that wait.
+  const byte_budget read_bytes{std::size_t{16} << 20U};
   recent_removals removals;
-  std::mutex socket_count_mutex;  // from the count of a user's sockets until the new one has joined
+  /// Held from the count of a user's sockets until the new socket has joined the user's room.
+  std::mutex socket_count_mutex;
   std::atomic<bool> has_warned_of_audience{false};
   const byte_budget queue_bytes;
   std::optional<hook_client> hooks;

@@ -1,4 +1,7 @@
-// The metrics of backend mode. Any thread.
+// The Prometheus metrics of backend mode. Each label must come from a fixed list, so that clients
+// cannot add series.
+//
+// Runs on: any thread.
 #pragma once
 
 #include "gateway/program/backend/hook_messages.hpp"
@@ -13,7 +16,7 @@
 
 namespace gossamer::backend {
 
-/// Shows the sizes of the lists.
+/// Returns gauges for the numbers of revoked users and rooms.
 [[nodiscard]] std::shared_ptr<prometheus::Collectable> revocation_gauges(revocations users,
                                                                          room_revocations rooms);
 
@@ -22,11 +25,9 @@ class counters {
   counters();
 
   void count_hook(hook_type type, hook_result result) const;
-  /// `route` is from a fixed list.
   void count_api(std::string_view route, unsigned status) const;
-  /// An event that no hook has seen. `code` is from a fixed list.
+  /// Counts a client's event that was refused before any hook saw it.
   void count_refused_event(const std::string& code) const;
-  /// Both are from fixed lists.
   void count_refusal(const std::string& action, const std::string& reason) const;
   [[nodiscard]] const std::shared_ptr<prometheus::Registry>& registry() const { return registry_; }
 
@@ -35,7 +36,8 @@ class counters {
   prometheus::Family<prometheus::Counter>& api_;
   prometheus::Family<prometheus::Counter>& refused_events_;
   prometheus::Family<prometheus::Counter>& refusals_;
-  std::array<std::array<prometheus::Counter*, 5>, 4> hooks_{};  // by type and result
+  /// The indices are the `hook_type` and the `hook_result`.
+  std::array<std::array<prometheus::Counter*, 5>, 4> hooks_{};
 };
 
 }  // namespace gossamer::backend

@@ -20,7 +20,8 @@ std::string signature_of(const tokens::hmac_key& key, std::string_view content) 
 
 digest sha256(std::string_view data) {
   digest hash{};
-  static EVP_MD* const kind = EVP_MD_fetch(nullptr, "SHA256", nullptr);  // SHA256() fetches anew
+  // The algorithm is fetched once here, whereas SHA256() would fetch it in each call.
+  static EVP_MD* const kind = EVP_MD_fetch(nullptr, "SHA256", nullptr);
   GOSSAMER_CHECK(EVP_Digest(data.data(), data.size(), hash.data(), nullptr, kind, nullptr) == 1);
   return hash;
 }

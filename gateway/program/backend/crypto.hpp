@@ -1,4 +1,6 @@
-// Digests and signatures, by OpenSSL. Any thread.
+// Hashes API keys, and signs hook requests and tokens, by OpenSSL.
+//
+// Runs on: any thread.
 #pragma once
 
 #include "gateway/tokens/hmac_key.hpp"
@@ -15,9 +17,9 @@ namespace gossamer::backend {
 using digest = std::array<unsigned char, 32>;
 
 [[nodiscard]] digest sha256(std::string_view data);
-/// Its time does not depend on the content.
+/// Compares in constant time, so that the duration tells nothing about the digests.
 [[nodiscard]] bool is_among(const digest& candidate, std::span<const digest> digests);
-/// Padding is optional. Empty if the text is no base64.
+/// Decodes base64, with or without padding. Returns nothing for a malformed text.
 [[nodiscard]] std::optional<std::string> from_base64(std::string_view text);
 
 /// Signs requests as Standard Webhooks.

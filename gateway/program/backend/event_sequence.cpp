@@ -27,9 +27,10 @@ void event_sequence::close(std::string socket_json) {
   advance();
 }
 
-// A loop instead of recursion, because many steps in a row may end at once.
+// This is a loop instead of a recursion, because many steps in a row may end at once.
 void event_sequence::advance() {
-  const auto self = shared_from_this();  // a step may disconnect the socket
+  // A step may disconnect the socket, which owns the sequence.
+  const auto self = shared_from_this();
   std::unique_lock lock(mutex_);
   if (std::exchange(is_advancing_, true)) return;
   while (!is_busy_ && !waiting_.empty()) {
@@ -51,8 +52,8 @@ void event_sequence::end_turn() {
   const bool is_gone = final_socket_.has_value();
   lock.unlock();
   if (is_gone) return advance();
-  // Unlike `post`, this reaches a lane whose queue is full. If the socket goes first, `close`
-  // continues.
+  // Unlike `post`, `switch_to` reaches a lane whose queue is full. If the socket disconnects first,
+  // `close` runs the remaining steps.
   const auto go_on = [](event_sequence& self) -> task<> {
     if (co_await switch_to(self.client_)) self.advance();
   };

@@ -1,7 +1,7 @@
 // Runs the events of one socket one at a time, in the order of their arrival.
 //
-// While the socket is there, each begins on its lane. After its disconnect the rest still run, on
-// any thread, because the lanes may end first.
+// Each event is a step. While the socket is connected, each step begins on its lane. After the
+// disconnect the remaining steps still run, on any thread, because the lanes may end first.
 //
 // Runs on: any thread, except where marked.
 #pragma once
@@ -22,26 +22,27 @@ namespace gossamer::backend {
 
 class event_sequence : public std::enable_shared_from_this<event_sequence> {
  public:
-  /// The next step begins when the last copy is destroyed.
+  /// A running step holds a turn. The next step begins when the last copy of the turn is destroyed.
   using turn = std::shared_ptr<void>;
-  /// `final_socket` is the socket as hooks show it, after its disconnect. If it is null, the step
-  /// runs in a handler of the socket.
+  /// After the disconnect, `final_socket` is the JSON text that `close` got. Before, it is null,
+  /// and the step runs in a handler of the socket.
   using step = std::function<void(const std::string* final_socket, turn)>;
 
   explicit event_sequence(const socket& client) : client_(client) {}
 
-  /// The steps that wait. Empty if a new one would begin at once.
+  /// Returns the number of waiting steps, or nothing if a new step would begin at once.
   [[nodiscard]] std::optional<std::size_t> waiting() const;
   /// The bytes of the events that wait. Runs on: the socket's lane.
   [[nodiscard]] const byte_budget::share& share() {
     if (share_ == nullptr) share_ = std::make_shared<std::size_t>(0);
     return share_;
   }
-  /// The rooms of the leaves that wait. Runs on: the socket's lane.
+  /// The rooms that the waiting `gossamer:leave` events name. Runs on: the socket's lane.
   [[nodiscard]] std::multiset<std::string>& rooms_to_leave() { return rooms_to_leave_; }
   /// Runs on: the socket's lane, until `close`.
   void push(step action);
-  /// The socket disconnects. Runs on: its lane.
+  /// Call it when the socket disconnects, with its description for hooks. Runs on: the socket's
+  /// lane.
   void close(std::string socket_json);
 
  private:

@@ -18,7 +18,8 @@ bool read_object(json_reader& reader, boost::json::object& object, std::size_t b
   if (take_empty_array(reader)) return true;
   if (!reader.value(object)) return false;
   const std::string text = to_json(object);
-  // An infinite number becomes null, as it is shown everywhere.
+  // Reading the text back turns an infinite number into null, which is how hooks and the API show
+  // it.
   return (text.size() <= bytes_max && json_reader(text).value(object)) ||
          reader.fail("must have at most " + std::to_string(bytes_max) + " bytes");
 }
@@ -82,7 +83,8 @@ join_rule rule_for(std::string_view room, const permissions& allowed,
       std::binary_search(allowed.rooms.begin(), allowed.rooms.end(), room)) {
     return join_rule::allowed;
   }
-  // A socket's id is a room, and has no colon.
+  // A name without a colon could be the room of another socket's id, so no pattern or hook opens
+  // it.
   if (room.find(':') == std::string_view::npos) return join_rule::forbidden;
   return matches_room(open_rooms, room) || matches_room(allowed.join, room)
              ? join_rule::allowed

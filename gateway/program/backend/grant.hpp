@@ -1,4 +1,5 @@
-// What a token or the `connect` hook allows a client, and the rules for its rooms.
+// A grant is what a token or the `connect` hook allows a client. These functions read grants, and
+// decide which rooms a client may join.
 //
 // Pure.
 #pragma once
@@ -23,34 +24,34 @@ namespace gossamer::backend {
 
 using names = std::vector<std::string>;
 
-/// What a message between nodes can name.
+/// The most rooms that one message between nodes can name.
 inline constexpr std::size_t rooms_in_list_max = 65'536;
 
 /// The part of a grant that stays with the socket.
 struct permissions {
   std::optional<std::string> user{};
-  std::optional<double> exp{};  // seconds since 1970
-  names rooms{};                // sorted, each once
-  names join{};                 // patterns
+  std::optional<double> exp{};  // When the grant expires, in seconds since 1970.
+  names rooms{};                // The rooms that the socket joins at once, sorted and distinct.
+  names join{};                 // Patterns of the rooms that the client may join by itself.
 };
 BOOST_DESCRIBE_STRUCT(permissions, (), (user, exp, rooms, join))
 
 struct grant : permissions {
   boost::json::object info{};
   boost::json::object data{};
-  std::optional<double> iat{};  // seconds since 1970
+  std::optional<double> iat{};  // When the grant was issued, in seconds since 1970.
 };
 
 /// Errors: token_invalid.
 [[nodiscard]] outcome<grant> grant_of(const token& valid_token);
-/// Takes the value of one member of a token or a reply, and skips it unless it is a field of a
-/// grant. False for a wrong type or size.
+/// Reads the value of one member of a token or a reply into `granted`, or skips it if `name` is no
+/// field of a grant. Returns false for a wrong type or size.
 [[nodiscard]] bool read_grant_field(json_reader& reader, std::string_view name, grant& granted);
-/// Takes a list of room names.
+/// Reads a JSON array of room names.
 [[nodiscard]] bool read_rooms(json_reader& reader, names& rooms, bool allows_user_rooms);
 
-/// How many seconds before `exp` the client is told: 30, or a third of the grant's life. That
-/// begins at `iat`, or else now.
+/// Returns how many seconds before `exp` the client is warned: a third of the grant's life, but at
+/// most 30. The life begins at `iat`, or else now.
 [[nodiscard]] double notice_seconds(double exp, std::optional<double> iat, double now);
 
 [[nodiscard]] bool is_room_name(std::string_view name);
@@ -70,7 +71,8 @@ struct grant : permissions {
 }
 
 enum class join_rule : std::uint8_t { allowed, forbidden, up_to_the_hook };
-/// For a socket that is not in the room. `open_rooms` is the option `join_rooms`.
+/// Decides whether a client may join a room that it is not in. `open_rooms` is the option
+/// `join_rooms`.
 [[nodiscard]] join_rule rule_for(std::string_view room, const permissions& allowed,
                                  std::span<const std::string> open_rooms);
 
@@ -79,7 +81,7 @@ struct removed_rooms {
   static constexpr std::size_t count_max = 1000;
 
   [[nodiscard]] bool has(std::string_view room) const;
-  /// False if there are `count_max` others.
+  /// Returns false, and adds nothing, if the list has `count_max` other rooms.
   [[nodiscard]] bool add(const std::string& room);
   void allow(std::string_view room);
   /// Allows the rooms that a new grant allows by itself.
@@ -93,15 +95,15 @@ BOOST_DESCRIBE_STRUCT(removed_rooms, (), (sorted))
 struct presented_tokens {
   static constexpr std::size_t count_max = 16;
 
-  /// False if it has the token. Forgets the expired ones, and at the bound the one that expires
-  /// next. `now` is in seconds since 1970.
+  /// Adds a token, or returns false if it is known. Forgets the expired tokens, and at `count_max`
+  /// the token that expires next. `now` is in seconds since 1970.
   [[nodiscard]] bool add(std::uint64_t digest, double exp, double now);
 
   std::vector<std::pair<double, std::uint64_t>> by_exp{};
 };
 BOOST_DESCRIBE_STRUCT(presented_tokens, (), (by_exp))
 
-/// Those of `current` that only the old permissions allow.
+/// Returns the `current` rooms that `old` allows, but neither `renewed` nor `open_rooms` does.
 [[nodiscard]] names revoked_rooms(std::span<const std::string> current, const permissions& old,
                                   const permissions& renewed,
                                   std::span<const std::string> open_rooms);

@@ -1,4 +1,5 @@
-// The part of a room's history that a backend or a client asks for.
+// Parses which part of a room's history a backend or a client asks for: the `last` entries, or
+// those `since` or `before` a position.
 //
 // Pure.
 #pragma once
@@ -26,13 +27,16 @@ struct history_range {
   [[nodiscard]] std::size_t count() const;
 };
 
-/// Takes the value of one member. False for an unknown name, a wrong value or a second start.
+/// Reads the value of the member `name`. Returns false for an unknown name, a wrong value, or a
+/// second one of `last`, `since` and `before`.
 [[nodiscard]] bool read_range_field(json_reader& reader, std::string_view name,
                                     history_range& range);
-/// Reads valid JSON, or an empty text. A start of a replay has only `last` or `since`.
+/// Reads a range from valid JSON or an empty text. With `is_start`, the range is where a replay
+/// begins, and may have only `last` or `since`.
 /// Errors: bad_arguments.
 [[nodiscard]] outcome<history_range> read_range(std::string_view json, bool is_start);
-/// The starts in the member `history` of a client's `auth`, by room. Errors: bad_arguments.
+/// Reads from a client's `auth.history` where the replay of each room begins. Errors:
+/// bad_arguments.
 [[nodiscard]] outcome<std::map<std::string, history_range>> read_starts(std::string_view auth_json);
 
 }  // namespace gossamer::backend

@@ -6,7 +6,7 @@
 namespace gossamer::backend {
 namespace {
 
-// What a socket and its coroutines take while they wait.
+// The memory that a connecting socket and its coroutines take while they wait for the hook.
 constexpr std::size_t admission_bytes = 4096;
 constexpr seconds warning_interval{5};
 
@@ -22,7 +22,8 @@ struct hook_subject {
 };
 BOOST_DESCRIBE_STRUCT(hook_subject, (), (socket, room, event))
 
-// It reads the body again, so that hooks carry nothing more while nobody traces.
+// Begins the trace line of a request. It parses the body again, so that requests need no further
+// members while nobody traces.
 trace_note subject_of(const hook_request& request, const hook_reply& reply) {
   const auto parsed = from_json<hook_subject>(request.body);
   const hook_subject subject = parsed ? *parsed : hook_subject();
@@ -124,7 +125,8 @@ void hook_client::work() {
     metrics_.count_hook(request.type, hook_result::dropped);
     request.done({hook_result::dropped});
   }
-  const std::size_t count = std::exchange(unsent, {}).size();  // their sockets' next events follow
+  // Destroying the requests starts their sockets' next events, which call `send` and need the lock.
+  const std::size_t count = std::exchange(unsent, {}).size();
   lock.lock();
   dropped_at_stop_ += count;
   if (dropped_at_stop_ != 0)
@@ -185,7 +187,7 @@ void hook_client::end(hook_request request, const outbound::http_answer& answer)
   record_result(request, reply, answer.status);
   std::unique_lock lock(mutex_);
   const auto ended = queue_.end(std::move(request), reply.result != hook_result::ok, clock::now());
-  is_woken_ = true;  // the next turn comes without a wait
+  is_woken_ = true;  // `turn` runs again without a wait, so `send` need not wake the thread.
   lock.unlock();
   if (ended) ended->done(std::move(reply));
 }

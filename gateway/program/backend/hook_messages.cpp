@@ -61,7 +61,8 @@ bool is_one_of(std::string_view word, std::initializer_list<std::string_view> wo
   return std::ranges::find(words, word) != words.end();
 }
 
-/// True for a member with which other systems refuse a client. `value` is its JSON text.
+/// Returns true for a member with which other systems refuse a client, such as `"allowed":false`.
+/// `value` is its JSON text.
 bool means_no(std::string_view name, std::string_view value) {
   constexpr std::size_t word_bytes_max = 16;
   const std::string word = lower_case(value.substr(0, word_bytes_max));
@@ -96,7 +97,8 @@ bool read_initial_event(json_reader& reader, initial_event& initial) {
   return is_read && !initial.name.empty();
 }
 
-// A backend of release 0.3 may use the member `events` for something else, so that is no failure.
+// A backend for release 0.3 may use `events` for something else, so a bad list only causes a
+// warning.
 void read_initial_events(std::string_view json, hook_reply& reply) {
   constexpr std::size_t count_max = 1000;
   json_reader reader(json);
@@ -215,7 +217,7 @@ void change_rooms(std::string& body, const std::function<names(names)>& change) 
   (void)reader.each_member([&](std::string_view name) {
     if (name != "socket") return !reader.take().empty();
     (void)reader.each_member(read_socket);
-    return false;  // the rest of the body may be large
+    return false;  // This ends the reading, because the rest of the body may be large.
   });
   names rooms = from_json<names>(listed).value();
   rooms.push_back(id);
@@ -261,12 +263,13 @@ hook_reply read_reply(hook_type type, long status, std::string_view body) {
   if (status < 200 || status > 299) return failed("status " + std::to_string(status));
   hook_reply reply{hook_result::ok};
   if (type == hook_type::disconnect || tokens::bare_text(body).empty()) return reply;
-  // Frameworks send this for a handler without a result. It must not admit anybody.
+  // Frameworks send `null` for a handler without a result. Only `event` accepts that, because it
+  // must not admit anybody.
   if (type == hook_type::event && tokens::bare_text(body) == "null") return reply;
   const auto json = object_text(body);
   if (!json) return failed("the reply is no JSON object" + tokens::place_of_fault(body));
   grant granted;
-  std::optional<std::string> misspelt;  // the name of the first member that means no
+  std::optional<std::string> misspelt;  // The name of the first member that looks like a refusal.
   const std::string_view document = *json;
   json_reader reader(document);
   const bool is_read = reader.each_member([&](std::string_view name) {

@@ -1,4 +1,4 @@
-// The bodies of hook requests, and the replies.
+// Writes the JSON bodies of hooks, which are HTTP requests to the backend, and parses the replies.
 //
 // Pure.
 #pragma once
@@ -20,26 +20,28 @@
 
 namespace gossamer::backend {
 
-/// What `socket.data()` holds, so that `fetch_sockets` finds it: `user`, `info` and `data`.
+/// Returns a grant's `user`, `info` and `data`. `socket.data()` holds this object, so that
+/// `fetch_sockets` finds it.
 [[nodiscard]] boost::json::object profile_of(const grant& granted);
-/// A socket as hooks and the API show it. `rooms` may have the id.
+/// Returns the JSON that describes a socket to the backend. The room of its id is left out.
 [[nodiscard]] std::string socket_json(std::string_view id, const boost::json::object& profile,
                                       names rooms);
 
-/// True if the request may come from a page that is neither on its `Host` nor allowed. Browsers
-/// send cookies with a WebSocket of any page, and with its scripts. Those have no `Origin`, and any
-/// page can read a JSONP answer.
+/// Returns true if the handshake may come from a page that is neither on its `Host` nor `allowed`.
+/// Browsers send cookies with a WebSocket of any page, and with its requests for scripts. Such
+/// requests have no `Origin`, and any page can read a JSONP answer.
 [[nodiscard]] bool is_foreign_origin(const handshake_info& greeting,
                                      std::span<const std::string> allowed);
 
 struct connect_facts {
-  std::string_view socket;  // JSON texts
+  std::string_view socket;  // `socket`, `auth` and `claims` are JSON texts.
   std::string_view auth;
   std::string_view claims;
   const handshake_info& handshake;
   bool is_refresh = false;
 };
-/// `headers` are those that the backend wants. Credentials are withheld from a foreign origin.
+/// `headers` names the client's headers that the backend wants. The credentials among them are left
+/// out if the origin is foreign.
 [[nodiscard]] std::string connect_body(const connect_facts& facts,
                                        std::span<const std::string> headers,
                                        std::span<const std::string> allowed_origins);
@@ -48,10 +50,11 @@ struct connect_facts {
                                      const args& arguments, bool wants_ack);
 [[nodiscard]] std::string disconnect_body(std::string_view socket, disconnect_reason reason,
                                           std::optional<std::size_t> user_sockets);
-/// Replaces the socket's rooms in such a body. `change` gets them with the socket's id.
+/// Replaces the socket's rooms in a hook's body. `change` gets the rooms, with that of the socket's
+/// id.
 void change_rooms(std::string& body, const std::function<names(names)>& change);
 
-/// As in the label `result` of the metrics.
+/// The names are also the values of the metrics' label `result`.
 enum class hook_result : std::uint8_t { ok, refused, failed, timeout, dropped };
 [[nodiscard]] std::string_view text(hook_result result);
 
@@ -60,10 +63,11 @@ struct denial {
   denial() = default;
   denial(const failure& error);  // NOLINT(google-explicit-constructor): `return failure{...}`
   std::string code;
-  std::string json;  // the error object
+  std::string json;  // The error object that the client gets.
   /// The backend has not decided, so the client should try again.
   bool is_temporary = false;
-  /// For operators. Unlike `code`, the cause is never a text of the backend.
+  /// The cause and the detail are for operators. Unlike `code`, the cause is never the backend's
+  /// text.
   std::string cause;
   std::string detail;
 };
@@ -77,17 +81,17 @@ using initial_events = std::vector<initial_event>;
 
 struct hook_reply {
   hook_result result = hook_result::failed;
-  std::string problem{};  // for the log; has no part of the body
+  std::string problem{};  // A warning for the log, which quotes no part of the body.
   denial refusal{};
-  std::string body{};  // of `connect`, for `apply_reply`
+  std::string body{};  // Only a reply to `connect` keeps its body, for `apply_reply`.
   args ack{};
   initial_events events{};
 
-  /// For any result but `ok`.
+  /// Returns what the client is told. The result must not be `ok`.
   [[nodiscard]] denial as_denial() const;
 };
 [[nodiscard]] hook_reply read_reply(hook_type type, long status, std::string_view body);
-/// Replaces the fields that a good reply to `connect` has.
+/// Overwrites the grant's fields with those that an accepted reply to `connect` has.
 void apply_reply(const hook_reply& reply, grant& granted);
 
 }  // namespace gossamer::backend

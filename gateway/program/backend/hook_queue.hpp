@@ -1,12 +1,14 @@
-// The hook requests of a node that wait: which one is next, which are too late, and retries.
+// Schedules a node's requests to the backend's hooks over a limited number of connections: which
+// request is next, which have waited too long, and when a failed one is repeated.
 //
 // A client waits for `connect`, `join` and `event`, so these go first, and their time runs while
 // they wait. Once the oldest has waited half of its time, the newest is next: in the order of
 // arrival, every request of a long overload would start too late. `disconnect` takes at most half
 // of the connections, and is tried four times.
 //
-// That order holds among the accounts with the fewest running requests, which go before the others.
-// A user always leaves a quarter of the connections free; an address may use all of them.
+// An account is a user, or else an address. The accounts with the fewest running requests go first,
+// and the order above holds among them. A user always leaves a quarter of the connections free; an
+// address may use all of them.
 //
 // Pure. The caller bounds the bytes.
 #pragma once
@@ -33,11 +35,12 @@ struct hook_request {
   std::string id{};
   std::string body{};
   std::function<void(hook_reply)> done{};
-  std::shared_ptr<void> reserved{};  // its share of the bytes
-  std::stop_token abandoned{};       // nobody waits for the reply any more
+  std::shared_ptr<void> reserved{};  // Holds the request's bytes in the caller's budget.
+  std::stop_token abandoned{};       // Triggered when nobody waits for the reply any more.
   time_point deadline{};
   std::size_t attempts = 0;
-  std::function<void(std::string& body)> revise{};  // just before it is sent; may be empty
+  /// If set, this function updates the body just before it is sent.
+  std::function<void(std::string& body)> revise{};
   account_id account{};
   time_point queued_at{};
 };
@@ -54,24 +57,27 @@ class hook_queue {
   }
   void push(hook_request request, time_point now);
 
-  /// A request whose time has run out while it waited. Take all of them before `start_next`.
+  /// Removes a request whose time has run out while it waited. Take all of them before
+  /// `start_next`.
   [[nodiscard]] std::optional<hook_request> take_late(time_point now);
-  /// A request to send until its `deadline`. Give it to `end` then.
+  /// Returns the next request to send. Give it to `end` after its reply, or at its `deadline`.
   [[nodiscard]] std::optional<hook_request> start_next(time_point now);
   /// Keeps the request if it is tried again. Otherwise returns it.
   [[nodiscard]] std::optional<hook_request> end(hook_request request, bool has_failed,
                                                 time_point now);
-  /// When `take_late` or `start_next` has one, unless `push` or `end` comes first.
+  /// Returns when `take_late` or `start_next` will have a request, unless `push` or `end` comes
+  /// first.
   [[nodiscard]] time_point next_deadline() const;
 
-  /// Retries are due at once, there are no further ones, and they may take all connections.
+  /// Makes all waiting retries due now, on any free connection. A request that fails again gets no
+  /// further attempt.
   void hurry() { is_hurried_ = true; }
   [[nodiscard]] std::vector<hook_request> take_all();
 
  private:
   struct account_requests {
     std::size_t running = 0;
-    std::set<std::uint64_t> waiting;  // their keys in `urgent_`
+    std::set<std::uint64_t> waiting;  // The keys of the account's requests in `urgent_`.
   };
 
   [[nodiscard]] std::size_t share_of(account_id account) const {
@@ -86,16 +92,20 @@ class hook_queue {
 
   const std::size_t requests_max_;
   const duration timeout_;
-  std::map<std::uint64_t, hook_request> urgent_;  // by arrival, and so by deadline
+  /// The requests for which a client waits, numbered by arrival, and so ordered by deadline.
+  std::map<std::uint64_t, hook_request> urgent_;
   std::uint64_t last_number_ = 0;
   std::unordered_map<account_id, account_requests> accounts_;
-  // The oldest and the newest request of each account below its share, by its running requests.
+  // For each account below its share, the keys of its oldest and its newest waiting request. Each
+  // key is paired with the number of the account's running requests.
   std::set<std::pair<std::size_t, std::uint64_t>> startable_;
-  std::size_t demand_ = 0;  // the requests that run or wait, up to the share of each account
-  // The accounts take turns: each has at most one `disconnect` in a round.
+  /// The number of requests that run or wait, counted up to the share of each account.
+  std::size_t demand_ = 0;
+  // The key is a round. Each account has at most one `disconnect` in a round, so accounts take
+  // turns.
   std::multimap<std::uint64_t, hook_request> disconnects_;
   std::unordered_map<account_id, std::uint64_t> last_rounds_;
-  std::multimap<time_point, hook_request> retries_;  // by when they are due
+  std::multimap<time_point, hook_request> retries_;  // The key is the time at which a retry is due.
   std::size_t running_ = 0;
   std::size_t running_disconnects_ = 0;
   bool is_hurried_ = false;

@@ -12,7 +12,7 @@ namespace {
 
 constexpr event<claim_result(request_identity)> claim_call{"claim"};
 constexpr event<bool(request_identity, bool)> settle_call{"settle"};
-/// Also answers whether the table is empty.
+/// Looks up a key without claiming it, and also answers whether the table is empty.
 constexpr event<values<claim_result, bool>(request_identity)> look_up_call{"look up"};
 constexpr milliseconds owner_timeout{3'000};
 
@@ -102,7 +102,7 @@ task<> idempotency_keys::settle(request_identity id, claimed_key claimed,
   const std::string name = idempotency_table::name_for(id);
   const std::string old_name = std::to_string(old_table_of(id));
   const auto settled = co_await tables_.call(name, settle_call, id, has_succeeded);
-  // The key's node may have crashed just now.
+  // The key's node may have crashed just now, and a second call reaches its successor.
   if (!settled && has_succeeded) (void)co_await tables_.call(name, settle_call, id, true);
   if (claimed.is_in_old_table)
     (void)co_await tables_.call(old_name, settle_call, id, has_succeeded);

@@ -1,9 +1,10 @@
-// The `Idempotency-Key`s of the cluster, as entities; see idempotency_table.hpp.
+// Lets a backend repeat an API request at any node without its effect, by an `Idempotency-Key`. The
+// keys are kept in tables, each of which is an entity of the cluster; see idempotency_table.hpp.
 //
-// Release 0.3 has fewer tables, with other names. While such a node is a member, a key is claimed
-// in both kinds. Afterwards the old tables are read until they are empty.
+// Release 0.3 has fewer tables, with other names. While a node of that release is a member, a key
+// is claimed in both kinds of table. Afterwards the old tables are read until they are empty.
 //
-// Any thread. It must outlive its tasks.
+// Runs on: any thread. The object must outlive its tasks.
 #pragma once
 
 #include "gateway/program/backend/idempotency_table.hpp"
@@ -22,7 +23,7 @@ class idempotency_keys {
   };
   /// Errors: those of a call to an entity, if the key's node does not answer.
   [[nodiscard]] task<result<claimed_key>> claim(request_identity id) const;
-  /// If this fails, the claim ends by itself.
+  /// Records the request's result. If the key's node does not answer, the claim expires by itself.
   [[nodiscard]] task<> settle(request_identity id, claimed_key claimed, bool has_succeeded) const;
 
  private:

@@ -53,15 +53,15 @@ struct idempotency_table {
   [[nodiscard]] static std::string name_for(const request_identity& id) {
     return "t" + std::to_string(id.key_low % tables_count);
   }
-  /// What `claim` would return.
+  /// Returns what `claim` would return, but changes nothing.
   [[nodiscard]] claim_result look_up(const request_identity& id, std::int64_t now) const;
-  /// Forgets the oldest keys beyond `keys_max`.
+  /// Reserves the key if it is free, and forgets the oldest keys beyond `keys_max`.
   [[nodiscard]] claim_result claim(const request_identity& id, std::size_t keys_max,
                                    std::int64_t now);
-  /// The key of a request that has failed is free again.
+  /// Remembers the key of a request that has succeeded, or frees the key of one that has failed.
   void settle(const request_identity& id, bool has_succeeded, std::int64_t now);
 
-  std::vector<remembered_request> requests;  // oldest first
+  std::vector<remembered_request> requests;  // The oldest request comes first.
 };
 BOOST_DESCRIBE_STRUCT(idempotency_table, (), (requests))
 

@@ -1,4 +1,5 @@
-// JSON from backends and clients. What is passed on stays text, so that numbers keep their digits.
+// Reads and writes the JSON of backends and clients. Values that are only passed on stay text, so
+// that numbers keep their digits.
 //
 // Pure.
 #pragma once
@@ -24,18 +25,18 @@ using tokens::take_null;
 
 [[nodiscard]] bool read_integer(json_reader& reader, std::size_t& number, std::size_t minimum,
                                 std::size_t maximum);
-/// Takes the name of an event that the backend may send.
+/// Reads the name of an event, and refuses names that the backend may not send.
 [[nodiscard]] bool read_event(json_reader& reader, std::string& name);
-/// Takes an array as the arguments of an event.
+/// Reads an array as the arguments of an event.
 [[nodiscard]] bool read_arguments(json_reader& reader, args& arguments);
 [[nodiscard]] std::string array_of(const args& items);
 
-/// `{"code":…,"message":…}`.
+/// Returns `{"code":…,"message":…}`.
 [[nodiscard]] std::string json_of(const failure& error);
-/// `{"error":…}` as the argument of an ack.
+/// Returns `{"error":…}` as the argument of an ack.
 [[nodiscard]] args error_ack(std::string_view error_json);
 
-/// Writes one object.
+/// Writes one JSON object, member by member.
 class object_writer {
  public:
   object_writer() { writer_.begin_object(); }

@@ -19,7 +19,7 @@ keyed_semaphore::permit keyed_semaphore::table::make_permit(std::uint64_t key) {
   return {this, [self = shared_from_this(), key](void*) { self->release(key); }};
 }
 
-// A loop instead of recursion, because many operations in a row may end at once.
+// This is a loop instead of a recursion, because many operations in a row may end at once.
 void keyed_semaphore::table::release(std::uint64_t key) {
   std::unique_lock lock(mutex);
   operations& key_state = by_key[key];

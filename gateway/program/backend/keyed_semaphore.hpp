@@ -1,7 +1,7 @@
 // Limits how many operations with one key run at once. The others wait in the order of their
 // arrival.
 //
-// Runs on: any thread. Limits: the caller bounds those that wait.
+// Runs on: any thread. Limits: the caller bounds the number of waiting operations.
 #pragma once
 
 #include <cstdint>
@@ -15,7 +15,7 @@ namespace gossamer::backend {
 
 class keyed_semaphore {
  public:
-  /// The operation ends when the last copy is destroyed. It may outlive the semaphore.
+  /// An operation ends when the last copy of its permit is destroyed, even after the semaphore.
   using permit = std::shared_ptr<void>;
   using handler = std::function<void(permit)>;
 
@@ -27,7 +27,7 @@ class keyed_semaphore {
  private:
   struct operations {
     std::size_t running = 0;
-    std::size_t ended = 0;  // Their places have not been passed on yet.
+    std::size_t ended = 0;  // The ended operations whose places have not been passed on yet.
     std::list<handler> waiting;
   };
   struct table : std::enable_shared_from_this<table> {

@@ -8,7 +8,7 @@
 namespace gossamer::backend {
 namespace {
 
-// The command itself takes the memory of some names.
+// Returns a command's memory, counted in names. The command itself counts as 16 names.
 std::size_t weight_of(const removal& command) {
   return 16 + command.to.size() + command.except.size() +
          (command.rooms ? command.rooms->size() : 0);

@@ -1,8 +1,9 @@
-// The API's latest `leave` and `disconnect` commands, of all nodes.
+// A log of the latest `leave` and `disconnect` commands that the HTTP API of any node has got.
 //
-// A command changes only the sockets that are connected, and only their present rooms. This log
-// tells what else it has outdated: the reply of a hook that was asked before it, and the rooms in
-// an event that still waits. Both remember their `position`. A command may be here several times.
+// A command changes only the sockets that are connected, and only their present rooms. But it also
+// outdates the reply of a hook that was asked before it, and the rooms in an event that still
+// waits. So hooks and events remember the log's `position`, and later ask what has come since. A
+// command may be in the log several times.
 //
 // Runs on: any thread.
 // Limits: `names_max`. A command that is forgotten counts as a `disconnect` of all sockets.
@@ -24,7 +25,7 @@ struct removal {
   bool all = false;
   names to{};
   names except{};
-  std::optional<names> rooms{};  // of a leave
+  std::optional<names> rooms{};  // A `leave` has rooms, and a `disconnect` has none.
   friend auto operator<=>(const removal&, const removal&) = default;
 };
 BOOST_DESCRIBE_STRUCT(removal, (), (all, to, except, rooms))
@@ -42,21 +43,22 @@ class recent_removals {
   void add(removal command);
   /// The number of commands so far.
   [[nodiscard]] std::uint64_t position() const;
-  /// True if a later command takes something from a socket in these rooms, which may also join the
-  /// rooms that match `patterns`. Its id is one of `rooms`. A `leave` for all sockets takes only
-  /// rooms that it is in.
+  /// Returns true if a command in `later` takes something from a socket that is in `rooms`, which
+  /// include its id, and may join the rooms that match `patterns`. A `leave` for all sockets counts
+  /// only for `rooms`.
   [[nodiscard]] bool affect(const removal_range& later, const names& rooms,
                             const names& patterns = {}) const;
   /// The distinct commands from this position on that are not forgotten.
   [[nodiscard]] std::set<removal> commands(std::uint64_t since) const;
-  /// The rooms that the later commands leave to such a socket.
+  /// Returns the `rooms` of a socket without those that the commands from this position on take.
   [[nodiscard]] names remaining(std::uint64_t since, names rooms) const;
 
  private:
   using counted = std::map<removal, std::size_t>;
 
   mutable std::mutex mutex_;
-  counted distinct_;  // each with its number of entries, because each lane may add a command
+  /// Each command with the number of its entries in `latest_`, because each lane may add it.
+  counted distinct_;
   std::deque<counted::iterator> latest_;
   std::uint64_t forgotten_ = 0;
   std::size_t names_count_ = 0;

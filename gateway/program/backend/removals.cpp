@@ -29,7 +29,8 @@ task<> close_barred_members(context_ptr app, std::string user_room, std::string 
   }
 }
 
-// A command for all sockets empties a room. It does not shut out those that were never in it.
+// Keeps the client from joining the command's rooms again. A command for all sockets only empties a
+// room, so it does not shut out a socket that was not in it.
 void forbid_rooms(context& app, const socket& client, const names& current_rooms,
                   const socket_removal& command) {
   client_state& state = state_of(client);
@@ -49,7 +50,8 @@ void serve_removals(const context_ptr& app) {
   auto main_nsp = app->io.sockets();
   main_nsp.on_server_event(removal_event,
                            [app](removal command) { app->removals.add(std::move(command)); });
-  // The announcement is handled on the first lane. This entry is in order with the socket's lane.
+  // The first lane handles the announcement, perhaps late. So the command is logged again here, on
+  // the lane of its sockets.
   main_nsp.on_removal([app](const socket_removal& command, const std::vector<socket>& selected) {
     if (announces_removals(*app)) {
       app->removals.add({command.to.empty(), command.to, command.except, command.rooms});
@@ -77,8 +79,8 @@ void serve_removals(const context_ptr& app) {
     if (!rooms) rooms.emplace();
     rooms->emplace_back(room);
   });
-  // These sockets have come since the command to disconnect, or this node has missed that command.
-  // Admission decides which of them may return.
+  // If a revoked user still has sockets here, they have come since the command to disconnect, or
+  // this node has missed that command. Admission decides which of them may return.
   app->revoked.on_revoke([app](const std::string& user) {
     const std::string room = room_of_user(user);
     if (app->io.sockets().room_size(room) != 0) (void)app->io.local().to(room).close_connections();
@@ -108,7 +110,7 @@ task<hook_reply> ask_for_access(
     context& app, hook_type type, const socket& client, const std::optional<std::string>& user,
     const std::function<std::string()>& body,
     const std::function<bool(const hook_reply&, const removal_range&)>& is_outdated) {
-  std::set<removal> repeated;  // came during each request so far
+  std::set<removal> repeated;  // The commands that came during every request so far.
   for (int request = 1; request <= requests_max; ++request) {
     removal_range range{app.removals.position()};
     auto asking = app.call_hook(type, client, account_of(client, user), body());

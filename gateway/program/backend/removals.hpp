@@ -14,7 +14,8 @@ namespace gossamer::backend {
 /// Registers the handlers.
 void serve_removals(const context_ptr& app);
 
-/// True if `leave` with `until` has taken the room from the socket's token. Runs on: its lane.
+/// Returns true if `leave` with `until` has taken the room from the socket's token.
+/// Runs on: the socket's lane.
 [[nodiscard]] bool is_barred(const context& app, const socket& client, std::string_view room);
 
 /// True if every node must hear of each removal, because a hook may be waiting there for a socket

@@ -12,10 +12,10 @@
 
 namespace gossamer::backend {
 
-/// no_history or bad_position.
+/// Returns no_history if the room has no history, or bad_position if the range is malformed.
 [[nodiscard]] std::optional<failure> check_history(const context& app, const std::string& room,
                                                    const history_range& range = {});
-/// These two need a room and a range that have passed `check_history`.
+/// `read_history` and `replay` need a room and a range that have passed `check_history`.
 [[nodiscard]] task<outcome<history_page>> read_history(const context& app, const std::string& room,
                                                        const history_range& range);
 [[nodiscard]] task<outcome<history_page>> replay(const context& app, const socket& client,
@@ -24,10 +24,10 @@ namespace gossamer::backend {
 
 /// Adds `complete`, and perhaps `reason` and `more`, and finishes the object.
 [[nodiscard]] std::string finish_page(object_writer& writer, const history_page& page);
-/// A JSON array.
+/// Returns the page's entries as a JSON array.
 [[nodiscard]] std::string entries_json(const history_page& page);
 
-/// Why the client's `auth.history` is wrong.
+/// Returns an error if the client's `auth.history`, which asks for replays, is wrong.
 [[nodiscard]] std::optional<failure> check_auth_history(const context& app, const socket& client);
 /// Replays what `auth.history` asks for, in the rooms of a socket that has just connected.
 void replay_auth_history(const context& app, const socket& client);

@@ -26,7 +26,7 @@ void show_presence(const context& app, const socket& client) {
 
 void serve_presence(const context_ptr& app) {
   auto main_nsp = app->io.sockets();
-  // Middleware joins rooms before the socket can get events.
+  // Middleware joins rooms before the socket can get events, so their presence begins only here.
   main_nsp.on_connection([app](const socket& client) { show_presence(*app, client); });
   main_nsp.on_join_room([app](std::string_view room, const socket& client) {
     if (client.connected()) enter_presence(*app, client, room);

@@ -61,39 +61,41 @@ struct settings {
     return !auth_secret.empty() || !auth_secret_file.empty() || !auth_jwks.empty();
   }
   [[nodiscard]] bool has_hook(hook_type type) const;
-  /// What `user_joins_max` amounts to. 0: no limit.
+  /// Returns `user_joins_max`, or its default if that is 0. A result of 0 means no limit.
   [[nodiscard]] std::size_t joins_per_second() const;
-  /// `history`, with its rules and the rate of replays that `user_history_reads_max` amounts to.
+  /// Returns `history`, with `history_rules` and a rate of replays from `user_history_reads_max`.
   [[nodiscard]] history_options full_history() const;
   [[nodiscard]] token_options token_rules(std::vector<std::string> token_secrets, logger log) const;
 };
 
 /// What backend mode must know of the server's options.
 struct server_facts {
-  std::size_t body_bytes_max = 0;  // of API requests and hook replies
+  std::size_t body_bytes_max = 0;  // The limit for API requests and hook replies.
   std::vector<std::string> cors_origins{};
   logger log{};
-  std::string state_folder{};  // for revocations, if the server has no `state_dir`
+  std::string state_folder{};  // Where revocations are saved, if the server has no `state_dir`.
   bool allows_eio3 = false;
 };
 
-/// Reads `PATTERN size=COUNT age=DURATION`, with at least one of the two.
+/// Reads `PATTERN size=COUNT age=DURATION`. One of `size` and `age` may be missing.
 [[nodiscard]] std::optional<history_rule> read_history_rule(std::string_view text);
 /// True for `Name: value`, unless gossamer or HTTP itself sets that field.
 [[nodiscard]] bool is_static_header(std::string_view line);
-/// The key in `whsec_…`. Empty unless it has 24 to 64 bytes.
+/// Decodes the key in a secret `whsec_BASE64`. Returns nothing unless the key has 24 to 64 bytes.
 [[nodiscard]] std::optional<std::string> hook_key_of(std::string_view secret);
 /// True if the text can be an `api_key`: long enough, and fit for a header.
 [[nodiscard]] bool is_api_key(std::string_view text);
 
-/// Describes values that are allowed one by one, but not together. It repeats no value.
+/// Returns an error message if options are allowed one by one, but not together. The message
+/// repeats no value, because values may be secret.
 [[nodiscard]] std::optional<std::string> contradiction_in(
     const settings& config, std::chrono::milliseconds connect_timeout);
 
-/// Those of the options and of their files. All are in use.
+/// The secrets from the options and from their files. Each one in a list is in use, so that they
+/// can be rotated.
 struct secrets {
   std::vector<std::string> tokens;
-  std::vector<std::string> hooks;  // decoded
+  std::vector<std::string> hooks;  // The keys that sign hooks, decoded from base64.
   std::vector<std::string> api_keys;
   std::vector<std::string> hook_headers;
 };

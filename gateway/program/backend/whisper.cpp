@@ -11,8 +11,8 @@
 namespace gossamer::backend {
 namespace {
 
-/// False for a value that would break the parser of some receiver. socket.io-parser 4.0 calls
-/// `hasOwnProperty` on each object of a binary packet.
+/// Returns false for a value that would break the parser of some receiver. socket.io-parser 4.0
+/// calls `hasOwnProperty` on each object of a binary packet.
 bool is_readable(json_reader& reader, int depth, bool is_binary) {
   constexpr int depth_max = 64;
   const json_kind kind = reader.next();

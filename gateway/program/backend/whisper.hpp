@@ -1,4 +1,5 @@
-// The event `gossamer:whisper`, from a client to the other members of a room.
+// Checks the event `gossamer:whisper`, with which a client reaches the other members of a room
+// without the backend.
 //
 // Pure.
 #pragma once
@@ -14,8 +15,8 @@ namespace gossamer::backend {
 
 struct whisper {
   std::string room;
-  /// `{"room","user","event","args"}`. It is one object, because socket.io-client takes a last
-  /// argument that is a string for its recovery offset.
+  /// What the receivers get: `{"room","user","event","args"}`. It is one object, because
+  /// socket.io-client takes a last argument that is a string for its recovery offset.
   args delivered;
 };
 
@@ -25,8 +26,8 @@ struct whisper {
                                             const std::optional<std::string>& user,
                                             const settings& rules);
 
-/// The same values, with escapes for all that is not ASCII. Clients 1.x decode UTF-8 twice over
-/// polling, so another client could otherwise make them fail.
+/// Returns the arguments with JSON escapes for all that is not ASCII. Clients 1.x decode UTF-8
+/// twice over polling, so another client could otherwise make them fail.
 [[nodiscard]] args in_ascii(const args& arguments);
 
 }  // namespace gossamer::backend
