@@ -72,7 +72,9 @@ bool peer_link::hold_expires(const link_settings& settings, time_point now) {
 }
 
 bool peer_link::is_held() const {
-  return health_ ? has_ended_ || health_->state() >= link_state::missing : !is_given_up_;
+  if (!health_) return !is_given_up_;
+  return has_ended_ || health_->state() == link_state::missing ||
+         health_->state() == link_state::unreachable;
 }
 
 time_point peer_link::wake() const {

@@ -54,7 +54,9 @@ struct roster {
     std::optional<node_tag> tag{};  // in the ids that it makes
     failure_domain domain{};
     bool has_original = false;  // See `service::variant_suffix`.
-    [[nodiscard]] bool serves() const { return state >= service_state::present; }
+    [[nodiscard]] bool serves() const {
+      return state == service_state::present || state == service_state::leaving;
+    }
     bool operator==(const peer&) const = default;
   };
   node_id self;

@@ -49,7 +49,7 @@ service_tunnel::arrival service_tunnel::receive(const node_id& hop, const tunnel
     rewind();
   }
   if (is_current) heard_at_ = now;
-  if (incoming.type <= data) {
+  if (incoming.type == probe || incoming.type == data) {
     result.is_next =
         is_open_ && is_current && incoming.type == data && incoming.number == expected_;
     if (result.is_next) ++expected_;
