@@ -17,7 +17,10 @@ class early_result {
  public:
   void set(outcome<T> value) {
     std::unique_lock lock(mutex_);
-    if (!waiter_) return (void)value_.emplace(std::move(value));
+    if (!waiter_) {
+      value_.emplace(std::move(value));
+      return;
+    }
     lock.unlock();
     waiter_(std::move(value));
   }
@@ -26,7 +29,11 @@ class early_result {
     co_return co_await completion<outcome<T>>([&](auto done) {
       const auto self = std::move(shared);
       const std::lock_guard lock(self->mutex_);
-      self->value_ ? done(std::move(*self->value_)) : void(self->waiter_ = std::move(done));
+      if (self->value_) {
+        done(std::move(*self->value_));
+      } else {
+        self->waiter_ = std::move(done);
+      }
     });
   }
 

@@ -299,7 +299,11 @@ void shared_node::say_goodbye_when_idle() {
   }
   const auto done = std::exchange(goodbye_, std::nullopt)->done;
   // Nobody needs time to hear it if there is nobody.
-  node_->state().swim().live().empty() ? done() : node_->leave(done);
+  if (node_->state().swim().live().empty()) {
+    done();
+  } else {
+    node_->leave(done);
+  }
 }
 
 void shared_node::end(time_point until) {

@@ -146,9 +146,13 @@ actions room_directory::receive(time_point now, const node_id& sender, std::stri
   const result<message> content = decode(frame);
   if (!content) {
     const error_code error = content.error();
-    ++(error == errc::unknown_type    ? counters_.skipped
-       : error == errc::wrong_version ? counters_.wrong_version
-                                      : counters_.malformed);
+    if (error == errc::unknown_type) {
+      ++counters_.skipped;
+    } else if (error == errc::wrong_version) {
+      ++counters_.wrong_version;
+    } else {
+      ++counters_.malformed;
+    }
     return finish(now);
   }
   std::visit(

@@ -31,7 +31,11 @@ class completion_reports {
     const std::lock_guard lock(reports.mutex);
     if (reports.last.empty()) reporting_ |= cluster::set_of(lane);
     const auto found = std::ranges::find(reports.last, receipt.from, &cluster::receipt::from);
-    (found == reports.last.end() ? reports.last.emplace_back() : *found) = receipt;
+    if (found == reports.last.end()) {
+      reports.last.push_back(receipt);
+    } else {
+      *found = receipt;
+    }
   }
 
   /// All lanes are done with the message. True if `collect` should run now.

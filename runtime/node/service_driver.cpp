@@ -32,7 +32,11 @@ void service_driver::run_turn() {
   if (has_ended_) return;
   notice_pause();
   const time_point next = turn(lane_->now());
-  next == time_point::max() ? cancel() : lane_->arm(*this, next);
+  if (next == time_point::max()) {
+    cancel();
+  } else {
+    lane_->arm(*this, next);
+  }
   if (!when_left_ || !has_left()) return;
   // A silent member may still return and take the last copies.
   if (auto rest = left_over(); !rest || !rest->is_lost)
