@@ -19,25 +19,17 @@
 //   an error of `receive` close the connection; `reason` says why.
 #pragma once
 
-#include "gossamer/bytes.hpp"
 #include "runtime/base/time.hpp"
-#include "runtime/cluster/ack_gatherer.hpp"
-#include "runtime/cluster/codec.hpp"
 #include "runtime/cluster/errc.hpp"
-#include "runtime/cluster/incoming_link.hpp"
-#include "runtime/cluster/link_health.hpp"
-#include "runtime/cluster/link_settings.hpp"
+#include "runtime/cluster/exchange_effects.hpp"
 #include "runtime/cluster/member.hpp"
-#include "runtime/cluster/outgoing_link.hpp"
-#include "runtime/cluster/peer_clock.hpp"
-#include "runtime/cluster/peer_link.hpp"
-#include "runtime/cluster/pending_requests.hpp"
-#include "runtime/cluster/round_pacer.hpp"
-#include "runtime/cluster/sent_removals.hpp"
+#include "runtime/cluster/peer_channel.hpp"
+#include "runtime/cluster/peer_schedule.hpp"
 
 #include <cstddef>
 #include <cstdint>
 #include <map>
+#include <memory>
 #include <optional>
 #include <set>
 #include <span>
@@ -48,51 +40,6 @@
 
 namespace gossamer::cluster {
 
-enum class link_event : std::uint8_t {
-  timed_out,   // nothing arrives: close the connection, if there is one
-  missing,     // there has been no working link for `reconnect_within`
-  restored,    // a link works after `missing`
-  discarded,   // `count` of our messages were given up, because of `cause`
-  dropped,     // `count` of our messages did not reach all lanes of the peer, because one is held
-  reset,       // our messages so far are void, except the held ones
-  hold_ended,  // the peer has been held for `hold_time`
-  missed,      // the peer has discarded messages or has reset; the deliveries follow that
-  gap,         // the application must learn of a loss, because of `cause`
-};
-
-struct link_notice {
-  node_id peer;
-  link_event kind;
-  std::uint64_t count = 0;
-  gap_cause cause{};
-  bool affects_clients = true;  // of a gap
-  bool operator==(const link_notice&) const = default;
-};
-
-/// What the owner must do, in this order.
-struct exchange_effects {
-  struct outgoing_batch {
-    node_id to;
-    batch_parts parts;
-  };
-  /// Call `assign` before the next `take` if it goes to lanes, and `consumed` when it has been
-  /// handled.
-  using delivery = arrived_message;
-  std::vector<link_notice> notices;
-  bool has_missed_removals = false;  // `exchange::missed_removal` of a peer has grown
-  std::vector<delivery> deliveries;
-  std::vector<finished_request<request_outcome>> requests;
-  std::vector<finished_request<ack_outcome>> acks;
-  std::vector<outgoing_batch> batches;
-};
-
-struct exchange_settings {
-  known_versions versions;
-  link_settings link;
-  request_limits requests;
-  request_limits acks;
-};
-
 struct exchange_counters {
   std::uint64_t from_strangers = 0;   // batches from nodes that are not members
   std::uint64_t refused_batches = 0;  // malformed, wrong version, over the window, out of order
@@ -101,10 +48,7 @@ struct exchange_counters {
 class exchange {
  public:
   explicit exchange(const exchange_settings& settings)
-      : settings_(settings),
-        pacer_(settings.link),
-        requests_(settings_.requests),
-        acks_(settings_.acks) {}
+      : context_(std::make_unique<exchange_context>(settings)) {}
 
   // Members.
   /// `was_apart`: this node may have served clients without that member. If that is true for both
@@ -140,7 +84,7 @@ class exchange {
   // To others.
   /// Messages that are sent from now on depend on this change of this node's directory. Call it
   /// after each of its actions, with its `head`.
-  void set_directory_head(std::uint64_t change) { head_ = change; }
+  void set_directory_head(std::uint64_t change) { context_->head = change; }
   [[nodiscard]] error_code send(const node_id& target, const message& content, priority urgency,
                                 time_point now);
   /// Encodes the message once. Returns the peers to which it could not be sent, with the reason.
@@ -164,10 +108,10 @@ class exchange {
                                                 broadcast_ack event, time_point now,
                                                 requester<ack_outcome> caller = {});
   /// Ends the requests of this owner without an outcome.
-  void abandon(const void* owner);
+  void abandon(const void* owner) { context_->tracker.abandon(owner); }
   /// The longest queue of a peer that makes progress, in bytes, at the last `take`. The owner must
   /// slow its sources while this is over `link_settings::queue_bytes_max`.
-  [[nodiscard]] std::size_t pressure() const;
+  [[nodiscard]] std::size_t pressure() const { return schedule_.highest_pressure(); }
 
   // From others.
   [[nodiscard]] error_code receive(const node_id& sender, std::string_view batch_bytes,
@@ -191,9 +135,9 @@ class exchange {
   /// When to call `take` next.
   [[nodiscard]] time_point wake() const;
   /// From this time on, `take` also sends the messages with `priority::paced`.
-  [[nodiscard]] time_point next_round() const { return pacer_.opens_at(); }
+  [[nodiscard]] time_point next_round() const { return context_->pacer.opens_at(); }
   /// See `round_pacer::set_waiting`.
-  void set_waiting(std::size_t count, time_point now) { pacer_.set_waiting(count, now); }
+  void set_waiting(std::size_t count, time_point now) { context_->pacer.set_waiting(count, now); }
 
   /// The sending end of the link to a peer, and the link's state. Null or empty if that node is no
   /// member.
@@ -213,87 +157,36 @@ class exchange {
   [[nodiscard]] const outgoing_counters* sent_to(const node_id& peer) const;
   /// The serial of the last removal of this peer that may never arrive, or 0.
   [[nodiscard]] std::uint64_t missed_removal(const node_id& id) const;
-  [[nodiscard]] const pending_requests& requests() const { return requests_; }
-  [[nodiscard]] const ack_gatherer& acks() const { return acks_; }
+  [[nodiscard]] const pending_requests& requests() const { return context_->tracker.requests(); }
+  [[nodiscard]] const ack_gatherer& acks() const { return context_->tracker.acks(); }
   [[nodiscard]] const exchange_counters& counters() const { return counters_; }
 
  private:
   /// How many dead nodes are remembered, so that their links can continue from the same state.
   static constexpr std::size_t remembered_max = 1024;
 
-  struct peer {
-    member identity;
-    outgoing_link outgoing;
-    incoming_link incoming;
-    peer_link link{};
-    bool was_apart = false;
-    bool touched = false;
-    time_point due = time_point::max();
-    std::size_t held_bytes = 0;  // what waits for it, or is not confirmed by it
-    peer_clock remote_clock{};
-    time_point heard_at{};
-    std::uint64_t last_removal = 0;  // the serial of the last one that has come from it
-    std::uint64_t missed_removal = 0;
-    std::uint64_t owed_removal = 0;  // the first serial that it lacked at the end of its hold
-  };
-
-  /// The peer with this id, or null if that node is no member.
-  [[nodiscard]] peer* living(const node_id& id);
-  [[nodiscard]] const peer* living(const node_id& id) const;
-  [[nodiscard]] error_code push(peer& peer_state, const bytes& record, priority urgency,
-                                retention kind, std::uint64_t removal, time_point now);
-  /// These nodes, and the held members that are down.
+  /// Returns the channel to this node, or null unless the node is a member that is up.
+  [[nodiscard]] peer_channel* living(const node_id& id);
+  [[nodiscard]] const peer_channel* living(const node_id& id) const;
+  /// Returns the members with these ids, and the held members that are down.
   [[nodiscard]] std::vector<member> members_to_ask(std::span<const node_id> ids) const;
-  [[nodiscard]] request_id next_request() { return request_id{++last_request_}; }
   template <class Table>
   void send_request(Table& waiting, request_id id, std::span<const member> members,
                     const message& content, priority urgency, time_point now);
-  [[nodiscard]] error_code meet(peer& peer_state, std::string_view hello_bytes);
-  [[nodiscard]] error_code take_batch(peer& peer_state, batch decoded, time_point now);
-  void dispatch(peer& peer_state, numbered_message& numbered, time_point now);
-  [[nodiscard]] bool take_answer(const node_id& sender, message& content, std::size_t size_bytes);
+  /// Forgets the member with the oldest hold if more than `remembered_max` members are down.
   void forget_surplus();
+  /// Makes the next `take` serve the peer. Every function that changes a channel calls this.
+  void touch(peer_channel& peer) { schedule_.touch(peer.schedule_entry()); }
+  void serve(peer_channel& peer, time_point now);
 
-  // The end of a turn.
-  void touch(peer& peer_state);
-  void serve(peer& peer_state, time_point now);
-  void greet(peer& peer_state, time_point now);
-  void check_link(peer& peer_state, time_point now);
-  void report_missed(peer& peer_state, gap_cause cause, retention worst);
-  void report_gap(const peer& peer_state, gap_cause cause, bool affects_clients);
-  void begin_hold(peer& peer_state, time_point since);
-  void end_hold(peer& peer_state, gap_cause cause);
-  void repeat_removals(peer& peer_state, time_point now);
-  void serve_absent(peer& peer_state, time_point now);
-  void reset(peer& peer_state, gap_cause cause);
-  void discard(peer& peer_state, gap_cause cause);
-  [[nodiscard]] bool overflows(const peer& peer_state, time_point now) const;
-  void index(peer& peer_state, time_point due, std::size_t held_bytes, std::size_t pressure);
-
-  exchange_settings settings_;
-  round_pacer pacer_;
-  sent_removals removals_{settings_.link.queue_bytes_max / 2};
-  std::size_t paced_batches_ = 0;  // of this `take`
-  std::size_t living_count_ = 0;
-  std::uint64_t last_removal_ = 0;  // the serial of this node's last one
-  std::map<node_id, peer> peers_;
+  /// The channels refer to the context, so it must stay in place when the exchange is moved.
+  std::unique_ptr<exchange_context> context_;
+  std::map<node_id, peer_channel> peers_;
+  peer_schedule schedule_;
   std::set<node_id> absent_;
-
-  // A turn costs nothing for peers that have nothing to do.
-
-  /// These peers have changed since the last `take`.
-  std::vector<node_id> touched_;
-  /// `take` serves each peer at its deadline, even if the peer has not changed.
-  std::set<std::pair<time_point, node_id>> dues_;
-  std::map<node_id, std::size_t> pressures_;  // It omits the peers without pressure.
-  std::size_t held_bytes_ = 0;                // This is the sum over all peers.
-  pending_requests requests_;
-  ack_gatherer acks_;
-  exchange_effects effects_;
-  exchange_counters counters_;
-  std::uint64_t last_request_ = 0;
+  std::size_t living_count_ = 0;
   std::uint64_t last_session_ = 0;
-  std::uint64_t head_ = 0;
+  exchange_counters counters_;
 };
 
 }  // namespace gossamer::cluster

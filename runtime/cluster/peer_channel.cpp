@@ -1,0 +1,273 @@
+#include "runtime/cluster/peer_channel.hpp"
+
+#include "runtime/cluster/errc.hpp"
+#include "runtime/cluster/message_routing.hpp"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+namespace gossamer::cluster {
+
+peer_channel::peer_channel(exchange_context& context, member identity, std::uint64_t session,
+                           bool was_apart)
+    : context_(context),
+      identity_(std::move(identity)),
+      outgoing_(context.settings.link, context.settings.versions.newest, session),
+      incoming_(context.settings.link),
+      schedule_entry_{identity_.id},
+      was_apart_(was_apart) {
+  outgoing_.set_missed_removal(context_.last_removal);
+}
+
+// -- the member and its connection ----------------------------------------------------------------
+
+void peer_channel::member_up(time_point now) {
+  const bool was_given_up = link_.member_up(context_.settings.link, now);
+  if (!was_given_up) return;
+  outgoing_.set_missed_removal(context_.last_removal);
+  repeat_removals(now);
+}
+
+void peer_channel::member_down(time_point since) {
+  reset(gap_cause::partition);
+  outgoing_.connection_lost();
+  link_.member_down();
+  begin_hold(since);
+}
+
+void peer_channel::set_ended(bool has_ended) {
+  if (link_.set_ended(has_ended)) context_.tracker.member_gone(identity_.id);
+}
+
+void peer_channel::connection_opened(time_point now) {
+  link_.connection_opened(now);
+  outgoing_.ask_for_credit();
+}
+
+void peer_channel::connection_lost(time_point now) {
+  link_.health().lost(now);
+  outgoing_.connection_lost();
+}
+
+void peer_channel::transferred(bool is_incoming, bool is_outgoing, time_point now) {
+  if (is_incoming) link_.health().heard(now);
+  if (is_outgoing) outgoing_.progressed(now);
+}
+
+// -- messages -------------------------------------------------------------------------------------
+
+error_code peer_channel::push(const bytes& record, priority urgency, retention kind,
+                              std::uint64_t removal, time_point now) {
+  // A member that is down drops messages for actors when it returns, so one is enough for its gap.
+  const bool is_dropped = !link_.is_up() && kind == retention::actor;
+  if (is_dropped && outgoing_.has_unsent_for_actor()) return {};
+  const error_code error = outgoing_.push(record, context_.head, urgency, now, kind, removal);
+  if (is_dropped) outgoing_.reset();
+  // An older release cannot tell a late command from a new one.
+  if (!link_.is_up() && (link_.is_given_up() || outgoing_.version() < version_holding))
+    discard(gap_cause::partition);
+  return error;
+}
+
+error_code peer_channel::receive(std::string_view batch_bytes, time_point now) {
+  link_.health().heard(now);
+  heard_at_ = now;
+  if (is_hello(batch_bytes)) return meet(batch_bytes);
+  auto decoded = decode(batch_bytes);
+  if (!decoded) return decoded.error();
+  if (!context_.settings.versions.has(decoded->head.version)) return errc::wrong_version;
+  return take_batch(std::move(*decoded), now);
+}
+
+error_code peer_channel::meet(std::string_view hello_bytes) {
+  const auto greeting = decode_hello(hello_bytes);
+  if (!greeting) return greeting.error();
+  const bool is_first = link_.meet(*greeting);
+  const auto version = common_version(context_.settings.versions, greeting->versions);
+  if (!version) return errc::no_common_version;
+  outgoing_.open(*version, greeting->window_bytes);
+  if (!is_first || *version >= version_holding) return {};
+  if (was_apart_ && greeting->was_apart) report_gap(gap_cause::partition, true);
+  if (outgoing_.was_reset()) discard(gap_cause::partition);
+  return {};
+}
+
+error_code peer_channel::take_batch(batch decoded, time_point now) {
+  const std::uint64_t session_before = incoming_.session();
+  const bool peer_holds = decoded.head.version >= version_holding;
+  std::optional<gap_cause> lost;
+  // An earlier version does not say what it has discarded.
+  retention worst = peer_holds ? retention::transient : retention::held;
+  for (const message& content : decoded.of_the_link) {
+    if (const auto* granted = std::get_if<credit>(&content)) {
+      const std::uint64_t dropped = outgoing_.granted(*granted, now);
+      if (dropped != 0) notify(link_event::dropped, dropped);
+    } else if (const auto* received = std::get_if<heartbeat>(&content)) {
+      if (peer_holds) remote_clock_.sample(received->sent_at, now);
+      if (received->missed_removal > missed_removal_) {
+        missed_removal_ = received->missed_removal;
+        context_.effects.has_missed_removals = true;
+      }
+      const auto losses = incoming_.heard(*received);
+      if (losses.lost != 0 || losses.is_reset) lost = received->cause;
+      worst = std::max(worst, losses.worst);
+    }
+  }
+  // A sender of an earlier version begins a session with each connection, a later one only if it
+  // has forgotten this node.
+  const auto default_cause =
+      decoded.head.version < version_resuming ? gap_cause::reset : gap_cause::partition;
+  auto arrived = incoming_.accept(std::move(decoded), now);
+  const bool restarted = session_before != 0 && incoming_.session() != session_before;
+  if (lost || restarted || (arrived && arrived->lost != 0)) {
+    report_missed(lost.value_or(default_cause), restarted ? retention::held : worst);
+  }
+  if (!arrived) return arrived.error();
+  if (outgoing_.is_working() && link_.works()) notify(link_event::restored);
+  if (context_.effects.deliveries.empty())
+    context_.effects.deliveries.reserve(arrived->messages.size());
+  for (numbered_message& numbered : arrived->messages) dispatch(numbered, now);
+  return {};
+}
+
+void peer_channel::dispatch(numbered_message& numbered, time_point now) {
+  const message_place place{incoming_.session(), numbered.sequence};
+  if (incoming_.is_stale(numbered.sequence)) {
+    const retention kind = retention_of(numbered.content);
+    if (kind == retention::actor) report_gap(gap_cause::partition, false);
+    if (kind != retention::held) return incoming_.consumed(place, now);
+  }
+  // After an overflow, the peer repeats the removals that this node had not confirmed.
+  if (const std::uint64_t serial = removal_serial_of(numbered.content)) {
+    if (serial <= received_removal_) return incoming_.consumed(place, now);
+    received_removal_ = serial;
+  }
+  if (time_point* const issued_at = issue_time_of(numbered.content))
+    *issued_at = remote_clock_.to_local(*issued_at, now);
+  if (auto* const skipped = std::get_if<rooms_skipped>(&numbered.content)) {
+    for (auto& room : skipped->rooms) room.issued_at = remote_clock_.to_local(room.issued_at, now);
+  }
+  if (std::holds_alternative<barrier_request>(numbered.content)) context_.pacer.note_move(now);
+  // Answers are consumed here. All other messages go to the owner, which reports when it has
+  // consumed them.
+  if (context_.tracker.take_answer(identity_.id, numbered.content, numbered.size_bytes)) {
+    incoming_.consumed(place, now);
+  } else {
+    context_.effects.deliveries.push_back(
+        {identity_.id, place, std::move(numbered.content), numbered.head, numbered.size_bytes});
+  }
+}
+
+// -- holds and gaps -------------------------------------------------------------------------------
+
+void peer_channel::begin_hold(time_point since) {
+  link_.begin_hold(context_.settings.link, since);
+  context_.tracker.member_silent(identity_.id);
+}
+
+void peer_channel::end_hold(gap_cause cause) {
+  owed_removal_ = outgoing_.first_removal().value_or(context_.last_removal + 1);
+  discard(cause);
+  notify(link_event::hold_ended);
+}
+
+/// An older release cannot tell a late command from a new one.
+void peer_channel::repeat_removals(time_point now) {
+  if (outgoing_.version() < version_holding) return;
+  for (const message& removal : context_.removals.from(owed_removal_)) {
+    if (const auto record = encode(removal, outgoing_.version()))
+      (void)outgoing_.push(*record, 0, priority::control, now, retention::held,
+                           removal_serial_of(removal));
+  }
+}
+
+/// An older release knows no other reset than the loss of all messages.
+void peer_channel::reset(gap_cause cause) {
+  if (outgoing_.version() < version_holding) return discard(cause);
+  outgoing_.reset();
+  notify(link_event::reset, 0, cause);
+}
+
+void peer_channel::discard(gap_cause cause) {
+  outgoing_.set_missed_removal(context_.last_removal);
+  notify(link_event::discarded, outgoing_.discard(cause), cause);
+}
+
+void peer_channel::notify(link_event kind, std::uint64_t count, gap_cause cause) {
+  context_.effects.notices.push_back({identity_.id, kind, count, cause});
+}
+
+void peer_channel::report_missed(gap_cause cause, retention worst) {
+  notify(link_event::missed, 0, cause);
+  if (worst != retention::transient) report_gap(cause, worst == retention::held);
+}
+
+void peer_channel::report_gap(gap_cause cause, bool affects_clients) {
+  const link_notice gap{identity_.id, link_event::gap, 0, cause, affects_clients};
+  if (context_.effects.notices.empty() || context_.effects.notices.back() != gap)
+    context_.effects.notices.push_back(gap);
+}
+
+// -- the end of a turn ----------------------------------------------------------------------------
+
+bool peer_channel::overflows(bool is_over_share, time_point now) const {
+  if (link_.is_up() ? outgoing_.overflows(now) : outgoing_.is_full()) return true;
+  return is_over_share && outgoing_.is_stalled(now);
+}
+
+void peer_channel::check_link(bool is_over_share, time_point now) {
+  if (link_.health().times_out(now)) notify(link_event::timed_out);
+  if (overflows(is_over_share, now)) discard(gap_cause::overflow);
+  if (link_.hold_expires(context_.settings.link, now)) {
+    end_hold(gap_cause::unreachable);
+    repeat_removals(now);
+  }
+  if (!link_.health().worsens(now)) return;
+  if (link_.state() == link_state::unreachable) return reset(gap_cause::unreachable);
+  begin_hold(now);
+  notify(link_event::missing);
+}
+
+void peer_channel::greet(time_point now) {
+  if (!link_.greets(context_.settings.link, now)) return;
+  const bool needs_hello = !link_.peer_hello().has_value();
+  context_.effects.batches.push_back(
+      {identity_.id,
+       {encode_hello({context_.settings.versions, context_.settings.link.window_bytes, needs_hello,
+                      was_apart_})}});
+}
+
+/// The queue of a member that is down slows no source.
+peer_load peer_channel::serve_absent(bool is_over_share, time_point now) {
+  if (overflows(is_over_share, now)) discard(gap_cause::overflow);
+  if (link_.hold_expires(context_.settings.link, now)) end_hold(gap_cause::partition);
+  time_point due = link_.wake();
+  // The limit of all links applies from the moment when this one counts as stalled.
+  if (!outgoing_.is_stalled(now)) due = std::min(due, outgoing_.progress_deadline(now));
+  return {due, outgoing_.queued_bytes(), 0};
+}
+
+peer_load peer_channel::serve(bool is_over_share, time_point now) {
+  if (!link_.is_up()) return serve_absent(is_over_share, now);
+  greet(now);
+  if (const auto due = incoming_.due(now)) outgoing_.attach(*due);
+  incoming_.handed_over();
+  check_link(is_over_share, now);
+  const bool is_paced = outgoing_.has_only_paced(now);
+  const bool awaits_round = is_paced && now < context_.pacer.opens_at();
+  if (!awaits_round) {
+    for (batch_parts& parts : outgoing_.flush(now)) {
+      context_.effects.batches.push_back({identity_.id, std::move(parts)});
+    }
+    if (is_paced) ++context_.paced_batches;
+  }
+  const time_point send_at = awaits_round
+                                 ? std::min(context_.pacer.opens_at(), outgoing_.heartbeat_at())
+                                 : outgoing_.wake();
+  const time_point due =
+      std::min({link_.wake(), send_at, outgoing_.progress_deadline(now), incoming_.wake()});
+  return {due, outgoing_.queued_bytes() + outgoing_.flying_bytes(), outgoing_.pressure(now)};
+}
+
+}  // namespace gossamer::cluster
