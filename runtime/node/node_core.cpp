@@ -1,6 +1,5 @@
 #include "runtime/node/node_core.hpp"
 
-#include "runtime/base/timeouts.hpp"
 #include "runtime/node/node_metadata.hpp"
 #include "runtime/node/partial_partition.hpp"
 
@@ -19,8 +18,6 @@ using membership::notice_kind;
 namespace {
 
 constexpr duration reconcile_interval = seconds(30);
-/// Checks that look at all peers run at most this often.
-constexpr duration scan_interval = milliseconds(100);
 
 membership::settings membership_settings(const core_settings& settings) {
   auto adjusted = settings.membership;
@@ -79,16 +76,15 @@ node_core::node_core(transport& network, listener& owner, const core_settings& s
                      random_source& random, time_point now)
     : transport_(network),
       listener_(owner),
-      filters_by_room_(settings.filters_by_room),
       join_rule_(settings.expects_seeds || !settings.membership.seeds.empty(), settings.join_time,
                  now),
-      version_(settings.membership.metadata),
-      gossip_takes_(3 * settings.membership.timing.gossip_interval),
-      silent_after_(settings.messages.link.heartbeat_interval * 3 / 2),
+      metadata_(settings.membership),
       apart_from_(now + settings.join_time),
       swim_(membership_settings(settings), random, now),
       directory_(directory_settings(settings), directory_member(swim_.self()), random, now),
       exchange_(settings.messages),
+      selector_(swim_, directory_, exchange_, settings.filters_by_room,
+                settings.messages.link.heartbeat_interval * 3 / 2),
       services_(*this, settings.members_min, settings.messages.link.silence_max) {}
 
 // -- membership -----------------------------------------------------------------------------------
@@ -113,37 +109,20 @@ void node_core::drain(time_point now) {
 
 bool node_core::has_flushed() {
   if (!services_.is_idle()) return false;
-  if (!last_sent_) {
-    last_sent_ = link_ends();
+  if (!final_messages_) {
+    final_messages_.emplace(exchange_, others());
     exchange_.ask_for_credit();
   }
-  return std::ranges::all_of(*last_sent_, [this](const auto& entry) {
-    const auto* const link = exchange_.outgoing(entry.first);
-    return link == nullptr || link->confirmed() >= entry.second.pushed ||
-           refusing_.contains(entry.first) || unlinked_.contains(entry.first);
+  return std::ranges::all_of(final_messages_->awaited(), [this](const node_id& id) {
+    return refusing_.contains(id) || unlinked().contains(id);
   });
 }
 
-std::map<node_id, node_core::link_end> node_core::link_ends() const {
-  std::map<node_id, link_end> ends;
-  for (const node_id& id : others()) {
-    const auto* const link = exchange_.outgoing(id);
-    ends[id] = {link->end(), link->owed_end()};
-  }
-  return ends;
-}
-
 void node_core::leave(time_point now) {
-  unsent_check_at_ = time_point::max();
-  auto unsent = exchange_.unreached(unsent_named_max / 2);
-  if (!last_sent_) last_sent_ = link_ends();
-  for (const auto& [id, end] : *last_sent_) {
-    const auto* const link = exchange_.outgoing(id);
-    if (link != nullptr && link->acknowledged() < end.owed && std::ranges::count(unsent, id) == 0)
-      unsent.push_back(id);
-  }
-  if (std::exchange(unsent_, unsent) != unsent) publish_metadata(now);
-  leave_at_ = std::min(leave_at_, metadata_known_at_);
+  if (!final_messages_) final_messages_.emplace(exchange_, others());
+  if (metadata_.set_final_unsent(exchange_, final_messages_->owed()))
+    execute(now, metadata_.publish(now, swim_));
+  leave_at_ = std::min(leave_at_, metadata_.known_at());
   say_goodbye_if_due(now);
 }
 
@@ -185,7 +164,7 @@ void node_core::on_member(time_point now, const membership::notice& notice) {
     case notice_kind::left:
     case notice_kind::replaced: on_gone(now, notice); break;
     case notice_kind::renewed:
-      own_updates_ = 0;
+      metadata_.renewed();
       exchange_.renewed(now);
       services_.merged();
       execute(now, directory_.renew(now, record.id, record.epoch));
@@ -210,7 +189,7 @@ void node_core::on_down(time_point now, const node_id& peer_id) {
   gaps_.report_skipped(now, peer_id);
   update_ended(peer_id);
   exchange_.member_down(peer_id, since);
-  metadata_changed_ |= unlinked_.erase(peer_id) != 0;
+  metadata_.remove_unlinked(peer_id);
   taken_over_.insert(peer_id);
 }
 
@@ -222,7 +201,7 @@ void node_core::on_gone(time_point now, const membership::notice& notice) {
   // It may have served behind a partition until its end.
   if (taken_over_.erase(peer_id) != 0 || was_down) services_.merged();
   exchange_.member_gone(peer_id);
-  metadata_changed_ |= unlinked_.erase(peer_id) != 0;
+  metadata_.remove_unlinked(peer_id);
   refusing_.erase(peer_id);
   // A node without its name forgets the others, which have not ended.
   if (!swim_.name_holder()) gaps_.abandoned_by(now, notice.subject);
@@ -242,7 +221,7 @@ void node_core::update_ended(const node_id& peer_id) {
 
 std::vector<std::string> node_core::missing() const {
   std::vector<std::string> names;
-  for (const auto* const ids : {&unlinked_, &exchange_.absent()}) {
+  for (const auto* const ids : {&unlinked(), &exchange_.absent()}) {
     for (const node_id& id : *ids) {
       const auto* const peer = swim_.find(id);
       if (peer != nullptr && exchange_.is_held(id) && !has_ended(*peer))
@@ -330,10 +309,9 @@ void node_core::on_link(time_point now, const cluster::link_notice& notice) {
       transport_.close_link(peer->record, {});
       break;
     case link_event::missing:
-      if (is_live && !only_emits(peer->record))
-        metadata_changed_ |= unlinked_.insert(notice.peer).second;
+      if (is_live && !only_emits(peer->record)) metadata_.add_unlinked(notice.peer);
       break;
-    case link_event::restored: metadata_changed_ |= unlinked_.erase(notice.peer) != 0; break;
+    case link_event::restored: metadata_.remove_unlinked(notice.peer); break;
     case link_event::hold_ended:
       if (peer != nullptr) gaps_.abandoned_by(now, peer->record);
       if (is_live) break;
@@ -365,23 +343,8 @@ void node_core::restart_protocols(time_point now, const cluster::link_notice& no
   lose(notice.peer);
 }
 
-void node_core::update_unsent(time_point now) {
-  if (now < unsent_check_at_) return;
-  unsent_check_at_ = now + scan_interval;
-  const auto unsent = exchange_.unreached(unsent_named_max / 2);
-  metadata_changed_ |= std::exchange(unsent_, unsent) != unsent;
-}
-
-void node_core::publish_metadata(time_point now) {
-  const std::uint64_t before = self().incarnation;
-  const auto orders = swim_.set_metadata(now, metadata_of(version_, unlinked_.size(), unsent_));
-  own_updates_ += self().incarnation - before;
-  metadata_known_at_ = now + gossip_takes_;
-  execute(now, orders);
-}
-
 const membership::member* node_core::yields() const {
-  for (const node_id& id : unlinked_) {
+  for (const node_id& id : unlinked()) {
     const auto* const peer = swim_.find(id);
     const bool is_unreachable = exchange_.state_of(id) == cluster::link_state::unreachable;
     if (peer != nullptr && is_unreachable && yields_to(self(), peer->record)) return peer;
@@ -443,43 +406,16 @@ void node_core::finish_publications(time_point now) {
 
 // -- messages to members --------------------------------------------------------------------------
 
-std::vector<node_id> node_core::others() const {
-  std::vector<node_id> ids;
-  for (const auto* peer : swim_.live()) ids.push_back(peer->record.id);
-  return ids;
-}
-
 std::vector<node_id> node_core::interested(time_point now,
                                            std::span<const directory::room_key> rooms) {
   flush_interest(now);
-  if (!filters_by_room_ || rooms.empty()) return others();
-  std::vector<node_id> ids;
-  directory_.targets(rooms, ids);
-  return ids;
+  return selector_.interested(rooms);
 }
 
-// A member that has confirmed the join has told its own earlier joins before, and asks this node in
-// its later requests. Any other member may have joined and asked meanwhile. A join that takes
-// longer is a fault, and its member must not hold up requests.
 std::vector<node_id> node_core::to_ask(time_point now, std::span<const directory::room_key> rooms,
                                        bool follows_join) {
-  const auto is_emitter = [this](const node_id& id) {
-    const auto* const peer = swim_.find(id);
-    return peer != nullptr && only_emits(peer->record);
-  };
-  std::vector<node_id> ids = interested(now, rooms);
-  std::erase_if(ids, is_emitter);
-  const std::uint64_t join = follows_join
-                                 ? directory_.last_join()
-                                 : directory_.last_join(rooms, now - timeouts::late_join());
-  if (join == 0) return ids;
-  const std::vector<node_id> silent = exchange_.silent_since(now - silent_after_);
-  for (const node_id& id : others()) {
-    if (!directory_.has(id, join) && !is_emitter(id) &&
-        std::ranges::count(ids, id) + std::ranges::count(silent, id) == 0)
-      ids.push_back(id);
-  }
-  return ids;
+  flush_interest(now);
+  return selector_.to_ask(now, rooms, follows_join);
 }
 
 error_code node_core::send(time_point now, std::span<const node_id> targets,
@@ -502,15 +438,7 @@ result<std::vector<node_id>> node_core::publish(time_point now,
                                                 std::span<const std::uint64_t> removed) {
   std::vector<node_id> targets = interested(now, rooms);
   if (urgency != cluster::priority::optional && retention_of(message) == cluster::retention::held) {
-    if (now >= silent_check_at_) {
-      silent_check_at_ = now + scan_interval;
-      silent_ = exchange_.silent_since(now - silent_after_);
-    }
-    for (const node_id& id : silent_) {
-      if (exchange_.is_up(id) && std::ranges::count(targets, id) == 0) targets.push_back(id);
-    }
-    const bool is_filtered = targets.size() < swim_.live().size();
-    targets.insert(targets.end(), exchange_.absent().begin(), exchange_.absent().end());
+    const bool is_filtered = selector_.add_unheard(now, targets);
     gaps_.published(now);
     gaps_.count(message, is_filtered, removed);
     if (is_filtered) gaps_.filtered(now, rooms, targets);
@@ -567,7 +495,7 @@ void node_core::tick(time_point now, std::uint64_t wall_microseconds, bool datag
 // What arrives may make the services send, and what the links confirm lets them send more.
 void node_core::settle(time_point now) {
   notice_pause(now);
-  update_unsent(now);
+  metadata_.update_unsent(now, exchange_);
   ask_for_confirmations(now);
   do {
     settle_exchange(now);
@@ -590,7 +518,7 @@ void node_core::settle_exchange(time_point now) {
     }
   }
   report_gaps();
-  if (std::exchange(metadata_changed_, false)) publish_metadata(now);
+  if (metadata_.take_change()) execute(now, metadata_.publish(now, swim_));
 }
 
 void node_core::report_gaps() {

@@ -19,14 +19,15 @@
 #include "runtime/cluster/exchange.hpp"
 #include "runtime/directory/room_directory.hpp"
 #include "runtime/membership/swim.hpp"
+#include "runtime/node/final_messages.hpp"
 #include "runtime/node/gap_detector.hpp"
 #include "runtime/node/interest_confirmations.hpp"
 #include "runtime/node/join_rule.hpp"
+#include "runtime/node/metadata_publisher.hpp"
 #include "runtime/node/service_hub.hpp"
+#include "runtime/node/target_selector.hpp"
 
 #include <cstdint>
-#include <deque>
-#include <map>
 #include <optional>
 #include <set>
 #include <span>
@@ -140,7 +141,7 @@ class node_core {
   void when_published(time_point now, cluster::requester<std::vector<std::string>> caller);
 
   // Messages to members.
-  [[nodiscard]] std::vector<node_id> others() const;
+  [[nodiscard]] std::vector<node_id> others() const { return selector_.others(); }
   /// The members that may have any of these rooms, or all if there are no rooms. Publishes this
   /// node's own rooms first.
   [[nodiscard]] std::vector<node_id> interested(time_point now,
@@ -211,7 +212,7 @@ class node_core {
   /// The held members that the services do without, because they are down or seem to have ended.
   [[nodiscard]] const std::set<node_id>& taken_over() const { return taken_over_; }
   /// The living members whose link is missing.
-  [[nodiscard]] const std::set<node_id>& unlinked() const { return unlinked_; }
+  [[nodiscard]] const std::set<node_id>& unlinked() const { return metadata_.unlinked(); }
   /// The unreachable member because of which this node must be unready, or null. See
   /// partial_partition.hpp.
   [[nodiscard]] const membership::member* yields() const;
@@ -220,15 +221,11 @@ class node_core {
     return peer.state != membership::status::alive && refusing_.contains(peer.record.id);
   }
   /// Grows when others may have taken this node for dead.
-  [[nodiscard]] std::uint64_t refutations() const { return self().incarnation - own_updates_; }
+  [[nodiscard]] std::uint64_t refutations() const {
+    return self().incarnation - metadata_.own_updates();
+  }
 
  private:
-  struct link_end {
-    std::uint64_t pushed = 0;
-    std::uint64_t owed = 0;  // see `outgoing_link::owed_end`
-  };
-
-  [[nodiscard]] std::map<node_id, link_end> link_ends() const;
   void say_goodbye_if_due(time_point now);
   void restart_protocols(time_point now, const cluster::link_notice& notice);
   void report_gaps();
@@ -238,7 +235,6 @@ class node_core {
   void on_gone(time_point now, const membership::notice& notice);
   void update_ended(const node_id& peer_id);
   void send_member_list(time_point now, std::span<const node_id> targets);
-  void update_unsent(time_point now);
   void on_link(time_point now, const cluster::link_notice& notice);
   void deliver_all(time_point now, std::span<cluster::arrived_message> arrivals);
   void deliver(time_point now, cluster::exchange_effects::delivery delivery);
@@ -247,19 +243,16 @@ class node_core {
   void check_joined(time_point now);
   void ask_for_confirmations(time_point now);
   void finish_publications(time_point now);
-  void publish_metadata(time_point now);
 
   transport& transport_;
   listener& listener_;
-  const bool filters_by_room_;
   join_rule join_rule_;
-  const std::string version_;
-  const duration gossip_takes_;
-  const duration silent_after_;
+  metadata_publisher metadata_;
   const time_point apart_from_;
   membership::swim swim_;
   directory::room_directory directory_;
   cluster::exchange exchange_;
+  target_selector selector_;
   service_hub services_;
   gap_detector gaps_{*this};
 
@@ -267,18 +260,10 @@ class node_core {
   time_point publishing_since_ = time_point::min();
   int publications_since_ = 0;
   bool interest_changed_ = false;  // since it was last published
-  std::vector<node_id> silent_;    // members that get every held message
-  time_point silent_check_at_ = time_point::min();
 
-  std::set<node_id> unlinked_;  // members whose link is missing
   std::set<node_id> refusing_;  // members whose process has ended
   std::set<node_id> taken_over_;
-  std::optional<std::map<node_id, link_end>> last_sent_;  // of a node that will leave
-  std::vector<node_id> unsent_;                           // see node_metadata.hpp
-  time_point unsent_check_at_ = time_point::min();
-  time_point metadata_known_at_ = time_point::min();  // when gossip has spread its last change
-  bool metadata_changed_ = false;
-  std::uint64_t own_updates_ = 0;  // incarnations that only brought new metadata
+  std::optional<final_messages> final_messages_;  // Empty until this node begins to leave.
   time_point swim_wake_ = time_point::max();
   time_point directory_wake_ = time_point::max();
   time_point leave_at_ = time_point::max();

@@ -3,11 +3,10 @@
 #include "runtime/lanes/source_pause.hpp"
 #include "runtime/links/crypto/link_keys.hpp"
 #include "runtime/node/cluster_node.hpp"
+#include "runtime/node/pending_handler.hpp"
 
 #include <algorithm>
 #include <bit>
-#include <iterator>
-#include <type_traits>
 #include <utility>
 
 namespace gossamer::node {
@@ -19,36 +18,8 @@ using directory::room_key;
 
 namespace {
 
-using cluster::after_scope;
 /// Such a message is worth a wake-up, and many of them would fill the queue within one turn.
 constexpr std::size_t urgent_message_bytes = 16U << 10U;
-
-/// Calls a handler once on the first lane, because the service lane may not call the application.
-/// If it is destroyed before, the handler gets an incomplete outcome. So a request ends wherever it
-/// is dropped.
-template <class Outcome>
-class pending_handler {
- public:
-  pending_handler(std::shared_ptr<lane> first, std::function<void(Outcome)> done)
-      : first_(std::move(first)), done_(std::move(done)) {}
-  pending_handler(const pending_handler&) = delete;
-  pending_handler& operator=(const pending_handler&) = delete;
-  ~pending_handler() {
-    if (!done_) return;
-    Outcome none;
-    if constexpr (requires { none.complete; }) none.complete = false;
-    call(std::move(none));
-  }
-
-  void call(Outcome outcome) {
-    (void)first_->post([done = std::exchange(done_, nullptr),
-                        answer = std::move(outcome)]() mutable { done(std::move(answer)); });
-  }
-
- private:
-  const std::shared_ptr<lane> first_;
-  std::function<void(Outcome)> done_;
-};
 
 bool caller_has_joined() {
   return source_scope::current() != nullptr && source_scope::current()->has_joined_room;
@@ -70,77 +41,70 @@ node_port::node_port(lane_group& lanes, std::string scope, std::string_view labe
                      std::shared_ptr<node_signals> signals)
     : service_(lanes.service().shared_from_this()),
       first_(lanes.at(std::size_t{0}).shared_from_this()),
-      scope_(std::move(scope)),
+      scope_(std::move(scope), links::room_secret(label)),
       virtual_time_(lanes.options().time),
-      keys_(links::room_secret(label)),
       signals_(std::move(signals)),
       reports_(lanes.size()),
       backlogs_(
           *service_,
           [this](const node_id& target) { return node_->state().exchange().outgoing(target); },
           [this](const node_id& target, const message& content) {
-            return transmit({&target, 1}, content, priority::control);
-          }) {}
+            return executor_.transmit({&target, 1}, content, priority::control);
+          }),
+      executor_(*service_, scope_, signals_->pressure) {}
 
-std::string node_port::scoped(std::string_view nsp) const {
-  std::string name;
-  name.reserve(scope_.size() + 1 + nsp.size());
-  name += scope_;
-  name += after_scope;
-  name += nsp;
-  return name;
-}
-
-bool node_port::push(command&& order, urgency wake) {
-  const handoff pushed = queue_.push(std::move(order));
-  const bool ends_spacing = wake != urgency::spaced && may_space_ && may_space_.exchange(false);
+bool node_port::push(port_command&& command, wake_up wake) {
+  const handoff pushed = queue_.push(std::move(command));
+  const bool ends_spacing = wake != wake_up::spaced && may_space_ && may_space_.exchange(false);
   if (pushed == handoff::first || ends_spacing) {
     (void)service_->post_after_turn([self = shared_from_this()] { self->run(); });
   } else {
     service_->wake_after_turn();
   }
-  if (wake == urgency::now) service_->wake_now();
+  if (wake == wake_up::now) service_->wake_now();
   return pushed != handoff::closed;
 }
 
 template <class Outcome>
 cluster::requester<Outcome> node_port::on_first_lane(std::function<void(Outcome)> done) const {
   const auto pending = std::make_shared<pending_handler<Outcome>>(first_, std::move(done));
-  return {[pending](Outcome outcome) { pending->call(std::move(outcome)); }, this};
+  return {[pending](Outcome outcome) { pending->call(std::move(outcome)); }, &executor_};
 }
 
 void node_port::socket_changed(std::string_view nsp, bool joined) {
-  push(socket_change{keys_.nsp(scoped(nsp)), joined, time_on(virtual_time_.get())});
+  push(commands::socket_change{scope_.keys().nsp(scope_.scoped(nsp)), joined,
+                               time_on(virtual_time_.get())});
 }
 
 void node_port::room_changed(std::string_view nsp, std::optional<std::string_view> room,
                              directory::joiner kind, bool joined) {
-  const std::string name = scoped(nsp);
-  const room_key key = room ? keys_.room(name, *room) : room_key{keys_.nsp(name), {}};
+  const std::string name = scope_.scoped(nsp);
+  const room_key key =
+      room ? scope_.keys().room(name, *room) : room_key{scope_.keys().nsp(name), {}};
   if (auto* const source = source_scope::current())
     source->has_joined_room |= joined && kind == joiner::members;
-  push(interest{key, kind, joined});
+  push(commands::room_change{key, kind, joined});
 }
 
 cluster::adapter::count node_port::read(std::uint64_t key,
                                         std::optional<cluster::room_watched> room) {
   auto counter = counts_.get(key, room);
-  if (counter != nullptr) push(count_watch{key, std::move(room)});
+  if (counter != nullptr) push(commands::count_watch{key, std::move(room)});
   return counter;
 }
 
 cluster::adapter::count node_port::sockets_elsewhere(std::string_view nsp) {
-  return read(keys_.nsp(scoped(nsp)), std::nullopt);
+  return read(scope_.keys().nsp(scope_.scoped(nsp)), std::nullopt);
 }
 
 cluster::adapter::count node_port::watch(std::string_view nsp, std::string_view room) {
-  std::string name = scoped(nsp);
-  const auto key = keys_.room(name, room).hash;
+  std::string name = scope_.scoped(nsp);
+  const auto key = scope_.keys().room(name, room).hash;
   return read(key, cluster::room_watched{std::move(name), std::string(room)});
 }
 
 void node_port::when_published(published_handler done) {
-  push(publication{on_first_lane(std::move(done))});
+  push(commands::publication_wait{on_first_lane(std::move(done))});
 }
 
 // The node reads `published_alone_at_` after it has cleared `alone_`. So either it sees the time
@@ -153,48 +117,49 @@ bool node_port::publishes_alone() noexcept {
   return alone_;
 }
 
-error_code node_port::send(message content, priority level) {
-  if (std::string* const nsp = scoped_name_of(content)) *nsp = scoped(*nsp);
+error_code node_port::send(message content, priority urgency) {
+  scope_.add_to(content);
   const std::size_t size = data_bytes_of(content);
-  if (!signals_->pressure.admit(size, level)) {
-    return level == priority::optional ? cluster::errc::dropped : cluster::errc::link_full;
+  if (!signals_->pressure.admit(size, urgency)) {
+    return urgency == priority::optional ? cluster::errc::dropped : cluster::errc::link_full;
   }
   const bool is_event = std::holds_alternative<cluster::broadcast>(content);
-  const urgency wake = size >= urgent_message_bytes ? urgency::now
-                       : is_event                   ? urgency::spaced
-                                                    : urgency::after_turn;
-  if (push(outgoing_message{std::move(content), level, size}, wake)) return {};
+  const wake_up wake = size >= urgent_message_bytes ? wake_up::now
+                       : is_event                   ? wake_up::spaced
+                                                    : wake_up::after_turn;
+  if (push(commands::outgoing_message{std::move(content), urgency, size}, wake)) return {};
   signals_->pressure.withdraw(size);
   return cluster::errc::unknown_peer;
 }
 
 error_code node_port::ask(message content, duration timeout, outcome_handler done) {
-  if (std::string* const nsp = scoped_name_of(content)) *nsp = scoped(*nsp);
-  push(request{std::move(content), timeout, on_first_lane(std::move(done)), caller_has_joined()});
+  scope_.add_to(content);
+  push(commands::request{std::move(content), timeout, on_first_lane(std::move(done)),
+                         caller_has_joined()});
   return {};
 }
 
 error_code node_port::ask(cluster::broadcast_ack event, acks_handler done) {
-  event.image.nsp = scoped(event.image.nsp);
+  event.image.nsp = scope_.scoped(event.image.nsp);
   const std::size_t size = sizeof event + event.image.size_bytes();
   if (!signals_->pressure.admit(size, priority::data)) return cluster::errc::link_full;
-  if (!push(request_with_acks{std::move(event), on_first_lane(std::move(done)), size,
-                              caller_has_joined()})) {
+  if (!push(commands::request_with_acks{std::move(event), on_first_lane(std::move(done)), size,
+                                        caller_has_joined()})) {
     signals_->pressure.withdraw(size);
   }
   return {};
 }
 
 void node_port::send_to(const node_id& target, message content) {
-  if (std::string* const name = scoped_name_of(content)) *name = scoped(*name);
+  scope_.add_to(content);
   if (auto* const query = std::get_if<cluster::cursor_query>(&content)) {
-    query->room_keys = {keys_.nsp(query->nsp)};
+    query->room_keys = {scope_.keys().nsp(query->nsp)};
     for (const auto& room : query->rooms)
-      query->room_keys.push_back(keys_.room(query->nsp, room).hash);
+      query->room_keys.push_back(scope_.keys().room(query->nsp, room).hash);
   }
   if (is_for_sessions(content))
     backlogs_.count_as_waiting(target, stream_backlog::bytes_of(content));
-  push(reply{target, std::move(content)});
+  push(commands::direct_message{target, std::move(content)});
 }
 
 void node_port::handled(const cluster::receipt& receipt, cluster::lane_set lanes) {
@@ -208,7 +173,7 @@ void node_port::set_receiver(adapter::receiver* handler) {
     const std::lock_guard lock(receiving_);
     receiver_ = handler;
   }
-  if (handler == nullptr) push(server_ends{});
+  if (handler == nullptr) push(commands::server_ends{});
 }
 
 void node_port::set_sessions(session_channel::receiver* handler) {
@@ -225,32 +190,26 @@ void node_port::session_changed(std::string_view group, std::string_view id, boo
 }
 
 void node_port::seek(std::string_view nsp, std::string_view room, std::uint64_t number) {
-  push(search{keys_.room(scoped(nsp), room), number});
+  push(commands::session_search{scope_.keys().room(scope_.scoped(nsp), room), number});
 }
 
 void node_port::serve(std::string_view name, const std::shared_ptr<cluster::service>& service) {
-  push(service_change{scoped(name), service});
+  push(commands::service_change{scope_.scoped(name), service});
 }
 
 void node_port::set_leaving(std::string_view name) {
-  push(service_change{scoped(name), nullptr});
+  push(commands::service_change{scope_.scoped(name), nullptr});
 }
 
 void node_port::send(std::string_view name, const node_id& target, bytes payload) {
-  push(service_message{scoped(name), target, std::move(payload)});
-}
-
-bool node_port::serves(std::string_view scoped_nsp) const {
-  return scoped_nsp.starts_with(scope_) &&
-         scoped_nsp.substr(scope_.size()).starts_with(after_scope);
+  push(commands::service_message{scope_.scoped(name), target, std::move(payload)});
 }
 
 // -- on the service lane --------------------------------------------------------------------------
 
-// What a port does on the service lane: executes commands, and delivers messages.
-
 void node_port::open(cluster_node& node) {
   node_ = &node;
+  executor_.open(node);
   published_alone_at_ = time_point::min();  // The server was in no cluster yet.
   run();
 }
@@ -266,8 +225,7 @@ void node_port::close() {
   commands_.clear();
   next_ = 0;
   collect_reports();
-  if (node_ != nullptr) node_->core().abandon(this);
-  end_services();
+  executor_.close();
   node_ = nullptr;
   lane::cancel(*this);
 }
@@ -300,7 +258,7 @@ std::string node_port::name_of(const node_id& peer_id) const {
 
 std::vector<node_id> node_port::nodes_with(std::string_view nsp, std::string_view room) {
   if (node_ == nullptr) return {};
-  const room_key key = keys_.room(scoped(nsp), room);
+  const room_key key = scope_.keys().room(scope_.scoped(nsp), room);
   return node_->core().interested(service_->now(), {&key, 1});
 }
 
@@ -332,7 +290,7 @@ void node_port::collect_reports() {
 }
 
 void node_port::deliver(const cluster::receipt& receipt, message&& content) {
-  if (std::string* const nsp = scoped_name_of(content)) nsp->erase(0, scope_.size() + 1);
+  scope_.remove_from(content);
   if (const auto* const room = std::get_if<cluster::room_watched>(&content)) {
     watching_.hear(*room, service_->now());
     arm_timer();
@@ -360,7 +318,7 @@ void node_port::deliver(const cluster::receipt& receipt, message&& content) {
 }
 
 void node_port::deliver(std::span<cluster::arrived_message> events) {
-  for (auto& event : events) scoped_name_of(event.content)->erase(0, scope_.size() + 1);
+  for (auto& event : events) scope_.remove_from(event.content);
   const std::lock_guard lock(receiving_);
   if (receiver_ != nullptr) {
     if (std::exchange(unhandled_, unhandled_ + events.size()) == 0) arm_timer();
@@ -371,10 +329,11 @@ void node_port::deliver(std::span<cluster::arrived_message> events) {
 }
 
 cluster::lane_set node_port::assign(const cluster::receipt& receipt, cluster::lane_set lanes,
-                                    priority level) {
-  return node_ == nullptr ? lanes
-                          : node_->core().exchange().assign(receipt.from, receipt.place, lanes,
-                                                            level, service_->now(), receipt.count);
+                                    priority urgency) {
+  return node_ == nullptr
+             ? lanes
+             : node_->core().exchange().assign(receipt.from, receipt.place, lanes, urgency,
+                                               service_->now(), receipt.count);
 }
 
 /// Interest comes first, because all of it must be published before the messages. It does no harm
@@ -383,46 +342,28 @@ bool node_port::take_commands() {
   if (signals_->write_interval != duration::zero()) may_space_ = true;
   queue_.take(commands_);
   next_ = 0;
-  for (const command& order : commands_) {
-    if (const auto* change = std::get_if<socket_change>(&order)) execute(*change);
-    if (const auto* room_change = std::get_if<interest>(&order)) execute(*room_change);
+  for (const port_command& command : commands_) {
+    if (const auto* change = std::get_if<commands::socket_change>(&command))
+      executor_.execute(*change);
+    if (const auto* change = std::get_if<commands::room_change>(&command))
+      executor_.execute(*change);
   }
   node_->core().publish_interest(service_->now());
   return !commands_.empty();
 }
 
-bool node_port::must_defer(const command& order) const {
-  if (!awaits_join() && !node_->state().is_joining()) return false;
-  // Volatile events and barriers only keep their place among the others.
-  if (const auto* const outgoing = std::get_if<outgoing_message>(&order)) {
-    return awaits_join() || retention_of(outgoing->content) == cluster::retention::held;
-  }
-  if (const auto* const direct = std::get_if<reply>(&order)) {
-    return awaits_join() && std::holds_alternative<cluster::barrier>(direct->content);
-  }
-  return std::holds_alternative<request>(order) ||
-         std::holds_alternative<request_with_acks>(order) ||
-         std::holds_alternative<publication>(order);
-}
-
 void node_port::execute_deferred() {
-  for (command& order : std::exchange(deferred_, {})) execute_in_order(order);
+  for (port_command& command : deferred_.take()) execute_in_order(command);
 }
 
-void node_port::execute_in_order(command& order) {
-  std::visit(
-      [this]<class Kind>(Kind& body) {
-        constexpr bool is_interest =
-            std::is_same_v<Kind, socket_change> || std::is_same_v<Kind, interest>;
-        if constexpr (!is_interest) execute(body);
-      },
-      order);
+void node_port::execute_in_order(port_command& command) {
+  std::visit([this](auto& body) { this->execute(body); }, command);
 }
 
 void node_port::execute_until(std::size_t end) {
   for (; next_ < end; ++next_) {
-    if (must_defer(commands_[next_])) {
-      deferred_.push_back(std::move(commands_[next_]));
+    if (deferred_.must_defer(commands_[next_], node_->state().is_joining())) {
+      deferred_.push(std::move(commands_[next_]));
     } else {
       execute_in_order(commands_[next_]);
     }
@@ -457,148 +398,42 @@ void node_port::run_after_interval() {
   });
 }
 
-void node_port::execute(const socket_change& change) {
-  node_->core().change_interest(service_->now(), {change.nsp, {}}, joiner::members, change.joined);
-  change_count(change.nsp, change.joined ? 1 : -1,
-               std::max(service_->now() - change.changed_at, duration::zero()));
-  if (change.joined) node_->core().gaps().client_arrived(service_->now());
-}
-
-void node_port::execute(const interest& room_change) {
-  node_->core().change_interest(service_->now(), room_change.room, room_change.kind,
-                                room_change.joined);
-}
-
-std::vector<room_key> node_port::keys_of(std::string_view nsp,
-                                         const std::vector<std::string>& rooms) const {
-  if (rooms.empty()) return {{keys_.nsp(nsp), {}}};
-  std::vector<room_key> keys;
-  keys.reserve(rooms.size());
-  for (const std::string& room : rooms) keys.push_back(keys_.room(nsp, room));
-  return keys;
-}
-
 std::vector<node_port::routing_reason> node_port::explain(
     std::string_view nsp, const std::vector<std::string>& rooms) const {
   std::vector<routing_reason> reasons;
   if (node_ == nullptr) return reasons;
-  const auto keys = keys_of(scoped(nsp), rooms);
+  const auto keys = scope_.keys_of(scope_.scoped(nsp), rooms);
   for (const auto* peer : node_->state().swim().live()) {
     reasons.push_back({peer->record.name, node_->state().directory().why(peer->record.id, keys)});
   }
   return reasons;
 }
 
-std::vector<room_key> node_port::keys_of(message& content) const {
-  const cluster::selection* const selection = selection_of(content);
-  return selection == nullptr ? std::vector<room_key>()
-                              : keys_of(*scoped_name_of(content), selection->rooms);
+void node_port::execute(commands::server_ends) {
+  deferred_.drop_callers();
+  executor_.end_server();
 }
 
-void node_port::execute(publication& waiter) {
-  if (!has_ended_) node_->core().when_published(service_->now(), std::move(waiter.caller));
-}
-
-void node_port::execute(server_ends) {
-  has_ended_ = true;
-  std::erase_if(deferred_, [](const command& order) {
-    return std::holds_alternative<request>(order) || std::holds_alternative<publication>(order);
-  });
-  for (command& order : deferred_) {
-    if (auto* const query = std::get_if<request_with_acks>(&order)) query->caller = {};
-  }
-  node_->core().abandon(this);
-  end_services();
-}
-
-void node_port::execute(service_change& change) {
-  if (has_ended_) return;
-  if (change.added == nullptr) return node_->core().services().set_leaving(change.name);
-  node_->core().services().add(change.name, std::move(change.added));
-  services_.push_back(std::move(change.name));
-}
-
-void node_port::execute(const service_message& outgoing) {
-  // The receiver may ask for a barrier, which is right only if it knows this node's rooms.
-  node_->core().flush_interest(service_->now());
-  node_->core().services().send(outgoing.name, outgoing.target, outgoing.payload);
-}
-
-void node_port::log_unsent(error_code error) {
-  if (!log_limiter_.allows("size", service_->now())) return;
-  service_->log().warn("cluster: a message was not sent to other nodes: {}", error.message());
-}
-
-bool node_port::transmit(std::span<const node_id> targets, const message& content, priority level) {
-  const error_code unsent = node_->core().send(service_->now(), targets, content, level);
-  if (unsent) log_unsent(unsent);
-  return !unsent;
-}
-
-void node_port::change_count(std::uint64_t key, std::int32_t delta, duration age) {
-  node_core& core = node_->core();
-  core.execute(service_->now(), core.directory().adjust(service_->now(), key, delta, age));
-}
-
-void node_port::end_services() {
-  for (const auto& name : std::exchange(services_, {})) node_->core().services().remove(name);
-}
-
-void node_port::execute(const count_watch& count_request) {
+void node_port::execute(const commands::count_watch& count_request) {
   counts_.set(count_request.key, node_->state().directory().count_elsewhere(count_request.key));
   if (!count_request.room) return;
-  transmit(node_->state().others(), *count_request.room, priority::control);
+  executor_.transmit(node_->state().others(), *count_request.room, priority::control);
   watching_.announced(service_->now());
   arm_timer();
 }
 
-void node_port::execute(const search& lookup) {
+void node_port::execute(const commands::session_search& lookup) {
   auto nodes = node_->core().interested(service_->now(), {&lookup.room, 1});
   const std::lock_guard lock(receiving_);
   if (sessions_ != nullptr) sessions_->found(lookup.number, std::move(nodes));
 }
 
-void node_port::execute(outgoing_message& outgoing) {
-  signals_->pressure.passed_on(outgoing.admitted_bytes);
+void node_port::execute(commands::outgoing_message& outgoing) {
   has_executed_event_ |= std::holds_alternative<cluster::broadcast>(outgoing.content);
-  node_core& core = node_->core();
-  const time_point now = service_->now();
-  std::vector<std::uint64_t> removed;
-  if (const auto* const selection = removal_selection_of(outgoing.content)) {
-    for (const room_key& key : keys_of(*scoped_name_of(outgoing.content), selection->rooms))
-      removed.push_back(key.hash);
-  }
-  const auto targets =
-      core.publish(now, keys_of(outgoing.content), outgoing.content, outgoing.priority, removed);
-  if (!targets) return log_unsent(targets.error());
-  const auto* const joining = std::get_if<cluster::sockets_join>(&outgoing.content);
-  if (joining == nullptr || targets->empty()) return;
-  core.execute(now, core.directory().expect(now, *targets, keys_of(joining->nsp, joining->rooms)));
+  executor_.execute(outgoing);
 }
 
-void node_port::execute(request& query) {
-  if (has_ended_) return;
-  // A confirmation concerns only the nodes that have got the commands.
-  const auto* const count = std::get_if<cluster::count_sockets>(&query.content);
-  const std::vector<node_id> targets =
-      count != nullptr && count->only_confirms()
-          ? node_->core().interested(service_->now(), keys_of(query.content))
-          : node_->core().to_ask(service_->now(), keys_of(query.content), query.follows_join);
-  (void)node_->core().exchange().request(targets, std::move(query.content), query.timeout,
-                                         service_->now(), std::move(query.caller));
-}
-
-void node_port::execute(request_with_acks& query) {
-  signals_->pressure.passed_on(query.admitted_bytes);
-  if (has_ended_) return;
-  const std::vector<node_id> targets = node_->core().to_ask(
-      service_->now(), keys_of(query.content.image.nsp, query.content.to.rooms),
-      query.follows_join);
-  (void)node_->core().exchange().request_acks(targets, std::move(query.content), service_->now(),
-                                              std::move(query.caller));
-}
-
-void node_port::execute(reply& direct) {
+void node_port::execute(commands::direct_message& direct) {
   // The answers to these are right only if their sender knows this node's rooms. And who has found
   // sockets may emit to their rooms next.
   if (std::holds_alternative<cluster::barrier_request>(direct.content) ||
@@ -621,15 +456,16 @@ void node_port::execute(reply& direct) {
     return backlogs_.queue_answer(direct.target, std::move(direct.content));
   const bool is_paced = std::holds_alternative<cluster::barrier_request>(direct.content) ||
                         std::holds_alternative<cluster::barrier>(direct.content);
-  if (!transmit({&direct.target, 1}, direct.content,
-                is_paced ? priority::paced : priority::control))
+  if (!executor_.transmit({&direct.target, 1}, direct.content,
+                          is_paced ? priority::paced : priority::control))
     backlogs_.refuse(direct.target, direct.content);
 }
 
 // -- watched rooms --------------------------------------------------------------------------------
 
 void node_port::tell_watched(std::span<const node_id> targets) {
-  for (const auto& room : watching_.own_rooms()) transmit(targets, room, priority::control);
+  for (const auto& room : watching_.own_rooms())
+    executor_.transmit(targets, room, priority::control);
 }
 
 std::size_t node_port::size_of(std::string_view nsp, std::string_view room) {
@@ -647,8 +483,8 @@ void node_port::poll(time_point now) {
   const auto changes = watching_.compare(
       now, [this](const auto& nsp, const auto& room) { return size_of(nsp, room); });
   for (const auto& change : changes) {
-    change_count(keys_.room(scoped(change.nsp), change.room).hash, change.delta,
-                 cluster::watched_rooms::interval);
+    executor_.change_count(scope_.keys().room(scope_.scoped(change.nsp), change.room).hash,
+                           change.delta, cluster::watched_rooms::interval);
   }
   arm_timer();
 }
@@ -658,7 +494,9 @@ void node_port::arm_timer() {
                                                                 : time_point::max();
   const auto due = std::min(watching_.wake(service_->now()), retry);
   // A timer that is set again and again must not move away.
-  if (due < (armed() ? due_ : time_point::max())) service_->arm(*this, due_ = due);
+  if (due >= (armed() ? due_ : time_point::max())) return;
+  due_ = due;
+  service_->arm(*this, due);
 }
 
 }  // namespace gossamer::node

@@ -18,14 +18,16 @@
 #include "runtime/cluster/adapter.hpp"
 #include "runtime/cluster/service.hpp"
 #include "runtime/cluster/session_channel.hpp"
-#include "runtime/directory/key.hpp"
 #include "runtime/directory/room_directory.hpp"
 #include "runtime/lanes/handoff_queue.hpp"
 #include "runtime/lanes/lane_group.hpp"
-#include "runtime/lanes/log_limiter.hpp"
 #include "runtime/lanes/timer_wheel.hpp"
+#include "runtime/node/command_executor.hpp"
 #include "runtime/node/completion_reports.hpp"
+#include "runtime/node/deferred_commands.hpp"
 #include "runtime/node/port_backlogs.hpp"
+#include "runtime/node/port_command.hpp"
+#include "runtime/node/port_scope.hpp"
 #include "runtime/node/remote_counts.hpp"
 #include "runtime/node/room_watching.hpp"
 
@@ -39,7 +41,6 @@
 #include <span>
 #include <string>
 #include <string_view>
-#include <variant>
 #include <vector>
 
 namespace gossamer::node {
@@ -60,8 +61,10 @@ class node_port final : public cluster::adapter,
             std::shared_ptr<node_signals> signals);
 
   /// True if a message for this namespace is for this port.
-  [[nodiscard]] bool serves(std::string_view scoped_nsp) const;
-  [[nodiscard]] bool has_scope(std::string_view scope) const { return scope_ == scope; }
+  [[nodiscard]] bool serves(std::string_view scoped_nsp) const {
+    return scope_.contains(scoped_nsp);
+  }
+  [[nodiscard]] bool has_scope(std::string_view scope) const { return scope_.name() == scope; }
 
   /// The node has started. Runs on: the service lane.
   void open(cluster_node& node);
@@ -124,13 +127,13 @@ class node_port final : public cluster::adapter,
   void when_published(published_handler done) override;
   [[nodiscard]] count sockets_elsewhere(std::string_view nsp) override;
   [[nodiscard]] count watch(std::string_view nsp, std::string_view room) override;
-  [[nodiscard]] error_code send(cluster::message content, cluster::priority level) override;
+  [[nodiscard]] error_code send(cluster::message content, cluster::priority urgency) override;
   [[nodiscard]] error_code ask(cluster::message content, duration timeout,
                                outcome_handler done) override;
   [[nodiscard]] error_code ask(cluster::broadcast_ack event, acks_handler done) override;
   void send_to(const node_id& target, cluster::message content) override;
   [[nodiscard]] cluster::lane_set assign(const cluster::receipt& receipt, cluster::lane_set lanes,
-                                         cluster::priority level) override;
+                                         cluster::priority urgency) override;
   void handled(const cluster::receipt& receipt, cluster::lane_set lanes) override;
   [[nodiscard]] std::string name_of(const node_id& peer_id) const override;
   [[nodiscard]] bool may_miss_messages() const override { return false; }
@@ -145,98 +148,31 @@ class node_port final : public cluster::adapter,
   [[nodiscard]] std::shared_ptr<const std::atomic<time_point>> pause_deadline() const override;
 
  private:
-  struct socket_change {
-    std::uint64_t nsp = 0;
-    bool joined = false;
-    time_point changed_at{};
-  };
-  struct interest {
-    directory::room_key room;
-    directory::joiner kind{};
-    bool joined = false;
-  };
-  struct publication {
-    cluster::requester<std::vector<std::string>> caller;
-  };
-  struct count_watch {
-    std::uint64_t key = 0;
-    std::optional<cluster::room_watched> room;
-  };
-  struct search {
-    directory::room_key room;
-    std::uint64_t number = 0;
-  };
-  struct outgoing_message {
-    cluster::message content;
-    cluster::priority priority{};
-    std::size_t admitted_bytes = 0;
-  };
-  struct request {
-    cluster::message content;
-    duration timeout{};
-    cluster::requester<cluster::request_outcome> caller;
-    bool follows_join = false;
-  };
-  struct request_with_acks {
-    cluster::broadcast_ack content;
-    cluster::requester<cluster::ack_outcome> caller;
-    std::size_t admitted_bytes = 0;
-    bool follows_join = false;
-  };
-  struct reply {
-    node_id target;
-    cluster::message content;
-  };
-  struct service_change {
-    std::string name;
-    std::shared_ptr<cluster::service> added;  // null: it is leaving
-  };
-  struct service_message {
-    std::string name;
-    node_id target;
-    bytes payload;
-  };
-  struct server_ends {};
-  using command =
-      std::variant<socket_change, interest, publication, count_watch, search, outgoing_message,
-                   request, request_with_acks, reply, service_change, service_message, server_ends>;
-
-  enum class urgency : std::uint8_t { spaced, after_turn, now };
+  enum class wake_up : std::uint8_t { spaced, after_turn, now };
 
   /// False if the node has ended.
-  bool push(command&& order, urgency wake = urgency::after_turn);
+  bool push(port_command&& command, wake_up wake = wake_up::after_turn);
   template <class Outcome>
   [[nodiscard]] cluster::requester<Outcome> on_first_lane(std::function<void(Outcome)> done) const;
-  [[nodiscard]] std::string scoped(std::string_view nsp) const;
-  /// Empty for a message to all nodes.
-  [[nodiscard]] std::vector<directory::room_key> keys_of(cluster::message& content) const;
-  [[nodiscard]] std::vector<directory::room_key> keys_of(
-      std::string_view nsp, const std::vector<std::string>& rooms) const;
   void run();
   void run_after_interval();
   [[nodiscard]] bool take_commands();
   void execute_until(std::size_t end);
-  [[nodiscard]] bool must_defer(const command& order) const;
   void execute_deferred();
-  void execute_in_order(command& order);
-  void log_unsent(error_code error);
-  void execute(const socket_change& change);
-  void execute(const interest& room_change);
-  void execute(publication& waiter);
-  void execute(const count_watch& count_request);
-  void execute(const search& lookup);
-  void execute(outgoing_message& outgoing);
-  void execute(request& query);
-  void execute(request_with_acks& query);
-  void execute(server_ends);
-  void execute(reply& direct);
-  void execute(service_change& change);
-  void execute(const service_message& outgoing);
-  /// Logs a message that is too large, and returns false for it.
-  bool transmit(std::span<const node_id> targets, const cluster::message& content,
-                cluster::priority level);
-  void change_count(std::uint64_t key, std::int32_t delta, duration age);
-  void end_services();
+  void execute_in_order(port_command& command);
+  // `take_commands` has executed these two kinds ahead of all others.
+  static void execute(const commands::socket_change&) {}
+  static void execute(const commands::room_change&) {}
+  void execute(commands::publication_wait& waiter) { executor_.execute(waiter); }
+  void execute(commands::request& query) { executor_.execute(query); }
+  void execute(commands::request_with_acks& query) { executor_.execute(query); }
+  void execute(commands::service_change& change) { executor_.execute(change); }
+  void execute(const commands::service_message& outgoing) { executor_.execute(outgoing); }
+  void execute(commands::outgoing_message& outgoing);
+  void execute(const commands::count_watch& count_request);
+  void execute(const commands::session_search& lookup);
+  void execute(commands::direct_message& direct);
+  void execute(commands::server_ends);
   void collect_reports();
 
   [[nodiscard]] count read(std::uint64_t key, std::optional<cluster::room_watched> room);
@@ -247,15 +183,14 @@ class node_port final : public cluster::adapter,
 
   const std::shared_ptr<lane> service_;
   const std::shared_ptr<lane> first_;
-  const std::string scope_;
+  const port_scope scope_;
   const std::shared_ptr<const manual_clock> virtual_time_;  // null: the steady clock
-  const directory::key_maker keys_;
   remote_counts counts_;
 
   std::atomic<bool> alone_{true};
   std::atomic<time_point> published_alone_at_{time_point::min()};
   const std::shared_ptr<node_signals> signals_;
-  handoff_queue<command> queue_;
+  handoff_queue<port_command> queue_;
   std::atomic<bool> may_space_{false};  // Only events have come since the commands were taken.
   completion_reports reports_;
   port_backlogs backlogs_;
@@ -267,19 +202,17 @@ class node_port final : public cluster::adapter,
 
   // Only on the service lane.
   cluster_node* node_ = nullptr;
-  std::vector<command> commands_;  // that are executed
+  std::vector<port_command> commands_;  // that are executed
   std::size_t next_ = 0;
   bool has_executed_event_ = false;
   bool awaits_interval_ = false;
-  std::vector<command> deferred_;  // until the node has joined
-  std::vector<std::string> services_;
+  deferred_commands deferred_;
+  command_executor executor_;
   std::size_t unhandled_ = 0;  // messages that the receiver has
-  bool has_ended_ = false;     // the server
   room_watching watching_{counts_};
 
   /// How often it looks at the reports and the backlogs, while there are some.
   static constexpr duration poll_interval = milliseconds(10);
-  log_limiter log_limiter_;
   time_point due_{};  // of the timer
 };
 

@@ -11,7 +11,8 @@ foreach(folder base membership directory cluster links_crypto recovery shards en
   gossamer_sources_of(files gossamer_${folder})
   list(APPEND product_sources ${files})
 endforeach()
-foreach(file gap_detector join_rule node_core node_metadata partial_partition service_hub service_hub_tunnels service_tunnel)
+foreach(file final_messages gap_detector join_rule metadata_publisher node_core node_metadata partial_partition service_hub
+    service_hub_tunnels service_tunnel target_selector)
   list(APPEND product_sources ${PROJECT_SOURCE_DIR}/runtime/node/${file}.cpp)
 endforeach()
 

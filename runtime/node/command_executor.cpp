@@ -1,0 +1,112 @@
+#include "runtime/node/command_executor.hpp"
+
+#include "runtime/node/cluster_node.hpp"
+
+#include <algorithm>
+#include <utility>
+
+namespace gossamer::node {
+
+void command_executor::close() {
+  if (node_ != nullptr) withdraw();
+  node_ = nullptr;
+}
+
+void command_executor::end_server() {
+  has_ended_ = true;
+  withdraw();
+}
+
+void command_executor::withdraw() {
+  node_->core().abandon(this);
+  for (const auto& name : std::exchange(services_, {})) node_->core().services().remove(name);
+}
+
+void command_executor::execute(const commands::socket_change& change) {
+  node_->core().change_interest(service_.now(), {change.nsp, {}}, directory::joiner::members,
+                                change.joined);
+  change_count(change.nsp, change.joined ? 1 : -1,
+               std::max(service_.now() - change.changed_at, duration::zero()));
+  if (change.joined) node_->core().gaps().client_arrived(service_.now());
+}
+
+void command_executor::execute(const commands::room_change& change) {
+  node_->core().change_interest(service_.now(), change.room, change.kind, change.joined);
+}
+
+void command_executor::execute(commands::publication_wait& waiter) {
+  if (!has_ended_) node_->core().when_published(service_.now(), std::move(waiter.caller));
+}
+
+void command_executor::execute(commands::outgoing_message& outgoing) {
+  pressure_.passed_on(outgoing.admitted_bytes);
+  node_core& core = node_->core();
+  const time_point now = service_.now();
+  std::vector<std::uint64_t> removed;
+  if (const auto* const selection = removal_selection_of(outgoing.content)) {
+    for (const directory::room_key& key :
+         scope_.keys_of(*scoped_name_of(outgoing.content), selection->rooms))
+      removed.push_back(key.hash);
+  }
+  const auto targets = core.publish(now, scope_.keys_of(outgoing.content), outgoing.content,
+                                    outgoing.priority, removed);
+  if (!targets) return log_unsent(targets.error());
+  const auto* const joining = std::get_if<cluster::sockets_join>(&outgoing.content);
+  if (joining == nullptr || targets->empty()) return;
+  core.execute(
+      now, core.directory().expect(now, *targets, scope_.keys_of(joining->nsp, joining->rooms)));
+}
+
+void command_executor::execute(commands::request& query) {
+  if (has_ended_) return;
+  // A confirmation concerns only the nodes that have got the commands.
+  const auto* const count = std::get_if<cluster::count_sockets>(&query.content);
+  const std::vector<node_id> targets =
+      count != nullptr && count->only_confirms()
+          ? node_->core().interested(service_.now(), scope_.keys_of(query.content))
+          : node_->core().to_ask(service_.now(), scope_.keys_of(query.content), query.follows_join);
+  (void)node_->core().exchange().request(targets, std::move(query.content), query.timeout,
+                                         service_.now(), std::move(query.caller));
+}
+
+void command_executor::execute(commands::request_with_acks& query) {
+  pressure_.passed_on(query.admitted_bytes);
+  if (has_ended_) return;
+  const std::vector<node_id> targets = node_->core().to_ask(
+      service_.now(), scope_.keys_of(query.content.image.nsp, query.content.to.rooms),
+      query.follows_join);
+  (void)node_->core().exchange().request_acks(targets, std::move(query.content), service_.now(),
+                                              std::move(query.caller));
+}
+
+void command_executor::execute(commands::service_change& change) {
+  if (has_ended_) return;
+  if (change.added == nullptr) return node_->core().services().set_leaving(change.name);
+  node_->core().services().add(change.name, std::move(change.added));
+  services_.push_back(std::move(change.name));
+}
+
+void command_executor::execute(const commands::service_message& outgoing) {
+  // The receiver may ask for a barrier, which is right only if it knows this node's rooms.
+  node_->core().flush_interest(service_.now());
+  node_->core().services().send(outgoing.name, outgoing.target, outgoing.payload);
+}
+
+bool command_executor::transmit(std::span<const node_id> targets, const cluster::message& content,
+                                cluster::priority urgency) {
+  const error_code unsent = node_->core().send(service_.now(), targets, content, urgency);
+  if (unsent) log_unsent(unsent);
+  return !unsent;
+}
+
+void command_executor::change_count(std::uint64_t key, std::int32_t delta, duration age) {
+  node_core& core = node_->core();
+  core.execute(service_.now(), core.directory().adjust(service_.now(), key, delta, age));
+}
+
+void command_executor::log_unsent(error_code error) {
+  if (!log_limiter_.allows("size", service_.now())) return;
+  service_.log().warn("cluster: a message was not sent to other nodes: {}", error.message());
+}
+
+}  // namespace gossamer::node

@@ -1,0 +1,35 @@
+#include "runtime/node/metadata_publisher.hpp"
+
+#include "runtime/node/node_metadata.hpp"
+
+#include <algorithm>
+
+namespace gossamer::node {
+
+void metadata_publisher::update_unsent(time_point now, const cluster::exchange& links) {
+  constexpr duration scan_interval = milliseconds(100);
+  if (now < unsent_check_at_) return;
+  unsent_check_at_ = now + scan_interval;
+  const auto unsent = links.unreached(unsent_named_max / 2);
+  has_changed_ |= std::exchange(unsent_, unsent) != unsent;
+}
+
+bool metadata_publisher::set_final_unsent(const cluster::exchange& links,
+                                          const std::vector<node_id>& unconfirmed) {
+  unsent_check_at_ = time_point::max();
+  auto unsent = links.unreached(unsent_named_max / 2);
+  for (const node_id& id : unconfirmed) {
+    if (std::ranges::count(unsent, id) == 0) unsent.push_back(id);
+  }
+  return std::exchange(unsent_, unsent) != unsent;
+}
+
+membership::actions metadata_publisher::publish(time_point now, membership::swim& members) {
+  const std::uint64_t before = members.self().incarnation;
+  auto orders = members.set_metadata(now, metadata_of(version_, unlinked_.size(), unsent_));
+  own_updates_ += members.self().incarnation - before;
+  known_at_ = now + gossip_time_;
+  return orders;
+}
+
+}  // namespace gossamer::node

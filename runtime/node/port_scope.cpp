@@ -1,0 +1,45 @@
+#include "runtime/node/port_scope.hpp"
+
+#include "runtime/cluster/message_routing.hpp"
+#include "runtime/cluster/service.hpp"
+
+namespace gossamer::node {
+
+std::string port_scope::scoped(std::string_view plain_name) const {
+  std::string scoped_name;
+  scoped_name.reserve(scope_.size() + 1 + plain_name.size());
+  scoped_name += scope_;
+  scoped_name += cluster::after_scope;
+  scoped_name += plain_name;
+  return scoped_name;
+}
+
+bool port_scope::contains(std::string_view scoped_name) const {
+  return scoped_name.starts_with(scope_) &&
+         scoped_name.substr(scope_.size()).starts_with(cluster::after_scope);
+}
+
+void port_scope::add_to(cluster::message& content) const {
+  if (std::string* const field = scoped_name_of(content)) *field = scoped(*field);
+}
+
+void port_scope::remove_from(cluster::message& content) const {
+  if (std::string* const field = scoped_name_of(content)) field->erase(0, scope_.size() + 1);
+}
+
+std::vector<directory::room_key> port_scope::keys_of(std::string_view nsp,
+                                                     const std::vector<std::string>& rooms) const {
+  if (rooms.empty()) return {{keys_.nsp(nsp), {}}};
+  std::vector<directory::room_key> keys;
+  keys.reserve(rooms.size());
+  for (const std::string& room : rooms) keys.push_back(keys_.room(nsp, room));
+  return keys;
+}
+
+std::vector<directory::room_key> port_scope::keys_of(cluster::message& content) const {
+  const cluster::selection* const selection = selection_of(content);
+  return selection == nullptr ? std::vector<directory::room_key>()
+                              : keys_of(*scoped_name_of(content), selection->rooms);
+}
+
+}  // namespace gossamer::node

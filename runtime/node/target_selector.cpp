@@ -1,0 +1,62 @@
+#include "runtime/node/target_selector.hpp"
+
+#include "runtime/base/timeouts.hpp"
+#include "runtime/node/node_metadata.hpp"
+
+#include <algorithm>
+
+namespace gossamer::node {
+
+std::vector<node_id> target_selector::others() const {
+  std::vector<node_id> ids;
+  for (const auto* peer : swim_.live()) ids.push_back(peer->record.id);
+  return ids;
+}
+
+std::vector<node_id> target_selector::interested(std::span<const directory::room_key> rooms) const {
+  if (!filters_by_room_ || rooms.empty()) return others();
+  std::vector<node_id> ids;
+  directory_.targets(rooms, ids);
+  return ids;
+}
+
+// A member that has confirmed the join has told its own earlier joins before, and asks this node in
+// its later requests. Any other member may have joined and asked meanwhile. A join that takes
+// longer is a fault, and its member must not hold up requests.
+std::vector<node_id> target_selector::to_ask(time_point now,
+                                             std::span<const directory::room_key> rooms,
+                                             bool follows_join) const {
+  const auto is_emitter = [this](const node_id& id) {
+    const auto* const peer = swim_.find(id);
+    return peer != nullptr && only_emits(peer->record);
+  };
+  std::vector<node_id> ids = interested(rooms);
+  std::erase_if(ids, is_emitter);
+  const std::uint64_t join = follows_join
+                                 ? directory_.last_join()
+                                 : directory_.last_join(rooms, now - timeouts::late_join());
+  if (join == 0) return ids;
+  const std::vector<node_id> silent = exchange_.silent_since(now - silent_after_);
+  for (const node_id& id : others()) {
+    if (!directory_.has(id, join) && !is_emitter(id) &&
+        std::ranges::count(ids, id) + std::ranges::count(silent, id) == 0)
+      ids.push_back(id);
+  }
+  return ids;
+}
+
+bool target_selector::add_unheard(time_point now, std::vector<node_id>& targets) {
+  constexpr duration scan_interval = milliseconds(100);
+  if (now >= silent_check_at_) {
+    silent_check_at_ = now + scan_interval;
+    silent_ = exchange_.silent_since(now - silent_after_);
+  }
+  for (const node_id& id : silent_) {
+    if (exchange_.is_up(id) && std::ranges::count(targets, id) == 0) targets.push_back(id);
+  }
+  const bool is_filtered = targets.size() < swim_.live().size();
+  targets.insert(targets.end(), exchange_.absent().begin(), exchange_.absent().end());
+  return is_filtered;
+}
+
+}  // namespace gossamer::node

@@ -1,0 +1,56 @@
+// Chooses the members that get a broadcast, a command or a request.
+//
+// The directory knows which members have published an interest in a room. That is not always
+// enough: a join may still be on its way, and a member that is silent or down may have joined
+// unheard.
+//
+// Pure.
+#pragma once
+
+#include "runtime/cluster/exchange.hpp"
+#include "runtime/directory/room_directory.hpp"
+#include "runtime/membership/swim.hpp"
+
+#include <span>
+#include <vector>
+
+namespace gossamer::node {
+
+class target_selector {
+ public:
+  /// The three parts of the node must outlive the object. Without `filters_by_room`, every member
+  /// is interested in every room. A member is silent when no batch has come from it for
+  /// `silent_after`.
+  target_selector(const membership::swim& members, const directory::room_directory& rooms,
+                  const cluster::exchange& links, bool filters_by_room, duration silent_after)
+      : swim_(members),
+        directory_(rooms),
+        exchange_(links),
+        filters_by_room_(filters_by_room),
+        silent_after_(silent_after) {}
+
+  /// Returns all living members except this node.
+  [[nodiscard]] std::vector<node_id> others() const;
+  /// Returns the members that may have any of these rooms, or all members if `rooms` is empty.
+  [[nodiscard]] std::vector<node_id> interested(std::span<const directory::room_key> rooms) const;
+  /// Returns the targets of a request: the `interested` members, and those that may not know of
+  /// this node's recent join of these rooms, or with `follows_join` of any room. So if two nodes
+  /// each join and then ask, at least one finds the other. Nodes that only emit are never asked.
+  [[nodiscard]] std::vector<node_id> to_ask(time_point now,
+                                            std::span<const directory::room_key> rooms,
+                                            bool follows_join) const;
+  /// Adds the members that are silent or down to the targets of a message that must not be lost.
+  /// Returns true if a living member is still left out.
+  [[nodiscard]] bool add_unheard(time_point now, std::vector<node_id>& targets);
+
+ private:
+  const membership::swim& swim_;
+  const directory::room_directory& directory_;
+  const cluster::exchange& exchange_;
+  const bool filters_by_room_;
+  const duration silent_after_;
+  std::vector<node_id> silent_;  // The list is cached, because making it visits all peers.
+  time_point silent_check_at_ = time_point::min();
+};
+
+}  // namespace gossamer::node
