@@ -16,11 +16,12 @@ endfunction()
 plant_into(membership swim_join.cpp swim_self.cpp swim_rules.cpp swim_probe.cpp swim_sync.cpp rumours.cpp)
 plant_into(directory expected_interest.cpp local_interest.cpp own_counts.cpp room_directory.cpp room_directory_members.cpp
   room_directory_reader.cpp room_directory_writer.cpp)
-plant_into(cluster ack_gatherer.cpp exchange.cpp incoming_link.cpp outgoing_link.cpp)
+plant_into(cluster ack_gatherer.cpp exchange.cpp incoming_link.cpp outgoing_link.cpp peer_channel.cpp peer_schedule.cpp
+  request_tracker.cpp)
 plant_into(recovery cursor_table.cpp session_handover.cpp)
 plant_into(entities entity_calls.cpp moved_entities.cpp shard_ownership.cpp)
 plant_into(history memory/log_server.cpp memory/reader_table.cpp)
-plant_into(node gap_detector.cpp join_rule.cpp node_core.cpp)
+plant_into(node gap_detector.cpp join_rule.cpp target_selector.cpp)
 
 # Every build checks that the defects still fit the sources.
 add_custom_target(planting ALL DEPENDS ${planted_sources})

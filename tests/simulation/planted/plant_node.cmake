@@ -11,6 +11,6 @@ plant(gap_detector.cpp "if (first_client_at_ <=" "if (!planted(251) && first_cli
 # 252: an event that a late join has missed is no gap
 plant(gap_detector.cpp "if (had_joined(" "if (!planted(252) && had_joined(")
 # 253: events do not go to members that are down
-plant(node_core.cpp "to.insert(to.end(), exchange_.absent()" "if (!planted(253)) to.insert(to.end(), exchange_.absent()")
+plant(target_selector.cpp "targets.insert(targets.end(), exchange_.absent()" "if (!planted(253)) targets.insert(targets.end(), exchange_.absent()")
 # 351: two new nodes that meet have joined
 plant(join_rule.cpp "has_joined_member |= " "has_joined_member |= planted(351) || ")
