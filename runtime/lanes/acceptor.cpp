@@ -16,8 +16,8 @@ constexpr milliseconds rest_first{100};
 constexpr milliseconds rest_longest{3'200};
 // The time that other processes with the same listening socket get to accept a connection.
 constexpr milliseconds wait_for_others{1};
-// If others have left so many connections in a row, this process does not wait for them for a
-// while.
+// If the other processes leave a connection unaccepted in this many waits in a row, this process
+// stops waiting for them for the time `alone_for`.
 constexpr int vain_waits_max = 3;
 constexpr duration alone_for = seconds(1);
 
@@ -64,7 +64,8 @@ void acceptor::unwatch() {
 void acceptor::on_ready(std::uint32_t) {
   const auto now = home_.now();
   const bool has_waited = std::exchange(has_waited_, false);
-  // While this process does not wait for others, a longer wait than the last one still counts.
+  // Until `alone_until_`, this process waits for other processes only if the owner asks for a
+  // longer wait than the last time.
   const unsigned ignored_ticks = now < alone_until_ ? ticks_ : 0;
   if (const unsigned ticks = has_waited ? 0 : owner_.ticks_for_others(); ticks > ignored_ticks) {
     ticks_ = ticks;
@@ -84,7 +85,8 @@ void acceptor::on_ready(std::uint32_t) {
   if (has_waited) adapt_after_wait(accepted, has_more, now);
 }
 
-// Others had time to accept. If connections still wait, they are slow, or there are none.
+// Runs after other processes had time to accept. If connections were still waiting, those processes
+// are slow or absent, so this process accepts more at a time, and at last stops waiting.
 void acceptor::adapt_after_wait(int accepted, bool has_more, time_point now) {
   allowance_ = has_more ? std::min(2 * allowance_, batch_max) : allowance_first;
   vain_waits_ = accepted == 0 ? 0 : vain_waits_ + 1;
@@ -93,6 +95,7 @@ void acceptor::adapt_after_wait(int accepted, bool has_more, time_point now) {
   alone_until_ = now + alone_for;
 }
 
+// Accepts one connection. Returns true if it is worth trying for another.
 bool acceptor::accept_one() {
   socket_address source;
   source.size = sizeof source.storage;
@@ -127,7 +130,7 @@ void acceptor::rest(int error) {
   home_.arm(*this, now + rest_);
 }
 
-// The end of a rest or of a pause.
+// Watches the socket again after a rest, a pause, or a wait for other processes.
 void acceptor::on_timer(time_point) {
   if (fd_ && !watched_ && !paused_ && !watch()) rest(ENOMEM);
 }

@@ -1,4 +1,5 @@
-// The accept loop of a listening socket.
+// Accepts the connections of a listening socket without holding up its lane. If other processes
+// share the socket, the acceptor can wait a moment to let them accept first.
 //
 // Runs on: its lane, except `close` when the lane has ended.
 // Owns: the fd.
@@ -24,13 +25,13 @@ class acceptor final : private pollable, private timer {
 
   class owner {
    public:
-    /// A new connection: non-blocking, and with TCP_NODELAY if it is TCP. This may pause or close
-    /// the acceptor, but not destroy it.
+    /// Takes a new connection, which is non-blocking, and has TCP_NODELAY if it is TCP. This
+    /// function may pause or close the acceptor, but not destroy it.
     virtual void on_accepted(unique_fd connection, const socket_address& source) = 0;
-    /// Fds or memory are exhausted, and the acceptor rests.
+    /// Is called when fds or memory are exhausted, and the acceptor stops for a while.
     virtual void on_exhausted() = 0;
-    /// Not 0 if another process with the same socket should accept the next connection. If none has
-    /// done so after that many ticks of the lane's timers, this process accepts it.
+    /// Returns how many ticks of the lane's timers other processes with the same socket get to
+    /// accept the next connection, before this process accepts it. With 0, it is accepted at once.
     [[nodiscard]] virtual unsigned ticks_for_others() { return 0; }
 
    protected:
@@ -65,11 +66,12 @@ class acceptor final : private pollable, private timer {
   unique_fd fd_;
   bool watched_ = false;
   bool paused_ = false;
-  bool has_waited_ = false;  // for others
-  unsigned ticks_ = 0;       // of the last wait for others
+  bool has_waited_ = false;  // True if other processes have just had their time to accept.
+  unsigned ticks_ = 0;       // The length of the last wait for other processes.
   static constexpr int allowance_first = 4;
-  int allowance_ = allowance_first;  // connections to accept after that
-  int vain_waits_ = 0;               // times in a row
+  int allowance_ = allowance_first;  // The most connections to accept after a wait.
+  int vain_waits_ = 0;               // The waits in a row after which a connection was still there.
+  /// Until this time the acceptor does not wait for other processes, because that was in vain.
   time_point alone_until_ = time_point::min();
   milliseconds rest_{0};
   time_point logged_at_{};

@@ -26,7 +26,7 @@ void configure(caf::actor_system_config& config, lane_options options) {
 }
 
 struct actor_runtime::system_and_config {
-  caf::actor_system_config config;  // outlives the system
+  caf::actor_system_config config;  // The configuration must outlive the system.
   std::unique_ptr<caf::actor_system> system;
 };
 
@@ -37,7 +37,8 @@ actor_runtime::actor_runtime(lane_options options,
   if (customize) customize(owned_->config);
   owned_->system = std::make_unique<caf::actor_system>(owned_->config);
   system_ = owned_->system.get();
-  // Otherwise ~actor_system waits for this thread to end, unless it runs on this thread.
+  // This thread drops the system's logger. Otherwise ~actor_system, if it runs on another thread,
+  // waits for this thread to end.
   caf::logger::set_current_actor_system(nullptr);
 }
 
@@ -111,7 +112,7 @@ actors_stopped actor_runtime::stop(milliseconds deadline,
   if (owned_ == nullptr) return report;
   const bool may_destroy = are_lanes_unused && report.actors_alive == 0;
   report.system_left = !may_destroy || !destroy_owned(std::max(end, clock::now() + seconds(1)));
-  if (!may_destroy) leave_for_ever(std::move(owned_));  // it is still in use
+  if (!may_destroy) leave_for_ever(std::move(owned_));  // The system is still in use.
   return report;
 }
 
@@ -119,7 +120,8 @@ actors_stopped actor_runtime::stop(milliseconds deadline,
 // last handle to their actor. And every thread that spawned an actor must end or forget the
 // system's logger. So a separate thread destroys the system.
 bool actor_runtime::destroy_owned(time_point deadline) {
-  caf::logger::set_current_actor_system(nullptr);  // this thread may have spawned
+  // This thread holds the system's logger if it has spawned an actor.
+  caf::logger::set_current_actor_system(nullptr);
   std::promise<void> done;
   auto destroyed = done.get_future();
   std::thread destroyer([system = std::move(owned_), done = std::move(done)]() mutable {

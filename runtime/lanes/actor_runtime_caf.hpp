@@ -1,11 +1,13 @@
-// An actor system on lanes. This class makes it, or uses the program's own.
+// Runs a CAF actor system on lanes (the server's threads, see lane.hpp), and stops it within a
+// deadline. The class makes the system, or uses the program's own:
 //
 //     caf::actor_system_config config;         // or let actor_runtime own both
 //     gossamer::configure(config, options);
 //     caf::actor_system system{config};
 //     gossamer::actor_runtime runtime{system};
 //
-// This never reads the configuration from argv or files, and does not load the middleman.
+// It never reads the configuration from argv or files, and does not load CAF's middleman. *Lean*
+// actors are those without a mailbox; see actors_caf.hpp.
 //
 // Runs on: any thread that is not a lane.
 #pragma once
@@ -31,10 +33,10 @@ void configure(caf::actor_system_config& config, lane_options options);
 /// What was left at the deadline of actor_runtime::stop.
 struct actors_stopped {
   lanes_stopped lanes;
-  std::size_t actors_alive = 0;          // all that CAF counts, including the application's
-  std::size_t lean_alive = 0;            // the lean actors among them
-  std::vector<std::string> names_alive;  // of actors that run on lanes and are not lean
-  bool system_left = false;              // our own system could not be destroyed in time
+  std::size_t actors_alive = 0;          // All actors that CAF counts, including the application's.
+  std::size_t lean_alive = 0;            // The lean actors among `actors_alive`.
+  std::vector<std::string> names_alive;  // The living actors that run on lanes and are not lean.
+  bool system_left = false;              // True if our own system could not be destroyed in time.
   [[nodiscard]] bool clean() const { return lanes.clean() && actors_alive == 0 && !system_left; }
 };
 
@@ -54,7 +56,7 @@ class actor_runtime {
 
   [[nodiscard]] caf::actor_system& system() noexcept { return *system_; }
   [[nodiscard]] lane_group& lanes() noexcept;
-  /// The number of messages that lean actors did not know.
+  /// Returns the number of messages that lean actors dropped because they had no handler.
   [[nodiscard]] std::uint64_t unknown_messages() noexcept;
 
   /// Sends an exit message to all actors that run on lanes, after the messages that they already

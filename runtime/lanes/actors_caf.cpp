@@ -18,7 +18,7 @@ namespace {
 
 lane& lane_in(const caf::actor_config& config) {
   lane* home = lane_of(config.host);
-  GOSSAMER_CHECK(home != nullptr);  // spawn it with spawn_on
+  GOSSAMER_CHECK(home != nullptr);  // A lean actor must be spawned with `spawn_on`.
   return *home;
 }
 
@@ -78,7 +78,7 @@ lean_actor::~lean_actor() = default;
 void lean_actor::launch(caf::execution_unit*, bool, bool hide) {
   if (!hide) register_at_system();
   census_of(system()).lean_alive.fetch_add(1, std::memory_order_relaxed);
-  caf::intrusive_ptr_add_ref(ctrl());  // finish() releases it
+  caf::intrusive_ptr_add_ref(ctrl());  // `finish` releases this reference.
   if (home_->is_current()) {
     begin();
     return;
@@ -146,7 +146,8 @@ void lean_actor::terminate(caf::error reason) {
 }
 
 void lean_actor::finish(caf::error reason) {
-  const caf::strong_actor_ptr self_handle(ctrl(), false);  // takes over the reference of launch()
+  // The handle takes over the reference that `launch` has added.
+  const caf::strong_actor_ptr self_handle(ctrl(), false);
   setf(is_shutting_down_flag);
   unlink();
   home_->core().guarded([&] { on_exit(); });

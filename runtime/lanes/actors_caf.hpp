@@ -1,4 +1,5 @@
-// Lean actors, which live on one lane and have no mailbox.
+// Lean actors: CAF actors that are cheap enough for one per socket, because they live on one lane
+// and have no mailbox.
 //
 // A lean actor is a real CAF actor with handles, messages, monitors, links and exits. But a message
 // to it becomes a delivery in its lane's queue, and so keeps its order with everything else that
@@ -24,7 +25,7 @@
 
 namespace gossamer {
 
-/// The total size of the strings among the values. Any thread.
+/// Returns the total size of the strings in a message. Any thread.
 [[nodiscard]] std::size_t text_bytes_of(const caf::type_erased_tuple& content) noexcept;
 
 /// Runs on: its lane, except functions marked "any thread".
@@ -59,14 +60,15 @@ class lean_actor : public caf::local_actor, private detail::intrusive_hook {
   bool cleanup(caf::error&& reason, caf::execution_unit* host) override;
 
  protected:
-  /// The size of `content` in addition to its fixed size. The default counts strings. Any thread.
+  /// Returns the bytes that a message counts in the lane's queue, besides a fixed overhead. The
+  /// default counts its strings. Any thread.
   [[nodiscard]] virtual std::size_t bytes_of(const caf::type_erased_tuple& content) const noexcept;
-  /// The default is `data`. Any thread.
+  /// Returns how a full queue treats the message. Any thread.
   [[nodiscard]] virtual post_kind post_kind_of(const caf::type_erased_tuple&) const noexcept {
     return post_kind::data;
   }
-  /// Called for a message that is sent on the actor's own lane, inside the sender's call. If it
-  /// returns true, the message is handled, ahead of those in the queue. The default is false.
+  /// Is offered each message that is sent on the actor's own lane, inside the sender's call.
+  /// Returns true if it has handled the message, which then overtakes the queued messages.
   [[nodiscard]] virtual bool take_at_once(caf::mailbox_element&) { return false; }
   /// Handles a message that is not an exit, down or system message. If it throws, the exception is
   /// logged, a request gets sec::runtime_error, and the actor continues.
@@ -74,11 +76,10 @@ class lean_actor : public caf::local_actor, private detail::intrusive_hook {
   /// Handles an exit message of any reason, including those from links and from the runtime's
   /// shutdown.
   virtual void on_exit_message(caf::error reason) { terminate(std::move(reason)); }
-  /// A monitored actor has ended.
+  /// Is called when a monitored actor has ended.
   virtual void on_down_message(caf::down_msg&) {}
 
-  /// For messages that on_message does not know: counts them, and answers requests with
-  /// sec::unexpected_message.
+  /// Counts a message that `on_message` does not know. A request gets sec::unexpected_message.
   void drop_unknown(caf::mailbox_element& message);
   /// Answers a request, once. Does nothing for other messages.
   void reply(caf::mailbox_element& request, caf::message answer);
@@ -91,8 +92,8 @@ class lean_actor : public caf::local_actor, private detail::intrusive_hook {
   void begin() noexcept;
   void finish(caf::error reason);
 
-  std::shared_ptr<lane>
-      home_;  // shared, because handles may outlive the group and still get messages
+  /// The pointer is shared, because handles may outlive the lane group and still get messages.
+  std::shared_ptr<lane> home_;
 };
 
 /// Spawns an actor on a lane. Any thread. (Spawning directly with CAF makes the

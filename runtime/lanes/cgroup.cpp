@@ -10,14 +10,15 @@
 namespace gossamer {
 namespace {
 
-// Version 1 writes a number near 2^63 for no limit.
+// Version 1 of control groups writes a number near 2^63 if there is no limit.
 constexpr double memory_unlimited = 1e18;
 
 bool lists(const std::string& list, const std::string& item) {
   return ("," + list + ",").find("," + item + ",") != std::string::npos;
 }
 
-/// The positive numbers at the beginning of a file. `max` and -1 mean no limit.
+/// Returns the positive numbers at the beginning of a file. It stops at `max` or -1, which mean
+/// that there is no limit.
 std::vector<double> numbers_in(const std::string& path) {
   std::ifstream file(path);
   std::vector<double> numbers;
@@ -50,7 +51,7 @@ void read_hierarchy(const std::string& root, const std::string& controller, cons
                     cgroup_limits& limits) {
   std::ifstream mounts(root + "/proc/self/mountinfo");
   for (std::string line; std::getline(mounts, line);) {
-    // ID PARENT DEVICE ROOT FOLDER ... - TYPE SOURCE OPTIONS
+    // A line has the fields ID PARENT DEVICE ROOT FOLDER ... - TYPE SOURCE OPTIONS.
     std::istringstream words(line);
     const std::vector<std::string> fields(std::istream_iterator<std::string>(words), {});
     if (fields.size() < 10) continue;

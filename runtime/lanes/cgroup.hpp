@@ -1,4 +1,5 @@
-// The CPU and memory limits that control groups, of version 1 or 2, put on a process.
+// Reads the CPU and memory limits that control groups, of version 1 or 2, put on a process, so that
+// a server in a container starts no more lanes (threads) than it can run.
 #pragma once
 
 #include <cstddef>
@@ -11,12 +12,12 @@ namespace gossamer {
 /// The lowest limits of the process's groups and their ancestors. A field is empty if there is no
 /// limit, or if it is unknown.
 struct cgroup_limits {
-  std::optional<double> cpus;  // 0.5: half of the time of one CPU
+  std::optional<double> cpus;  // 0.5 means half of the time of one CPU.
   std::optional<std::uint64_t> memory_bytes;
 
   /// The memory that one lane needs for an inbox of the default size.
   static constexpr std::uint64_t lane_memory_bytes = std::uint64_t{64} << 20U;
-  /// How many lanes fit into these limits and the given number of cores; at least 1. Pure.
+  /// Returns how many lanes fit into these limits and the given number of cores; at least 1. Pure.
   [[nodiscard]] std::size_t lanes_for(std::size_t cores) const;
 };
 

@@ -32,7 +32,8 @@ current_handler::view current_handler::read() const noexcept {
       snapshot.name.words_[i] = words_[i].load(std::memory_order_acquire);
     }
     if (before % 2 == 0 && version_.load(std::memory_order_acquire) == before) break;
-    snapshot.name.size_ = 0;  // changed during the read: no name is better than a mixed one
+    // The name changed during the read. An empty name is better than a mix of two names.
+    snapshot.name.size_ = 0;
   }
   const auto since = busy_since_.load();
   snapshot.busy = since != 0;

@@ -1,4 +1,4 @@
-// What a lane is running now. The lane writes it, and the watchdog reads it on another thread.
+// Lets the watchdog, on another thread, see which handler a lane is running, and since when.
 //
 // This is a sequence lock. The name is copied into atomic words, and a counter is odd during a
 // change, so the reader knows when to try again. It never follows a pointer into a handler that may
@@ -38,7 +38,7 @@ class current_handler {
  public:
   struct view {
     handler_name name;
-    time_point since{};  // when the turn or handler began; the epoch if the lane sleeps
+    time_point since{};  // When the turn or handler began; zero if the lane sleeps.
     bool busy = false;
   };
 

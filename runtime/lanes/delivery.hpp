@@ -1,4 +1,4 @@
-// One entry of a lane's delivery queue.
+// A delivery is a piece of work that any thread hands to a lane, through the lane's queue.
 //
 // Everything that reaches a socket from another lane, an actor or another thread is a delivery, so
 // that all of it keeps one order.
@@ -16,16 +16,19 @@ class lane;
 
 /// What happens to a delivery when the queue is full.
 enum class post_kind : std::uint8_t {
-  control,        // join, leave, close, answers: always accepted
-  data,           // from lanes accepted, but they stop reading; from others refused as `full`
-  volatile_data,  // dropped and counted
+  /// Joins, leaves, closes and answers are always accepted.
+  control,
+  /// Data of a lane is accepted, but that lane stops reading. Other senders get `full`.
+  data,
+  /// Volatile data is dropped and counted.
+  volatile_data,
 };
 inline constexpr std::size_t post_kinds = 3;
 
 enum class post_result : std::uint8_t {
   accepted,
-  full,    // not queued: the queue is full
-  closed,  // not queued: the lane has ended
+  full,    // The delivery is refused, because the queue is full.
+  closed,  // The delivery is refused, because the lane has ended.
 };
 
 /// The bytes that a queued function counts in the queue, besides the data that it holds.

@@ -9,7 +9,8 @@ namespace gossamer {
 
 namespace {
 
-// How much work each lane had done when the marker of this round reached it.
+// A round posts a marker to each lane, and sums up the work that each lane had done when it ran its
+// marker.
 struct round {
   std::mutex mutex;
   std::condition_variable changed;

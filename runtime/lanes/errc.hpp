@@ -8,9 +8,9 @@
 namespace gossamer::lanes {
 
 enum class errc {
-  lane_full = 1,          // the delivery queue is full
-  lane_closed,            // the lane has ended
-  system_not_configured,  // the actor system was made without gossamer::configure(config)
+  lane_full = 1,          // The delivery queue is full.
+  lane_closed,            // The lane has ended.
+  system_not_configured,  // The actor system was made without gossamer::configure(config).
 };
 
 [[nodiscard]] const boost::system::error_category& error_category() noexcept;

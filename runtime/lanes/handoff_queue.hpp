@@ -1,5 +1,6 @@
-// A bounded queue from any thread to one consumer, which runs in deliveries on its lane. Only the
-// first item that finds the consumer idle asks for such a delivery.
+// Hands items from any thread to one consumer on a lane, without posting to that lane for each
+// item. Only the first item that finds the consumer idle asks the caller to post a run of the
+// consumer.
 //
 // Runs on: any thread, except where marked.
 #pragma once
@@ -15,7 +16,7 @@ namespace gossamer {
 
 enum class handoff : std::uint8_t {
   queued,
-  first,  // queued, and the caller must post the consumer's next run
+  first,  // The item is queued, and the caller must post the consumer's next run.
   full,
   closed,
 };
@@ -25,7 +26,7 @@ class handoff_queue {
  public:
   static constexpr std::size_t unlimited = std::numeric_limits<std::size_t>::max();
 
-  /// Refuses the item if more than `bytes_max` would wait with it.
+  /// Queues the item, unless the queue is closed or would then hold more than `bytes_max` bytes.
   [[nodiscard]] handoff push(Item&& item, std::size_t size_bytes = 0,
                              std::size_t bytes_max = unlimited) {
     const std::lock_guard lock(mutex_);

@@ -6,7 +6,7 @@ namespace gossamer {
 
 namespace {
 
-// The values of the head that are not deliveries. Only their addresses matter.
+// Tags are the special values of the stack's head, which never run. Only their addresses matter.
 class tag final : public delivery {
  public:
   void run(lane&) noexcept override {}
@@ -57,8 +57,8 @@ inbox::~inbox() {
   const delivery_list dropped = close();
 }
 
-// `queued_bytes` is the size without the new delivery. So an empty queue accepts a delivery of any
-// size.
+// Decides whether the queue accepts a delivery. `queued_bytes` does not include the new delivery,
+// so an empty queue accepts a delivery of any size.
 inbox::admission inbox::admission_at(std::size_t queued_bytes, post_kind kind,
                                      sender origin) const noexcept {
   if (queued_bytes < bytes_max_) return admission::yes;
@@ -69,8 +69,9 @@ inbox::admission inbox::admission_at(std::size_t queued_bytes, post_kind kind,
   return queued_bytes < 4 * bytes_max_ ? admission::congested : admission::no;
 }
 
-// Counts only accepted deliveries. If it counted bytes and subtracted them again, the consumer
-// might miss the moment when the queue is half empty, and would not wake the waiting lanes.
+// Adds the cost to `bytes_` only if the delivery is accepted. If it added the cost first and took
+// it back, the consumer might miss the moment when the queue is half empty, and would not wake the
+// waiting lanes.
 inbox::admission inbox::admit(std::size_t cost_bytes, post_kind kind, sender origin) noexcept {
   std::size_t queued_bytes = bytes_.load();
   for (;;) {
@@ -83,7 +84,8 @@ inbox::admission inbox::admit(std::size_t cost_bytes, post_kind kind, sender ori
 inbox::push_result inbox::push(std::unique_ptr<delivery>& incoming, post_kind kind,
                                sender origin) noexcept {
   if (origin == sender::lane) return enqueue(incoming, kind, origin);
-  // The first check keeps senders that never pause from holding up `close_gate`.
+  // The gate is checked twice. Without this first check, senders that push all the time could keep
+  // `in_gate_count_` above 0, and `close_gate` would never return.
   if (gate_closed_) return {post_result::closed};
   ++in_gate_count_;
   const push_result pushed =
@@ -115,7 +117,7 @@ inbox::push_result inbox::enqueue(std::unique_ptr<delivery>& incoming, post_kind
     }
     entry->next_ = is_entry(head) ? head : nullptr;
   } while (!head_.compare_exchange_weak(head, entry));
-  static_cast<void>(incoming.release());  // it may already have run and been destroyed
+  static_cast<void>(incoming.release());  // The lane may have destroyed the delivery already.
   return {post_result::accepted, head == asleep, decision == admission::congested};
 }
 

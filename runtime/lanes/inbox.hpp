@@ -50,8 +50,8 @@ class inbox {
   enum class sender : std::uint8_t { lane, other };
   struct push_result {
     post_result result;
-    bool wake = false;       // the consumer sleeps: the caller must wake it
-    bool congested = false;  // accepted from a lane, but the queue is full: the lane should pause
+    bool wake = false;       // True if the consumer sleeps, and the caller must wake it.
+    bool congested = false;  // True if the queue is full, and the sending lane should pause.
   };
   using counts = std::array<std::uint64_t, post_kinds>;
 
@@ -60,13 +60,14 @@ class inbox {
   inbox& operator=(const inbox&) = delete;
   ~inbox();
 
-  /// Any thread. Takes `incoming` only if the result is `accepted`.
+  /// Queues a delivery. It takes `incoming` only if the result is `accepted`. Any thread.
   [[nodiscard]] push_result push(std::unique_ptr<delivery>& incoming, post_kind kind,
                                  sender origin) noexcept;
-  /// Any thread. True if the consumer sleeps and the caller must wake it.
+  /// Changes the state `asleep` to `awake` without a delivery. Returns true if the consumer was
+  /// asleep, so that the caller must wake it. Any thread.
   [[nodiscard]] bool interrupt() noexcept;
-  /// Any thread. From now on senders that are not lanes are refused.
-  /// What it has accepted from others is in the queue when this returns.
+  /// Refuses all senders but lanes from now on. When this returns, every delivery that was accepted
+  /// from such a sender is in the queue. Any thread.
   void close_gate() noexcept;
 
   /// Consumer: takes everything that is queued, in order. The state is `awake` afterwards.
@@ -74,7 +75,7 @@ class inbox {
   /// Consumer: subtracts the cost of deliveries that were run or dropped. True if the queue is now
   /// at most half full.
   bool release(std::size_t cost_bytes) noexcept;
-  /// Consumer: sets the state to `asleep`. False if something is queued.
+  /// Consumer: sets the state to `asleep`. Returns false instead if a delivery is queued.
   [[nodiscard]] bool try_sleep() noexcept;
   /// Consumer: refuses everything from now on and returns what is still queued.
   [[nodiscard]] delivery_list close() noexcept;
@@ -96,7 +97,8 @@ class inbox {
 
   const std::size_t bytes_max_;
   std::atomic<bool> gate_closed_{false};
-  std::atomic<std::uint32_t> in_gate_count_{0};  // senders between the gate and the queue
+  /// The number of senders that may have found the gate open, and have not finished their `push`.
+  std::atomic<std::uint32_t> in_gate_count_{0};
   std::array<std::atomic<std::uint64_t>, post_kinds> refused_counts_{};
   alignas(64) std::atomic<delivery*> head_{nullptr};
   std::atomic<std::size_t> bytes_{0};

@@ -35,7 +35,7 @@ class intrusive_list {
     head_.previous->next = &hook;
     head_.previous = &hook;
   }
-  /// The first member, now unlinked, or nullptr.
+  /// Unlinks and returns the first member. Returns nullptr if the list is empty.
   intrusive_hook* pop_front() noexcept {
     if (empty()) return nullptr;
     intrusive_hook* first = head_.next;

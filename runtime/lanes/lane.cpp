@@ -19,7 +19,8 @@ struct current_scope {
   lane* previous_lane;
 };
 
-// Releases its object when it is destroyed. The lane destroys it, even if it never ran.
+// Carries an object to the lane that must destroy it. The lane destroys the delivery, and with it
+// the object, even if the delivery never ran.
 class disposal final : public delivery {
  public:
   explicit disposal(std::shared_ptr<void> object) : object_(std::move(object)) { cost_bytes = 0; }
@@ -97,6 +98,7 @@ post_result lane::post(std::unique_ptr<delivery> entry, post_kind kind) {
   return pushed.result;
 }
 
+// Posts to the service lane, but leaves its wake-up to the end of the calling lane's turn.
 post_result lane::post_asleep(std::unique_ptr<delivery> entry) {
   if (group_ == nullptr || current_group() != group_)
     return post(std::move(entry), post_kind::control);
@@ -111,6 +113,8 @@ void lane::wake_now() noexcept {
   if (core_->lacks_wake.load() && core_->lacks_wake.exchange(false)) core_->poke();
 }
 
+// Makes the calling lane wake this service lane at the end of its turn, or earlier after many
+// posts. Any other thread wakes it at once.
 void lane::wake_after_turn() noexcept {
   if (group_ == nullptr || current_group() != group_) return wake_now();
   lane_core& caller = *current_lane->core_;
@@ -120,7 +124,8 @@ void lane::wake_after_turn() noexcept {
 
 void lane::dispose(std::shared_ptr<void> object) {
   std::unique_ptr<delivery> entry = std::make_unique<disposal>(std::move(object));
-  // The delivery is pushed as if from a lane, because the gate refuses other senders during a stop.
+  // The delivery is pushed as if from a lane, because the queue refuses other senders during a
+  // stop.
   const auto pushed = core_->box.push(entry, post_kind::control, inbox::sender::lane);
   if (pushed.wake) {
     core_->poke();

@@ -1,6 +1,8 @@
-// A lane: one thread with its clients, their deliveries, timers and actors.
+// A lane is one thread with its own clients, timers and actors, which therefore need no locks.
+// Other threads reach them by posting *deliveries* to the lane's queue. The *service lane* has no
+// clients, and does the other work of the node.
 //
-// It works in turns:
+// A lane works in turns:
 //
 //     deliveries -> fd events -> actor jobs -> due timers -> flush -> refresh the clock
 //
@@ -64,8 +66,8 @@ class lane : public std::enable_shared_from_this<lane> {
   [[nodiscard]] static lane* current() noexcept;
   /// Any thread.
   [[nodiscard]] bool is_current() const noexcept { return current() == this; }
-  /// The group of the calling thread, if that is a clients' lane, or nullptr. Only compare the
-  /// pointer. Any thread.
+  /// Returns the group of the calling thread's lane, or nullptr unless that is a clients' lane.
+  /// Only compare the pointer, because the group may be gone. Any thread.
   [[nodiscard]] static const lane_group* current_group() noexcept;
   /// Stops the process if the caller is not on this lane. Call it first in functions that only the
   /// lane may use.
@@ -77,27 +79,29 @@ class lane : public std::enable_shared_from_this<lane> {
 
   // -- deliveries -------------------------------------------------------------------------------
 
-  /// Any thread. Deliveries of one thread keep their order, whatever their kind. A batch costs one
-  /// wake-up. A delivery that is not accepted is destroyed before this returns.
+  /// Queues a delivery. Deliveries of one thread keep their order, whatever their kind. A batch
+  /// costs one wake-up. A delivery that is not accepted is destroyed before this returns. Any
+  /// thread.
   [[nodiscard]] post_result post(std::unique_ptr<delivery> entry, post_kind kind);
-  /// Any thread. Calls `action` on the lane, as f() or f(lane&).
+  /// Queues a call of `action()` or `action(lane&)`. Any thread.
   template <lane_function F>
   post_result post(F&& action, std::size_t cost_bytes = 64, post_kind kind = post_kind::control);
 
-  /// For the service lane; any thread. As `post`, but a lane of the same group wakes the service
-  /// lane only at the end of its turn, so that one wake-up serves all that the turn posts. If a
-  /// handler holds that lane, the delivery runs when anything else wakes the service lane.
+  /// Posts to this lane, which must be the service lane. A calling lane of the same group wakes it
+  /// only at the end of its own turn, so that one wake-up serves all posts of that turn. If a
+  /// handler blocks the calling lane, the delivery runs when anything else wakes the service lane.
+  /// Any thread.
   template <lane_function F>
   post_result post_after_turn(F&& action);
-  /// For the service lane; any thread. Wakes it if a `post_after_turn` has not done so yet: now, or
-  /// at the end of the calling lane's turn.
+  /// These functions wake the service lane if a `post_after_turn` has left it asleep: now, or at
+  /// the end of the calling lane's turn. Any thread.
   void wake_now() noexcept;
   void wake_after_turn() noexcept;
 
-  /// The running delivery does the work of `count` further ones, which shortens this turn's slice.
+  /// Counts the running delivery as `count` further deliveries towards the limit of this turn.
   void count_deliveries(std::size_t count) noexcept;
-  /// Leaves the deliveries after the running one to the next turn. Call it in a delivery that takes
-  /// milliseconds, because the lane reads its clock only after several.
+  /// Leaves all further deliveries to the next turn. Call it in a delivery that takes milliseconds,
+  /// because the lane checks its time only after several deliveries.
   void end_slice() noexcept;
 
   /// True if the queue is full now. Any thread.
@@ -113,18 +117,18 @@ class lane : public std::enable_shared_from_this<lane> {
     if (clock_stale_) refresh();
     return now_;
   }
-  /// The time now, which costs more.
+  /// Reads the exact time, which costs more than `now`.
   [[nodiscard]] time_point read_clock() const noexcept;
   /// Microseconds since 1970, or the virtual time of a test. Any thread.
   [[nodiscard]] std::uint64_t read_wall_clock() const noexcept;
   /// Arms or moves a timer of this lane. It never fires early, and at most one tick (10 ms) late.
   void arm(timer& alarm, time_point deadline);
   void arm(timer& alarm, duration from_now) { arm(alarm, now() + from_now); }
-  /// Calls `action` once at that time, without the rounding of `arm`. Each call costs a system
-  /// call, and only few should be pending.
+  /// Calls `action` once at `deadline`, without the rounding of `arm`. Each call costs a system
+  /// call, and only few calls should be pending.
   void call_at(time_point deadline, std::function<void()> action);
   static void cancel(timer& alarm) noexcept { alarm.cancel(); }
-  /// `base`, changed by a random part of up to `fraction` in either direction.
+  /// Returns `base`, changed by a random part of up to `fraction` in either direction.
   [[nodiscard]] duration jittered(duration base, double fraction);
   /// A source of unpredictable numbers. Use it only on this lane.
   [[nodiscard]] random_source& random() noexcept;
@@ -159,7 +163,7 @@ class lane : public std::enable_shared_from_this<lane> {
 
   // -- connections ------------------------------------------------------------------------------
 
-  /// Any thread. See connection_slot.
+  /// These functions count the lane's connections; use them through connection_slot. Any thread.
   void add_connection() noexcept { connections_.fetch_add(1, std::memory_order_relaxed); }
   void remove_connection() noexcept { connections_.fetch_sub(1, std::memory_order_relaxed); }
   [[nodiscard]] std::uint32_t connections() const noexcept {
@@ -177,16 +181,18 @@ class lane : public std::enable_shared_from_this<lane> {
   template <class F>
   class function_delivery;
   post_result post_asleep(std::unique_ptr<delivery> entry);
-  void run();        // the thread's body
-  bool turn_once();  // for a lane without a thread: true if there was work, or is some
-  void end_turns();  // the last call for a lane without a thread
+  void run();  // The body of the lane's thread.
+  /// Runs one turn of a lane without a thread. Returns true if there was work, or work is left.
+  bool turn_once();
+  /// Ends a lane without a thread, and drops its queued deliveries.
+  void end_turns();
   void refresh() const noexcept;
 
   lane_index index_;
   bool is_service_;
-  const lane_group* group_;  // may be gone
+  const lane_group* group_;  // The group may have been destroyed.
   mutable time_point now_;
-  mutable bool clock_stale_ = true;  // the lane has slept since `now_` was read
+  mutable bool clock_stale_ = true;  // True if the lane has slept since `now_` was read.
   std::atomic<std::uint32_t> connections_{0};
   std::unique_ptr<lane_core> core_;
 };

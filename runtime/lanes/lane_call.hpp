@@ -1,4 +1,5 @@
-// How code outside namespaces calls functions of the application on a lane.
+// Calls a function of the application so that its exceptions and its slowness are logged by name.
+// It is for code that does not belong to a Socket.IO namespace.
 #pragma once
 
 #include "runtime/lanes/lane.hpp"

@@ -46,8 +46,8 @@ void lane_core::run() {
   activity.set_idle();
 }
 
-// For a lane without a thread: does what the thread would do after a wake-up. False if there was no
-// work and there is none now. Later posts then make the poller's fd ready.
+// Runs one turn of a lane without a thread. Returns false if there was no work and none is left.
+// Later posts then make the poller's fd ready.
 bool lane_core::turn_once() {
   const auto work_done = [&] {
     return delivered.get() + jobs_run.get() + timers_fired.get() + flushes.get();
@@ -60,12 +60,14 @@ bool lane_core::turn_once() {
   return has_more || !last_poll.events.empty() || work_done() != before;
 }
 
+// Ends the lane: closes its queue, drops the work that is left, and resumes the lanes that it
+// paused.
 void lane_core::drop_rest() noexcept {
   backlog.append(box.close());
   box_closed.store(true);
   std::size_t dropped = 0;
   while (const auto entry = backlog.pop_front()) {
-    if (entry->cost_bytes != 0) ++dropped;  // markers of drain_lanes cost nothing
+    if (entry->cost_bytes != 0) ++dropped;  // The markers of `drain_lanes` cost nothing.
   }
   dropped_at_exit.store(dropped);
   until_reading.clear();
@@ -79,7 +81,8 @@ void lane_core::keep(std::unique_ptr<delivery> entry) {
   late_deliveries.push_back(std::move(entry));
 }
 
-// If it says no, the next post wakes the lane.
+// Returns true if the lane must not sleep. Otherwise the queue is now marked as asleep, so that the
+// next post wakes the lane.
 bool lane_core::is_busy() noexcept {
   return has_work() || !box.try_sleep() || (jobs != nullptr && jobs->pending()) ||
          resumes.load() != 0;
@@ -91,6 +94,7 @@ std::optional<time_point> lane_core::next_due() noexcept {
   return std::min(due.value_or(time_point::max()), exact_calls.begin()->first);
 }
 
+// Returns true if work is due now. Otherwise it sets the timer fd for the next timer.
 bool lane_core::has_work() noexcept {
   if (!backlog.empty() || !dirty.empty()) return true;
   if (silence.has_waiting() && paused_on == 0) return true;
@@ -108,7 +112,8 @@ bool lane_core::has_work() noexcept {
 
 void lane_core::poll_fds(bool waits) noexcept {
   if (waits) activity.set_idle();
-  take_resumes();  // first, so that the lane reads once before a delivery can pause it again
+  // Resuming comes first, so that the lane reads once before a delivery can pause it again.
+  take_resumes();
   listens = paused_on == 0;
   if (listens) silence.look_begins();
   if (waits) offer_to_wake();
@@ -122,13 +127,15 @@ void lane_core::poll_fds(bool waits) noexcept {
 void lane_core::turn() {
   const auto began = self.now();
   activity.set_busy_since(began);
-  // Deliveries first: what was posted before a client sent something is then done before that is
-  // read. So a handler that was just added gets the client's next event.
+  // Deliveries run before the fds are read, so work that was posted before a client's input arrived
+  // is done first. A handler that was just added therefore gets the client's next event.
   run_deliveries();
   report_fds();
   if (jobs != nullptr) guarded([&] { jobs_run.add(jobs->run_slice(self)); });
   run_timers();
-  wake_service();  // first, so that other nodes do not wait for the writes to this lane's clients
+  // The service lane is woken before the flush, so that other nodes do not wait for the writes to
+  // this lane's clients.
+  wake_service();
   run_flushes();
   for (std::size_t round = 1; self.is_service() && round < service_flush_rounds; ++round)
     run_flushes();
@@ -141,7 +148,7 @@ void lane_core::report_fds() {
     const epoll_event event = batch.front();
     batch = batch.subspan(1);
     auto* handler = static_cast<pollable*>(event.data.ptr);
-    if (handler == nullptr) continue;  // forgotten in this turn
+    if (handler == nullptr) continue;  // `lane::forget` has removed the fd in this turn.
     reporting = handler;
     const bool has_succeeded = guarded([&] { handler->on_ready(event.events); });
     // `reporting` is null if the pollable has forgotten its fd, and perhaps destroyed itself.
@@ -189,7 +196,7 @@ void lane_core::run_timers() {
   }
 }
 
-// Calls the timers that had to wait until the lane had listened.
+// Calls the timeouts that had to wait until the lane had read its clients' input; see silence.hpp.
 void lane_core::run_silence_timers() {
   for (std::size_t i = 0; i < timers_per_turn; ++i) {
     timer* due = silence.next_answer();
@@ -199,7 +206,7 @@ void lane_core::run_silence_timers() {
   }
 }
 
-// Flushes only what is marked now. If a flush sets marks, they are for the next call.
+// Flushes the objects that are marked dirty now. Objects that a flush marks wait for the next call.
 void lane_core::run_flushes() {
   if (dirty.empty()) return;
   detail::intrusive_list marked;

@@ -1,5 +1,5 @@
-// The implementation of a lane: its loop, and everything that the loop serves. Only this folder
-// includes it.
+// The implementation of a lane: its loop, and everything that the loop serves. lane.hpp explains
+// turns, deliveries and pauses. Only this folder includes this header.
 #pragma once
 
 #include "runtime/base/random.hpp"
@@ -33,8 +33,10 @@ struct lane_core {
   static constexpr std::size_t timers_per_turn = 256;
   static constexpr std::size_t service_flush_rounds = 4;
   static constexpr std::size_t service_posts_per_wake = 256;
-  static constexpr milliseconds delivery_slice{5};  // checked every 16 deliveries
-  static constexpr milliseconds held_long{50};      // see silence.hpp
+  /// The time for the deliveries of one turn. It is checked after every 16 deliveries.
+  static constexpr milliseconds delivery_slice{5};
+  /// A lane that is blocked for this time no longer counts as listening; see silence.hpp.
+  static constexpr milliseconds held_long{50};
   static constexpr std::size_t read_buffer_bytes = 64U << 10U;
   static constexpr std::size_t nesting_max = 8;
 
@@ -42,9 +44,9 @@ struct lane_core {
 
   // -- the loop (lane_core.cpp). Runs on: the lane.
   void run();
-  void request_exit() noexcept;  // any thread
+  void request_exit() noexcept;  // Any thread.
   void drop_rest() noexcept;
-  void keep(std::unique_ptr<delivery> entry);  // any thread
+  void keep(std::unique_ptr<delivery> entry);  // Any thread.
   [[nodiscard]] bool turn_once();
   void turn();
   [[nodiscard]] bool is_busy() noexcept;
@@ -62,6 +64,7 @@ struct lane_core {
 
   // -- any thread
   [[nodiscard]] time_point read_clock() const noexcept { return time_on(virtual_time.get()); }
+  /// Wakes the lane if it sleeps.
   void wake() noexcept {
     if (box.interrupt()) {
       poke();
@@ -69,13 +72,14 @@ struct lane_core {
       self.wake_now();
     }
   }
+  /// Writes to the lane's wake fd, whether the lane sleeps or not.
   void poke() noexcept;
 
   // -- pausing (lane_pause.cpp)
-  void release_bytes(std::size_t cost_bytes) noexcept;  // runs on: this lane
-  void take_resumes() noexcept;                         // runs on: this lane
+  void release_bytes(std::size_t cost_bytes) noexcept;  // Runs on: this lane.
+  void take_resumes() noexcept;                         // Runs on: this lane.
 
-  // -- waking others (wake_batch.cpp). Runs on: the lane.
+  // -- waking other lanes (lane_wake.cpp). Runs on: the lane.
   void offer_to_wake() noexcept;
   void wake_others() noexcept;
   void wake_service() noexcept;
@@ -87,60 +91,65 @@ struct lane_core {
   void report_slow(duration elapsed, const handler_name& name) noexcept;
 
   lane& self;
-  const std::shared_ptr<const manual_clock> virtual_time;  // null: the steady clock
+  const std::shared_ptr<const manual_clock> virtual_time;  // Null stands for the steady clock.
   const logger log;
   const duration slow_handler;
-  const std::string label;  // "lane 3" or "service lane"
+  const std::string label;  // The name in log lines: "lane 3" or "service lane".
   std::atomic<bool> exit_requested{false};
 
   poller fds;
   std::array<epoll_event, 2 * events_per_turn> event_buffer{};
-  poller::ready_events last_poll;  // by the last look
-  bool listens = true;             // that look was not paused
-  std::span<epoll_event> batch;    // what of it has not been reported yet
+  poller::ready_events last_poll;
+  bool listens = true;           // True if the lane was not paused at the last poll.
+  std::span<epoll_event> batch;  // The events of the last poll that are not reported yet.
 
   inbox box;
-  delivery_list backlog;
+  delivery_list backlog;  // The deliveries that were taken from `box` and have not run.
   bool slice_has_ended = false;
-  std::size_t slice_count = 0;  // the deliveries of this turn
+  std::size_t slice_count = 0;  // The number of deliveries in this turn.
   lane_jobs* jobs = nullptr;
-  void* jobs_owner = nullptr;  // caf::execution_unit of the lane
+  void* jobs_owner = nullptr;  // The lane's caf::execution_unit.
   timer_wheel wheel;
   std::multimap<time_point, std::function<void()>> exact_calls;
-  time_point timer_set = time_point::max();
+  time_point timer_set = time_point::max();  // The time for which the timer fd is set.
   detail::intrusive_list dirty;
   std::uint64_t marked_count = 0;
   std::vector<char> read_buffer;
   const std::unique_ptr<random_source> random;
-  pollable* reporting = nullptr;  // whose on_ready runs
+  pollable* reporting = nullptr;  // The pollable whose `on_ready` is running.
   silence_checks silence;
 
-  std::size_t paused_on = 0;  // number of full lanes because of which this one does not read
-  std::atomic<std::size_t> resumes{0};               // how many of them have drained since then
-  std::vector<std::function<void()>> until_reading;  // see `when_reading`
+  /// The number of full queues because of which this lane does not read.
+  std::size_t paused_on = 0;
+  /// How many of those queues have drained since the last `take_resumes`.
+  std::atomic<std::size_t> resumes{0};
+  /// The functions to post when the lane reads again; see `when_reading`.
+  std::vector<std::function<void()>> until_reading;
   paused_lanes feeders{[this] { return box.relaxed() || box_closed.load(); }};
-  // While the lane sleeps: its own bit, and those of the lanes that it must wake. Otherwise 0.
+  /// A bit for each lane index. While this lane sleeps, it has this lane's bit and the bits of the
+  /// lanes that this lane must wake (see wake_batch.hpp). Otherwise it is 0.
   std::atomic<std::uint64_t> wakes_owed{0};
-  std::array<std::atomic<lane*>, lane_count_max> siblings{};  // those of these bits
-  // Of the service lane: it sleeps although it has a delivery. See `lane::post_after_turn`.
+  /// The lanes that the bits of `wakes_owed` stand for.
+  std::array<std::atomic<lane*>, lane_count_max> siblings{};
+  /// True if the service lane sleeps although it has a delivery. See `lane::post_after_turn`.
   std::atomic<bool> lacks_wake{false};
-  // Of the other lanes: the calls that have left the wake-up of the service lane to this turn's
-  // end.
+  /// On a clients' lane, the number of posts to the service lane whose wake-up is still owed.
   std::size_t service_posts = 0;
   std::shared_ptr<lane> service;
   std::atomic<bool> box_closed{false};
   std::mutex late_mutex;
-  std::vector<std::unique_ptr<delivery>> late_deliveries;  // posted after the lane had ended
+  /// The deliveries of `lane::dispose` that came after the lane had ended.
+  std::vector<std::unique_ptr<delivery>> late_deliveries;
 
   current_handler activity;
   struct frame {
     handler_name name;
     time_point since;
   };
-  std::array<frame, nesting_max> frames;
+  std::array<frame, nesting_max> frames;  // The stack of the running handlers.
   std::size_t depth = 0;
-  handler_name last_name;    // of this turn
-  handler_name failed_name;  // innermost handler that threw
+  handler_name last_name;    // The last handler that ran in this turn.
+  handler_name failed_name;  // The innermost handler that threw.
   bool slow_reported = false;
 
   lane_counter turns, delivered, jobs_run, pauses, timers_fired, flushes, slow_turns;
@@ -154,7 +163,7 @@ struct lane_core {
   std::atomic<bool> paused_now{false};
 };
 
-/// Calls `action`, and reports an exception. True if there was none.
+/// Calls `action`, and logs and counts an exception. Returns true if `action` did not throw.
 template <class F>
 bool lane_core::guarded(F&& action) noexcept {
   try {

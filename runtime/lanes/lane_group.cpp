@@ -35,13 +35,14 @@ std::vector<int> usable_cpus() {
 }
 
 std::size_t lane_count(const lane_options& options) {
-  if (options.drive == lane_drive::polled) return 1;  // so that one descriptor covers everything
+  // A polled group has a single clients' lane, so that one fd signals all its work.
+  if (options.drive == lane_drive::polled) return 1;
   const std::size_t count =
       options.lanes != 0 ? options.lanes : read_cgroup_limits().lanes_for(usable_cpus().size());
   return std::min(count, lane_count_max);
 }
 
-/// Returns the error number, or 0.
+/// Binds the calling thread to a CPU. Returns the error number, or 0.
 int pin_to(int cpu) {
   cpu_set_t set;
   CPU_ZERO(&set);
@@ -53,7 +54,7 @@ int pin_to(int cpu) {
 
 struct lane_group::threads {
   bool started = false;
-  std::vector<std::thread> running;  // not joinable for a lane without a thread
+  std::vector<std::thread> running;  // The entry of a lane without a thread is not joinable.
   std::vector<bool> ended;
   std::mutex mutex;
   std::condition_variable changed;
@@ -87,7 +88,7 @@ lane_group::lane_group(lane_options options)
 lane_group::~lane_group() {
   try {
     if (!stopped_) stop(seconds(1));
-  } catch (...) {  // no memory for the report, but the lanes must still end
+  } catch (...) {  // There is no memory for the report, but the lanes must still end.
     for (auto& each_lane : lanes_) each_lane->core().request_exit();
   }
   for (auto& thread : threads_->running) {
@@ -130,7 +131,7 @@ lanes_stopped lane_group::stop(milliseconds deadline) {
   GOSSAMER_CHECK(!stopped_ && lane::current() == nullptr);
   stopped_ = true;
   if (!threads_->started) {
-    // Queued deliveries hold actors, and these hold the lane, so drop them.
+    // Queued deliveries hold actors, and the actors hold the lane. Dropping them breaks the cycle.
     for (auto& each_lane : lanes_) each_lane->core().drop_rest();
     return {};
   }
@@ -172,7 +173,7 @@ bool lane_group::drives(const lane& candidate) const {
 }
 
 bool lane_group::poll(duration budget) {
-  GOSSAMER_CHECK(lane::current() == nullptr);  // not from within a handler
+  GOSSAMER_CHECK(lane::current() == nullptr);  // A handler must not call `poll`.
   const std::lock_guard lock(driving_);
   return drive(budget);
 }
@@ -195,7 +196,8 @@ int lane_group::poll_fd() const noexcept {
 }
 
 void lane_group::wait_a_moment() {
-  // Another thread may be in a handler that takes long, and this one has a deadline.
+  // The lock is only tried: another thread may hold it in a slow handler, and the caller has a
+  // deadline.
   if (driven()) {
     const std::unique_lock turn(driving_, std::try_to_lock);
     if (turn.owns_lock() && drive(milliseconds(1))) return;
@@ -217,7 +219,8 @@ bool lane_group::on_each(std::function<void(lane&)> action, time_point until) {
     futures.push_back(done->get_future());
     const auto posted = each_lane->post([shared, done](lane& current_lane) mutable {
       (*shared)(current_lane);
-      shared.reset();  // so that its content is not destroyed here after the caller has continued
+      // The action's captures must not be destroyed on this lane after the caller has continued.
+      shared.reset();
       done->set_value();
     });
     if (posted != post_result::accepted) return false;
@@ -229,7 +232,7 @@ bool lane_group::on_each(std::function<void(lane&)> action, time_point until) {
 
 bool lane_group::let_pass(time_point until) {
   const auto nothing = [](lane&) {};
-  // Twice, because a delivery may have posted to a lane that had already passed the first round.
+  // Two rounds are needed, because a delivery may post to a lane that has passed the first round.
   return on_each(nothing, until) && on_each(nothing, until);
 }
 
@@ -244,7 +247,8 @@ std::optional<time_point> lane_group::next_due() {
   return first;
 }
 
-// Another thread may be in a handler that takes long. Its lanes are then reported as stuck.
+// Ends the lanes without threads. If another thread is still in one of their handlers at `until`,
+// they do not end, and are reported as stuck.
 void lane_group::end_driven(time_point until) {
   driven_ended_ = true;
   std::unique_lock lock(driving_, std::try_to_lock);

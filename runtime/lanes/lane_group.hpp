@@ -1,4 +1,5 @@
-// All lanes of a process: N lanes for clients, and one service lane for the other work of the node.
+// Starts and stops all lanes of a process (see lane.hpp): N lanes for clients, and one service lane
+// for the other work of the node. A *driven* lane has no thread; the caller of `poll` runs it.
 //
 // Runs on: any thread. `start` and `stop` must not run on a lane.
 // Owns: the lanes and their threads.
@@ -36,7 +37,7 @@ struct stuck_lane {
 
 struct lanes_stopped {
   std::vector<stuck_lane> stuck;
-  std::size_t dropped = 0;  // deliveries that were still queued at the deadline
+  std::size_t dropped = 0;  // Deliveries that were still queued at the deadline.
   [[nodiscard]] bool clean() const { return stuck.empty() && dropped == 0; }
 };
 
@@ -50,33 +51,33 @@ class lane_group {
   /// handler.
   ~lane_group();
 
-  /// Starts the threads. If `around` is given, each thread calls it with a function that runs the
-  /// lane, so that it can do something before and after.
   using run_around = std::function<void(lane&, const std::function<void()>& run)>;
+  /// Starts the threads. If `wrapper` is given, each thread calls it with a function that runs the
+  /// lane, so that it can do something before and after.
   void start(const run_around& wrapper = {});
 
   /// Lets every lane finish what is queued, and then ends its thread. Meanwhile lanes may still
-  /// post deliveries; others are refused as `closed`. If a lane is stuck in a handler at the
-  /// deadline, it is reported and ends after its handler. Call it once.
+  /// post deliveries, but other threads get `closed`. A lane that is stuck in a handler at the
+  /// deadline is reported, and ends after its handler. Call it once.
   lanes_stopped stop(milliseconds deadline);
 
   // -- lanes without threads ---------------------------------------------------------------------
 
   /// True if the clients' lanes have no threads.
   [[nodiscard]] bool driven() const noexcept { return options_.drive != lane_drive::threads; }
-  /// Runs these lanes on the calling thread until there is no work left, but begins no new turn
-  /// after `budget` (0: one turn). Returns true if there is work left. Do not call it in a handler.
-  /// If two threads call it, one waits. Does nothing after `stop`.
+  /// Runs the driven lanes on the calling thread until there is no work left, but begins no new
+  /// turn after `budget` (0: one turn). Returns true if there is work left. Do not call it in a
+  /// handler. If two threads call it, one waits. Does nothing after `stop`.
   bool poll(duration budget);
-  /// Readable when there is work for `poll`, including due timers; -1 if no lane is polled. It is
-  /// an epoll descriptor: wait for it, but do not read it.
+  /// Returns an epoll fd that is readable when `poll` has work, including due timers, or -1 if no
+  /// lane is polled. Wait for the fd, but do not read it.
   [[nodiscard]] int poll_fd() const noexcept;
   /// For code that waits for lanes: runs driven lanes for a millisecond, or sleeps that long.
   void wait_a_moment();
-  /// As `wait_a_moment`, but waits until this time.
+  /// Waits until `deadline`, and runs driven lanes meanwhile.
   void wait_until(time_point deadline);
-  /// Waits for a future that a lane fulfils, and runs driven lanes meanwhile. False if it takes too
-  /// long.
+  /// Waits for a future that a lane fulfils, and runs driven lanes meanwhile. Returns false if the
+  /// future is not ready by `until`.
   template <class T>
   bool await(const std::future<T>& future, time_point until);
   /// Runs `action(lane&)` on each lane, including the service lane, after everything that is now in
@@ -89,7 +90,8 @@ class lane_group {
   /// The time at which a lane or the time_waiter next has something due. It may be too early, but
   /// never too late.
   [[nodiscard]] std::optional<time_point> next_due();
-  /// Adds something else that waits for times. It must outlive the lanes.
+  /// Lets `poll` and `next_due` cover the timers of `waiter` too. The waiter must outlive the
+  /// lanes.
   void set_time_waiter(time_waiter& waiter) { waiter_ = &waiter; }
 
   /// The number of clients' lanes, without the service lane.
@@ -110,7 +112,7 @@ class lane_group {
   [[nodiscard]] detail::turn_taking& turns() noexcept { return turns_; }
 
   /// Chooses the clients' lane with the fewest connections, and avoids lanes that a handler blocks.
-  /// If all are blocked, it avoids those that have been for ten times `slow_handler`.
+  /// If all lanes are blocked, it avoids those that have been blocked for ten times `slow_handler`.
   [[nodiscard]] connection_slot place_connection() noexcept;
 
  private:
@@ -119,7 +121,7 @@ class lane_group {
   void run_thread(std::size_t index, const run_around& wrapper);
   lanes_stopped collect_stopped();
   [[nodiscard]] bool drives(const lane& candidate) const;
-  [[nodiscard]] bool drive(duration budget);  // with `driving_` locked
+  [[nodiscard]] bool drive(duration budget);  // The caller must hold `driving_`.
   void end_driven(time_point until);
 
   lane_options options_;
@@ -129,7 +131,7 @@ class lane_group {
   std::atomic<bool> driven_ended_{false};
   time_waiter* waiter_ = nullptr;
   bool stopped_ = false;
-  std::vector<std::shared_ptr<lane>> lanes_;  // the service lane is the last one
+  std::vector<std::shared_ptr<lane>> lanes_;  // The service lane is the last one.
   std::unique_ptr<watchdog> watchdog_;
   std::unique_ptr<threads> threads_;
 };

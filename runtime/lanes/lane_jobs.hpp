@@ -1,5 +1,5 @@
-// Port: a source of jobs besides the delivery queue, which the lane runs once per turn. CAF's
-// scheduler is one.
+// An interface through which a lane runs other jobs than its deliveries, once per turn. CAF's
+// scheduler implements it, so that lanes run actors without including CAF.
 #pragma once
 
 #include <cstddef>

@@ -1,6 +1,8 @@
-// The feeding lane first adds itself to the list, and then checks the queue again. The queue's
-// owner first subtracts the bytes, and then checks the list. So at least one of them sees the
-// other.
+// Pauses the lanes that feed a full queue, and resumes them when the queue has drained.
+//
+// No wake-up is lost. The feeding lane first adds itself to the waiting list, and then checks the
+// queue again. The queue's owner first subtracts the bytes, and then checks the list. So at least
+// one of them sees the other's change.
 #include "runtime/lanes/lane_core.hpp"
 #include "runtime/lanes/paused_lanes.hpp"
 
@@ -28,8 +30,8 @@ bool paused_lanes::pause(lane& feeder) noexcept {
   return true;
 }
 
-// Other lanes may have filled the queue again. Then this wakes no lane, because each would add
-// another burst to a full queue. When that load is released, this is called again.
+// Wakes the paused lanes, unless other lanes have filled the queue again: each woken lane would add
+// another burst. The queue's owner calls this again when that load has drained.
 void paused_lanes::resume() noexcept {
   if (!has_waiting_.load()) return;
   const std::lock_guard lock(mutex_);
@@ -63,6 +65,7 @@ void lane_core::release_bytes(std::size_t cost_bytes) noexcept {
   if (box.release(cost_bytes)) feeders.resume();
 }
 
+// Subtracts the queues that have drained. If no full queue is left, the lane reads again.
 void lane_core::take_resumes() noexcept {
   if (resumes.load(std::memory_order_relaxed) == 0) return;
   paused_on -= resumes.exchange(0);

@@ -15,7 +15,7 @@ namespace gossamer {
 [[nodiscard]] const turn_times& turns_of(lane& target_lane);
 /// The slow handlers of one lane. The empty name stands for turns and for handlers without a name.
 [[nodiscard]] slow_handlers::list slow_handlers_of(lane& target_lane);
-/// The clients' lanes whose current turn or handler has lasted at least that long.
+/// Returns the clients' lanes whose current turn or handler has lasted at least `threshold`.
 [[nodiscard]] std::vector<stuck_lane> hanging_lanes(lane_group& lanes, duration threshold);
 
 }  // namespace gossamer

@@ -30,8 +30,9 @@ bool wake_batch::takes(lane& sleeper, const lane_group* group) noexcept {
   return true;
 }
 
-// Only a lane that still waits in the kernel takes over. One that has woken by itself may be in a
-// handler.
+// Wakes the sleeping lanes one by one, until one of them takes over waking the rest. Only a lane
+// that still waits in the kernel can take over, because a lane that has woken by itself may be in a
+// slow handler.
 wake_batch::~wake_batch() {
   current_batch = outer_;
   for (std::uint64_t rest = asleep_; rest != 0; rest &= rest - 1) {
@@ -47,14 +48,18 @@ wake_batch::~wake_batch() {
   }
 }
 
+// Announces that this lane is about to sleep, so that a `wake_batch` may hand it other lanes to
+// wake.
 void lane_core::offer_to_wake() noexcept {
   if (!self.is_service()) wakes_owed.store(bit_of(self), std::memory_order_release);
 }
 
+// Wakes the service lane if this lane has posted to it without a wake-up.
 void lane_core::wake_service() noexcept {
   if (std::exchange(service_posts, 0) != 0) service->wake_now();
 }
 
+// Wakes the lanes that a `wake_batch` has handed to this lane while it slept.
 void lane_core::wake_others() noexcept {
   if (self.is_service()) return;
   for (auto rest = wakes_owed.exchange(0) & ~bit_of(self); rest != 0; rest &= rest - 1) {

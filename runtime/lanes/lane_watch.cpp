@@ -1,4 +1,4 @@
-// What a lane knows about its handlers: names, durations, exceptions.
+// Tracks which handler a lane is running, and logs the handlers that are slow or throw.
 #include "runtime/base/check.hpp"
 #include "runtime/lanes/lane_core.hpp"
 
@@ -13,8 +13,9 @@ long long in_ms(duration elapsed) {
   return std::chrono::duration_cast<milliseconds>(elapsed).count();
 }
 
-// Two readings for each event are a twentieth of its cost. The kernel's coarse clock is cheaper,
-// and at most 10 ms behind; that is good enough unless the limit is short.
+// Returns the time for measuring a handler against `limit`. Reading the exact clock twice would be
+// a twentieth of an event's cost. The kernel's coarse clock is cheaper, and at most 10 ms behind,
+// which is good enough unless the limit is short.
 time_point handler_clock(duration limit) noexcept {
   if (limit < milliseconds(100)) return clock::now();
   timespec now{};
@@ -22,7 +23,6 @@ time_point handler_clock(duration limit) noexcept {
   return time_point(seconds(now.tv_sec) + std::chrono::nanoseconds(now.tv_nsec));
 }
 
-// The text of the current exception.
 std::string current_exception_text() {
   try {
     throw;
@@ -40,7 +40,8 @@ void lane_core::enter(std::string_view name) noexcept {
     auto& top = frames[depth];
     top = {handler_name(name), handler_clock(slow_handler)};
     activity.set(top.name);
-    if (!activity.busy()) activity.set_busy_since(top.since);  // outside of a turn
+    // The lane is not marked as busy yet if the handler runs outside of a turn.
+    if (!activity.busy()) activity.set_busy_since(top.since);
   }
   ++depth;
 }
@@ -71,7 +72,7 @@ void lane_core::report_slow(duration elapsed, const handler_name& name) noexcept
     } else {
       log.warn("handler '{}' blocked {} for {} ms", name.text(), label, in_ms(elapsed));
     }
-  } catch (...) {  // no memory for a log line: the counter has it
+  } catch (...) {  // There is no memory for a log line, but the slow turn is counted.
   }
 }
 
@@ -85,7 +86,7 @@ void lane_core::report_exception() noexcept {
   try {
     const std::string_view log_name = name.empty() ? std::string_view("unnamed") : name.text();
     log.error("handler '{}' on {} threw: {}", log_name, label, current_exception_text());
-  } catch (...) {  // no memory for a log line: the counter has it
+  } catch (...) {  // There is no memory for a log line, but the exception is counted.
   }
 }
 

@@ -1,4 +1,4 @@
-// Limits log lines that others can provoke to one a minute for each subject.
+// Keeps clients and peers from flooding the log: allows one line a minute for each subject.
 //
 // Any thread.
 // Limits: `names_max` subjects. While there are more, new ones are not logged.

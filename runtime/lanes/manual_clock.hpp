@@ -28,17 +28,17 @@ class manual_clock {
   std::atomic<duration::rep> now_;
 };
 
-/// The time of this clock, or of the steady clock if it is null.
+/// Returns the time of `manual`, or of the steady clock if `manual` is null.
 [[nodiscard]] inline time_point time_on(const manual_clock* manual) noexcept {
   return manual == nullptr ? clock::now() : manual->now();
 }
 
-/// Port: something besides lanes that waits for times. CAF's clock in virtual time is one.
+/// An interface for timers outside the lanes that follow virtual time, such as CAF's clock.
 /// Runs on: the thread that drives the lanes.
 class time_waiter {
  public:
   [[nodiscard]] virtual std::optional<time_point> next_due() = 0;
-  /// Does everything that is due, and returns how much that was.
+  /// Runs all timers that are due, and returns their number.
   virtual std::size_t run_due() = 0;
 
  protected:

@@ -19,12 +19,14 @@ class paused_lanes {
   /// `is_relieved` says whether the paused lanes may read again. It is called on any thread.
   explicit paused_lanes(std::function<bool()> is_relieved) : is_relieved_(std::move(is_relieved)) {}
 
-  /// Call it when `feeder` has added to the full queue. True if that pauses `feeder` now.
+  /// Call it when `feeder` has added to the full queue. Returns true if the call has paused
+  /// `feeder`.
   /// Runs on: `feeder`.
   bool pause(lane& feeder) noexcept;
-  /// Call it when the queue has become shorter. Any thread.
+  /// Lets the lanes read again if `is_relieved` agrees. Call it when the queue has become shorter.
+  /// Any thread.
   void resume() noexcept;
-  /// The lanes read again, although the queue may be full. Any thread.
+  /// Lets the lanes read again, even if the queue is still full. Any thread.
   void release() noexcept;
 
  private:
@@ -32,7 +34,8 @@ class paused_lanes {
 
   const std::function<bool()> is_relieved_;
   std::mutex mutex_;
-  std::vector<std::shared_ptr<lane>> waiting_;  // their group may have ended
+  /// The pointers are shared, because the group of a waiting lane may end first.
+  std::vector<std::shared_ptr<lane>> waiting_;
   std::atomic<bool> has_waiting_{false};
 };
 
@@ -40,8 +43,9 @@ class paused_lanes {
 /// too.
 /// Runs on: the lane.
 [[nodiscard]] bool is_paused(lane& home) noexcept;
-/// Posts `action` to the paused lane when it reads again; never, if it ends before. Runs on: the
-/// lane.
+/// Posts `action` to the paused lane when it reads again. If the lane ends first, `action` is
+/// dropped.
+/// Runs on: the lane.
 void when_reading(lane& home, std::function<void()> action);
 
 }  // namespace gossamer

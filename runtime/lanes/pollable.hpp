@@ -35,9 +35,9 @@ class flushable : private detail::intrusive_hook {
   flushable(const flushable&) = delete;
   flushable& operator=(const flushable&) = delete;
 
-  /// Called once, at the end of the turn in which it was marked. It may mark itself or others
-  /// again: for the next turn, or on the service lane perhaps for this one. It may destroy itself
-  /// or others.
+  /// Is called once, at the end of the turn in which `lane::mark_dirty` marked this object. It may
+  /// mark any flushable again: for the next turn, or on the service lane perhaps for this turn. It
+  /// may destroy any flushable, including this one.
   virtual void flush() = 0;
   [[nodiscard]] bool flush_marked() const { return linked(); }
 

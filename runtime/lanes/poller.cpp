@@ -79,7 +79,7 @@ result<void> poller::modify(int fd, pollable& handler, std::uint32_t events) {
 }
 
 void poller::remove(int fd) noexcept {
-  // Fails if the fd was never added, which does no harm.
+  // The call fails if the fd was never added, which does no harm.
   static_cast<void>(change(clients_, EPOLL_CTL_DEL, fd, nullptr, 0));
 }
 
@@ -96,7 +96,7 @@ poller::ready_events poller::poll(bool paused, std::span<epoll_event> buffer, bo
   for (const epoll_event& event : buffer.first(ready)) {
     if (event.data.ptr == this) {
       writable = true;
-    } else if (event.data.ptr != nullptr) {  // not the wake fd or the timer fd
+    } else if (event.data.ptr != nullptr) {  // The wake fd and the timer fd have no pointer.
       buffer[count++] = event;
     }
   }
@@ -112,8 +112,8 @@ poller::ready_events poller::poll(bool paused, std::span<epoll_event> buffer, bo
 void poller::wake() noexcept {
   const std::uint64_t increment = 1;
   const auto written = ::write(wake_, &increment, sizeof increment);
-  // The counter is never read. The write cannot fail before the counter is full, after 2^64
-  // wake-ups.
+  // The eventfd's counter is never read. The write cannot fail before the counter is full, after
+  // 2^64 wake-ups.
   GOSSAMER_CHECK(written == sizeof increment);
 }
 

@@ -1,4 +1,5 @@
-// The epoll fds of a lane.
+// Lets a lane wait for its fds, and stop reading from all clients at once. It polls one of two
+// epoll sets, which both contain a third set, `writers`:
 //
 //     clients: writers, wake fd, timer fd, fds of watch()   (normally)
 //     control: writers, wake fd, timer fd                   (while paused)
@@ -41,16 +42,16 @@ class poller {
   [[nodiscard]] result<void> watch_writable(int fd, pollable& handler, bool is_wanted) noexcept;
 
   struct ready_events {
-    std::span<epoll_event> events;  // the data pointer is the pollable
-    bool is_complete;               // nothing else was ready
+    std::span<epoll_event> events;  // The `data.ptr` of each event is its pollable.
+    bool is_complete;               // True if no further fd was ready.
   };
-  /// Returns what is ready now; with `waits`, once anything is, or after `wake`. Half of `buffer`
-  /// is for fds that became writable.
+  /// Returns the events that are ready. With `waits`, it blocks until there is an event or a
+  /// wake-up. Half of `buffer` is for fds that became writable.
   [[nodiscard]] ready_events poll(bool paused, std::span<epoll_event> buffer, bool waits) noexcept;
 
   /// Wakes the lane: makes the fd ready that it waits for. Any thread.
   void wake() noexcept;
-  /// Wakes the lane at that time. Replaces an earlier time.
+  /// Wakes the lane at `deadline`, which replaces the deadline of an earlier call.
   void wake_at(time_point deadline) noexcept;
 
   [[nodiscard]] int clients_fd() const noexcept { return clients_; }

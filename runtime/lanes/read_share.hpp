@@ -1,10 +1,11 @@
-// How many bytes of one client a lane handles in a turn.
+// Keeps one client from starving the others, by limiting its *share*: the bytes of that client
+// which a lane handles in one turn.
 //
 // 64 KiB can be a part of one message, or thousands of events that keep all other clients waiting.
 // So the share follows the time that the client's last bytes have taken.
 //
 // The lane writes to each recipient once in a turn, and a smaller share would repeat all those
-// writes. So bytes that cause many writes may take about as long as these do.
+// writes. So input that causes many writes gets about as much extra time as the writes take.
 //
 // Pure.
 #pragma once
@@ -28,12 +29,13 @@ class read_share {
 
   explicit read_share(std::uint8_t halvings = 0) : halvings_(halvings) {}
 
-  /// The whole state, which fits into three bits.
+  /// Returns how often `bytes_max` is halved. This is the whole state, and fits into three bits.
   [[nodiscard]] std::uint8_t halvings() const { return halvings_; }
   [[nodiscard]] std::size_t size_bytes() const { return bytes_max >> halvings_; }
 
-  /// Calls `handle()`, which handles so many bytes. Only for larger amounts does it ask the lane
-  /// `home` for its `read_clock()` and `marked_count()`.
+  /// Calls `handle()`, which handles `handled_bytes` of input, and adapts the share to the time
+  /// that it took. Below `bytes_min` nothing is measured, and `home` is not asked for its
+  /// `read_clock()` and `marked_count()`.
   template <class Lane, class Handle>
   void measure(std::size_t handled_bytes, Lane& home, Handle handle) {
     if (handled_bytes < bytes_min) return handle();

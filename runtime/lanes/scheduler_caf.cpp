@@ -53,8 +53,8 @@ void lane_unit::exec_later(caf::resumable* job) {
     const std::lock_guard lock(mutex_);
     if (!closed_) {
       inbound_.push_back(job);
-      // Under the lock, because the job may end its actor, and with it the system, as soon as it is
-      // taken.
+      // The wake-up needs the lock, because the job may end its actor, and with it the system, as
+      // soon as the lane takes the job.
       home_.core().wake();
       return;
     }
@@ -82,6 +82,7 @@ std::size_t lane_unit::run_slice(lane&) {
   return job_count;
 }
 
+// Adds the job's actor to the census of living actors, if this is its first job.
 void lane_unit::note_new(caf::resumable* job) {
   if (job->subtype() != caf::resumable::scheduled_actor) return;
   auto& actor = *static_cast<caf::scheduled_actor*>(job);
@@ -126,7 +127,7 @@ void lane_unit::add(lean_actor& actor) noexcept {
 }
 
 void lane_unit::exit_all(const caf::error& reason) {
-  detail::intrusive_list remaining;  // an actor that ends removes itself
+  detail::intrusive_list remaining;  // An actor that ends removes itself from its list.
   remaining.splice(lean_actors_);
   while (auto* hook = remaining.pop_front()) {
     auto& actor = static_cast<lean_actor&>(*hook);
@@ -146,8 +147,8 @@ void actor_census::joined(caf::actor_addr actor) {
   actors_.emplace(id, std::move(actor));
 }
 
-// An address keeps the memory of its actor. So this keeps at most as many ended actors as living
-// ones.
+// Removes the actors that have ended, because an address keeps its actor's memory allocated. The
+// next sweep comes when the table has doubled.
 void actor_census::forget_ended() {
   std::erase_if(actors_, [](const auto& entry) {
     const auto strong = caf::actor_cast<caf::strong_actor_ptr>(entry.second);

@@ -1,4 +1,5 @@
-// CAF's scheduler on our lanes: one execution unit per lane, no CAF workers.
+// Runs CAF's actors on our lanes instead of CAF's worker threads: each lane is an execution unit.
+// *Lean* actors are those without a mailbox; see actors_caf.hpp.
 //
 // Runs on: any thread, unless a comment says otherwise.
 // Owns: the lane group, the units, CAF's clock thread.
@@ -38,7 +39,8 @@ class lane_unit final : public caf::execution_unit, public lane_jobs {
   lane_unit(caf::actor_system& system, lane& home);
 
   [[nodiscard]] lane& home() const noexcept { return home_; }
-  /// Any thread, unlike in CAF. After `close` this ends the job's actor instead.
+  /// Queues a job for the lane. After `close` it ends the job's actor instead. Unlike in CAF, any
+  /// thread may call it.
   void exec_later(caf::resumable* job) override;
 
   std::size_t run_slice(lane& current_lane) override;
@@ -73,7 +75,7 @@ class lane_unit final : public caf::execution_unit, public lane_jobs {
 class actor_census {
  public:
   void joined(caf::actor_addr actor);
-  /// Calling this is optional, because actors that have ended are forgotten later anyway.
+  /// Forgets an actor. The call is optional, because ended actors are forgotten later anyway.
   void left(const caf::actor_addr& actor);
   /// The living actors, with handles that keep them alive.
   [[nodiscard]] std::vector<caf::strong_actor_ptr> alive() const;
@@ -86,7 +88,7 @@ class actor_census {
 
   mutable std::mutex mutex_;
   std::unordered_map<caf::actor_id, caf::actor_addr> actors_;
-  std::size_t sweep_at_size_ = 64;  // entries
+  std::size_t sweep_at_size_ = 64;  // At this size of `actors_`, ended actors are removed.
 };
 
 class stepped_clock;
@@ -111,7 +113,8 @@ class lane_scheduler final : public caf::scheduler::abstract_coordinator {
   void init(caf::actor_system_config& config) override;
   void start() override;
   void stop() override;
-  /// For actors without a lane: uses the current clients' lane, or else the lanes in rotation.
+  /// Schedules an actor that has no lane: on the calling clients' lane, or else on the lanes in
+  /// rotation.
   void enqueue(caf::resumable* job) override;
   caf::actor_clock& clock() noexcept override;
 
@@ -120,11 +123,12 @@ class lane_scheduler final : public caf::scheduler::abstract_coordinator {
 
   lane_options options_;
   std::unique_ptr<lane_group> lanes_;
-  std::vector<std::unique_ptr<lane_unit>> units_;  // the service lane's is the last one
+  std::vector<std::unique_ptr<lane_unit>> units_;  // The service lane's unit is the last.
   actor_census census_;
   caf::detail::thread_safe_actor_clock clock_;
   std::thread clock_thread_;
-  std::unique_ptr<stepped_clock> stepped_clock_;  // instead of both, in virtual time
+  /// In virtual time, this clock replaces `clock_` and `clock_thread_`.
+  std::unique_ptr<stepped_clock> stepped_clock_;
   std::shared_ptr<std::atomic<bool>> system_alive_;
   lanes_stopped report_;
   bool lanes_stopped_ = false;

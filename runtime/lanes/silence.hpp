@@ -1,11 +1,12 @@
-// Checks that a lane has listened before it ends something because a client was silent.
+// Keeps a lane from timing out a silent client whose input it just has not read yet. A lane has
+// *listened* when it has reported all fds that were ready.
 //
 // What clients send waits in the kernel while their lane does not read. A lane does not read while
 // it is paused because another lane's queue is full, while a handler blocks it, or while the
 // process or its machine is stopped. That time must not count against the clients, however long it
 // was.
 //
-// Runs on: the lane, except `hears`.
+// Runs on: the lane, except `is_listening`.
 #pragma once
 
 #include "gossamer/result.hpp"
@@ -25,8 +26,8 @@ class timer;
 /// timer in the meantime cancels that call.
 [[nodiscard]] bool has_listened(lane& home, timer& alarm);
 
-/// False while the lane is paused, or if a handler has blocked it for 50 ms. Input for sessions of
-/// other lanes may then wait there. Any thread.
+/// Returns false while the lane is paused, or if a handler has blocked it for 50 ms. Its
+/// connections may then have unread input for sessions of other lanes. Any thread.
 [[nodiscard]] bool is_listening(lane& target_lane) noexcept;
 
 /// Reports EPOLLOUT of a watched fd to `handler`, even while the lane is paused. Call it with false

@@ -13,8 +13,9 @@ void silence_checks::move(timer_wheel& source, timer_wheel& destination) {
   while (timer* alarm = source.pop_expired(time_point{})) destination.arm(*alarm, time_point{});
 }
 
-// A timer that asks during a look waits for the next look. The same holds for timers that ask while
-// earlier ones are still being answered.
+// Begins a look, which is one pass of the lane over all ready fds, for the timers that have asked
+// so far. A timer that asks during a look, or while the timers of the last look are still being
+// called, waits for the next look.
 void silence_checks::look_begins() {
   if (!has_waiting_ || looking_ || in_look_.next_due()) return;
   move(asking_, in_look_);

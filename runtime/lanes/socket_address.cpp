@@ -7,7 +7,7 @@
 namespace gossamer {
 
 void socket_address::set_port(std::uint16_t port) {
-  // Both families have the port at the same offset.
+  // IPv4 and IPv6 addresses have the port at the same offset.
   static_assert(offsetof(sockaddr_in, sin_port) == offsetof(sockaddr_in6, sin6_port));
   if (family() == AF_UNIX) return;
   const std::uint16_t wire = htons(port);

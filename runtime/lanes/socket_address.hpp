@@ -12,7 +12,7 @@ struct socket_address {
   [[nodiscard]] const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&storage); }
   [[nodiscard]] sockaddr* get() { return reinterpret_cast<sockaddr*>(&storage); }
   [[nodiscard]] int family() const { return storage.ss_family; }
-  /// For IPv4 and IPv6; ignored for a Unix socket.
+  /// Sets the port of an IPv4 or IPv6 address. Does nothing for a Unix socket.
   void set_port(std::uint16_t port);
 };
 

@@ -15,18 +15,18 @@
 
 namespace gossamer {
 
-/// A queue increases this whenever it has space, on any thread. A flag would not do, because a fast
-/// source could fill the queue again before a slow one looks.
+/// A counter that a queue increases whenever it has space, on any thread. A flag would not do,
+/// because a fast client could fill the queue again before a slow client checks the flag.
 using relief_count = std::atomic<std::uint64_t>;
 
 /// What the handlers of one packet have added to a queue that is filling up.
 struct queue_charge {
   std::size_t size_bytes = 0;
   std::shared_ptr<const relief_count> reliefs{};
-  std::uint64_t reliefs_before = 0;
+  std::uint64_t reliefs_before = 0;  // The value of `reliefs` at the time of the charge.
 };
 
-/// The handling of one packet of a client.
+/// Exists while one packet of a client is handled, and collects what queues charge for that packet.
 class source_scope {
  public:
   source_scope() noexcept : outer_(std::exchange(innermost(), this)) {}
@@ -34,7 +34,7 @@ class source_scope {
   source_scope& operator=(const source_scope&) = delete;
   ~source_scope() { innermost() = outer_; }
 
-  /// Null if the calling thread handles no packet. Any thread.
+  /// Returns the calling thread's scope, or null if the thread handles no packet. Any thread.
   [[nodiscard]] static source_scope* current() noexcept { return innermost(); }
 
   void charge(std::size_t size_bytes, const std::shared_ptr<const relief_count>& reliefs) {
@@ -55,8 +55,8 @@ class source_scope {
   queue_charge charged_;
 };
 
-/// Whether a client that was charged must wait. Until the queue has space, it may add only
-/// `bytes_per_second`, so clients that send little never wait.
+/// Decides whether a client that was charged must wait. Until the queue has space, the client may
+/// add only `bytes_per_second`, so clients that send little never wait.
 class source_pause {
  public:
   static constexpr std::size_t bytes_per_second = 16U << 10U;

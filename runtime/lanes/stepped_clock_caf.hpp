@@ -39,7 +39,8 @@ class stepped_clock final : public caf::detail::simple_actor_clock, public time_
  private:
   using super = caf::detail::simple_actor_clock;
   const std::shared_ptr<const manual_clock> time_;
-  std::recursive_mutex mutex_;  // recursive: run_due may end an actor, which cancels its timeouts
+  /// The mutex is recursive, because `run_due` may end an actor, which cancels its timeouts.
+  std::recursive_mutex mutex_;
 };
 
 }  // namespace gossamer

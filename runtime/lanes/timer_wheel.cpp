@@ -24,10 +24,12 @@ void timer_wheel::arm(timer& alarm, time_point deadline) noexcept {
   alarm.cancel();
   alarm.tick_ = tick_of(deadline);
   if (alarm.tick_ < tick_max && time_of(alarm.tick_) < deadline)
-    ++alarm.tick_;  // round up: never early
+    ++alarm.tick_;  // Rounding up keeps the timer from firing early.
   place(alarm);
 }
 
+// Puts a timer into its slot. The level is the highest 6-bit digit in which the timer's tick
+// differs from the current tick, and the slot is that digit.
 void timer_wheel::place(timer& alarm) noexcept {
   if (alarm.tick_ <= current_) {
     expired_.push_back(alarm);
@@ -40,13 +42,13 @@ void timer_wheel::place(timer& alarm) noexcept {
   occupied_[level] |= std::uint64_t{1} << slot;
 }
 
-// All slots of a lower level are earlier than those of a higher one. Within a level, lower slots
-// are earlier. See place().
+// Returns the earliest slot that has timers. All slots of a lower level are earlier than those of a
+// higher level, and within a level lower slots are earlier. See place().
 std::optional<timer_wheel::next_slot> timer_wheel::first_occupied() noexcept {
   for (unsigned level = 0; level < levels; ++level) {
     while (occupied_[level] != 0) {
       const auto slot = static_cast<unsigned>(std::countr_zero(occupied_[level]));
-      if (lists_[level][slot].empty()) {  // its timers were cancelled
+      if (lists_[level][slot].empty()) {  // The slot's timers were cancelled.
         occupied_[level] &= occupied_[level] - 1;
         continue;
       }
@@ -91,7 +93,7 @@ std::optional<time_point> timer_wheel::next_due() noexcept {
 
 duration jittered(duration base, double fraction, random_source& random) {
   const double spread = std::clamp(fraction, 0.0, 1.0);
-  const double unit = static_cast<double>(random.next() >> 11U) * 0x1.0p-53;  // [0, 1)
+  const double unit = static_cast<double>(random.next() >> 11U) * 0x1.0p-53;  // It is in [0, 1).
   const double factor = 1.0 + spread * (2.0 * unit - 1.0);
   return duration(static_cast<duration::rep>(static_cast<double>(base.count()) * factor));
 }

@@ -88,15 +88,15 @@ class timer_wheel {
   void enter(const next_slot& next) noexcept;
 
   time_point start_;
-  std::uint64_t current_ = 0;  // every armed timer outside `expired_` is due after this tick
-  std::array<std::uint64_t, levels>
-      occupied_{};  // a set bit may mean a slot whose timers were cancelled
+  std::uint64_t current_ = 0;  // Every armed timer outside `expired_` is due after this tick.
+  /// A bit for each slot with timers. A bit may stay set after the slot's timers were cancelled.
+  std::array<std::uint64_t, levels> occupied_{};
   std::array<std::array<detail::intrusive_list, slots>, levels> lists_;
   detail::intrusive_list expired_;
 };
 
-/// `base` times a uniform random factor in [1 - fraction, 1 + fraction], so that clients that
-/// connected together are not pinged together. `fraction` is cut to [0, 1].
+/// Returns `base` times a uniform random factor in [1 - fraction, 1 + fraction], so that clients
+/// that connected together are not pinged together. `fraction` is cut to [0, 1].
 [[nodiscard]] duration jittered(duration base, double fraction, random_source& random);
 
 }  // namespace gossamer

@@ -1,8 +1,8 @@
 // Lets a thread that posts to many lanes wake only one of them. That one wakes the others before it
 // does anything else, so the poster's cost does not grow with the number of lanes.
 //
-// Runs on: the posting thread. Lanes that sleep do not see its deliveries before the object ends,
-// so it must not wait for them in that time.
+// Runs on: the posting thread. Sleeping lanes do not see its deliveries before the batch is
+// destroyed, so the thread must not wait for those lanes meanwhile.
 #pragma once
 
 #include "gossamer/ids.hpp"
@@ -22,14 +22,15 @@ class wake_batch {
   wake_batch& operator=(const wake_batch&) = delete;
   ~wake_batch();
 
-  /// True if a batch of this thread will wake the lane, so that `lane::post` need not.
+  /// Adds `sleeper` to this thread's batch, if there is one for `group`. Returns true if the batch
+  /// will wake the lane, so that `lane::post` need not.
   [[nodiscard]] static bool takes(lane& sleeper, const lane_group* group) noexcept;
 
  private:
   const lane_group& group_;
   wake_batch* const outer_;
-  std::uint64_t asleep_ = 0;                   // a bit for each lane
-  std::array<lane*, lane_count_max> lanes_{};  // those of these bits
+  std::uint64_t asleep_ = 0;                   // A bit for the index of each lane to wake.
+  std::array<lane*, lane_count_max> lanes_{};  // The lanes to wake, by their index.
 };
 
 }  // namespace gossamer

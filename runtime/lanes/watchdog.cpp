@@ -24,7 +24,7 @@ void lane_group::watchdog::on_timer(time_point now) {
 void lane_group::watchdog::look_at(lane& target_lane, observation& last, time_point now) {
   const auto snapshot = target_lane.core().activity.read();
   if (!snapshot.busy) return;
-  // A new turn or handler: begin again with the shortest time.
+  // A new turn or handler has begun, so the threshold for a report is `slow_handler` again.
   if (snapshot.since != last.since) last = {snapshot.since, group_.options().slow_handler};
   const auto blocked_for = now - snapshot.since;
   if (blocked_for < last.report_at) return;

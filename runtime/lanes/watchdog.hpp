@@ -1,4 +1,4 @@
-// Runs on the service lane and reports lanes that are blocked now.
+// Logs the lanes that a handler is blocking right now, which they cannot do themselves.
 #pragma once
 
 #include "runtime/lanes/lane_group.hpp"
