@@ -1,4 +1,4 @@
-// Errors of the links between nodes: why a handshake failed, and messages that do not open.
+// Errors of the links between nodes: why a handshake failed, or a message could not be decrypted.
 //
 // Each text completes a log line that begins with `peer 10.0.0.2:7946`.
 #pragma once
@@ -12,17 +12,17 @@
 namespace gossamer::links {
 
 enum class errc {
-  not_a_link = 1,  // the other end speaks another protocol
-  malformed,       // a message ends early, comes at the wrong time, or a field exceeds its limit
-  wrong_version,   // there is no version of the handshake that both ends know
-  other_cluster,   // the peer's cluster has another label
-  secret_differs,  // the two nodes have no key in common
-  not_authentic,   // a message that does not open: changed, lost, repeated or forged
-  too_slow,        // the handshake took longer than `handshake::timeout`
-  refused,         // one of the two nodes does not want the link
-  other_key,   // the dialler tried a key that this node lacks, and has another one that it knows
-  downgrade,   // the old handshake with a peer that knows TLS
-  legacy_off,  // the old handshake, which this node has turned off
+  not_a_link = 1,  // The other end speaks another protocol.
+  malformed,       // A message ends early, comes at the wrong time, or a field exceeds its limit.
+  wrong_version,   // There is no version of the handshake that both ends know.
+  other_cluster,   // The peer's cluster has another label.
+  secret_differs,  // The two nodes have no key in common.
+  not_authentic,   // A message was changed, lost, repeated or forged.
+  too_slow,        // The handshake took longer than `handshake::timeout`.
+  refused,         // One of the two nodes does not want the link.
+  other_key,       // This node lacks the key that the dialler tried, but they share another key.
+  downgrade,       // A peer that knows TLS used the handshake without TLS.
+  legacy_off,      // The peer needs the handshake without TLS, which this node has turned off.
 };
 
 [[nodiscard]] const boost::system::error_category& category() noexcept;

@@ -13,9 +13,9 @@ std::string described(link_refusal reason, std::string_view details) {
   return details.empty() ? std::string(summary) : fmt::format("{} ({})", summary, details);
 }
 
-/// What the acceptor can decide without its owner.
+/// Returns a reason to refuse the peer that follows from the two descriptions alone.
 std::optional<link_refusal> objection(const peer_info& own_info, const peer_info& peer) {
-  // Also the answer to somebody who connects a node with itself.
+  // This also stops an attacker who relays a node's connection back to that node.
   if (own_info.id == peer.id) return link_refusal::same_node;
   if (!cluster::common_version(own_info.versions, peer.versions)) return link_refusal::versions;
   return {};

@@ -1,5 +1,7 @@
-// Port: the beginning of a link. Both ends prove that they know the cluster's secret, and tell each
-// other who they are. `tls_handshake` does it, and `legacy/link_handshake` for older releases.
+// The interface of the handshake that begins a link between two nodes. Both ends prove that they
+// know the cluster's secret, and tell each other who they are. `tls_handshake` implements it, and
+// `legacy/link_handshake` does so for older releases. The *dialler* opened the connection, and the
+// *acceptor* accepted it.
 //
 // The driver of the connection does this:
 // - after the constructor and after each other call, also one that failed, it sends
@@ -9,8 +11,7 @@
 // - after an error it closes the connection, and logs `peer ADDRESS WHY`;
 // - in the phase `deciding` it calls `accept` or `refuse`. Only an acceptor has this phase;
 // - in the phase `open` it takes `peer` and `release`, and hands over the connection when the
-// output
-//   is sent.
+//   output is sent.
 //
 // Errors: all of `links::errc`. The handshake is then over.
 #pragma once
@@ -34,9 +35,9 @@ class tls_stream;
 struct legacy_ciphers;
 
 enum class handshake_phase : std::uint8_t {
-  talking,   // the peer must send something
-  deciding,  // the acceptor knows the dialler, and must accept or refuse it
-  open,      // both ends want the link
+  talking,   // The peer must send something.
+  deciding,  // The acceptor knows the dialler, and must accept or refuse it.
+  open,      // Both ends want the link.
   failed,
 };
 
@@ -49,24 +50,24 @@ struct link_security {
 
 class handshake {
  public:
-  /// For the whole handshake.
+  /// The time limit for the whole handshake.
   static constexpr duration timeout = seconds(3);
 
   virtual ~handshake() = default;
 
   [[nodiscard]] virtual std::string take_output() = 0;
-  /// 0 unless the phase is `talking`.
+  /// Returns how many bytes to read next, which is 0 unless the phase is `talking`.
   [[nodiscard]] virtual std::size_t wanted() const = 0;
   /// Takes at most `wanted()` bytes.
   [[nodiscard]] virtual result<void> receive(std::string_view bytes) = 0;
   void accept();
-  /// `text` has details for the logs of both nodes. The phase is then `failed`.
+  /// Refuses the dialler, and enters the phase `failed`. `text` has details for both nodes' logs.
   void refuse(link_refusal reason, std::string_view text = {});
-  /// Only in the phase `open`.
+  /// Hands over the link's encryption. Call it only in the phase `open`.
   [[nodiscard]] virtual link_security release() = 0;
 
   [[nodiscard]] handshake_phase phase() const { return phase_; }
-  /// Known from the phase `deciding` on, and then authentic.
+  /// Returns the peer's authenticated description, which is known from the phase `deciding` on.
   [[nodiscard]] const std::optional<peer_info>& peer() const { return peer_; }
   /// Why the handshake failed, e.g. `refused: secret differs (its keys 3f2a91c0, ours 77b0c4d2)`.
   [[nodiscard]] const std::string& failure_text() const { return failure_text_; }
@@ -77,7 +78,8 @@ class handshake {
   handshake(link_end end, peer_info own_info) : end_(end), own_info_(std::move(own_info)) {}
 
   virtual void send_verdict(const verdict& decision) = 0;
-  /// An acceptor then decides, unless the link is impossible.
+  /// Stores the peer's description. An acceptor enters the phase `deciding`, or refuses at once if
+  /// the link is impossible.
   [[nodiscard]] result<void> take_peer(peer_info peer);
   [[nodiscard]] result<void> take_verdict(std::string_view body);
   [[nodiscard]] errc fail(errc error, std::string text = {});

@@ -59,7 +59,8 @@ void link_attempt::begin(unique_fd connection) {
   if (end_ == link_end::dialler && choose_handshake() && !send()) fail(last_error());
 }
 
-/// False if an acceptor has no byte yet, or has failed.
+/// Makes the handshake: with TLS, or the old one. Returns false if an acceptor still waits for the
+/// first byte, or if the attempt has failed.
 bool link_attempt::choose_handshake() {
   if (end_ == link_end::acceptor) {
     char first = 0;
@@ -88,7 +89,8 @@ void link_attempt::unwatch() {
   if (std::exchange(watched_, false)) home_.forget(fd_.get(), *this);
 }
 
-/// Everything that a handshake sends fits into an empty send buffer.
+/// Sends the handshake's output. A partial write is a failure, because everything that a handshake
+/// sends fits into an empty send buffer.
 bool link_attempt::send() {
   const std::string output = handshake_->take_output();
   if (output.empty()) return true;
@@ -107,16 +109,18 @@ void link_attempt::on_ready(std::uint32_t) {
       return on_closed(errc::not_a_link, "closed the connection during the handshake");
     has_heard_ = true;
     const auto outcome = handshake_->receive({buffer.data(), static_cast<std::size_t>(read_bytes)});
-    const bool has_answered = send();  // also after an error, to tell the peer
+    const bool has_answered = send();  // After an error, the output tells the peer the reason.
     if (!outcome) return on_refused(outcome.error());
     if (!has_answered) return fail(last_error());
   }
-  // From now on the lane must not report the bytes of the next layer.
+  // The handshake is complete. Further bytes belong to the link, so this object stops reading.
   unwatch();
   greeted_ = true;
   owner_.on_greeted(*this);
 }
 
+/// A peer that closes the connection without answering TLS may be of an older release, so a dialler
+/// tries again with the old handshake. Any other close ends the attempt.
 void link_attempt::on_closed(error_code code, std::string_view reason) {
   if (end_ == link_end::acceptor || !uses_tls_ || has_heard_) {
     if (reason.empty()) return fail(code);
@@ -150,7 +154,8 @@ void link_attempt::fail(error_code code) {
 void link_attempt::fail(error_code code, std::string_view reason) {
   unwatch();
   cancel();
-  const std::string text(reason);  // may be in this object, which the owner destroys
+  // `reason` may point into this object, which the owner may destroy.
+  const std::string text(reason);
   owner_.on_failed(*this, code, text);
 }
 

@@ -1,11 +1,12 @@
-// A connection that may become a link: dials if needed, and runs the handshake.
+// Turns one TCP connection into an authenticated link to another node: connects if this node is the
+// *dialler* rather than the *acceptor*, and runs the handshake.
 //
-//     dial -> connected -+-> handshake -> on_greeted -> accept, refuse -> on_ready_to_open
+//     dial -> connected -+-> handshake -> on_greeted -> accept, refuse -> release
 //     accepted ----------+
 //
 // A dialler tries TLS with each of its keys. A node of an older release closes the connection
-// without a word, and is then dialled with the old handshake. An acceptor tells the two by the
-// first byte.
+// without an answer, and is then dialled with the old handshake. An acceptor tells the two
+// handshakes apart by their first byte.
 //
 // Runs on: the service lane.
 // Owns: the connection, until `release`.
@@ -33,8 +34,8 @@ class link_attempt final : private pollable, private timer, private net::link_di
     /// The peer is known and authentic. An acceptor now calls `accept` or `refuse`, or waits. A
     /// dialler has been accepted, and may take the link with `release`.
     virtual void on_greeted(link_attempt& attempt) = 0;
-    /// The last call: there is no link. `reason` completes the log line `peer ADDRESS WHY`. The
-    /// attempt may be destroyed.
+    /// Reports that the attempt has ended without a link. `reason` completes the log line `peer
+    /// ADDRESS REASON`. No call follows, and the owner may destroy the attempt.
     virtual void on_failed(link_attempt& attempt, error_code code, std::string_view reason) = 0;
 
    protected:
@@ -46,18 +47,18 @@ class link_attempt final : private pollable, private timer, private net::link_di
     bool allows_legacy = true;
   };
 
-  /// The arguments must outlive it, except `self`.
+  /// `home` and `handler` must outlive the attempt.
   link_attempt(lane& home, owner& handler, identity self);
   ~link_attempt();
   link_attempt(const link_attempt&) = delete;
   link_attempt& operator=(const link_attempt&) = delete;
 
-  /// Call one of these, once. `on_failed` may come before they return.
+  /// Call either `dial` or `take`, once. They may call `on_failed` before they return.
   void dial(const membership::address& peer, const membership::address& own_address);
   void take(unique_fd accepted, const membership::address& source);
 
-  /// The owner hears nothing more. It may call this in any of its functions, and destroys the
-  /// attempt later.
+  /// Stops all calls to the owner. The owner may call this from any of its callbacks, and destroys
+  /// the attempt later.
   void abandon();
 
   /// The address that was dialled, or from which the peer came.
@@ -66,7 +67,8 @@ class link_attempt final : private pollable, private timer, private net::link_di
   [[nodiscard]] const peer_info& peer() const { return *handshake_->peer(); }
   [[nodiscard]] bool greeted() const { return greeted_; }
 
-  /// Only after on_greeted. False if the peer has gone; then nothing else is called.
+  /// Tells the dialler that it is accepted; call it only after `on_greeted`. Returns false if the
+  /// dialler has gone, and then no callback follows.
   [[nodiscard]] bool accept();
   void refuse(link_refusal reason, std::string_view text = {});
 
@@ -74,7 +76,8 @@ class link_attempt final : private pollable, private timer, private net::link_di
     unique_fd connection;
     link_security security;
   };
-  /// The connection, with no byte read that follows the handshake. Only when both ends agree.
+  /// Hands over the connection, once both ends want the link. No byte after the handshake has been
+  /// read.
   [[nodiscard]] secured_connection release();
 
  private:

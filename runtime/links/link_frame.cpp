@@ -55,7 +55,7 @@ result<link_frame> read_frame(std::string_view bytes) {
       part.target = fields.take_node_id();
       if (fields.failed()) return errc::malformed;
     } else if (type != packet_type) {
-      continue;  // of a later version
+      continue;  // A part of an unknown type comes from a later version, and is skipped.
     }
     part.content = fields.take(fields.left());
     frame.parts.push_back(part);

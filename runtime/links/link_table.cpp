@@ -52,7 +52,8 @@ link_table::judgement link_table::judge(const peer_info& peer, std::optional<add
     return {.action = judgement::kind::wait};
   }
   if (!dialled && peer_state.dialling) {
-    // After some failures this node probably cannot reach the peer, although the peer reaches it.
+    // Both nodes are dialling, and the smaller address wins. But after three failures this node
+    // gives way, as it probably cannot reach the peer although the peer reaches it.
     if (own_address_ < peer.endpoint && peer_state.failures < 3)
       return {.reason = link_refusal::duplicate};
     commands_.give_up.push_back(peer.endpoint);
@@ -91,8 +92,8 @@ void link_table::closed(link_number link_id, time_point now) {
     peer_state.failures = 0;
     peer_state.dial_at = wake_ = now;
   } else {
-    postpone(peer_state,
-             now);  // otherwise two nodes that cannot keep a link would dial without a pause
+    // Without a back-off, two nodes that cannot keep a link would dial all the time.
+    postpone(peer_state, now);
   }
   if (position->first < own_address_)
     peer_state.dial_at = std::max(peer_state.dial_at, now + redial_delay);
@@ -106,6 +107,7 @@ bool link_table::needs_link(const entry& peer_state) const {
          (peer_state.is_member || peer_state.is_wanted);
 }
 
+/// Returns when to dial this peer, or when to close its link because it has not become a member.
 time_point link_table::due(const entry& peer_state) const {
   if (needs_link(peer_state)) return peer_state.dial_at;
   if (peer_state.current && !peer_state.is_member && !peer_state.current->closing)
@@ -129,7 +131,7 @@ link_table::link_commands link_table::take(time_point now) {
     wake_ = std::min(wake_, due(peer_state));
     const bool unused = !peer_state.is_member && !peer_state.is_wanted && !peer_state.dialling &&
                         !peer_state.current && !peer_state.advertised;
-    // An entry with a pause in front of it must stay, or `want` would dial without one.
+    // An unused entry stays until its back-off is over, or `want` would dial again at once.
     if (unused && peer_state.dial_at > now) wake_ = std::min(wake_, peer_state.dial_at);
     position = unused && peer_state.dial_at <= now ? entries_.erase(position) : std::next(position);
   }

@@ -40,9 +40,10 @@ class link_table {
   static constexpr duration retry_min = seconds(1);
   static constexpr duration retry_max = seconds(10);
   static constexpr duration member_retry_max = seconds(2);
-  /// The larger address waits so long after a link has closed.
+  /// After a link has closed, the node with the larger address waits this long before it dials.
   static constexpr duration redial_delay = milliseconds(500);
-  /// If a link breaks after this time, the next dial comes at once: clients wait for it.
+  /// If a link breaks that has lasted longer than this, the next dial comes without a back-off,
+  /// because clients wait for the link.
   static constexpr duration sound_after = milliseconds(500);
   static constexpr duration stranger_time = seconds(30);
 
@@ -52,7 +53,8 @@ class link_table {
   /// Members always have a link. Without one, the table dials again and again. The link of a node
   /// that is no longer a member is closed.
   void set_member(const membership::address& endpoint, bool is_member, time_point now);
-  /// Something waits for this address. The table dials once, unless it is a member.
+  /// Asks for a link, because a message waits for this address. The table dials once; a member is
+  /// dialled anyway.
   void want(const membership::address& endpoint, time_point now);
   /// A dial that `take` ordered has ended without a link: no connection, or no handshake.
   void failed(const membership::address& endpoint, time_point now);
@@ -60,23 +62,24 @@ class link_table {
   struct judgement {
     enum class kind : std::uint8_t { open, wait, refuse };
     kind action = kind::refuse;
-    link_number number{};                       // open: the number of the new link
-    link_refusal reason = link_refusal::other;  // refuse
+    link_number number{};                       // The new link's number, if the action is `open`.
+    link_refusal reason = link_refusal::other;  // The reason, if the action is `refuse`.
   };
-  /// A handshake has shown who the peer is. `dialled` is the address that this node dialled, if it
-  /// did. `wait`: another link must close first, so ask again after the next `closed`. If this
-  /// refuses a peer that was dialled, also call `failed`.
+  /// Decides whether a connection becomes a link, once its handshake has shown who the peer is.
+  /// `dialled` is the address that this node dialled, if it did. `wait` means that another link
+  /// must close first, so ask again after the next `closed`. If a dialled peer is refused, also
+  /// call `failed`.
   [[nodiscard]] judgement judge(const peer_info& peer, std::optional<membership::address> dialled,
                                 time_point now);
   void closed(link_number link_id, time_point now);
 
   struct link_commands {
     std::vector<membership::address> dial;
-    std::vector<membership::address> give_up;  // dials that are no longer needed
+    std::vector<membership::address> give_up;  // Dials that are no longer needed.
     std::vector<link_number> close;
   };
   [[nodiscard]] link_commands take(time_point now);
-  /// When to call `take` next.
+  /// Returns when to call `take` next.
   [[nodiscard]] time_point wake() const;
 
   /// The link to the node at this address.
@@ -94,10 +97,11 @@ class link_table {
     bool is_member = false;
     bool is_wanted = false;
     bool dialling = false;
-    unsigned failures = 0;  // in a row
+    unsigned failures = 0;  // The number of failed dials and short-lived links in a row.
     time_point dial_at = time_point::min();
     std::optional<link> current;
-    std::optional<membership::address> advertised;  // if this is another address of that node
+    /// The node's advertised address, if this entry is for another address of that node.
+    std::optional<membership::address> advertised;
   };
 
   [[nodiscard]] judgement add_link(const peer_info& peer, entry& peer_state, time_point now);

@@ -12,7 +12,8 @@ using membership::address;
 namespace {
 
 constexpr duration look_interval = milliseconds(250);
-constexpr std::uint64_t more_than_heartbeats = 4096;  // bytes
+/// Heartbeats alone do not add up to this many bytes in one `look_interval`.
+constexpr std::uint64_t more_than_heartbeats = 4096;
 constexpr std::uint64_t congestion_bytes = 64U << 10U;
 
 }  // namespace
@@ -87,7 +88,7 @@ void node_links::close_revoked() {
     if (keys.find(each_link.key) == nullptr) revoked.push_back(number);
   }
   for (const link_number link_id : revoked) carrier_->close(link_id);
-  // Their handshakes have the former keys.
+  // Unfinished handshakes still use the former keys, so they end too.
   while (!attempts_.empty()) {
     const link_attempt& first = *attempts_.front();
     if (first.end() == link_end::dialler) table_.failed(first.address(), home_.now());
@@ -135,6 +136,7 @@ void node_links::flush() {
   }
 }
 
+/// Tells the owner which links have moved bytes since the last call.
 void node_links::look_at_traffic() {
   for (auto& [number, each_link] : links_) {
     const link_traffic totals = carrier_->traffic(number);
@@ -142,8 +144,9 @@ void node_links::look_at_traffic() {
         totals.received != std::exchange(each_link.traffic.received, totals.received);
     const std::uint64_t before = std::exchange(each_link.traffic.delivered, totals.delivered);
     const bool outgoing = totals.delivered >= before + more_than_heartbeats;
-    // On a congested path, TCP's acknowledgements wait behind this node's data, and the peer can
-    // send nothing new without them. A paused peer has no backlog, or takes nothing of it.
+    // Congestion excuses a silent peer: TCP's acknowledgements wait behind this node's data, and
+    // the peer can send nothing new without them. A paused peer does not pass for congested,
+    // because either little data waits for it, or it takes none of that data.
     const bool is_congested = outgoing && totals.undelivered >= congestion_bytes;
     if (each_link.open && (incoming || outgoing))
       owner_.on_transfer(each_link.endpoint, incoming || is_congested, outgoing);
@@ -157,7 +160,8 @@ time_point node_links::close_silent(time_point now) {
     if (each_link.open) continue;
     if (now >= each_link.open_by) {
       silent.push_back(number);
-      each_link.open_by = now + handshake::timeout;  // if the carrier does not end it
+      // The link is closed again if the carrier has not ended it by then.
+      each_link.open_by = now + handshake::timeout;
     }
     next = std::min(next, each_link.open_by);
   }
@@ -217,7 +221,8 @@ void node_links::on_incoming(unique_fd connection, const address& source) {
   attempts_.back()->take(std::move(connection), source);
 }
 
-/// A flood of strangers must not keep members out, and members finish their handshake soon.
+/// Ends the oldest unauthenticated incoming handshake if there are too many. So a flood of
+/// strangers cannot keep out members, which finish their handshakes soon.
 void node_links::evict() {
   if (attempts_.size() < attempts_max) return;
   const auto oldest = std::find_if(attempts_.begin(), attempts_.end(), [](const auto& candidate) {
@@ -235,20 +240,22 @@ node_links::attempt_list::iterator node_links::find(const link_attempt& attempt)
 
 void node_links::end(attempt_list::iterator position) {
   (*position)->abandon();
-  ended_.splice(ended_.end(), attempts_, position);  // it may be calling
+  // The attempt may be the caller of this function, so it is destroyed later.
+  ended_.splice(ended_.end(), attempts_, position);
   home_.mark_dirty(*this);
 }
 
 void node_links::on_failed(link_attempt& attempt, error_code code, std::string_view reason) {
   ++counters_.failures[code];
-  // A node may find its own address among its seeds, and two nodes may dial each other at once.
+  // Some refusals are normal: a node may find its own address among its seeds, and two nodes may
+  // dial each other at once.
   const auto mentions = [&](link_refusal refusal) {
     return reason.find(text_of(refusal)) != std::string_view::npos;
   };
   const bool is_usual = code == errc::other_key || mentions(link_refusal::same_node) ||
                         mentions(link_refusal::duplicate);
   auto level = is_usual ? log_level::debug : log_level::info;
-  // Such a node never becomes a member, so no other warning follows.
+  // A misconfigured peer never becomes a member, so this is the only warning about it.
   const bool is_misconfigured =
       code == errc::legacy_off || code == errc::secret_differs || code == errc::other_cluster;
   if (is_misconfigured && log_limiter_.allows(code.message(), home_.now())) level = log_level::warn;
@@ -261,9 +268,9 @@ void node_links::on_failed(link_attempt& attempt, error_code code, std::string_v
   end(find(attempt));
 }
 
-/// Membership sends its packets again.
+/// Drops the packets that waited for a failed dial. The membership protocol sends them again.
 void node_links::drop_packets(const address& endpoint) {
-  if (open_link(endpoint) != links_.end()) return;  // the peer has dialled
+  if (open_link(endpoint) != links_.end()) return;  // The peer has opened a link meanwhile.
   const auto dropped = waiting_.extract(endpoint);
   if (!dropped.empty()) counters_.packets_dropped += dropped.mapped().packets.size();
 }
@@ -280,7 +287,7 @@ void node_links::judge(attempt_list::iterator position) {
   home_.mark_dirty(*this);
   switch (decision.action) {
     case link_table::judgement::kind::open: return open(position, decision.number);
-    case link_table::judgement::kind::wait: return;  // on_closed asks again
+    case link_table::judgement::kind::wait: return;  // `on_closed` judges the attempt again.
     case link_table::judgement::kind::refuse: return refuse(position, decision.reason);
   }
 }
@@ -354,7 +361,7 @@ void node_links::on_closed(link_number link_id) {
   table_.closed(link_id, home_.now());
   waiting_.erase(ended.endpoint);
   owner_.on_broken(ended.endpoint);
-  // Some attempts may have waited for this.
+  // Authenticated attempts may have waited for this link to close, so they are judged again.
   std::vector<link_attempt*> greeted;
   for (const auto& attempt : attempts_) {
     if (attempt->greeted()) greeted.push_back(attempt.get());

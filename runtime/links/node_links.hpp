@@ -1,5 +1,5 @@
-// The links of a node: finds out with whom it has a connection, opens what is missing, and carries
-// packets and batches.
+// Keeps one authenticated connection, a *link*, to each other node. The links carry *packets* of
+// the membership protocol, and *batches* of the cluster's messages.
 //
 //     link_listener -+-> link_attempt -> link_table -> link_carrier
 //     dial commands -+
@@ -10,8 +10,8 @@
 //
 // Runs on: the service lane.
 // Owns: attempts and waiting parts. The carrier owns the connections.
-// Limits: `attempts_max` unfinished handshakes of others; a new one replaces the oldest. For a node
-// without a link, `packets_waiting_max` packets wait until a dial fails.
+// Limits: `attempts_max` unfinished handshakes; a new incoming handshake replaces the oldest. For a
+// node without a link, `packets_waiting_max` packets wait until a dial fails.
 #pragma once
 
 #include "gossamer/log.hpp"
@@ -37,20 +37,21 @@
 
 namespace gossamer::links {
 
-/// What the owner of the links learns. It may call everything except the destructor.
+/// The callbacks of `node_links`. They may call any of its functions except the destructor.
 class link_events {
  public:
   /// `source` is the address that the sender advertises.
   virtual void on_packet(const membership::address& source, std::string_view packet) = 0;
   virtual void on_batch(const node_id& sender, const node_id& target, std::string_view batch) = 0;
-  /// Something arrived, and all lanes of that node had turned lately.
+  /// A frame has arrived, and it says that no lane of its sender is stalled.
   virtual void on_alive(const membership::address& source) = 0;
   virtual void on_opened(const membership::address& endpoint) = 0;
   virtual void on_broken(const membership::address& endpoint) = 0;
   /// The machine has refused a connection, so no process listens there.
   virtual void on_refused(const membership::address& endpoint) = 0;
-  /// `incoming`: bytes have arrived lately, or congestion explains why none have. `outgoing`: the
-  /// peer's machine has taken more than heartbeats.
+  /// Reports progress on a link. `incoming` says that bytes have arrived lately, or that congestion
+  /// explains why none have. `outgoing` says that the peer's machine has acknowledged more than
+  /// heartbeats.
   virtual void on_transfer(const membership::address& endpoint, bool incoming, bool outgoing) = 0;
 
  protected:
@@ -62,14 +63,14 @@ struct link_counters {
   std::uint64_t accepted = 0;
   std::uint64_t opened = 0;
   std::uint64_t broken = 0;
-  std::uint64_t timed_out = 0;    // among the broken ones
-  std::uint64_t crowded_out = 0;  // unfinished handshakes that a new one replaced
+  std::uint64_t timed_out = 0;    // Links that `time_out` closed. They count as broken too.
+  std::uint64_t crowded_out = 0;  // Unfinished handshakes that a newer handshake replaced.
   std::uint64_t packets_dropped = 0;
   std::uint64_t bad_frames = 0;
-  std::map<error_code, std::uint64_t> failures;  // handshakes by reason
+  std::map<error_code, std::uint64_t> failures;  // Failed handshakes, by their reason.
 };
 
-/// One link, for people.
+/// The state of one link, as operators see it.
 struct link_view {
   membership::address endpoint;
   std::string name;
@@ -87,10 +88,10 @@ class node_links final : private net::link_listener::owner,
  public:
   static constexpr std::size_t attempts_max = 256;
   static constexpr std::size_t packets_waiting_max = 64;
-  /// A frame is larger only if one batch is.
+  /// Once a frame has reached this size, further batches go into a new frame.
   static constexpr std::size_t frame_bytes_wanted = 256U << 10U;
 
-  /// The peer info and the keys of this node now, for a new handshake.
+  /// Returns this node's present description and keys, for a new handshake.
   using identity_source = std::function<link_attempt::identity()>;
 
   node_links(lane& home, link_events& owner, const membership::address& own_address,
@@ -99,23 +100,23 @@ class node_links final : private net::link_listener::owner,
 
   /// Accepts links at this address. Returns the bound address.
   [[nodiscard]] result<membership::address> listen(const membership::address& endpoint);
-  /// Also accepts at this address, once `may_listen` is true and no other process does.
+  /// Accepts links at this address too, once `may_listen` returns true and the address is free.
   void listen_when_free(const membership::address& endpoint, std::function<bool()> may_listen);
 
   void set_member(const membership::address& endpoint, bool is_member);
-  /// Opens a link if there is none.
+  /// Sends a packet, and first opens a link if there is none.
   void send_packet(const membership::address& destination, std::string_view packet);
-  /// Does nothing without an open link.
+  /// Sends a batch, or drops it if there is no open link.
   void send_batch(const membership::address& endpoint, const node_id& sender, const node_id& target,
                   std::span<const bytes> batch);
-  /// Whether all lanes of this node have turned lately.
+  /// Sets the flag in outgoing frames which says that no lane of this node is stalled.
   void set_lanes_turn(bool turn) { lanes_turn_ = turn; }
   /// Closes all links at once, and opens none until this is called with false.
   void cut(bool is_cut);
 
-  /// Closes the link to this node, e.g. because its messages are wrong. A member gets another one.
+  /// Closes the link to a node, e.g. because its messages are wrong. A member gets a new link.
   void close(const membership::address& endpoint);
-  /// The same for a link on which nothing arrives. False if there is no open one.
+  /// Closes a link on which nothing arrives, and counts that. Returns false if no link is open.
   bool time_out(const membership::address& endpoint);
   /// Closes the links that were opened with a key that this node no longer has.
   void close_revoked();
@@ -129,10 +130,10 @@ class node_links final : private net::link_listener::owner,
     membership::address endpoint;
     std::string name;
     link_key_id key{};
-    std::shared_ptr<legacy_ciphers> legacy;  // null with TLS
-    time_point open_by;                      // closed then if it is not open
+    std::shared_ptr<legacy_ciphers> legacy;  // The ciphers of a link without TLS, or null.
+    time_point open_by;                      // The link is closed if it is not open by this time.
     bool open = false;
-    link_traffic traffic{};  // at the last look
+    link_traffic traffic{};  // The totals at the last `look_at_traffic`.
   };
   struct outbox {
     std::vector<std::string> packets;
@@ -175,12 +176,12 @@ class node_links final : private net::link_listener::owner,
   std::unique_ptr<net::link_listener> listener_;
   std::unique_ptr<net::link_listener> second_listener_;
   std::optional<retry_timer> second_attempts_;
-  attempt_list attempts_;  // the oldest first
-  attempt_list ended_;     // destroyed at the end of the turn
+  attempt_list attempts_;  // The oldest attempt comes first.
+  attempt_list ended_;     // These attempts are destroyed at the end of the turn.
   link_map links_;
   time_point look_at_{};
   time_point armed_for_{};
-  std::map<membership::address, outbox> waiting_;  // only those with something to send
+  std::map<membership::address, outbox> waiting_;  // Only peers with unsent data have an entry.
   link_counters counters_;
   log_limiter log_limiter_;
   bool lanes_turn_ = true;

@@ -25,13 +25,13 @@ struct peer_info {
   static constexpr std::size_t transport_bytes_max = 64;
 
   node_id id;
-  std::uint64_t epoch = 0;  // boot epoch
+  std::uint64_t epoch = 0;  // The boot epoch, which orders two boots at one address.
   std::string name;
-  membership::address endpoint;  // where others reach the node
+  membership::address endpoint;  // The address at which other nodes reach the node.
   cluster::known_versions versions;
-  std::uint64_t window_bytes = 0;  // what the node accepts before it gives new credit
-  std::uint64_t clock = 0;         // wall time in microseconds when the handshake began
-  std::string transport;           // opaque: how the layer below calls the node
+  std::uint64_t window_bytes = 0;  // The bytes that the node accepts before it has handled them.
+  std::uint64_t clock = 0;         // The wall time in microseconds when the handshake began.
+  std::string transport;           // The process's opaque name; see `link_carrier::transport`.
 
   bool operator==(const peer_info&) const = default;
 };

@@ -95,7 +95,7 @@ void tls_handshake::send(std::string_view body) {
   std::string message;
   wire::put_fixed(message, body.size(), size_field_bytes);
   message += body;
-  // After a failure the peer gets no verdict, and gives up.
+  // A failed write needs no handling: the peer never gets the message, and gives up.
   (void)tls_->write(message, output_);
 }
 

@@ -1,5 +1,6 @@
-// The handshake of a link: TLS, and inside it peer info and the acceptor's verdict.
-// `docs/internals/wire/links.md` describes it.
+// Authenticates a new link between two nodes. After the TLS handshake, both ends send their
+// `peer_info`, and the accepting node sends its `verdict`. `docs/internals/wire/links.md` describes
+// the bytes.
 //
 // Pure apart from OpenSSL's functions.
 // Limits: 800 bytes for a message inside TLS, 32 KiB for all that arrives.
@@ -40,7 +41,7 @@ class tls_handshake final : public handshake {
   const std::vector<link_key_id> own_keys_;
   std::shared_ptr<tls_stream> tls_;
   std::size_t input_bytes_ = 0;
-  std::string message_;  // what has arrived of the next one, with its size
+  std::string message_;  // The part of the next message that has arrived, with its size field.
   std::vector<char> output_;
 };
 

@@ -10,8 +10,8 @@ class actor_system;
 
 namespace gossamer::links {
 
-/// Makes the carrier of a node on these systems. Empty if the system was not prepared with
-/// `links::configure`. The system and the lane must outlive the carrier.
+/// Returns the factory for a node's `link_carrier`, or an empty function if the system was not
+/// prepared with `links::configure`. The system and the lane must outlive the carrier.
 [[nodiscard]] carrier_factory basp_carrier(caf::actor_system& system, lane& service);
 
 }  // namespace gossamer::links

@@ -13,8 +13,8 @@ namespace {
 constexpr std::size_t idle_capacity_max = std::size_t{1} << 20U;
 constexpr std::size_t quiet_write_bytes_max = 1024;
 
-/// A burst, such as the end of a hold, leaves buffers as large as a window. The next heartbeats
-/// free them.
+/// Frees a large buffer that now holds only a few bytes, such as a heartbeat. A burst of messages,
+/// as after a reconnect, can leave buffers as large as the link's flow control window.
 void shrink_if_quiet(std::vector<char>& buffer) {
   if (buffer.capacity() > idle_capacity_max && buffer.size() <= quiet_write_bytes_max)
     buffer.shrink_to_fit();
@@ -30,7 +30,7 @@ guarded_scribe::guarded_scribe(lane_multiplexer& network, int fd, guard_limits l
       limits_(limits),
       state_{.tls = std::move(tls)},
       stream_(network, fd, state_) {
-  stream_.ack_writes(true);  // makes CAF call data_transferred
+  stream_.ack_writes(true);  // This makes CAF call `data_transferred`.
 }
 
 void guarded_scribe::graceful_shutdown() {
@@ -68,13 +68,15 @@ void guarded_scribe::flush() {
   if (!write_is_due_) write_now();
 }
 
-// CAF itself would first ask the kernel whether it takes data, which is three system calls more.
+// Sends directly, and removes the sent bytes from `data`. CAF itself would first ask the kernel
+// whether the socket is writable, which costs three more system calls.
 void guarded_scribe::offer_to_kernel(std::vector<char>& data) noexcept {
   const auto sent_bytes = ::send(fd_, data.data(), data.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
   // CAF writes what remains, and so finds any error itself.
   if (sent_bytes > 0) data.erase(data.begin(), data.begin() + sent_bytes);
 }
 
+// Encrypts and sends what BASP has written, and cuts the connection if too many bytes are unsent.
 void guarded_scribe::write_now() {
   write_is_due_ = false;
   std::vector<char>& waiting = stream_.wr_buf();
@@ -84,20 +86,21 @@ void guarded_scribe::write_now() {
   plain_.clear();
   written_ += waiting.size() - counted_;
   if (unsent_bytes() == 0 && !state_.is_cut && !waiting.empty()) {
-    // CAF's second buffer only comes here again if CAF gets something to write.
+    // CAF swaps two buffers whenever it has something to write. If it holds a large buffer, this
+    // write goes through CAF, so that the large buffer comes back and can shrink.
     if (!std::exchange(gave_large_buffer_, false)) offer_to_kernel(waiting);
   }
   gave_large_buffer_ |= !waiting.empty() && waiting.capacity() > idle_capacity_max;
   const std::size_t unsent = unsent_bytes() + waiting.size() - counted_;
   if (unsent > limits_.unsent_bytes_max) cut_over_limit();
   if (state_.is_cut) {
-    std::vector<char>().swap(waiting);  // also returns the memory
+    std::vector<char>().swap(waiting);  // Unlike `clear`, this frees the memory.
     unsent_ = counted_ = 0;
     return;
   }
   unsent_ = unsent;
   stream_.flush(this);
-  counted_ = waiting.size();  // the rest is in the buffer that is being sent
+  counted_ = waiting.size();  // The rest of `unsent_` is in the buffer that CAF is sending.
 }
 
 void guarded_scribe::data_transferred(caf::execution_unit*, std::size_t, std::size_t remaining) {
@@ -107,7 +110,7 @@ void guarded_scribe::data_transferred(caf::execution_unit*, std::size_t, std::si
 }
 
 void guarded_scribe::cut() noexcept {
-  // The network thread then sees the end of the stream, as if the peer had closed it.
+  // CAF's network loop then sees the end of the stream, as if the peer had closed it.
   if (!state_.is_cut.exchange(true)) static_cast<void>(::shutdown(fd_, SHUT_RDWR));
 }
 

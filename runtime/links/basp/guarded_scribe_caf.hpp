@@ -1,4 +1,5 @@
-// A connection of BASP, CAF's protocol between nodes, with TLS below it and with limits.
+// Adds TLS and memory limits to a connection of BASP, CAF's protocol between nodes. CAF calls such
+// a connection a *scribe*.
 //
 // BASP itself allocates whatever length a peer announces, up to 4 GiB, and queues without limit for
 // a peer that does not read.
@@ -25,8 +26,8 @@
 namespace gossamer::links {
 
 struct guard_limits {
-  std::size_t frame_bytes_max = 0;   // of one incoming message
-  std::size_t unsent_bytes_max = 0;  // waiting to be sent
+  std::size_t frame_bytes_max = 0;   // The largest incoming message.
+  std::size_t unsent_bytes_max = 0;  // The most bytes that may wait to be sent.
 };
 
 class guarded_scribe final : public caf::io::scribe, public late_writer {
@@ -35,7 +36,7 @@ class guarded_scribe final : public caf::io::scribe, public late_writer {
   guarded_scribe(lane_multiplexer& network, int fd, guard_limits limits,
                  std::shared_ptr<tls_stream> tls = nullptr);
 
-  void ack_writes(bool) override {}  // always on, for `data_transferred`
+  void ack_writes(bool) override {}  // Acks stay on, because `data_transferred` needs them.
   std::vector<char>& wr_buf() override { return state_.tls != nullptr ? plain_ : stream_.wr_buf(); }
   std::vector<char>& rd_buf() override { return stream_.rd_buf(); }
   void graceful_shutdown() override;
@@ -45,14 +46,15 @@ class guarded_scribe final : public caf::io::scribe, public late_writer {
   void remove_from_loop() override { stream_.passivate(); }
 
   void configure_read(caf::io::receive_policy::config next) override;
-  /// BASP calls it for each message. The messages of a turn are written together.
+  /// BASP calls this after each message. It defers the write, so that all messages of the lane's
+  /// turn go out together.
   void flush() override;
   void write_now() override;
   void data_transferred(caf::execution_unit*, std::size_t, std::size_t remaining) override;
 
   /// Ends the connection at once, in both directions. BASP then forgets it. Any thread.
   void cut() noexcept;
-  /// What BASP has written and the kernel has not taken. Any thread.
+  /// Returns the bytes that BASP has written and the kernel has not taken. Any thread.
   [[nodiscard]] std::size_t unsent_bytes() const noexcept {
     return unsent_.load(std::memory_order_relaxed);
   }
@@ -69,13 +71,13 @@ class guarded_scribe final : public caf::io::scribe, public late_writer {
   const guard_limits limits_;
   tls_policy::state state_;
   caf::io::network::stream_impl<tls_policy> stream_;
-  std::vector<char> plain_;  // BASP has written it in this turn
+  std::vector<char> plain_;  // The bytes that BASP has written in this turn, before encryption.
   std::uint64_t written_ = 0;
   bool reads_ = false;
   std::atomic<std::size_t> unsent_{0};
-  std::size_t counted_ = 0;  // the part of the stream's wr_buf() that is in `unsent_`
+  std::size_t counted_ = 0;  // The part of the stream's wr_buf() that is in `unsent_`.
   bool write_is_due_ = false;
-  bool gave_large_buffer_ = false;  // to CAF, for writing
+  bool gave_large_buffer_ = false;  // True if CAF got a large buffer, which should shrink later.
   std::atomic<bool> exceeded_{false};
 };
 

@@ -15,7 +15,7 @@ namespace {
 using caf::io::network::default_multiplexer;
 
 constexpr int rounds_per_turn = 16;
-constexpr std::size_t messages_per_run = 1000;  // of one actor
+constexpr std::size_t messages_per_run = 1000;  // The most that one actor handles at a time.
 constexpr seconds timeout{10};
 
 using jobs = std::vector<caf::intrusive_ptr<caf::resumable>>;
@@ -23,9 +23,8 @@ using jobs = std::vector<caf::intrusive_ptr<caf::resumable>>;
 int epoll_fd_of(const default_multiplexer& network);
 jobs& posted_to(default_multiplexer& network);
 
-/// CAF does not tell its epoll fd, nor what its actors have to do. An explicit instantiation may
-/// name private members
-/// ([temp.spec.general]).
+/// Gives access to the multiplexer's epoll fd and its queue of jobs, which CAF keeps private. An
+/// explicit instantiation may name private members ([temp.spec.general]).
 template <auto Fd, auto Posted>
 struct private_members {
   friend int epoll_fd_of(const default_multiplexer& network) { return network.*Fd; }
@@ -61,7 +60,7 @@ void lane_multiplexer::attach(lane_group& lanes) {
     move_to_this_thread();
     GOSSAMER_CHECK(current_lane.watch(epoll_fd_of(*this), *side, EPOLLIN).has_value());
     home_ = &current_lane;
-    current_lane.mark_dirty(*side);  // for what CAF has queued while it started
+    current_lane.mark_dirty(*side);  // The flush runs the jobs that CAF queued at its start.
   });
 }
 
@@ -71,14 +70,15 @@ void lane_multiplexer::detach(lane_group& lanes) {
         current_lane.forget(fd, *side);
         side->network = nullptr;
       });
-  side_->network = nullptr;  // the lane may have ended before
+  side_->network = nullptr;  // The lane may have ended without running the function above.
   home_ = nullptr;
   if (done) return move_to_this_thread();
   abandoned_ = true;
   leave_for_ever(side_);
 }
 
-/// CAF's own loop changes its set of descriptors only after events. At the end there are none.
+/// Runs CAF's loop once, and applies pending changes to its set of descriptors. CAF itself applies
+/// them only after events, and during a shutdown there are no events.
 bool lane_multiplexer::try_run_once() {
   if (abandoned_) return false;
   const bool ran = default_multiplexer::try_run_once();
@@ -92,7 +92,8 @@ bool lane_multiplexer::write_after_turn(late_writer& writer, caf::io::scribe_ptr
   return true;
 }
 
-// As CAF's own loop, but without a look at the connections, because the lane does that.
+// Runs the queued jobs as CAF's own loop does, but without polling the connections, which the lane
+// does.
 void lane_multiplexer::run_posted() {
   jobs batch;
   batch.swap(posted_to(*this));
@@ -121,7 +122,8 @@ void lane_multiplexer::run(lane_side& side, bool connections_are_ready) {
   lane* const home = home_;
   if (home == nullptr) return;
   const handler_scope scope(*home, "links");
-  struct turn_guard {  // also if CAF throws
+  // The guard ends the run, and asks for another if jobs are left or CAF has thrown.
+  struct turn_guard {
     lane& home;
     lane_side& side;
     bool has_more = true;

@@ -1,14 +1,12 @@
-// CAF's network loop, run by the service lane instead of a thread of its own.
+// Lets the service lane run CAF's network loop, so that a message between two nodes wakes only
+// their service lanes, and no other thread. CAF's middleman starts no thread for the loop if
+// `middleman.manual-multiplexing` is set. BASP is CAF's protocol between nodes.
 //
-// A message between nodes then wakes the service lane of each, and no other thread. CAF's middleman
-// does not start a thread for it if `middleman.manual-multiplexing` is set.
+//     service lane's epoll -- on_ready ----> BASP reads
+//     actors of this lane  -- exec_later --> BASP's actors run and write at the end of the turn
 //
-//     service lane's epoll -- on_ready --> BASP reads
-//     actors of this lane  -- exec_later --> BASP's actors run at the end of the turn, and then it
-//     writes
-//
-// Runs on: the service lane between `attach` and `detach`, before and after that the thread that
-// makes or destroys the actor system. `exec_later`: any thread.
+// Runs on: the service lane between `attach` and `detach`. Before and after, it runs on the thread
+// that makes or destroys the actor system. Any thread may call `exec_later`.
 #pragma once
 
 #include "runtime/lanes/lane_group.hpp"
@@ -39,21 +37,23 @@ class lane_multiplexer final : public caf::io::network::default_multiplexer {
  public:
   using default_multiplexer::default_multiplexer;
 
-  /// Returns when the service lane runs this.
+  /// Hands the loop to the service lane, and waits until the lane has taken it.
   void attach(lane_group& lanes);
-  /// Returns when no lane runs this any more. The caller then runs it. If the service lane is
-  /// stalled for 10 s, this never runs again.
+  /// Takes the loop back from the service lane to the calling thread. If the lane is stalled for 10
+  /// s, the loop never runs again.
   void detach(lane_group& lanes);
 
-  /// Calls `write_now` when CAF has nothing more to do in this turn. False if this is no turn of
-  /// the lane. Runs on: the service lane. `owner` holds `writer`.
+  /// Calls `writer.write_now()` when CAF has nothing more to do in this turn; `owner` keeps
+  /// `writer` alive until then. Returns false and does nothing if the lane is not running the loop
+  /// now.
+  /// Runs on: the service lane.
   [[nodiscard]] bool write_after_turn(late_writer& writer, caf::io::scribe_ptr owner);
 
   bool try_run_once() override;
   void exec_later(caf::resumable* job) override;
 
  private:
-  /// What the lane calls. It outlives this if the lane is stalled at the end.
+  /// The object that the lane calls. It outlives the multiplexer if the lane is stalled at the end.
   struct lane_side final : pollable, flushable {
     explicit lane_side(lane_multiplexer& owner) : network(&owner) {}
     void on_ready(std::uint32_t) override { run(true); }
@@ -62,7 +62,7 @@ class lane_multiplexer final : public caf::io::network::default_multiplexer {
       if (auto* const multiplexer = network.load()) multiplexer->run(*this, connections_are_ready);
     }
     std::atomic<lane_multiplexer*> network;
-    bool running = false;  // only on the lane
+    bool running = false;  // True while the lane runs the loop. Only the lane uses this flag.
   };
   void run(lane_side& side, bool connections_are_ready);
   void move_to_this_thread();
@@ -75,7 +75,7 @@ class lane_multiplexer final : public caf::io::network::default_multiplexer {
   };
   std::vector<due_write> due_;
   std::shared_ptr<lane_side> side_;
-  std::shared_mutex thread_mutex_;  // for CAF's id of our thread, which `exec_later` reads
+  std::shared_mutex thread_mutex_;  // Guards CAF's id of our thread, which `exec_later` reads.
   std::atomic<lane*> home_{nullptr};
   std::atomic<bool> abandoned_{false};
 };

@@ -49,12 +49,13 @@ class node_hub::hub_actor final : public lean_actor {
             std::string_view peer);
   void send(link_number link_id, std::string frame);
   void close(link_number link_id);
-  /// Null if there is no such link.
+  /// Returns the link's connection, or null if there is no such link.
   [[nodiscard]] const guarded_scribe* connection_of(link_number link_id) const;
   void end();
 
  protected:
-  // The credit between two nodes limits what can arrive.
+  // The lane's queue must never refuse a frame. The flow control between two nodes already limits
+  // how much can arrive.
   [[nodiscard]] post_kind post_kind_of(const caf::type_erased_tuple&) const noexcept override {
     return post_kind::control;
   }
@@ -66,7 +67,7 @@ class node_hub::hub_actor final : public lean_actor {
   struct link {
     link_number number{};
     caf::intrusive_ptr<guarded_scribe> connection;
-    caf::strong_actor_ptr peer_hub;  // the hub of the other node, once it is known
+    caf::strong_actor_ptr peer_hub;  // The hub of the other node, once it is known.
   };
   using link_map = std::map<caf::node_id, link>;
 
@@ -126,8 +127,9 @@ void node_hub::hub_actor::close(link_number link_id) {
   const auto entry = find(link_id);
   if (entry == links_.end()) return;
   entry->second.connection->cut();
-  // BASP reports the end to those who wait for an answer or monitor the other hub. Here neither is
-  // so: the other node has not sent anything yet.
+  // BASP reports the end of a connection only to an actor that awaits its answer or monitors the
+  // peer's hub. If this hub does neither, because the peer has sent nothing yet, it must remove the
+  // link itself.
   const bool is_connecting =
       std::any_of(connecting_.begin(), connecting_.end(),
                   [&](const auto& candidate) { return candidate.second == entry->first; });
@@ -155,7 +157,8 @@ node_hub::hub_actor::link_map::iterator node_hub::hub_actor::find(link_number li
 
 // -- what CAF reports ----------------------------------------------------------------------------
 
-// BASP runs on the hub's lane, so a frame needs no delivery, unless an earlier one is queued.
+// BASP runs on the hub's lane, so a frame can skip the lane's queue, unless an earlier frame is
+// queued.
 bool node_hub::hub_actor::take_at_once(caf::mailbox_element& message) {
   if (owner_ == nullptr || !is_frame(message)) return false;
   const auto entry = message.sender == nullptr ? links_.end() : links_.find(message.sender->node());
@@ -188,13 +191,13 @@ void node_hub::hub_actor::on_connect_answer(const caf::node_id& peer, const caf:
       answer.get_as<caf::node_id>(0) == peer && answer.get_as<caf::strong_actor_ptr>(1) != nullptr;
   if (!is_reached) return remove_link(entry);
   set_peer_hub(entry->second, answer.get_as<caf::strong_actor_ptr>(1));
-  send_frame(entry->second, {});  // tells the other hub who this is
+  send_frame(entry->second, {});  // The empty frame gives the peer's hub a handle to this hub.
   owner_->on_open(entry->second.number);
 }
 
 void node_hub::hub_actor::on_frame(const caf::strong_actor_ptr& sender, std::string_view frame) {
   const auto entry = sender == nullptr ? links_.end() : links_.find(sender->node());
-  if (entry == links_.end()) return;  // the rest of a link that was closed
+  if (entry == links_.end()) return;  // The frame is left over from a link that was closed.
   const link_number number = entry->second.number;
   if (entry->second.peer_hub == nullptr) {
     set_peer_hub(entry->second, sender);
@@ -215,7 +218,8 @@ void node_hub::hub_actor::on_down_message(caf::down_msg& down) {
 
 void node_hub::hub_actor::remove_link(link_map::iterator entry) {
   const link_number number = entry->second.number;
-  entry->second.connection->cut();  // the other hub may have ended on a connection that still works
+  // The peer's hub may have ended although the connection still works.
+  entry->second.connection->cut();
   links_.erase(entry);
   if (owner_ != nullptr) owner_->on_closed(number);
 }
@@ -262,7 +266,8 @@ link_traffic node_hub::traffic(link_number link_id) const {
 }
 
 carrier_factory basp_carrier(caf::actor_system& system, lane& service) {
-  // A frame is as large as the largest message in it. The windows of links limit what waits.
+  // A frame is as large as the largest message in it. The flow control of links limits how many
+  // bytes wait to be sent.
   static constexpr guard_limits limits{64U << 20U, 64U << 20U};
   if (!system.has_middleman()) return {};
   return [&system, &service](carrier_events& owner) {

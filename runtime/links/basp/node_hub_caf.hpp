@@ -33,7 +33,7 @@ class node_hub final : public link_carrier {
   node_hub(caf::actor_system& system, lane& service, guard_limits limits, carrier_events& owner);
   node_hub(const node_hub&) = delete;
   node_hub& operator=(const node_hub&) = delete;
-  /// Cuts all links. `owner` hears nothing of it.
+  /// Cuts all links, without calling `owner`.
   ~node_hub() override;
 
   [[nodiscard]] const std::string& transport() const override;
@@ -46,7 +46,7 @@ class node_hub final : public link_carrier {
 
  private:
   class hub_actor;
-  std::shared_ptr<hub_actor> hub_;  // also a handle to the actor
+  std::shared_ptr<hub_actor> hub_;  // The pointer's deleter holds a CAF handle to the actor.
 };
 
 }  // namespace gossamer::links

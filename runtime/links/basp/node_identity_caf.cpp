@@ -15,10 +15,12 @@
 namespace gossamer::links {
 namespace {
 
-/// Sets the id after the middleman has computed its own, and before that starts BASP, which copies
-/// it. Then gives CAF's network loop to the service lane, and takes it back before the middleman
-/// stops. CAF initialises and starts modules in the order of their slots, and stops them in the
-/// reverse order. This slot follows the middleman's.
+/// A CAF module that gives the system a random node id. It does so after the middleman has computed
+/// an id, and before the middleman starts BASP, which copies the id. It also gives CAF's network
+/// loop to the service lane, and takes the loop back before the middleman stops.
+///
+/// CAF initialises and starts modules in the order of their slots, and stops them in the reverse
+/// order. This module's slot follows the middleman's.
 class node_identity final : public caf::actor_system::module {
  public:
   node_identity(caf::actor_system& system, bool has_middleman)
@@ -35,7 +37,7 @@ class node_identity final : public caf::actor_system::module {
     caf::node_id::default_data::host_id_type host;
     for (auto& byte : host) byte = static_cast<std::uint8_t>(random.next());
     const auto process = static_cast<std::uint32_t>(1 + random.below(0x7fffffff));
-    // CAF has no setter. The object itself is not const.
+    // CAF has no setter for the id. The cast is safe, because the id is not a const object.
     const_cast<caf::node_id&>(system_.node()) = caf::make_node_id(process, host);
   }
   [[nodiscard]] id_t id() const override { return network_manager; }

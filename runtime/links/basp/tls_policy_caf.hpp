@@ -1,5 +1,5 @@
-// How CAF's `stream_impl` reads a link: through TLS, if the link has it. It writes bytes as they
-// are, because `guarded_scribe` encrypts all messages of a turn together.
+// Lets CAF's `stream_impl` read a link to another node through TLS, if the link has TLS. The policy
+// writes bytes unchanged, because `guarded_scribe` encrypts all messages of a turn together.
 //
 // Runs on: the service lane.
 #pragma once
@@ -25,14 +25,15 @@ class tls_policy {
 
   /// What the policy shares with its connection.
   struct state {
-    std::shared_ptr<tls_stream> tls;  // null: a plain stream
+    std::shared_ptr<tls_stream> tls;  // Null stands for a plain stream.
     std::atomic<bool> is_cut{false};
-    std::uint64_t received = 0;  // bytes from the kernel
+    std::uint64_t received = 0;  // The number of bytes read from the kernel.
   };
 
   explicit tls_policy(state& shared) : state_(shared) {}
 
-  /// CAF calls it until it returns no bytes, or a number of times and then while `must_read_more`.
+  /// Reads decrypted bytes into `output`, and sets `size` to their number. CAF repeats the call
+  /// until it yields no bytes; after a fixed number of calls, only while `must_read_more` is true.
   rw_state read_some(std::size_t& size, int fd, void* output, std::size_t size_max) {
     size = 0;
     if (state_.is_cut) return rw_state::failure;
@@ -50,11 +51,11 @@ class tls_policy {
       const rw_state outcome = receive(arrived, fd, buffer_.data(), buffer_.size());
       if (outcome != rw_state::success || arrived == 0) return outcome;
       input_ = {buffer_.data(), arrived};
-      waits_for_event_ = arrived < buffer_.size();  // the kernel has no more
+      waits_for_event_ = arrived < buffer_.size();  // A short read has emptied the socket.
     }
   }
 
-  /// The kernel reports no event for bytes that are here already.
+  /// Makes CAF read on while bytes are buffered here, because the kernel reports no event for them.
   bool must_read_more(int, std::size_t) {
     waits_for_event_ = has_buffered();
     return waits_for_event_;
@@ -79,7 +80,7 @@ class tls_policy {
 
   state& state_;
   std::vector<char> buffer_;
-  std::string_view input_;  // in `buffer_`, not decrypted yet
+  std::string_view input_;  // The part of `buffer_` that is not decrypted yet.
   bool waits_for_event_ = false;
 };
 

@@ -17,7 +17,8 @@ using membership::aead_tag_bytes;
 namespace {
 
 constexpr std::size_t block_bytes = 16;
-constexpr std::size_t prefix_bytes = 12;  // of the nonce, for the derived key; the rest is GCM's
+/// The first bytes of a nonce go into the derived key. The remaining bytes are GCM's nonce.
+constexpr std::size_t prefix_bytes = 12;
 using block = std::array<std::uint8_t, block_bytes>;
 
 const unsigned char* octets_of(std::string_view text) {
@@ -28,7 +29,7 @@ unsigned char* octets_of(std::string& text) {
   return reinterpret_cast<unsigned char*>(text.data());
 }
 
-/// The subkey K1 of CMAC (NIST SP 800-38B, 6.1) from the encrypted zero block.
+/// Returns the subkey K1 of CMAC (NIST SP 800-38B, 6.1), given the encrypted zero block.
 block doubled(const block& input) {
   block output{};
   std::uint8_t carry = 0;
@@ -66,6 +67,7 @@ aead_openssl::aead_openssl() : contexts_(std::make_unique<contexts>()) {
 
 aead_openssl::~aead_openssl() = default;
 
+/// Derives the key of one datagram from the first half of its nonce, as XAES-256-GCM specifies.
 aead_key aead_openssl::derive(const aead_key& key, const aead_nonce& nonce) {
   EVP_CIPHER_CTX* context = contexts_->derive;
   GOSSAMER_CHECK(EVP_EncryptInit_ex2(context, contexts_->ecb, key.data(), nullptr, nullptr) == 1);

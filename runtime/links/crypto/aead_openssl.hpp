@@ -1,4 +1,5 @@
-// AES-256-GCM with random 24-byte nonces (XAES-256-GCM, c2sp.org/XAES-256-GCM), over OpenSSL.
+// Encrypts gossip datagrams with OpenSSL: AES-256-GCM with random 24-byte nonces (XAES-256-GCM,
+// c2sp.org/XAES-256-GCM).
 //
 // The first half of the nonce derives a separate key for each datagram, and the second half is
 // GCM's nonce. So random nonces practically never collide, however long a cluster keeps its key.

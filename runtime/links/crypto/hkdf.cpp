@@ -8,7 +8,7 @@
 
 namespace gossamer::links {
 
-// By value, because OpenSSL's parameters are not const.
+// The strings are passed by value, because OpenSSL's parameters need mutable pointers.
 void hkdf(std::string key, std::string salt, std::string info, std::span<std::uint8_t> output) {
   EVP_KDF* method = EVP_KDF_fetch(nullptr, "HKDF", nullptr);
   EVP_KDF_CTX* context = EVP_KDF_CTX_new(method);

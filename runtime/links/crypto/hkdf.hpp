@@ -1,4 +1,4 @@
-// HKDF-SHA256 (RFC 5869), by OpenSSL.
+// Derives independent keys from one secret, with OpenSSL's HKDF-SHA256 (RFC 5869).
 //
 // Errors: a failure of OpenSSL itself fails a check.
 #pragma once

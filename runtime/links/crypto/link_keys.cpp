@@ -29,7 +29,7 @@ link_key derive_link_key(const aead_key& root_key, std::string_view label) {
   link_key new_key;
   std::copy_n(derived.begin(), new_key.key.size(), new_key.key.begin());
   new_key.id = link_key_id{number_of<std::uint32_t>(derived.data() + new_key.key.size())};
-  // 0 means that there is no secret.
+  // The id 0 is reserved for nodes without a secret.
   if (new_key.id == no_secret) new_key.id = link_key_id{1};
   return new_key;
 }
@@ -87,7 +87,7 @@ const link_key* link_keys::find(link_key_id id) const {
 const link_key* link_keys::common(std::span<const link_key_id> peer_keys) const {
   if (peer_keys.empty()) return nullptr;
   if (const link_key* preferred = find(peer_keys.front())) return preferred;
-  // From here on the order is this node's, so its primary key comes first.
+  // This node lacks the peer's primary key, so it tries its own keys, its primary key first.
   for (const link_key& key : keys_) {
     if (std::find(peer_keys.begin(), peer_keys.end(), key.id) != peer_keys.end()) return &key;
   }

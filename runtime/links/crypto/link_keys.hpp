@@ -1,4 +1,5 @@
-// The keys of links: one for each key of the cluster.
+// Derives the keys of the links between nodes: one for each key of the cluster. The *label* is the
+// cluster's name, which keeps different clusters apart.
 //
 // All are derived with HKDF-SHA256 (RFC 5869), as `docs/internals/wire/links.md` describes. So
 // links never use a key that also seals datagrams. A node without a secret has a single key, which
@@ -20,18 +21,18 @@
 
 namespace gossamer::links {
 
-/// Of a secret that operators give.
+/// The least length of the secret that operators give a cluster.
 inline constexpr std::size_t secret_bytes_min = 16;
 
-/// The key of a cluster whose operators have agreed on a text. Any text gives a key, but only a
-/// long random one gives a good one.
+/// Derives the key of a cluster from its secret. The key is only as good as the secret is long and
+/// random.
 [[nodiscard]] membership::aead_key cluster_key(std::string_view secret);
 
-/// For the keys of the room directory. All nodes must have the same, also while the secret changes,
-/// so it depends on the label only.
+/// Returns the secret for the keys of the room directory. It depends only on the label, because all
+/// nodes must agree on it even while the cluster's secret changes.
 [[nodiscard]] directory::key_secret room_secret(std::string_view label);
 
-/// What the keys of clients' TLS session tickets are derived from, for one key of the cluster.
+/// Derives from a key of the cluster the secret for the keys of clients' TLS session tickets.
 [[nodiscard]] membership::aead_key ticket_secret(const membership::aead_key& root_key,
                                                  std::string_view label);
 
@@ -40,7 +41,7 @@ enum class link_key_id : std::uint32_t {};
 /// The key of a node without a secret.
 inline constexpr link_key_id no_secret{0};
 
-/// `3f2a91c0 77b0c4d2`, and `none` for `no_secret`.
+/// Formats ids as `3f2a91c0 77b0c4d2`, with `none` for `no_secret`.
 [[nodiscard]] std::string text_of(std::span<const link_key_id> ids);
 
 struct link_key {
@@ -58,16 +59,16 @@ class link_keys {
   /// rotate the key of datagrams also keep all links possible.
   link_keys(std::string_view label, membership::encryption mode, const membership::key_ring& ring);
 
-  /// Only a hint that distinguishes another cluster from a wrong key. The keys depend on the label.
+  /// The hash only helps to tell another cluster from a wrong key; the keys themselves depend on
+  /// the label.
   [[nodiscard]] std::uint64_t label_hash() const { return label_hash_; }
-  /// Never empty. The first one is the primary key.
+  /// Returns at least one key. The first key is the primary key.
   [[nodiscard]] std::span<const link_key> keys() const { return keys_; }
   [[nodiscard]] std::vector<link_key_id> ids() const;
-  /// Null if this node does not have the key.
+  /// Returns the key with this id, or null if this node does not have it.
   [[nodiscard]] const link_key* find(link_key_id id) const;
-  /// The key for a link to a node that has the keys `peer_keys`, its primary key first. It is their
-  /// primary key if this node has it, otherwise this node's primary key, or any that both have.
-  /// Null if there is none.
+  /// Chooses a key that both this node and a peer have, or returns null. It prefers the peer's
+  /// primary key, which is the first of `peer_keys`, and then this node's primary key.
   [[nodiscard]] const link_key* common(std::span<const link_key_id> peer_keys) const;
 
  private:

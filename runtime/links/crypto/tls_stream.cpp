@@ -31,7 +31,7 @@ SSL_SESSION* session_with(SSL* ssl, const link_key& key) {
 
 }  // namespace
 
-/// What OpenSSL calls, and its objects that all streams share.
+/// The functions that OpenSSL calls, and the OpenSSL objects that all streams share.
 struct tls_stream::callbacks {
   static tls_stream& of(SSL* ssl) { return *static_cast<tls_stream*>(SSL_get_app_data(ssl)); }
 
@@ -64,6 +64,8 @@ struct tls_stream::callbacks {
     return 1;
   }
 
+  /// At the acceptor, reads the dialler's PSK identity. It sets `session` only if this node has the
+  /// same label and the key that the dialler uses.
   static int find_key(SSL* ssl, const unsigned char* identity, std::size_t size,
                       SSL_SESSION** session) {
     tls_stream& self = of(ssl);
@@ -82,7 +84,8 @@ struct tls_stream::callbacks {
     return 1;
   }
 
-  /// Comes after `find_key`. The alert lets the dialler log the reason too.
+  /// Refuses a dialler for which `find_key` has found no key. The type of the alert tells the
+  /// dialler the reason, so that it can log it too.
   static int check_hello(SSL* ssl, int* alert, void*) {
     tls_stream& self = of(ssl);
     if (SSL_is_server(ssl) == 0) return SSL_TLSEXT_ERR_OK;
@@ -153,7 +156,7 @@ tls_stream::tls_stream(link_end end, link_keys keys, std::size_t key_index,
   identity_ = identity_prefix;
   wire::put_fixed(identity_, keys_.label_hash(), 8);
   for (const link_key_id id : ids) wire::put_fixed(identity_, static_cast<std::uint32_t>(id), 4);
-  SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, nullptr);  // no certificate is trusted
+  SSL_set_verify(ssl_.get(), SSL_VERIFY_PEER, nullptr);  // No certificate is trusted.
   SSL_set_connect_state(ssl_.get());
 }
 
@@ -185,7 +188,8 @@ result<std::size_t> tls_stream::with_input(std::string_view& input, Call call) {
 result<void> tls_stream::handshake(std::string_view& input) {
   const auto outcome = with_input(input, [this] { return SSL_do_handshake(ssl_.get()); });
   if (!outcome) return outcome.error();
-  if (*outcome != 0 && SSL_session_reused(ssl_.get()) != 1) return errc::not_authentic;  // no PSK
+  // OpenSSL counts a session as reused only if the PSK has authenticated it.
+  if (*outcome != 0 && SSL_session_reused(ssl_.get()) != 1) return errc::not_authentic;
   is_secure_ = *outcome != 0;
   return {};
 }

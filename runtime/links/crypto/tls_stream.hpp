@@ -1,5 +1,6 @@
-// One end of a TLS 1.3 connection whose only credential is a key of the cluster, as an external PSK
-// with X25519 (psk_dhe_ke). There are no certificates, tickets or early data.
+// Secures a link between two nodes with TLS 1.3. The only credential is a key of the cluster, as an
+// external PSK with X25519 (psk_dhe_ke). There are no certificates, tickets or early data. The
+// *dialler* is the TLS client, and the *acceptor* the server.
 //
 // Pure apart from OpenSSL's functions: the caller moves the bytes. Functions that take `input`
 // remove from it what they have used, and never use a byte beyond the record that they need.
@@ -19,7 +20,7 @@
 #include <string_view>
 #include <vector>
 
-struct ssl_st;  // of OpenSSL
+struct ssl_st;  // OpenSSL's `SSL`.
 
 namespace gossamer::links {
 
@@ -27,7 +28,7 @@ class tls_stream {
  public:
   /// The first byte that a dialler sends.
   static constexpr char first_byte = 0x16;
-  /// The sending key is replaced after so many bytes. Each write counts as 16 KiB more.
+  /// The number of bytes after which the sending key is replaced. Each write counts 16 KiB extra.
   static constexpr std::uint64_t key_update_bytes = 1U << 30U;
 
   /// A dialler uses the key number `key_index` of `keys`; an acceptor takes any of them.
@@ -42,9 +43,10 @@ class tls_stream {
   [[nodiscard]] bool is_secure() const { return is_secure_; }
   /// Returns the number of decrypted bytes in `output`; 0 if it needs more input.
   [[nodiscard]] result<std::size_t> read(std::string_view& input, std::span<char> output);
-  /// Appends the encrypted bytes to `output`. Only after the handshake.
+  /// Encrypts `plain`, and appends the result to `output`. Call it only after the handshake.
   [[nodiscard]] result<void> write(std::string_view plain, std::vector<char>& output);
-  /// What `handshake` and `read` have to send. `write` sends it too.
+  /// Returns the bytes for the peer that `handshake` and `read` have produced. If they are not
+  /// taken, the next `write` puts them before its own bytes.
   [[nodiscard]] std::string take_output();
 
   /// The bytes that the last call lacked to complete a header or a record.
@@ -52,7 +54,7 @@ class tls_stream {
   /// True if `read` returns bytes without any input.
   [[nodiscard]] bool has_decrypted() const;
   [[nodiscard]] link_key_id key() const { return key_; }
-  /// At the acceptor: the keys that the dialler has, first the one that it used.
+  /// At the acceptor, returns the ids of the dialler's keys, beginning with the key that it used.
   [[nodiscard]] const std::vector<link_key_id>& offered() const { return offered_; }
   [[nodiscard]] std::uint64_t key_updates() const { return key_updates_; }
 
@@ -62,7 +64,8 @@ class tls_stream {
     void operator()(ssl_st* ssl) const noexcept;
   };
 
-  /// Calls a function of OpenSSL with this input. 0 if it needs more.
+  /// Calls a function of OpenSSL that reads from `input`. Returns its result, or 0 if it needs more
+  /// input.
   template <class Call>
   [[nodiscard]] result<std::size_t> with_input(std::string_view& input, Call call);
   [[nodiscard]] errc failure() const;
@@ -70,14 +73,14 @@ class tls_stream {
   const link_keys keys_;
   const std::uint64_t update_after_bytes_;
   link_key_id key_{};
-  std::string identity_;  // of the PSK
+  std::string identity_;  // The PSK identity: a prefix, the label's hash and the key ids.
   std::vector<link_key_id> offered_;
-  int refused_with_ = 0;  // the alert of an acceptor that lacks the label or the key
+  int refused_with_ = 0;  // The alert that this acceptor sent for a wrong label or key.
   bool has_other_label_ = false;
   bool is_secure_ = false;
   std::string_view input_;
   std::vector<char> output_;
-  std::vector<char>* sink_ = &output_;
+  std::vector<char>* sink_ = &output_;  // The buffer to which OpenSSL writes at present.
   std::size_t missing_bytes_ = 0;
   std::uint64_t bytes_with_key_ = 0;
   std::uint64_t key_updates_ = 0;

@@ -1,5 +1,5 @@
-// The messages of a link's handshake, and their bytes. `docs/internals/wire/links.md` describes
-// them.
+// Encodes and decodes the handshake of a link without TLS, to a node of an older release.
+// `docs/internals/wire/links.md` describes the messages.
 //
 // A message is a head with its type and size, and a body. Decoders ignore bytes after the known
 // fields of a body, so that later versions can add some.
@@ -26,7 +26,8 @@ namespace gossamer::links {
 enum class handshake_type : std::uint8_t { greeting = 1, answer = 2, info = 3, verdict = 4 };
 
 inline constexpr std::size_t handshake_head_bytes = 7;
-/// Of one message with its head. The five messages of a handshake have less than 4 KiB.
+/// The largest message with its head, in bytes. The five messages of a handshake have less than 4
+/// KiB.
 inline constexpr std::size_t handshake_message_max = 800;
 
 struct handshake_head {
@@ -34,9 +35,10 @@ struct handshake_head {
   std::size_t body_bytes = 0;
 };
 [[nodiscard]] std::string encode(const handshake_head& head);
-/// False if `begin`, the first bytes of a message, cannot be of a gossamer link.
+/// Returns true if `begin`, the first bytes of a message, matches this handshake's magic bytes so
+/// far.
 [[nodiscard]] bool is_handshake(std::string_view begin);
-/// `bytes` has a whole head.
+/// Decodes a head. `bytes` must have at least `handshake_head_bytes` bytes.
 [[nodiscard]] handshake_head decode_head(std::string_view bytes);
 
 /// A greeting is neither secret nor authentic when it arrives. The messages with the peer info
@@ -47,15 +49,15 @@ struct greeting {
   /// The newest format of the handshake that the node knows. All formats begin with these fields.
   std::uint8_t format = 1;
   std::uint64_t label_hash = 0;
-  std::string key_part;              // the public part of a key_share
-  std::vector<link_key_id> key_ids;  // the primary key first
+  std::string key_part;              // The public part of a key_share.
+  std::vector<link_key_id> key_ids;  // The sender's keys, its primary key first.
 };
 [[nodiscard]] std::string encode(const greeting& message);
 [[nodiscard]] result<greeting> decode_greeting(std::string_view body);
 
-/// The acceptor's greeting. Its format is the one that both use.
+/// The acceptor's answer to a greeting. Both ends use the format that it names.
 struct greeting_answer {
-  std::optional<link_key_id> key;  // none if the two nodes have no key in common
+  std::optional<link_key_id> key;  // The chosen key; empty if the nodes have no key in common.
   greeting acceptor_greeting;
 };
 [[nodiscard]] std::string encode(const greeting_answer& answer);

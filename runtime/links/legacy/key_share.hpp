@@ -15,7 +15,7 @@
 
 namespace gossamer::links {
 
-/// Make a new one for each link.
+/// A temporary pair of keys. Each link needs a new pair.
 class key_share {
  public:
   static constexpr std::size_t public_bytes = 32;
@@ -26,9 +26,10 @@ class key_share {
   key_share& operator=(const key_share&) = delete;
   ~key_share();
 
-  /// What the other end needs. Not secret.
+  /// Returns the public key, which the other end needs.
   [[nodiscard]] std::string public_part() const;
-  /// None if `peer_part` is not the public part of another end.
+  /// Computes the secret that both ends share. Returns nothing if `peer_part` is no valid public
+  /// key.
   [[nodiscard]] std::optional<std::string> common_secret(std::string_view peer_part) const;
 
  private:

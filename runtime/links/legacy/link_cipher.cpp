@@ -18,7 +18,7 @@ const unsigned char* raw(std::string_view text) {
 
 enum class use : int { open = 0, seal = 1 };
 
-/// A context that keeps the expanded key. Each message sets only the nonce.
+/// Returns a context that keeps the expanded key, so that each message sets only the nonce.
 cipher_context keyed(const membership::aead_key& key, use direction) {
   cipher_context context(EVP_CIPHER_CTX_new());
   EVP_CIPHER* gcm = EVP_CIPHER_fetch(nullptr, "AES-256-GCM", nullptr);

@@ -1,4 +1,6 @@
-// The encryption of one direction of a link: AES-256-GCM, whose nonce is the number of the message.
+// Encrypts one direction of a link without TLS, to a node of an older release. The cipher is
+// AES-256-GCM, and its nonce is the number of the message. To *seal* is to encrypt, and to *open*
+// is to verify and decrypt.
 //
 // The key comes from the handshake and is used for one direction of one link only, so no nonce is
 // ever repeated. The number is not sent. So a message opens only if it is the next one, and nothing
@@ -19,7 +21,7 @@
 #include <string>
 #include <string_view>
 
-struct evp_cipher_ctx_st;  // of OpenSSL
+struct evp_cipher_ctx_st;  // OpenSSL's `EVP_CIPHER_CTX`.
 
 namespace gossamer::links {
 
@@ -30,10 +32,10 @@ using cipher_context = std::unique_ptr<evp_cipher_ctx_st, cipher_context_free>;
 
 /// The bytes that sealing adds to a message.
 inline constexpr std::size_t sealed_overhead_bytes = membership::aead_tag_bytes;
-/// Of one message, sealed. OpenSSL counts in `int`.
+/// The largest sealed message. It is limited because OpenSSL counts bytes in `int`.
 inline constexpr std::size_t sealed_bytes_max = 1U << 30U;
 
-/// The sender's half.
+/// Encrypts the messages that this node sends.
 class link_sealer {
  public:
   explicit link_sealer(const membership::aead_key& key);
@@ -47,7 +49,7 @@ class link_sealer {
   std::uint64_t next_ = 0;
 };
 
-/// The receiver's half.
+/// Verifies and decrypts the messages that this node receives.
 class link_opener {
  public:
   explicit link_opener(const membership::aead_key& key);

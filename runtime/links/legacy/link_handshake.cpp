@@ -50,7 +50,7 @@ result<void> link_handshake::receive(std::string_view bytes) {
   return take(arrived.substr(handshake_head_bytes));
 }
 
-/// Takes a complete message.
+/// Decrypts a complete message if the keys are known, and handles it by its type.
 result<void> link_handshake::take(std::string_view body) {
   std::string plain(body);
   if (opener_) {
@@ -97,7 +97,7 @@ result<void> link_handshake::take_answer(std::string_view body) {
   return {};
 }
 
-/// Finds out why two nodes have no common key.
+/// Fails the handshake, and says whether the cluster's label or its secret differs.
 errc link_handshake::fail_without_common_key(const greeting& peer_greeting) {
   if (peer_greeting.label_hash != keys_.label_hash()) return fail(errc::other_cluster);
   return fail(errc::secret_differs,
@@ -141,8 +141,8 @@ const direction_keys& link_handshake::keys() const {
   return message_keys_;
 }
 
-/// Sends a message. The associated data of a sealed one is everything that was said before it, so a
-/// node accepts peer info only from a peer that has seen the same greetings.
+/// Sends a message. An encrypted message authenticates all earlier messages as its associated data,
+/// so a node accepts peer info only from a peer that has seen the same greetings.
 void link_handshake::send(handshake_type type, std::string_view body) {
   const std::size_t begin = transcript_.size();
   if (sealer_) {

@@ -29,14 +29,14 @@ class link_handshake final : public handshake {
   /// The first byte that a dialler sends.
   static constexpr char first_byte = 'g';
 
-  /// `random` must be unpredictable, and is used only here.
+  /// `random` must be unpredictable. Only the constructor uses it.
   link_handshake(link_end end, peer_info own_info, link_keys keys, random_source& random);
 
   [[nodiscard]] std::string take_output() override { return std::exchange(output_, {}); }
   [[nodiscard]] std::size_t wanted() const override;
   [[nodiscard]] result<void> receive(std::string_view bytes) override;
   [[nodiscard]] link_security release() override;
-  /// For the messages of the link. Only in the phase `open`.
+  /// Returns the keys for the link's messages. Call it only in the phase `open`.
   [[nodiscard]] const direction_keys& keys() const;
 
  private:
@@ -54,11 +54,11 @@ class link_handshake final : public handshake {
   link_keys keys_;
   key_share share_;
   greeting greeting_;
-  handshake_type next_;         // the type of the message that must arrive
-  std::string transcript_;      // all messages of both ends so far
-  std::size_t message_at_ = 0;  // where the arriving message begins in it
+  handshake_type next_;         // The type of the message that must arrive.
+  std::string transcript_;      // All messages of both ends so far.
+  std::size_t message_at_ = 0;  // Where the arriving message begins in `transcript_`.
   std::string output_;
-  // They exist once both greetings are known. From then on all messages are sealed.
+  // The ciphers exist once both greetings are known. From then on all messages are encrypted.
   std::optional<link_sealer> sealer_;
   std::optional<link_opener> opener_;
   direction_keys message_keys_;

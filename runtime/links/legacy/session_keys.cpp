@@ -18,7 +18,8 @@ session_keys derive(const link_key& key, const exchanged_keys& exchanged, link_e
     std::copy_n(derived.begin() + index * part_key.size(), part_key.size(), part_key.begin());
     return part_key;
   };
-  // In the order of the bytes: from the dialler, from the acceptor.
+  // In each pair of derived keys, the dialler sends with the first and the acceptor with the
+  // second.
   session_keys keys{{part(0), part(1)}, {part(2), part(3)}};
   if (own_end == link_end::acceptor) {
     std::swap(keys.handshake.send, keys.handshake.receive);

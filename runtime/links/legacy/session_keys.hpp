@@ -1,4 +1,4 @@
-// The keys of one link to a node of an older release.
+// Derives the keys of one link without TLS, to a node of an older release.
 #pragma once
 
 #include "runtime/links/crypto/link_keys.hpp"
@@ -18,7 +18,7 @@ struct session_keys {
   direction_keys messages;
 };
 
-/// New keys for one link, from the public parts of both ends and their common secret; see
+/// The result of a key exchange: the public keys of both ends, and their common secret; see
 /// `key_share`.
 struct exchanged_keys {
   std::string_view dialler_part;
