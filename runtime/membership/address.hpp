@@ -16,7 +16,7 @@ struct address {
 
   auto operator<=>(const address&) const = default;
   [[nodiscard]] bool is_v4() const;
-  /// `10.0.0.1:7946` or `[fe80:0:0:0:0:0:0:1]:7946`.
+  /// Formats the address as `10.0.0.1:7946` or `[fe80:0:0:0:0:0:0:1]:7946`.
   [[nodiscard]] std::string text() const;
   [[nodiscard]] static address v4(std::uint32_t ip, std::uint16_t port);
 };

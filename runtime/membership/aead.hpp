@@ -1,4 +1,5 @@
-// Port: authenticated encryption of datagrams. `runtime/links` implements it with OpenSSL.
+// The interface for the authenticated encryption of datagrams, which keeps OpenSSL out of this
+// folder. `runtime/links` implements it.
 #pragma once
 
 #include <array>

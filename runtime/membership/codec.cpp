@@ -229,7 +229,7 @@ sync_refused take_sync_refused(reader& input) {
   return {take_record(input), clock, is_known ? static_cast<refusal>(reason) : refusal::other};
 }
 
-/// Nothing if the type is unknown.
+/// Decodes the body of a message. Returns nothing if the type is unknown.
 std::optional<message> take_message(std::uint8_t type, reader& input) {
   switch (type) {
     case type_ping: return take_ping(input);

@@ -19,8 +19,8 @@ namespace gossamer::membership {
 
 /// The largest packet that a node accepts in a datagram.
 inline constexpr std::size_t datagram_payload_max = 1352;
-/// The largest packet that it sends in one. With its envelope, that is a datagram of 1,232 bytes,
-/// which every path of IPv6 carries in one piece: 1,280 bytes (RFC 8200, 5) less the headers.
+/// The largest packet that a node sends in a datagram. With its envelope it has 1,232 bytes, which
+/// every path of IPv6 carries in one piece: 1,280 bytes (RFC 8200, 5) less the headers.
 inline constexpr std::size_t datagram_payload_sent_max = 1186;
 /// The largest packet on a link.
 inline constexpr std::size_t link_payload_max = 8U << 20U;
@@ -32,13 +32,14 @@ inline constexpr milliseconds relay_timeout_max{30'000};
 /// The type byte of a message, as `docs/internals/wire/gossip.md` lists them.
 [[nodiscard]] std::uint8_t type_of(const message& content);
 
-/// One message with its type and length.
+/// Encodes one message with its type and length.
 [[nodiscard]] std::string encode(const message& content);
 
 /// Returns the version byte of a packet. Append encoded messages to it.
 [[nodiscard]] std::string begin_packet(std::uint8_t version);
 
-/// Decodes a packet whose version is in `readable`. `payload_max` is one of the two limits above.
+/// Decodes a packet whose version is in `readable`. `payload_max` is `datagram_payload_max` or
+/// `link_payload_max`.
 [[nodiscard]] result<packet> decode(std::string_view payload, const version_range& readable,
                                     std::size_t payload_max);
 

@@ -14,7 +14,7 @@ constexpr char magic = 'g';
 constexpr std::uint8_t format_plain = 0x10;
 constexpr std::uint8_t format_sealed = 0x11;
 
-/// FNV-1a.
+/// Returns the 32-bit FNV-1a hash.
 std::uint32_t hash_of(std::string_view text) {
   std::uint32_t hash = 2166136261U;
   for (const char c : text) hash = (hash ^ static_cast<std::uint8_t>(c)) * 16777619U;

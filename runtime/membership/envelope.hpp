@@ -1,4 +1,5 @@
-// The outer layer of a datagram: its cluster and its encryption.
+// Wraps each gossip datagram, so that only nodes of the same cluster accept it. The *label* is the
+// cluster's name, and a *sealed* payload is encrypted and authenticated.
 //
 //     'g'  format  label hash(4)  [ nonce(24) ]  payload or sealed payload with tag(16)
 //

@@ -10,16 +10,16 @@
 namespace gossamer::membership {
 
 enum class errc {
-  malformed = 1,    // a message ends early, or a field exceeds its limit
-  too_large,        // more bytes, messages or members than the limits allow
-  wrong_version,    // this node cannot read the packet's version
-  not_an_envelope,  // not a datagram of gossamer
-  other_cluster,    // a datagram from a cluster with another label
-  not_encrypted,    // plain, but this node requires encryption
-  not_authentic,    // no key of the ring opens it
-  unknown_key,      // the key ring has no such key
-  key_in_use,       // the primary key cannot be removed
-  ring_full,        // the key ring has its largest number of keys
+  malformed = 1,    // A message ends early, or a field exceeds its limit.
+  too_large,        // There are more bytes, messages or members than the limits allow.
+  wrong_version,    // This node cannot read the packet's version.
+  not_an_envelope,  // The datagram is not one of gossamer.
+  other_cluster,    // The datagram comes from a cluster with another label.
+  not_encrypted,    // The datagram is plain, but this node requires encryption.
+  not_authentic,    // No key of the ring decrypts the datagram.
+  unknown_key,      // The key ring has no such key.
+  key_in_use,       // The primary key cannot be removed.
+  ring_full,        // The key ring has its largest number of keys.
 };
 
 [[nodiscard]] const boost::system::error_category& category() noexcept;

@@ -18,7 +18,7 @@ class local_health {
   [[nodiscard]] std::size_t score() const { return score_; }
   void improve() { score_ -= score_ == 0 ? 0 : 1; }
   void worsen(std::size_t steps) { score_ = std::min(worst_, score_ + steps); }
-  /// Call it after a pause, when this node knows nothing about the others.
+  /// Call it after this process was paused, when it knows nothing recent about other members.
   void set_worst() { score_ = worst_; }
 
   [[nodiscard]] duration scaled(duration interval) const {

@@ -1,4 +1,5 @@
-// The keys of a cluster. One key seals datagrams, and any of them can open one.
+// Lets a running cluster change its key. The primary key encrypts (seals) datagrams, and any key of
+// the ring may decrypt them.
 //
 // To change the key of a running cluster, `add` the new key, `use` it, and `remove` the old one.
 // Finish each step on all nodes before the next.
@@ -24,15 +25,15 @@ class key_ring {
   explicit key_ring(const aead_key& primary) : keys_{primary} {}
 
   [[nodiscard]] bool empty() const { return keys_.empty(); }
-  /// The key that seals; it is the first one. The ring must not be empty.
+  /// Returns the key that seals, which is the first key. The ring must not be empty.
   [[nodiscard]] const aead_key& primary() const;
   [[nodiscard]] std::span<const aead_key> keys() const { return keys_; }
 
-  /// Step 1. Does nothing if the ring has the key. The first key of a ring becomes its primary key.
+  /// Adds a key, unless the ring has it. The first key of a ring becomes its primary key.
   [[nodiscard]] result<void> add(const aead_key& key);
-  /// Step 2.
+  /// Makes a key of the ring its primary key.
   [[nodiscard]] result<void> use(const aead_key& key);
-  /// Step 3.
+  /// Removes a key, which must not be the primary key.
   [[nodiscard]] result<void> remove(const aead_key& key);
 
  private:

@@ -1,8 +1,9 @@
 // All members that a node knows: the living ones (alive or suspect), and a limited number of those
 // that are dead or have left.
 //
-// It finds members by id and by address. An address belongs to the latest boot that claimed it,
-// even after that boot has gone, so that the node recognises rumours about earlier boots.
+// The table finds members by id and by address. An address belongs to the latest boot (one run of a
+// process) that claimed it, even after that boot has gone, so that the node recognises rumours
+// about earlier boots.
 //
 // Limits: `members_max` living members. `forget` limits the others by number and age.
 #pragma once
@@ -28,12 +29,12 @@ namespace gossamer::membership {
 struct member {
   member_record record;
   status state = status::alive;
-  time_point since;                         // when its state last changed
-  std::optional<suspicion> suspected;       // only while `state` is suspect
-  std::optional<time_point> link_heard_at;  // when the last bytes came over its link
-  duration round_trip{};                    // of the last ping that it answered; 0 before
-  bool refuses = false;  // its address refused a connection since its last answer
-  std::size_t live_slot = 0;
+  time_point since;                         // When `state` last changed.
+  std::optional<suspicion> suspected;       // The suspicion, while `state` is suspect.
+  std::optional<time_point> link_heard_at;  // When bytes last came over the member's link.
+  duration round_trip{};                    // The duration of the last answered ping, or 0.
+  bool refuses = false;       // True if the member has refused a connection since its last answer.
+  std::size_t live_slot = 0;  // The index of a living member in `member_table::live()`.
 
   [[nodiscard]] bool is_live() const { return state == status::alive || state == status::suspect; }
 };
@@ -59,7 +60,7 @@ class member_table {
 
   [[nodiscard]] std::span<member* const> live() const { return live_; }
   [[nodiscard]] std::size_t gone_count() const { return gone_ids_.size(); }
-  /// Dead or left, the oldest first.
+  /// Returns the members that are dead or have left, the oldest first.
   [[nodiscard]] const std::deque<node_id>& gone() const { return gone_ids_; }
 
   /// Returns up to `count` different living members that `is_eligible` accepts. It shuffles instead
@@ -67,8 +68,8 @@ class member_table {
   [[nodiscard]] std::vector<member*> pick(random_source& random, std::size_t count,
                                           const std::function<bool(const member&)>& is_eligible);
 
-  /// Equal on two nodes whose tables have the same living members with the same incarnations. A
-  /// table does not contain its own node: add that by `digest_of`.
+  /// Returns a hash that is equal for two tables with the same living members and incarnations. A
+  /// table does not contain its own node, so XOR the hash with that node's `digest_of`.
   [[nodiscard]] std::uint64_t digest() const { return digest_; }
   [[nodiscard]] static std::uint64_t digest_of(const member_record& record);
 

@@ -1,4 +1,4 @@
-// The messages of the membership protocol, as values.
+// The messages of the membership protocol, as values. swim.hpp explains the protocol and its terms.
 //
 // `docs/internals/wire/gossip.md` describes their bytes, and which of them travel in datagrams and
 // which on links.
@@ -57,7 +57,7 @@ struct suspect {
   bool operator==(const suspect&) const = default;
 };
 
-/// The subject is dead. If it reports this itself (`from == subject`), it has left.
+/// The subject is dead. If it reports this itself (`accuser == subject`), it has left.
 struct dead {
   node_id subject;
   std::uint64_t incarnation = 0;
@@ -65,8 +65,8 @@ struct dead {
   bool operator==(const dead&) const = default;
 };
 
-/// Begins a sync, with the sender's record and the digest of its living members. `clock` is its
-/// wall time in microseconds, by which a node judges a stranger.
+/// Begins a sync, with the sender's record and the digest of its living members. `clock` is the
+/// sender's wall time in microseconds; an unknown node is refused if its clock differs too much.
 struct sync_offer {
   member_record source;
   std::uint64_t digest = 0;
@@ -76,12 +76,12 @@ struct sync_offer {
 
 struct sync_entry {
   status state = status::alive;
-  seconds age{};  // how long it has been dead or left
+  seconds age{};  // The time since the member died or left.
   member_record record;
   bool operator==(const sync_entry&) const = default;
 };
 
-/// The whole view of a node. `answer` asks the receiver for its own view.
+/// All members that a node knows. `wants_answer` asks the receiver for its own list.
 struct sync_state {
   node_id source;
   bool wants_answer = false;
@@ -98,11 +98,12 @@ struct sync_same {
 /// The answer to an offer from a node that the sender does not accept as a member.
 struct sync_refused {
   member_record source;
-  std::uint64_t clock = 0;  // of the sender
+  std::uint64_t clock = 0;  // The sender's wall time in microseconds.
   refusal reason = refusal::other;
   bool operator==(const sync_refused&) const = default;
 };
 
+/// A message's type byte on the wire is its index here plus 1, so add new types only at the end.
 using message = std::variant<ping, ping_request, ack, nack, alive, suspect, dead, sync_offer,
                              sync_state, sync_same, sync_refused>;
 
@@ -110,7 +111,7 @@ using message = std::variant<ping, ping_request, ack, nack, alive, suspect, dead
 struct packet {
   std::uint8_t version = 1;
   std::vector<message> messages;
-  std::size_t skipped_count = 0;  // messages of unknown type
+  std::size_t skipped_count = 0;  // The number of messages of an unknown type.
 };
 
 }  // namespace gossamer::membership

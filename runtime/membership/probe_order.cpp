@@ -6,7 +6,7 @@
 namespace gossamer::membership {
 
 void probe_order::add(const node_id& id, random_source& random) {
-  // After the current position, so that it is still probed in this round.
+  // The new member goes after the current position, so that it is still probed in this round.
   const auto index =
       position_ + static_cast<std::size_t>(random.below(round_.size() - position_ + 1));
   round_.push_back(id);

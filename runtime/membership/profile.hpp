@@ -1,5 +1,5 @@
-// The timing of the membership protocol: three profiles, and formulas that depend on the size of
-// the cluster.
+// The timing of the membership protocol: three profiles, and formulas that depend on N, the size of
+// the cluster. swim.hpp explains the terms.
 //
 // It differs from memberlist's defaults in these points:
 // - Rumours are repeated twice as often. Clusters of 3 to 5 otherwise fall silent before a
@@ -52,7 +52,7 @@ struct profile {
 /// For clusters over long distances: probes every 5 s.
 [[nodiscard]] profile wan_profile();
 
-/// How often a rumour is sent in a cluster of `nodes`, including this one.
+/// Returns how often a rumour is sent in a cluster of `nodes` nodes, including this node.
 [[nodiscard]] std::size_t retransmits(const profile& timing, std::size_t nodes);
 
 /// How many independent confirmations shorten a suspicion to its minimum: min(2, N - 2).
@@ -68,7 +68,7 @@ struct suspicion_bounds {
 [[nodiscard]] duration suspicion_timeout(suspicion_bounds bounds, std::size_t confirmations,
                                          std::size_t expected);
 
-/// Longer in large clusters, because a sync is larger there.
+/// Returns the time between two syncs. It grows with the cluster, because a sync grows too.
 [[nodiscard]] duration sync_interval(const profile& timing, std::size_t nodes);
 
 }  // namespace gossamer::membership

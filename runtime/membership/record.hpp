@@ -1,9 +1,10 @@
 // The record that a node publishes about itself, and the rules for comparing two records.
 //
 // A random 128-bit id and a boot epoch identify one boot of one process. The epoch is the wall time
-// at boot in microseconds, and always later than that of the previous boot. The name is a label,
-// and the node tag a hint inside ids. Only the node itself raises its incarnation, so the record
-// with the highest incarnation is the newest.
+// at boot in microseconds, and always later than that of the previous boot. The name is only a
+// label. The tag is a short number in the ids that the node makes, by which other nodes find it.
+// Only the node itself raises its incarnation, so the record with the highest incarnation is the
+// newest.
 #pragma once
 
 #include "gossamer/ids.hpp"
@@ -34,7 +35,8 @@ struct version_range {
   [[nodiscard]] bool overlaps(const version_range& other) const {
     return min <= other.max && other.min <= max;
   }
-  /// The version for messages to such a node: the preferred one, or the nearest that both can read.
+  /// Returns the version for messages to a node that reads `other`: `current`, or the nearest
+  /// version that both nodes can read.
   [[nodiscard]] std::uint8_t version_for(const version_range& other) const {
     return std::max({min, other.min, std::min(current, other.max)});
   }
@@ -76,25 +78,26 @@ inline constexpr std::chrono::microseconds epoch_ahead_max = std::chrono::years(
 /// epoch that this node used (0 if none). It ignores a damaged `persisted`.
 [[nodiscard]] std::uint64_t next_epoch(std::uint64_t persisted, std::uint64_t wall_microseconds);
 
-/// The state of a member as another node sees it. `left` is final for an id; `dead` is not.
+/// The state of a member as another node sees it. `left` is final for an id; `dead` is not. The
+/// numbers are those on the wire.
 enum class status : std::uint8_t { alive = 0, suspect = 1, dead = 2, left = 3 };
 [[nodiscard]] std::string_view text_of(status state);
 
-/// Why a node does not accept another one as a member.
+/// Why a node does not accept another node as a member. The numbers are those on the wire.
 enum class refusal : std::uint8_t {
-  other = 0,     // a reason that this version does not know
-  clock = 1,     // the clocks of the two nodes differ too much
-  epoch = 2,     // its boot epoch is damaged
-  versions = 3,  // there is no protocol version that both can read
-  full = 4,      // the node has as many members as its limit allows
+  other = 0,     // A reason that this version does not know.
+  clock = 1,     // The clocks of the two nodes differ too much.
+  epoch = 2,     // The refused node's boot epoch is damaged.
+  versions = 3,  // There is no protocol version that both can read.
+  full = 4,      // The refusing node has as many members as its limit allows.
 };
 [[nodiscard]] std::string_view text_of(refusal reason);
 
 /// SWIM's precedence rules: true if a claim replaces the known state.
 ///
 /// Left replaces every other state and is never replaced. Alive needs a higher incarnation. Suspect
-/// and dead need an equal or higher one, but a higher one to replace the same state. Suspect never
-/// replaces dead.
+/// and dead need an equal or higher incarnation, but suspect needs a higher one to replace suspect.
+/// Only alive and left replace dead.
 [[nodiscard]] bool overrides(status claim, std::uint64_t claim_incarnation, status known_state,
                              std::uint64_t known_incarnation);
 

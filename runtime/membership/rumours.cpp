@@ -43,13 +43,13 @@ std::size_t rumours::take(std::string& output, std::size_t size_max, std::size_t
   for (const auto& [order, entry] : order_) {
     if (sent_entries.size() == count_max || output.size() >= size_max) break;
     if (output.size() + entry->second.encoded.size() > size_max) {
-      if (++misses == misses_max) break;  // only a few bytes are free
+      if (++misses == misses_max) break;  // The packet is nearly full.
       continue;
     }
     output += entry->second.encoded;
     sent_entries.push_back(entry);
   }
-  // Only now, because changing the order would disturb the loop above.
+  // The ranks change only now, because reordering `order_` would disturb the loop above.
   for (const auto entry : sent_entries) {
     auto place = order_.extract(entry->second.order);
     if (++entry->second.order.sent >= limit) {

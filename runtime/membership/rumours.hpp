@@ -1,5 +1,6 @@
-// The updates that this node must pass on: encoded messages, each of which is sent a limited number
-// of times. Those that were sent least often come first.
+// Queues the updates about members (rumours) that this node must pass on in its datagrams. Each is
+// an encoded message, and is sent a limited number of times. The rumours that were sent least often
+// come first.
 //
 // Limits: `rumours_max`. Beyond it, the rumour that was sent most often is dropped. There is one
 // rumour for each subject, and one accusation for each pair of subject and accuser.
@@ -38,12 +39,13 @@ class rumours {
   static constexpr std::size_t misses_max = 8;
   struct key {
     node_id subject;
-    node_id accuser;  // zero for an update
+    node_id accuser;  // The accuser is zero unless the rumour is an accusation.
     auto operator<=>(const key&) const = default;
   };
-  struct rank {  // sent least often first, then the newest
+  /// Orders the rumours: those sent least often first, and among these the newest.
+  struct rank {
     std::size_t sent = 0;
-    std::uint64_t age = 0;  // counts down, so no two are equal
+    std::uint64_t age = 0;  // Each new rumour gets a lower number, so no two ranks are equal.
     auto operator<=>(const rank&) const = default;
   };
   struct item {

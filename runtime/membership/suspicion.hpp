@@ -15,13 +15,13 @@ namespace gossamer::membership {
 
 class suspicion {
  public:
-  /// More accusers do not shorten the suspicion, so they are not stored.
+  /// Confirmations beyond this number do not shorten the suspicion, so they are not stored.
   static constexpr std::size_t confirmations_max = 4;
 
   suspicion(const node_id& originator, time_point now, suspicion_bounds bounds,
             std::size_t expected);
 
-  /// True if this is a new accuser, and its accusation shortens the suspicion.
+  /// Adds an accuser. Returns true if the accuser is new, and shortens the suspicion.
   [[nodiscard]] bool confirm(const node_id& accuser);
   [[nodiscard]] time_point deadline() const;
   [[nodiscard]] time_point started() const { return started_; }

@@ -10,7 +10,7 @@ namespace gossamer::membership {
 namespace {
 
 node_id drawn_id(random_source& random) {
-  const std::uint64_t high = random.next() | 1U;  // never zero: zero means no node
+  const std::uint64_t high = random.next() | 1U;  // The id is never zero, which means no node.
   return {high, random.next()};
 }
 
@@ -27,7 +27,8 @@ swim::swim(settings config, random_source& random, time_point now)
       wall_microseconds_(settings_.wall_microseconds),
       wall_read_at_(now),
       health_(settings_.timing.health_levels),
-      // Random, so that answers to an earlier boot at this address do not match.
+      // The first number is random, so that answers to an earlier boot at this address do not
+      // match.
       sequence_(static_cast<std::uint32_t>(random.next())),
       offers_since_(now),
       last_gossip_(now - settings_.timing.gossip_interval) {
@@ -46,7 +47,7 @@ actions swim::start(time_point now) {
   const profile& timing = settings_.timing;
   running_ = true;
   wake_ = never;
-  // Random phases, so that nodes that start together do not send together.
+  // The timers get random phases, so that nodes that start together do not send together.
   probe_at_ = now + drawn_phase(timing.probe_interval);
   sync_at_ = now + drawn_phase(timing.sync_interval);
   heal_at_ = now + drawn_phase(timing.heal_interval);
@@ -62,7 +63,7 @@ actions swim::tick(time_point now, std::uint64_t wall_microseconds) {
   detect_pause(now);
   wake_ = never;
   run_leave(now);
-  // Before the probes: members whose time is over must not be probed again.
+  // Suspicions expire before the probe runs, so that a dead member is not probed again.
   run_suspicions(now);
   run_relays(now);
   run_probe(now);
@@ -140,7 +141,8 @@ void swim::detect_pause(time_point now) {
   notify(notice_kind::paused, self_);
 }
 
-/// This node was cut off. So missing answers and refutations say nothing about the other members.
+/// Drops the running probes and extends all suspicions, after this node was paused or stalled. The
+/// answers and refutations that it has missed say nothing about the other members.
 void swim::distrust_view(time_point now) {
   health_.set_worst();
   probe_.reset();
@@ -163,7 +165,7 @@ actions swim::link_heard(time_point now, const node_id& id) {
   std::erase(broken_links_, id);
   if (peer->state == status::suspect) {
     ++counters_.vetoes;
-    // The bytes refute the suspicion, so stop spreading it.
+    // The bytes on the link show that the member is alive, so the suspicion is no longer spread.
     rumours_.forget(id);
     change_state(*peer, status::alive, now);
     notify(notice_kind::recovered, peer->record);
@@ -210,7 +212,7 @@ void swim::notify(notice_kind kind, const member_record& subject) {
   actions_.notices.push_back({kind, subject, {}, {}});
 }
 
-/// For notices that unknown nodes can provoke: reports each kind and reason at most every 10 s.
+/// Reports each kind and reason at most every 10 s. It is for notices that strangers can provoke.
 void swim::notify_rarely(notice report, time_point now) {
   const auto [entry, first] = notified_at_.try_emplace({report.kind, report.reason}, now);
   if (!first && now - entry->second < seconds(10)) return;
@@ -222,8 +224,8 @@ std::uint8_t swim::version_for(const member& peer) const {
   return self_.versions.version_for(peer.record.versions);
 }
 
-/// The version for a node that may read any: each of this node's in turn, because the other node
-/// ignores those that it does not know.
+/// Returns a protocol version for a node whose versions are unknown. It tries each of this node's
+/// versions in turn, because the other node ignores packets that it cannot read.
 std::uint8_t swim::guess_version() {
   const int count = self_.versions.max - self_.versions.min + 1;
   return static_cast<std::uint8_t>(self_.versions.min + guesses_++ % count);
@@ -237,7 +239,8 @@ std::string swim::packet_with_rumours(std::uint8_t version, std::string_view fir
 }
 
 void swim::spread_self() {
-  // The last update of a leaving node is that it leaves. An unwell node must seem dead.
+  // A node does not announce itself as alive while it is leaving, or while it is unwell (stalled)
+  // and must seem dead.
   if (leaving_ || unwell_) return;
   rumours_.replace(self_.id, encode(alive{self_}));
 }

@@ -1,4 +1,12 @@
-// Membership of one node: SWIM with Lifeguard's extensions, as one object.
+// Finds out which nodes are in the cluster and which have failed, by SWIM with Lifeguard's
+// extensions.
+//
+// A node *probes* one member at a time with a ping, directly and then through other members, the
+// *relays*. A member that does not answer becomes a suspect, and is declared dead unless it
+// *refutes* that by raising its *incarnation*, a counter. Such updates spread as *rumours* in
+// datagrams. In a *sync*, two nodes compare all their members over their *link*, a TCP connection.
+// A node joins by offering a sync to a *seed* address. A *boot* is one run of a process; see
+// record.hpp.
 //
 // Pure: no socket, timer, clock or thread. Every public method takes the time and returns actions.
 // The caller carries them out, and calls `tick` at `wake`. If a `tick` is late, pass all waiting
@@ -49,13 +57,13 @@ struct settings {
   /// `epoch` comes from `next_epoch`, and `wall_microseconds` is the wall time of that call.
   std::uint64_t epoch = 0;
   std::uint64_t wall_microseconds = 0;
-  /// Random if absent.
+  /// The tag for this node's ids. Without one, a random tag is drawn.
   std::optional<node_tag> tag;
   std::string metadata;
   version_range versions = own_versions;
   profile timing;
   std::vector<address> seeds;
-  /// Also ping over the link, in parallel with the indirect pings.
+  /// If true, a probe also pings over the link, in parallel with the indirect pings.
   bool link_pings = true;
   /// This node replaces an earlier boot with its name and its IP address, so it keeps the name.
   bool is_replacement = false;
@@ -71,7 +79,7 @@ class swim {
  public:
   static constexpr std::size_t relays_max = 512;
   static constexpr duration absent_interval = seconds(1);
-  static constexpr std::size_t absent_probes_max = 16;  // in one interval
+  static constexpr std::size_t absent_probes_max = 16;  // The most pings in one `absent_interval`.
   static constexpr std::size_t offers_per_second_max = 64;
   static constexpr std::uint64_t incarnation_jump_max = 1U << 20U;
   static constexpr std::chrono::microseconds clock_difference_max = std::chrono::hours(1);
@@ -81,7 +89,8 @@ class swim {
   swim(settings config, random_source& random, time_point now);
 
   [[nodiscard]] actions start(time_point now);
-  /// `wall_microseconds` is the wall time of now. A clock that was wrong at boot may be right now.
+  /// Runs all work that is due. `wall_microseconds` is the present wall time, which may have been
+  /// corrected since the boot.
   [[nodiscard]] actions tick(time_point now, std::uint64_t wall_microseconds);
   /// `payload` is a datagram from `source`, or a message on the link to the node at `source`.
   [[nodiscard]] actions receive(time_point now, const address& source, std::string_view payload,
@@ -91,19 +100,20 @@ class swim {
   /// Call it when the link to `id` breaks. The next probe goes to that member, at once if possible,
   /// because its process may have ended. No more than every second probe is such a probe.
   [[nodiscard]] actions link_broken(time_point now, const node_id& id);
-  /// Call it with true when a lane of this node has not turned for too long, and with false when it
-  /// turns again. An unwell node seems dead to the others: it answers no pings, refutes nothing and
-  /// offers no syncs. Meanwhile it declares nobody dead. Then it refutes, and returns. Cut the
-  /// links of an unwell node, because bytes on a link prevent a suspicion.
+  /// Call it with true when a lane of this node has been stalled for too long, and with false when
+  /// the lane runs again. An unwell node seems dead to the other members: it answers no pings,
+  /// refutes nothing and offers no syncs. It declares nobody dead either. Once it is well, it
+  /// refutes and returns. Cut the links of an unwell node, because bytes on a link prevent a
+  /// suspicion.
   [[nodiscard]] actions unwell(time_point now, bool is_unwell);
   /// Sets the addresses of the seeds, at any time. They replace the earlier ones.
   [[nodiscard]] actions seeds_resolved(time_point now, std::vector<address> seeds);
-  /// Nothing listens at this address. If it is a member's, probes of that member neither change
-  /// this node's health nor depend on it. If it is a seed, a node that has not joined tries the
-  /// next one at once, so that dead seeds do not make it serve alone.
+  /// Call it when `endpoint` has refused a connection. If that is a member's address, probes of the
+  /// member neither change this node's health nor depend on it. If it is a seed, a node that has
+  /// not joined tries the next seed at once, so that dead seeds do not make it serve alone.
   [[nodiscard]] actions connection_refused(time_point now, const address& endpoint);
 
-  /// If no `tick` comes until this time, this node was paused.
+  /// Returns the time after which a late `tick` means that this process was paused.
   [[nodiscard]] time_point pause_deadline() const;
   /// Cuts `metadata` at `metadata_bytes_max` bytes.
   [[nodiscard]] actions set_metadata(time_point now, std::string metadata);
@@ -114,8 +124,9 @@ class swim {
   /// Joins again after a leave, as a new boot with a new id and epoch.
   [[nodiscard]] actions rejoin(time_point now);
 
-  /// After `name_taken`: where the node with this name is. This node has left and has no members.
-  /// It pings that node, and joins again as a new boot when that has stopped answering.
+  /// After the notice `name_taken`, returns the address of the node that has this node's name. This
+  /// node has then left and has no members. It pings the name's holder, and joins again as a new
+  /// boot when the holder has stopped answering.
   [[nodiscard]] std::optional<address> name_holder() const;
   /// An earlier boot with this node's name, until it is known whether that boot lives.
   [[nodiscard]] const std::optional<node_id>& twin() const { return twin_; }
@@ -163,13 +174,14 @@ class swim {
     time_point forget_at;
     bool nacked = false;
   };
-  struct arrival {  // the origin of the current message
+  /// Where a message came from, and thus how to answer it.
+  struct arrival {
     address source;
     channel transport = channel::datagram;
     std::uint8_t version = 1;
   };
 
-  // swim.cpp: entries, timers, output
+  // swim.cpp: entry points, timers and output
   [[nodiscard]] actions take_actions(time_point now);
   [[nodiscard]] time_point next_wake() const;
   [[nodiscard]] duration drawn_phase(duration interval);
@@ -198,7 +210,7 @@ class swim {
               std::chrono::microseconds clock_ahead = {});
   void on(const sync_refused& incoming, const arrival& origin, time_point now);
 
-  // swim_probe.cpp: failure detection
+  // swim_probe.cpp and swim_name.cpp: failure detection, and two nodes with one name
   void run_probe(time_point now);
   void end_probe(time_point now);
   void begin_probe(time_point now);
@@ -246,7 +258,7 @@ class swim {
   void begin_leave(time_point now);
   void run_leave(time_point now);
 
-  // swim_sync.cpp: whole views
+  // swim_sync.cpp: gossip, syncs and joining
   void run_sync(time_point now);
   void speed_up_syncs(time_point now);
   void run_heal(time_point now);
@@ -266,7 +278,7 @@ class swim {
 
   settings settings_;
   random_source& random_;
-  std::uint64_t wall_microseconds_;  // the wall time at `wall_read_at_`
+  std::uint64_t wall_microseconds_;  // The wall time at `wall_read_at_`.
   time_point wall_read_at_;
   member_record self_;
   member_table table_;
@@ -277,11 +289,11 @@ class swim {
   actions actions_;
 
   std::optional<probe> probe_;
-  std::vector<node_id>
-      broken_links_;          // living members whose link broke, and that were not probed since
-  bool out_of_turn_ = false;  // the last probe was for a broken link
+  /// The living members whose link broke, and that were not probed since.
+  std::vector<node_id> broken_links_;
+  bool out_of_turn_ = false;  // True if the last probe was for a broken link.
   std::map<std::uint32_t, relay> relays_;
-  std::set<std::pair<time_point, node_id>> expiries_;  // of suspicions
+  std::set<std::pair<time_point, node_id>> expiries_;  // The deadlines of the suspicions.
   std::uint32_t sequence_ = 0;
   std::size_t link_only_in_a_row_ = 0;
 
@@ -289,15 +301,15 @@ class swim {
   bool joined_ = false;
   bool leaving_ = false;
   bool unwell_ = false;
-  bool quiet_ = false;  // updates are not passed on at the moment
+  bool quiet_ = false;  // True during the first sync, whose new members are not passed on.
   std::optional<node_id> twin_;
   std::uint32_t twin_sequence_ = 0;
   struct name_wait {
     node_id holder;
     address endpoint;
     std::uint8_t version = 0;
-    std::vector<address> members{};  // some of before
-    std::size_t unanswered = 0;      // pings in a row
+    std::vector<address> members{};  // Some former members, through which to join again.
+    std::size_t unanswered = 0;      // The number of unanswered pings in a row.
     time_point ping_at = never;
   };
   std::optional<name_wait> name_wait_;
@@ -306,7 +318,8 @@ class swim {
   std::size_t offers_answered_ = 0;
   time_point offers_since_;
   std::optional<time_point> renewed_at_;
-  std::uint64_t contested_epoch_ = 0;  // of the latest boot that others know at this address
+  /// The epoch of the latest boot that other nodes know at this node's address.
+  std::uint64_t contested_epoch_ = 0;
   std::optional<time_point> stranger_at_;
   std::map<std::pair<notice_kind, refusal>, time_point> notified_at_;
 
@@ -320,7 +333,7 @@ class swim {
   time_point absent_at_ = never;
   std::size_t absent_probes_ = 0;
   time_point join_at_ = never;
-  std::vector<address> refusing_seeds_;  // in this round of joining
+  std::vector<address> refusing_seeds_;  // The seeds that refused in this round of joining.
   bool follows_refusal_ = false;
   time_point leave_at_ = never;
 };

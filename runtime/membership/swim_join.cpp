@@ -7,8 +7,8 @@ namespace gossamer::membership {
 
 using std::chrono::microseconds;
 
-/// Takes in the wall clock of now. If it was corrected before this node joined, the boot epoch
-/// comes from the wrong clock, and the node takes a new one.
+/// Stores the present wall time. If the clock was corrected before this node joined, the boot epoch
+/// comes from the wrong clock, so the node takes a new id and epoch.
 void swim::read_clock(time_point now, std::uint64_t wall_microseconds) {
   const bool corrected = differs_too_much(clock_ahead(wall_microseconds, now));
   wall_microseconds_ = wall_microseconds;
@@ -16,7 +16,9 @@ void swim::read_clock(time_point now, std::uint64_t wall_microseconds) {
   if (!corrected || !running_ || joined_) return;
   self_.epoch = 0;
   renew_self(now);
-  renewed_at_.reset();  // an earlier boot may still contest the new epoch
+  // Another boot at this address may still contest the new epoch, so the next renewal must not
+  // wait.
+  renewed_at_.reset();
 }
 
 std::uint64_t swim::wall_at(time_point now) const {
@@ -33,7 +35,7 @@ bool swim::differs_too_much(microseconds ahead) {
   return ahead > clock_difference_max || ahead < -clock_difference_max;
 }
 
-/// Why this node cannot accept a record, whoever passes it on.
+/// Returns why this node cannot accept a member's record, whoever passes it on, or else nothing.
 std::optional<refusal> swim::fault_of(const member_record& record, time_point now) const {
   if (!self_.versions.overlaps(record.versions)) return refusal::versions;
   if (record.epoch > wall_at(now) + static_cast<std::uint64_t>(epoch_ahead_max.count())) {
@@ -42,9 +44,9 @@ std::optional<refusal> swim::fault_of(const member_record& record, time_point no
   return std::nullopt;
 }
 
-/// Why this node does not accept the sender of an offer. Only strangers are judged by their clock,
-/// because a membership does not end when a clock steps. Both nodes get the same result, so neither
-/// becomes a member of the other.
+/// Returns why this node does not accept the sender of an offer, or else nothing. Only unknown
+/// nodes are judged by their clock, because a membership does not end when a clock steps. Both
+/// nodes get the same result, so neither becomes a member of the other.
 std::optional<refusal> swim::objection(const sync_offer& offer, time_point now) const {
   if (table_.find(offer.source.id) != nullptr) return std::nullopt;
   if (differs_too_much(clock_ahead(offer.clock, now))) return refusal::clock;
@@ -67,8 +69,8 @@ void swim::refuse(const member_record& record, refusal reason, time_point now,
       now);
 }
 
-/// Another node does not accept this one. There is nothing to do but to report it: this node offers
-/// syncs until one is accepted.
+/// Reports that another node does not accept this node. Nothing else is needed, because this node
+/// keeps offering syncs until an offer is accepted.
 void swim::on(const sync_refused& incoming, const arrival&, time_point now) {
   ++counters_.refused_by_others;
   const auto ahead = std::chrono::duration_cast<seconds>(clock_ahead(incoming.clock, now));

@@ -1,4 +1,5 @@
-// Two living nodes with one name: the later boot leaves, and waits until the name is free.
+// Handles two living nodes with one name. The node that booted later leaves, and waits until the
+// name is free. It calls the earlier node its *twin*.
 #include "runtime/membership/codec.hpp"
 #include "runtime/membership/swim.hpp"
 
@@ -36,7 +37,8 @@ std::optional<address> swim::name_holder() const {
   return name_wait_ ? std::optional(name_wait_->endpoint) : std::nullopt;
 }
 
-/// Nothing may wait for nodes that take this one for gone, and no claim about them may remain.
+/// Reports all members as left and forgets them, after this node has left to wait for its name.
+/// They take this node for gone, so nothing may wait for them, and no rumour about them may remain.
 void swim::forget_members(time_point now) {
   while (!table_.live().empty()) {
     member& peer = *table_.live().back();
@@ -51,6 +53,7 @@ void swim::forget_members(time_point now) {
   name_wait_->ping_at = now;
 }
 
+/// Pings the node that has this node's name, and joins again once it has stopped answering.
 actions swim::await_name(time_point now) {
   if (now < name_wait_->ping_at) return take_actions(now);
   wake_ = never;

@@ -47,8 +47,9 @@ void swim::begin_probe(time_point now) {
   probe_ = fresh;
 }
 
-/// Bad health makes a probe last longer, so that late answers count. No answer is expected from a
-/// target that refuses connections, and members with a broken link need not wait after an ack.
+/// A bad health score stretches a probe, so that late answers count. This takes the extra time away
+/// where it is useless: if the target refuses connections, or if it has answered and members with a
+/// broken link wait for their probe.
 void swim::shorten_probe(time_point now) {
   if (!probe_ || health_.score() == 0) return;
   const profile& timing = settings_.timing;
@@ -59,15 +60,15 @@ void swim::shorten_probe(time_point now) {
   }
   const member* const target = table_.find(probe_->target);
   if (target == nullptr || !target->refuses) return;
-  // The relays keep their time, because the target may refuse only this node.
+  // The relays still get their usual time to answer, because the target may refuse only this node.
   probe_->indirect_at =
       std::min(probe_->indirect_at, std::max(now, probe_->sent_at + timing.probe_timeout));
   probe_at_ =
       std::min(probe_at_, probe_->indirect_at + (timing.probe_interval - timing.probe_timeout));
 }
 
-/// Members with a broken link come first, but only every second time. So a link that breaks again
-/// and again does not take all probes.
+/// Returns the member to probe next. Members with a broken link come first, but only every second
+/// time, so that a link that breaks again and again does not take all probes.
 std::optional<node_id> swim::next_target() {
   out_of_turn_ = !out_of_turn_ && !broken_links_.empty();
   if (!out_of_turn_) return order_.next(random_);
@@ -79,7 +80,7 @@ std::optional<node_id> swim::next_target() {
 actions swim::link_broken(time_point now, const node_id& id) {
   member* peer = table_.find(id);
   if (!running_ || leaving_ || peer == nullptr || !peer->is_live()) return take_actions(now);
-  peer->link_heard_at.reset();  // these bytes came before the break
+  peer->link_heard_at.reset();  // Bytes from before the break no longer show that the peer lives.
   if (std::find(broken_links_.begin(), broken_links_.end(), id) == broken_links_.end())
     broken_links_.push_back(id);
   const bool waits = probe_ && !probe_->acked;
@@ -137,7 +138,8 @@ void swim::on(const ping& incoming, const arrival& origin, time_point now) {
   if (incoming.source == self_.id || unwell_) return;
   if (incoming.target == incoming.source) {
     if (leaving_) return;
-    // A stranger must first pass the checks of a sync.
+    // A ping to its own sender's id asks whoever has this address to get in touch. Only a known
+    // sender gets this node's record; an unknown sender must first pass the checks of a sync.
     if (table_.find(incoming.source) != nullptr) reply(origin, encode(alive{self_}));
     return answer_stranger(incoming, origin, now);
   }
@@ -146,7 +148,8 @@ void swim::on(const ping& incoming, const arrival& origin, time_point now) {
     if (joined_) {
       reply(origin, encode(alive{self_}));
     } else {
-      answer_stranger(incoming, origin, now);  // which may not accept this node
+      // The sender may refuse this node as a member, so it does not get this node's record yet.
+      answer_stranger(incoming, origin, now);
     }
     return;
   }
@@ -154,8 +157,9 @@ void swim::on(const ping& incoming, const arrival& origin, time_point now) {
   answer_stranger(incoming, origin, now);
 }
 
-/// Handles a ping from a node that is not a living member here. The node does not know this, so
-/// tell it.
+/// Sets the sender of a ping right if it is not a living member here. An unknown sender gets the
+/// offer of a sync. A known sender learns that it is dead or has left, or which boot has its
+/// address now.
 void swim::answer_stranger(const ping& incoming, const arrival& origin, time_point now) {
   const member* sender = table_.find(incoming.source);
   if (sender == nullptr) {

@@ -43,7 +43,8 @@ void swim::add_member(const member_record& record, const arrival& origin, time_p
   if (holder != nullptr && !booted_after(record, holder->record)) {
     ++counters_.stale_epoch;
     const std::string claim = encode(alive{holder->record});
-    // Only the node itself must learn this. Others that pass on old rumours need no answer.
+    // The record is older than the boot that holds its address. Only the node at that address must
+    // learn this. Nodes that pass on old rumours need no answer.
     if (origin.source == record.endpoint) {
       reply(origin, claim);
     } else if (origin.transport == channel::link) {
@@ -141,7 +142,7 @@ void swim::accuse(member& peer, std::uint64_t incarnation, const node_id& accuse
   }
   ++counters_.suspicions;
   const bool is_new = peer.state == status::alive;
-  change_state(peer, status::alive, now);  // ends an older suspicion
+  change_state(peer, status::alive, now);  // This ends the suspicion of an older incarnation.
   member_record record = peer.record;
   record.incarnation = incarnation;
   table_.update(peer, record);
@@ -175,8 +176,8 @@ void swim::on(const dead& incoming, const arrival& origin, time_point now) {
       // `left` is final for an id, so this node needs a new one.
       renew_self(now);
     } else if (refute(incoming.incarnation, origin)) {
-      offer_to(origin.source, origin.version,
-               now);  // others thought this node dead, so it has missed updates
+      // Other nodes thought this node dead, so it has missed updates, and needs a sync.
+      offer_to(origin.source, origin.version, now);
     }
     return;
   }
@@ -223,6 +224,7 @@ bool swim::has_live_link(const member& peer, time_point now) const {
          now - *peer.link_heard_at <= timing.probe_interval + timing.probe_timeout;
 }
 
+/// Returns true, and counts the case, if a claimed incarnation is implausibly far ahead.
 bool swim::absurd_jump(std::uint64_t claimed, std::uint64_t current) {
   if (claimed <= current || claimed - current <= incarnation_jump_max) return false;
   ++counters_.absurd_incarnation;

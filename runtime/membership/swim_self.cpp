@@ -6,9 +6,9 @@
 
 namespace gossamer::membership {
 
-/// Handles a claim that this node is suspect or dead, or that it has an incarnation that it never
-/// had. It ignores accusations that are older than its last refutation, because answering those
-/// causes storms.
+/// Refutes a claim that this node is suspect or dead, or has an incarnation that it never had, by
+/// announcing a higher incarnation. Claims from before the last refutation are ignored, because
+/// answering them causes storms of messages. Returns true if it has refuted the claim.
 bool swim::refute(std::uint64_t incarnation, const arrival& origin) {
   if (leaving_ || unwell_ || incarnation < self_.incarnation) return false;
   if (absurd_jump(incarnation, self_.incarnation)) return false;
@@ -21,7 +21,8 @@ bool swim::refute(std::uint64_t incarnation, const arrival& origin) {
 }
 
 void swim::raise_incarnation(std::uint64_t above) {
-  // That would refute suspicions. When the node is well, it announces all changes at once.
+  // An unwell (stalled) node must seem dead, and a higher incarnation would refute its suspicion.
+  // When the node is well again, it announces all changes at once.
   if (unwell_) return;
   self_.incarnation = std::max(self_.incarnation, above) + 1;
   spread_self();
@@ -30,7 +31,7 @@ void swim::raise_incarnation(std::uint64_t above) {
 actions swim::unwell(time_point now, bool is_unwell) {
   if (std::exchange(unwell_, is_unwell) == is_unwell || !running_ || leaving_)
     return take_actions(now);
-  // The others may not have sent updates to a node that seemed dead.
+  // Other members may not have sent updates to a node that seemed dead.
   distrust_view(now);
   if (!unwell_) {
     raise_incarnation(self_.incarnation);
@@ -58,6 +59,7 @@ void swim::contest_address(const member_record& record, time_point now) {
   renew_self(now);
 }
 
+/// Gives this node a new id and a later epoch, so that the other members see it as a new boot.
 void swim::renew_self(time_point now) {
   renewed_at_ = now;
   rumours_.forget(self_.id);
@@ -66,7 +68,7 @@ void swim::renew_self(time_point now) {
   self_.incarnation = 0;
   notify(notice_kind::renewed, self_);
   spread_self();
-  // This node is now the later boot, even if it was the earlier one before.
+  // This node is now the later boot in each conflict over a tag or name, so it must give way.
   for (const member* peer : table_.live()) resolve_tag_and_name(*peer, now);
   if (!joined_) join_at_ = now;
 }
@@ -125,7 +127,8 @@ void swim::begin_leave(time_point now) {
   self_.leaving = true;
   const std::string notice = encode(dead{self_.id, self_.incarnation, self_.id});
   rumours_.replace(self_.id, notice);
-  // Gossip is most likely to miss a member in a small cluster, where this reaches all of them.
+  // The notice also goes directly to some members. In a small cluster, where gossip is most likely
+  // to miss a member, that reaches all members.
   const std::size_t direct_count = std::min(live().size(), retransmits(settings_.timing, size()));
   for (const member* peer : live().first(direct_count))
     post(peer->record.endpoint, begin_packet(version_for(*peer)) + notice);

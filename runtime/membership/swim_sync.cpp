@@ -19,7 +19,7 @@ void swim::run_gossip(time_point now) {
   std::string payload;
   for (const member* peer : table_.pick(random_, timing.gossip_fanout, anybody)) {
     payload = packet_with_rumours(version_for(*peer), {});
-    // Only the version byte: there are no rumours left.
+    // A packet with only its version byte means that no rumours are left.
     if (payload.size() == 1) return;
     post(peer->record.endpoint, payload);
   }
@@ -45,9 +45,9 @@ void swim::run_sync(time_point now) {
   }
 }
 
-/// Call it when a member joins or goes. Updates from syncs are not passed on. So if most members of
-/// a large cluster learn the updates by syncs, the rumour may miss a few. Therefore syncs are as
-/// frequent as in a small cluster for a while.
+/// Makes syncs as frequent as in a small cluster for a while. Call it when a member joins or goes.
+/// Updates from syncs are not passed on, so if most members of a large cluster learn an update by a
+/// sync, its rumour may miss the remaining few.
 void swim::speed_up_syncs(time_point now) {
   const duration interval = settings_.timing.sync_interval;
   fast_syncs_until_ = now + 3 * interval;
@@ -99,7 +99,7 @@ void swim::probe_absent(time_point now) {
     const address& destination = absent[absent_probes_++ % absent.size()];
     const member* const peer = table_.holder(destination);
     std::string packet = begin_packet(peer == nullptr ? self_.versions.min : version_for(*peer));
-    // The accusation comes first, so that the answer has its refutation.
+    // The accusation precedes the ping, so that the member's answer already refutes it.
     if (peer != nullptr && peer->state == status::dead) {
       packet += encode(suspect{peer->record.id, peer->record.incarnation, self_.id});
     }
@@ -124,7 +124,8 @@ void swim::run_join(time_point now) {
     join_at_ = never;
     return;
   }
-  if (!std::exchange(follows_refusal_, false)) refusing_seeds_.clear();  // they may be up by now
+  // A new round tries all seeds again, because those that refused may be up by now.
+  if (!std::exchange(follows_refusal_, false)) refusing_seeds_.clear();
   const duration interval = settings_.timing.join_retry;
   join_at_ = now + interval +
              duration(static_cast<duration::rep>(
@@ -175,7 +176,7 @@ void swim::on(const sync_offer& offer, const arrival& origin, time_point now) {
   }
   hear_alive(offer.source, origin, now);
   const member* sender = table_.find(offer.source.id);
-  if (sender == nullptr) return;  // a later boot has its address
+  if (sender == nullptr) return;  // A later boot has the sender's address.
   ++counters_.syncs;
   const std::uint8_t version = version_for(*sender);
   if (sender->is_live() && offer.digest == digest()) {
@@ -188,13 +189,13 @@ void swim::on(const sync_offer& offer, const arrival& origin, time_point now) {
 
 void swim::on(const sync_state& view, const arrival& origin, time_point now) {
   if (view.source == self_.id || leaving_) return;
-  // Whoever has accepted this node has it in its view. Another view is for an earlier boot at this
-  // address.
+  // A node that has accepted this node lists it in its view. A view without this node was meant for
+  // an earlier boot at this address.
   const bool has_self =
       std::any_of(view.entries.begin(), view.entries.end(),
                   [this](const sync_entry& entry) { return entry.record.id == self_.id; });
   if (!joined_ && !has_self) return;
-  // All others already know the content of this node's first sync.
+  // This node does not spread what it learns in its first sync, because all members know that.
   quiet_ = table_.live().empty();
   for (const sync_entry& entry : view.entries) merge(entry, view.source, origin, now);
   quiet_ = false;
@@ -213,7 +214,7 @@ void swim::on(const sync_same& incoming, const arrival&, time_point) {
 void swim::merge(const sync_entry& entry, const node_id& sender, const arrival& origin,
                  time_point now) {
   const member_record& record = entry.record;
-  // Otherwise nodes would remind each other of this member for ever.
+  // Old entries are ignored, or nodes would remind each other of a dead member for ever.
   if (entry.age >= settings_.timing.dead_memory) return;
   // Any later boot at an address ends the earlier one, even if it came and went without this node
   // noticing.
@@ -237,7 +238,8 @@ void swim::merge(const sync_entry& entry, const node_id& sender, const arrival& 
   }
 }
 
-/// The offer finds out whether the member can be reached from here, or refuses connections.
+/// Remembers an unknown member that another node has lately declared dead, as it may return. The
+/// offer of a sync finds out whether the member can be reached from here, or refuses connections.
 void swim::learn_of_dead(const sync_entry& entry, time_point now) {
   const member_record& record = entry.record;
   const bool is_known = record.endpoint == self_.endpoint || table_.find(record.id) != nullptr ||
