@@ -1,4 +1,4 @@
-// The parts of an address as text, for all readers of addresses in this folder.
+// Parses the parts of a network address: numbers, IPv4 addresses and IPv6 addresses.
 //
 // Pure. Each function reads the whole text or nothing.
 #pragma once
@@ -16,7 +16,7 @@
 
 namespace gossamer::net {
 
-/// A decimal number that fits into `T`.
+/// Parses a decimal number that fits into `T`.
 template <class T>
 [[nodiscard]] std::optional<T> number_in(std::string_view text) {
   T value = 0;
@@ -26,7 +26,7 @@ template <class T>
   return value;
 }
 
-/// `10.0.0.1`
+/// Parses an address such as `10.0.0.1`.
 [[nodiscard]] inline std::optional<membership::address> ipv4_in(const std::string& text,
                                                                 std::uint16_t port) {
   in_addr parsed{};
@@ -34,7 +34,7 @@ template <class T>
   return membership::address::v4(ntohl(parsed.s_addr), port);
 }
 
-/// `fd00::1`, without brackets
+/// Parses an address such as `fd00::1`, without brackets.
 [[nodiscard]] inline std::optional<membership::address> ipv6_in(const std::string& text,
                                                                 std::uint16_t port) {
   membership::address parsed{{}, port};

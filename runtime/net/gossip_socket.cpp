@@ -24,7 +24,7 @@ send_failure reason_of(int error) {
     case EADDRNOTAVAIL:
     case EAFNOSUPPORT:
     case EINVAL:
-      return send_failure::no_route;  // EINVAL: for example from loopback to another machine
+      return send_failure::no_route;  // Sending from loopback to another machine gives EINVAL.
     case EAGAIN:
     case ENOBUFS:
     case ENOMEM: return send_failure::buffer_full;
@@ -35,8 +35,8 @@ send_failure reason_of(int error) {
   }
 }
 
-/// Datagrams that one system call receives. It has its own memory, because the receiver may use the
-/// lane's read buffer.
+/// The datagrams that one system call receives. A batch has its own memory, because the receiver
+/// may use the lane's read buffer.
 struct gossip_socket::batch {
   static constexpr std::size_t size_max = 32;
   struct datagram {
@@ -45,7 +45,7 @@ struct gossip_socket::batch {
     std::array<char, membership::envelope::datagram_bytes_max> bytes;
   };
 
-  /// For recvmmsg(), which changes the headers.
+  /// Resets and returns the headers, which each call of recvmmsg() changes.
   mmsghdr* prepare() {
     for (std::size_t i = 0; i < size_max; ++i) {
       datagram& slot = datagrams[i];
@@ -94,7 +94,7 @@ int gossip_socket::receive_buffer_bytes() const {
   int granted = 0;
   socklen_t size = sizeof granted;
   ::getsockopt(fd_.get(), SOL_SOCKET, SO_RCVBUF, &granted, &size);
-  return granted / 2;  // the kernel doubles what it grants, for its own headers
+  return granted / 2;  // The kernel doubles what it grants, for its own headers.
 }
 
 std::uint64_t gossip_socket::lost_by_kernel() const {
@@ -121,7 +121,7 @@ void gossip_socket::on_ready(std::uint32_t) {
 bool gossip_socket::drain() {
   const handler_scope scope(home_, "gossip");
   GOSSAMER_CHECK(!std::exchange(draining_, true));
-  home_.mark_dirty(*this);  // flush() ends the turn
+  home_.mark_dirty(*this);  // `flush` resets the count of datagrams at the end of the turn.
   bool has_more = true;
   while (has_more && turn_count_ < datagrams_per_turn) has_more = take_batch();
   draining_ = false;
@@ -132,7 +132,7 @@ void gossip_socket::flush() {
   turn_count_ = 0;
 }
 
-/// False if nothing is left.
+/// Receives one batch of datagrams, and passes them on. Returns false if the socket has no more.
 bool gossip_socket::take_batch() {
   const std::size_t count_max = std::min(batch::size_max, datagrams_per_turn - turn_count_);
   const int outcome = ::recvmmsg(fd_.get(), batch_->prepare(), static_cast<unsigned>(count_max),

@@ -1,7 +1,7 @@
-// The UDP socket of membership.
+// Sends and receives the UDP datagrams of the membership protocol.
 //
-// It knows addresses and bytes, but neither members nor envelopes. What it cannot send is lost,
-// because the protocol expects losses.
+// The socket knows addresses and bytes, but neither members nor encryption. A datagram that it
+// cannot send is dropped, because the protocol expects losses.
 //
 // Runs on: its lane, except the counters and `lost_by_kernel`.
 // Owns: the socket.
@@ -27,19 +27,19 @@ namespace gossamer::net {
 
 /// Why a datagram was not sent.
 enum class send_failure : std::uint8_t {
-  no_route,     // no route to this address, or an address of another family
-  buffer_full,  // the send buffer or the queue of the interface is full
+  no_route,     // There is no route to the address, or the address has another family.
+  buffer_full,  // The send buffer or the queue of the interface is full.
   too_large,
-  forbidden,  // by a firewall of this machine
+  forbidden,  // A firewall of this machine has refused the datagram.
   other,
-  count  // the number of reasons
+  count  // The number of reasons, which must stay the last enumerator.
 };
 /// The reason behind an errno of sendto().
 [[nodiscard]] send_failure reason_of(int error);
 
 struct gossip_counters {
   lane_counter received;
-  lane_counter oversized;  // received, and ignored
+  lane_counter oversized;  // Received datagrams that were ignored as too large.
   lane_counter sent;
   std::array<lane_counter, static_cast<std::size_t>(send_failure::count)> unsent_by_reason;
 
@@ -64,18 +64,19 @@ class gossip_socket final : private pollable, private flushable {
   };
 
   /// Binds to `endpoint`, and receives from then on. `::` takes IPv4 too, and means `0.0.0.0` on a
-  /// machine without IPv6. With port 0 the kernel chooses one. `home` and `handler` must outlive
-  /// the socket. Errors: those of the system, such as "address in use".
+  /// machine without IPv6. With port 0 the kernel chooses a port. `home` and `handler` must outlive
+  /// the socket.
+  /// Errors: those of the system, such as "address in use".
   [[nodiscard]] static result<std::unique_ptr<gossip_socket>> open(
       lane& home, const membership::address& endpoint, receiver& handler);
   ~gossip_socket() override;
 
-  /// The address that it is bound to.
+  /// Returns the address that the socket is bound to.
   [[nodiscard]] const membership::address& local() const { return local_; }
   /// The kernel may grant less than `receive_buffer_wanted`: `net.core.rmem_max` is the limit.
   [[nodiscard]] int receive_buffer_bytes() const;
 
-  /// Sends at once, or drops and counts.
+  /// Sends a datagram at once. If that fails, the datagram is dropped and counted.
   void send(const membership::address& destination, std::string_view bytes);
   /// Passes on the datagrams that wait in the kernel. Call it before `swim::tick`: after a pause of
   /// this node, the answers of others must count before any member is suspected. Returns false if
@@ -99,7 +100,7 @@ class gossip_socket final : private pollable, private flushable {
   unique_fd fd_;
   membership::address local_;
   std::unique_ptr<batch> batch_;
-  std::size_t turn_count_ = 0;  // in this turn
+  std::size_t turn_count_ = 0;  // The datagrams received in this turn of the lane.
   bool draining_ = false;
   gossip_counters counters_;
 };

@@ -26,8 +26,8 @@ result<unique_fd> bound(protocol transport, int family, const membership::addres
   if (!fd) return fd;
   const int enabled = 1;
   const int disabled = 0;
-  // A node that restarts can listen at once. For UDP this option would let two processes share a
-  // port.
+  // SO_REUSEADDR lets a node that restarts listen at once. For UDP it would let two processes share
+  // a port.
   if (transport == protocol::tcp)
     ::setsockopt(fd->get(), SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof enabled);
   if (family == AF_INET6)
@@ -37,7 +37,7 @@ result<unique_fd> bound(protocol transport, int family, const membership::addres
   return fd;
 }
 
-// True if the machine has no address of this family.
+// True if the error means that the machine has no address of the socket's family.
 bool is_missing(const error_code& error) {
   return error.value() == EAFNOSUPPORT || error.value() == EADDRNOTAVAIL;
 }
@@ -100,15 +100,15 @@ result<membership::address> address_of(const unique_fd& socket) {
 }
 
 std::vector<membership::address> route_addresses() {
-  // Addresses for documentation (RFC 5737, RFC 3849). No packet is sent, because connect() only
-  // makes a UDP socket choose its route. Port 9 is `discard`.
+  // The destinations are reserved for documentation (RFC 5737, RFC 3849). No packet is sent,
+  // because connect() only makes a UDP socket choose its route. Port 9 is `discard`.
   membership::address elsewhere{{0x20, 0x01, 0x0d, 0xb8}, 9};
   elsewhere.ip.back() = 1;
   std::vector<membership::address> addresses;
   for (const auto& destination : {membership::address::v4(0xcb007101, 9), elsewhere}) {
     const auto socket = open_socket(protocol::udp, family_of(destination));
     if (!socket) continue;
-    // Not an address that expires (RFC 4941).
+    // The kernel should choose a stable address, not a temporary one that expires (RFC 4941).
     const int preferred = IPV6_PREFER_SRC_PUBLIC;
     ::setsockopt(socket->get(), IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &preferred, sizeof preferred);
     const socket_address remote = to_socket_address(destination, family_of(destination));

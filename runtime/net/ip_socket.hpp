@@ -1,4 +1,5 @@
-// The sockets of a node, with addresses in the form of membership.
+// Opens a node's UDP and TCP sockets, and converts between `membership::address` and the addresses
+// of system calls.
 #pragma once
 
 #include "gossamer/result.hpp"
@@ -15,10 +16,10 @@ enum class protocol : std::uint8_t { udp, tcp };
 
 /// AF_INET or AF_INET6: the family of a socket that is bound to this address.
 [[nodiscard]] int family_of(const membership::address& endpoint);
-/// The form that a socket of `family` takes. An IPv6 address stays one, and
-/// an IPv4 socket then refuses it.
+/// Converts an address for a socket of `family`. An IPv6 address stays IPv6, so an IPv4 socket
+/// refuses it.
 [[nodiscard]] socket_address to_socket_address(const membership::address& endpoint, int family);
-/// From what the kernel wrote. Zero if the address is neither IPv4 nor IPv6.
+/// Converts an address from the kernel. The result is zero if it is neither IPv4 nor IPv6.
 [[nodiscard]] membership::address to_address(const socket_address& endpoint);
 
 /// A new socket that does not block, and is closed on exec.

@@ -1,7 +1,7 @@
-// How the TCP connections of links begin: a listening socket, and attempts to connect.
+// Accepts and opens the TCP connections between nodes.
 //
-// Both only make connected sockets. The handshake that follows, and its deadline, belong to the
-// owner.
+// The listener and the dialer only make connected sockets. The handshake that follows, and its
+// deadline, belong to their owner.
 //
 // Runs on: its lane.
 // Owns: its sockets, until it passes them on. They do not block, and have TCP_NODELAY.
@@ -24,30 +24,31 @@ namespace gossamer::net {
 /// handshakes is the owner's matter: it can pause the listener.
 class link_listener final : private acceptor::owner {
  public:
-  /// Connections that the kernel keeps while the listener is paused or rests. It refuses others.
+  /// The number of connections that the kernel keeps while the listener does not accept. It refuses
+  /// further connections.
   static constexpr int backlog = 256;
 
   class owner {
    public:
-    /// This may pause the listener, but not destroy it.
+    /// Takes a new connection. This function may pause the listener, but not destroy it.
     virtual void on_incoming(unique_fd connection, const membership::address& source) = 0;
 
    protected:
     ~owner() = default;
   };
 
-  /// Accepts from then on. `::` takes IPv4 too, and means `0.0.0.0` on a machine without IPv6. With
-  /// port 0 the kernel chooses one. `home` and `handler` must outlive the listener.
+  /// Listens at `endpoint`. `::` takes IPv4 too, and means `0.0.0.0` on a machine without IPv6.
+  /// With port 0 the kernel chooses a port. `home` and `handler` must outlive the listener.
   /// Errors: those of the system, such as "address in use".
   [[nodiscard]] static result<std::unique_ptr<link_listener>> open(
       lane& home, const membership::address& endpoint, owner& handler);
 
-  /// The address that it is bound to.
+  /// Returns the address that the listener is bound to.
   [[nodiscard]] const membership::address& local() const { return local_; }
   /// Accepts nothing until `resume`. New connections wait in the kernel.
   void pause() { loop_.pause(); }
   void resume() { loop_.resume(); }
-  /// How often it rested because fds or memory were exhausted. Any thread.
+  /// Returns how often accepting stopped because fds or memory were exhausted. Any thread.
   [[nodiscard]] std::uint64_t rests() const { return rests_.get(); }
 
  private:
@@ -66,7 +67,7 @@ class link_dialer final : private pollable {
  public:
   class owner {
    public:
-    /// Called once: the connection, or why there is none. This may destroy the dialer.
+    /// Is called once, with the connection or the error. This function may destroy the dialer.
     virtual void on_dialled(link_dialer& dialer, result<unique_fd> connection) = 0;
 
    protected:

@@ -12,7 +12,7 @@ using membership::address;
 
 namespace {
 
-constexpr std::size_t name_bytes_max = 253;  // RFC 1035, 2.3.4, as text
+constexpr std::size_t name_bytes_max = 253;  // The limit of RFC 1035, 2.3.4, for a name as text.
 
 bool is_name(std::string_view text) {
   const auto fits = [](char c) { return is_alphanumeric(c) || c == '-' || c == '_' || c == '.'; };
@@ -24,7 +24,7 @@ bool is_name(std::string_view text) {
 struct parts {
   std::string_view host;
   std::optional<std::string_view> port;
-  bool is_ipv6 = false;  // or nothing valid
+  bool is_ipv6 = false;  // True if the host is valid only as an IPv6 address.
 };
 
 parts split(std::string_view text) {

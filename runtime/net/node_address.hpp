@@ -1,4 +1,5 @@
-// The addresses of a node: as operators write them, and the one that it tells the others.
+// Parses a node's address as operators write it, and chooses the address that the node advertises
+// to other nodes.
 //
 // Pure: it looks up no names. `route_addresses` (ip_socket.hpp) finds the machine's own addresses.
 // Errors: a sentence for the operator, with the value and what is allowed.
@@ -17,7 +18,7 @@
 
 namespace gossamer::net {
 
-/// What is wrong with a value.
+/// Why an address that an operator has given is unusable.
 struct setup_error {
   std::string text;
   error_code code = make_error_code(boost::system::errc::invalid_argument);
@@ -28,19 +29,19 @@ using checked = boost::system::result<T, setup_error>;
 inline constexpr std::uint16_t default_port = 7946;
 
 enum class address_kind : std::uint8_t {
-  unspecified,  // `0.0.0.0` and `::`: all addresses of the machine
+  unspecified,  // `0.0.0.0` and `::` stand for all addresses of the machine.
   loopback,
   link_local,
-  group,  // multicast and broadcast
-  host,   // any other address: one that other machines may reach
+  group,  // A multicast or broadcast address.
+  host,   // Any other address: one that other machines may reach.
 };
 [[nodiscard]] address_kind kind_of(const membership::address& endpoint);
 
 struct host_and_port {
-  std::string host;  // a name, or an IP address without brackets
+  std::string host;  // A name, or an IP address without brackets.
   std::uint16_t port = default_port;
-  std::optional<membership::address>
-      endpoint;  // empty if `host` is a name, which the caller looks up
+  /// The parsed address; empty if `host` is a name, which the caller looks up.
+  std::optional<membership::address> endpoint;
 };
 
 /// Reads `10.0.0.1:7946`, `10.0.0.1`, `[fd00::1]:7946`, `fd00::1`, `::`, `node-1:7946` or `node-1`.
@@ -48,10 +49,10 @@ struct host_and_port {
 [[nodiscard]] checked<host_and_port> parse_host_and_port(std::string_view text,
                                                          std::uint16_t port = default_port);
 
-/// The address that a node tells the others. `bound` is that of its sockets, with their port.
-/// `option` is the value of `cluster_advertise`: `auto`, or an IP address with or without a port.
-/// For `auto` it is `bound`, or if that is `::` or `0.0.0.0`, the first of `own_addresses` that
-/// other machines may reach.
+/// Returns the address at which other nodes should reach this node. `bound` is the address of its
+/// sockets, with their port. `option` is the value of `cluster_advertise`: `auto`, or an IP address
+/// with or without a port. `auto` gives `bound`, or if that is `::` or `0.0.0.0`, the first of
+/// `own_addresses` that other machines may reach.
 [[nodiscard]] checked<membership::address> advertised(
     const membership::address& bound, std::string_view option,
     std::span<const membership::address> own_addresses);
