@@ -66,7 +66,7 @@ void discovery::on_answer(std::size_t source, const seed_answer& answer) {
                      answer.addresses.size());
   }
   home_.arm(*this, home_.now());
-  lookups_[source].reset();  // ends the caller
+  lookups_[source].reset();  // This destroys the lookup that is calling, so it comes last.
 }
 
 }  // namespace gossamer::discovery

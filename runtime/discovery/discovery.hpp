@@ -1,7 +1,8 @@
-// Finds the seeds of a node, again and again while it runs, because members come and go.
+// Finds the seeds of a node, which are the addresses through which it joins its cluster. The search
+// repeats while the node runs, because members come and go.
 //
-// `discovery_plan` says when it looks at each source. A change of a file is noticed within
-// `file_interval`.
+// A source of seeds is an address, a DNS name, a file or a program. `discovery_plan` says when each
+// source is asked. A change of a file is noticed within `file_interval`.
 //
 // Runs on: its lane, which never waits for DNS or programs. It reads files there, so they should be
 //   on a local disk.
@@ -25,9 +26,9 @@ namespace gossamer::discovery {
 
 struct discovery_settings {
   std::vector<seed_source> sources{};
-  membership::address self{};                     // is never a seed
-  std::vector<membership::address> remembered{};  // see peer_store
-  std::string dns_servers{};                      // for tests, see resolver_cares
+  membership::address self{};                     // This node's address, which is never a seed.
+  std::vector<membership::address> remembered{};  // The peers of the last boot; see peer_store.
+  std::string dns_servers{};  // Other DNS servers, for tests; see resolver_cares.
 };
 
 class discovery final : private timer {
@@ -56,8 +57,10 @@ class discovery final : private timer {
   std::string dns_servers_;
   changed on_change_;
   discovery_plan plan_;
-  std::vector<std::unique_ptr<seed_lookup>> lookups_;  // one for each source; most are null
-  std::vector<std::size_t> stamps_;                    // of the files, one for each source
+  /// The running lookup of each source, or null.
+  std::vector<std::unique_ptr<seed_lookup>> lookups_;
+  /// The last `file_stamp` of each source that is a file.
+  std::vector<std::size_t> stamps_;
   bool has_files_ = false;
   time_point check_files_at_;
   std::vector<membership::address> reported_seeds_;

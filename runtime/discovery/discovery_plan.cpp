@@ -40,7 +40,7 @@ discovery_plan::health_change discovery_plan::answered(std::size_t source,
                                                        const seed_answer& answer, time_point now) {
   auto& state = sources_[source];
   state.is_pending = false;
-  // `next` is earlier if the source changed, or the last member left, while it was asked.
+  // `due_at` is earlier if the source changed, or the last member left, during the lookup.
   state.due_at = std::min(state.due_at, now + interval_after(state, answer));
   if (!answer.addresses.empty()) state.addresses = answer.addresses;
   const bool was_faulty = std::exchange(state.faulty, !answer.fault.empty());
@@ -79,7 +79,8 @@ void discovery_plan::add(std::set<address>& addresses, const address& seed) cons
 std::vector<address> discovery_plan::seeds(time_point now) const {
   std::set<address> addresses;
   bool has_more = true;
-  for (std::size_t i = 0; has_more; ++i) {  // the i-th address of each source
+  // Each round takes one address of each source, so that all get a share of `seeds_max`.
+  for (std::size_t i = 0; has_more; ++i) {
     has_more = false;
     for (const source& state : sources_) {
       if (i >= state.addresses.size()) continue;

@@ -1,4 +1,5 @@
-// When a node looks at which source of seeds, and which seeds follow from the answers.
+// Decides when a node asks each source (a DNS name, a file or a program) for seeds, the addresses
+// through which it joins, and merges the answers. A node is *alone* while it knows no other member.
 //
 //     alone         each source at once, then after 1, 2, 4, 8 and every 10 s
 //     has members   each source every minute, or when the TTL of its DNS records ends, if that is
@@ -30,7 +31,7 @@ class discovery_plan {
   static constexpr duration retry_max = seconds(10);
   static constexpr duration refresh = seconds(60);
   static constexpr duration remembered_after = seconds(5);
-  /// All intervals are up to this part longer or shorter, so that nodes do not ask together.
+  /// All intervals vary by up to this fraction, so that nodes do not ask at the same time.
   static constexpr double jitter = 0.2;
 
   /// The node is alone at first. `self` is its own address, which is never a seed. `random` must
@@ -39,10 +40,10 @@ class discovery_plan {
                  std::vector<membership::address> remembered, random_source& random,
                  time_point now);
 
-  /// The numbers of the sources to look at now. Pass the answer of each to `answered`.
+  /// Returns the indexes of the sources to ask now. Pass the answer of each to `answered`.
   [[nodiscard]] std::vector<std::size_t> due(time_point now);
 
-  /// What an operator should know about a source.
+  /// Whether a source has begun or stopped to fail, which is worth a log line.
   enum class health_change : std::uint8_t { none, faulty, works_again };
   [[nodiscard]] health_change answered(std::size_t source, const seed_answer& answer,
                                        time_point now);
@@ -52,19 +53,19 @@ class discovery_plan {
   /// Call it when the first member is found, and when the last one is gone.
   void set_alone(bool is_alone, time_point now);
 
-  /// Sorted, without duplicates.
+  /// Returns the present seeds, sorted and without duplicates.
   [[nodiscard]] std::vector<membership::address> seeds(time_point now) const;
-  /// When to call `due` and `seeds` next; time_point::max() if never.
+  /// Returns when to call `due` and `seeds` next; time_point::max() if never.
   [[nodiscard]] time_point wake(time_point now) const;
 
  private:
   struct source {
-    bool is_fixed = false;  // an address
+    bool is_fixed = false;  // The source is a plain address, and needs no lookup.
     bool is_pending = false;
     bool faulty = false;
     time_point due_at;
     duration retry = retry_min;
-    std::vector<membership::address> addresses;  // the last good answer
+    std::vector<membership::address> addresses;  // The last good answer.
   };
   [[nodiscard]] duration interval_after(source& state, const seed_answer& answer);
   void add(std::set<membership::address>& addresses, const membership::address& seed) const;

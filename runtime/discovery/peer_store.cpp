@@ -19,7 +19,7 @@ namespace {
 constexpr std::string_view heading = "gossamer peers 1";
 constexpr std::size_t file_bytes_max = 64U << 10U;
 
-/// The rest of the next line, which must begin with `word` and a blank.
+/// Consumes the next line if it begins with `word` and a blank, and returns the rest of that line.
 std::optional<std::string_view> field(std::string_view& text, std::string_view word) {
   const auto end = text.find('\n');
   if (end == std::string_view::npos) return std::nullopt;
@@ -72,7 +72,8 @@ peer_store::peer_store(lane& home, const std::string& folder)
   }
 }
 
-peer_store::~peer_store() = default;  // as that of each future of std::async, `writing_` waits
+// The destructor of `writing_` waits for the write, because the future comes from std::async.
+peer_store::~peer_store() = default;
 
 std::uint64_t peer_store::begin_epoch(std::uint64_t wall_microseconds) {
   latest_.epoch = membership::next_epoch(latest_.epoch, wall_microseconds);
@@ -94,10 +95,10 @@ void peer_store::on_timer(time_point now) {
   const bool is_writing =
       writing_.valid() && writing_.wait_for(seconds(0)) != std::future_status::ready;
   if (!is_writing && latest_ == written_ && !failing_) return;
-  // The next look finds out whether the write has failed.
+  // The next call of the timer finds out whether the write has failed.
   write_at_ = now + write_interval;
   home_.arm(*this, write_at_);
-  if (is_writing) return;  // the disk is slow
+  if (is_writing) return;  // The disk is still busy with the previous write.
   writing_ = std::async(std::launch::async, [this, content = latest_] { write(content); });
   written_ = latest_;
 }

@@ -1,5 +1,5 @@
-// What a node remembers from one boot to the next: its last boot epoch, and the addresses of the
-// last members that were alive.
+// Keeps on disk what a node needs at its next boot: its boot epoch (the number that orders two
+// boots at one address), and the addresses of the last members that were alive.
 //
 //     gossamer peers 1
 //     epoch 1797610355123456
@@ -7,12 +7,12 @@
 //     peer [fd00:0:0:0:0:0:0:2]:7946
 //     end 2
 //
-// A file `peers` in the folder has it. Each node needs a folder of its own.
+// This text is in the file `peers` of the given folder. Each node needs a folder of its own.
 //
 // Runs on: its lane, except where marked. A thread of its own writes, because a disk may be slow.
 // Limits: `seeds_max` peers. Writes at most once in `write_interval`, and only changes.
-// Errors: a file that is damaged or cannot be read counts as empty. This, and a file that cannot be
-//   written, are warnings in the log; the node works without it.
+// Errors: a file that is damaged or cannot be read counts as empty. Failures to read or write are
+// warnings in the log, and the node works without the file.
 #pragma once
 
 #include "gossamer/result.hpp"
@@ -30,12 +30,12 @@
 namespace gossamer::discovery {
 
 struct remembered_peers {
-  std::uint64_t epoch = 0;  // 0: none
+  std::uint64_t epoch = 0;  // The epoch is 0 if no earlier boot is known.
   std::vector<membership::address> peers;
   friend bool operator==(const remembered_peers&, const remembered_peers&) = default;
 
   [[nodiscard]] std::string text() const;
-  /// Empty if the text is damaged or not complete.
+  /// Reads the result of `text()`. Returns nothing if the text is damaged or incomplete.
   [[nodiscard]] static std::optional<remembered_peers> parse(std::string_view text);
 };
 
@@ -53,10 +53,11 @@ class peer_store final : private timer {
   /// Returns the epoch for this boot (see `membership::next_epoch`) when it is on disk. Waits for
   /// the disk, so call it before the node starts. Any thread.
   [[nodiscard]] std::uint64_t begin_epoch(std::uint64_t wall_microseconds);
-  /// The peers of the last boot, and then those of `keep`.
+  /// Returns the peers of the last boot, until `keep` replaces them.
   [[nodiscard]] const std::vector<membership::address>& peers() const { return latest_.peers; }
-  /// Call it when members come or go, with this node's epoch and the addresses of the others. If
-  /// there are no others, the last ones are kept, because the node may need them to return.
+  /// Stores this node's epoch and the addresses of the other members. Call it when members come or
+  /// go. If `living` is empty, the earlier addresses stay, because the node may need them to
+  /// return.
   void keep(std::uint64_t epoch, std::vector<membership::address> living);
 
  private:
@@ -67,7 +68,7 @@ class peer_store final : private timer {
   std::string path_;
   remembered_peers latest_;
   remembered_peers written_;
-  time_point write_at_;  // not earlier
+  time_point write_at_;  // The earliest time for the next write.
   std::atomic<bool> failing_{false};
   std::future<void> writing_;
 };

@@ -21,8 +21,8 @@ namespace gossamer::discovery {
 
 namespace {
 
-/// How often to look whether the program has ended. Its pipes do not tell, because its own children
-/// may have them too.
+/// The interval at which to check whether the program has ended. Its pipes do not show that,
+/// because its children may keep them open.
 constexpr milliseconds look_interval{20};
 constexpr std::size_t error_bytes_max = 1024;
 
@@ -37,7 +37,7 @@ struct spawn_settings {
     posix_spawnattr_init(&attributes);
     posix_spawnattr_setflags(
         &attributes, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGDEF | POSIX_SPAWN_SETSIGMASK);
-    posix_spawnattr_setpgroup(&attributes, 0);  // a new one
+    posix_spawnattr_setpgroup(&attributes, 0);  // The program gets a new process group.
     sigset_t signals;
     sigfillset(&signals);
     posix_spawnattr_setsigdefault(&attributes, &signals);
@@ -54,15 +54,16 @@ struct spawn_settings {
   posix_spawnattr_t attributes{};
 };
 
-/// Kills the process group of `leader`, which no one has waited for yet, so that its number still
-/// belongs to it.
+/// Kills the process group of `leader`, and reaps the leader. The leader must not have been reaped
+/// before, or its pid might belong to another process.
 void end_group(pid_t leader) {
   ::kill(-leader, SIGKILL);
   if (::waitpid(leader, nullptr, WNOHANG) != 0) return;
   // A process that waits for a disk ends later, and the lane must not wait for that.
   try {
     std::thread([leader] { ::waitpid(leader, nullptr, 0); }).detach();
-  } catch (const std::system_error&) {  // no thread: it stays a zombie until this process ends
+  } catch (const std::system_error&) {
+    // Without a thread, the leader stays a zombie until this process ends.
   }
 }
 
@@ -79,9 +80,9 @@ int program_output::stream::open() {
   int ends[2] = {-1, -1};
   if (::pipe2(ends, O_CLOEXEC) != 0) return -1;
   fd_ = ends[0];
-  // Only this end must not block. The program may not expect that of its own.
+  // Only the read end is non-blocking, because the program may expect its writes to block.
   static_cast<void>(::fcntl(fd_, F_SETFL, O_NONBLOCK));
-  // If the lane cannot watch it, the rest is read when the program has ended.
+  // If the lane cannot watch the pipe, the output is read when the program has ended.
   static_cast<void>(home_.watch(fd_, *this, EPOLLIN));
   return ends[1];
 }
@@ -121,7 +122,7 @@ program_output::~program_output() {
   if (leader_ > 0) end_group(leader_);
 }
 
-/// Returns 0 or an errno.
+/// Starts the program. Returns 0 or an errno.
 int program_output::start(const std::vector<std::string>& arguments) {
   std::vector<char*> argv;
   argv.reserve(arguments.size() + 1);
@@ -137,7 +138,8 @@ int program_output::start(const std::vector<std::string>& arguments) {
   return error;
 }
 
-/// Leaves the process as a zombie, so that `end_group` can kill its group.
+/// Returns true if the program has ended, and notes a bad exit in `outcome_`. The process stays a
+/// zombie, so that `end_group` can kill its group.
 bool program_output::has_ended() {
   siginfo_t info{};
   if (::waitid(P_PID, static_cast<id_t>(leader_), &info, WEXITED | WNOHANG | WNOWAIT) != 0) {
@@ -171,7 +173,7 @@ void program_output::on_timer(time_point now) {
   outcome_.output = std::move(output_.text);
   outcome_.error_line = first_line(errors_.text);
   const finished done = std::move(done_);
-  done(std::move(outcome_));  // may destroy this object
+  done(std::move(outcome_));  // The call may destroy this object.
 }
 
 }  // namespace gossamer::discovery

@@ -28,8 +28,8 @@ class program_output final : private timer {
 
   struct outcome {
     std::string output;
-    std::string fault;       // why the output does not count; empty if the program succeeded
-    std::string error_line;  // the first line on stderr, printable
+    std::string fault;       // Why the output is unusable; empty if the program succeeded.
+    std::string error_line;  // The first line on stderr, made printable.
   };
   using finished = std::function<void(outcome)>;
 
@@ -51,12 +51,12 @@ class program_output final : private timer {
     ~stream() { close(); }
     /// Makes the pipe. Returns the write end, or -1.
     [[nodiscard]] int open();
-    /// True if there may be more to read.
+    /// Reads from the pipe once. Returns true if there may be more to read.
     bool read_some();
     void on_ready(std::uint32_t) override { read_some(); }
 
     std::string text;
-    bool overflow = false;  // there were more bytes than it keeps
+    bool overflow = false;  // True if the program wrote more than `bytes_kept_` bytes.
 
    private:
     void close();
@@ -73,7 +73,7 @@ class program_output final : private timer {
   finished done_;
   time_point deadline_;
   outcome outcome_;
-  pid_t leader_ = -1;  // of the process group
+  pid_t leader_ = -1;  // The program's pid, which is also the id of its process group.
   stream output_;
   stream errors_;
 };

@@ -24,7 +24,8 @@ class resolver_cares::watched_socket final : public pollable {
   watched_socket& operator=(const watched_socket&) = delete;
   ~watched_socket() { owner_.home_.forget(fd_, *this); }
 
-  /// If the lane cannot watch the socket, the lookup ends by its time limits.
+  /// Sets the events that c-ares waits for. If the lane cannot watch the socket, the lookup times
+  /// out.
   void want(bool readable, bool writable) {
     const std::uint32_t events = (readable ? EPOLLIN : 0U) | (writable ? EPOLLOUT : 0U);
     if (watched_) {
@@ -64,8 +65,8 @@ address address_of(const sockaddr& source, std::uint16_t port) {
 
 }  // namespace
 
-// They are called while c-ares works, so they only take notes. An exception must not pass through
-// its C code.
+// c-ares calls these functions in the middle of its work, so they only record results. An exception
+// must not pass through its C code.
 struct resolver_cares::callbacks {
   static void socket_changed(void* context, int fd, int readable, int writable) noexcept {
     auto& sockets = static_cast<resolver_cares*>(context)->sockets_;
@@ -156,6 +157,7 @@ void resolver_cares::process(int readable, int writable) {
   proceed();
 }
 
+/// Starts waiting queries, and arms the timer: for the next timeout, or at once if all are done.
 void resolver_cares::proceed() {
   while (pending_count_ < queries_max && started_count_ < queries_.size())
     ask(queries_[started_count_++]);
@@ -174,7 +176,7 @@ void resolver_cares::ask(query& lookup) {
   if (lookup.name.is_service) {
     return ares_search(channel_.get(), name, ns_c_in, ns_t_srv, &callbacks::services, &lookup);
   }
-  // With this flag but without the variable, c-ares 1.34 reads no hosts file at all.
+  // With ARES_AI_ENVHOSTS but without CARES_HOSTS, c-ares 1.34 reads no hosts file at all.
   const int other_hosts = std::getenv("CARES_HOSTS") == nullptr ? 0 : ARES_AI_ENVHOSTS;
   const ares_addrinfo_hints hints{ARES_AI_NOSORT | other_hosts, AF_UNSPEC, SOCK_DGRAM, 0};
   ares_getaddrinfo(channel_.get(), name, nullptr, &hints, &callbacks::addresses, &lookup);
@@ -189,12 +191,12 @@ void resolver_cares::on_answer(int status, const dns_name& name) {
 
 void resolver_cares::on_timer(time_point now) {
   if (pending_count_ != 0 && now < deadline_) return process(ARES_SOCKET_BAD, ARES_SOCKET_BAD);
-  channel_.reset();  // calls back for the names that are still open
+  channel_.reset();  // c-ares now reports a failure for each name that is still pending.
   if (started_count_ < queries_.size() && answer_.fault.empty()) {
     answer_.fault = "There was no time for all names";
   }
   const finished done = std::move(done_);
-  done(std::move(answer_));  // may destroy this object
+  done(std::move(answer_));  // The call may destroy this object.
 }
 
 }  // namespace gossamer::discovery

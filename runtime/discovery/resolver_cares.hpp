@@ -1,4 +1,4 @@
-// Looks up the addresses behind names: c-ares on a lane, without a thread.
+// Resolves DNS names with c-ares, so that a lane neither blocks nor needs another thread.
 //
 // Uses /etc/hosts, /etc/resolv.conf and the order in /etc/nsswitch.conf, as getaddrinfo does. Each
 // object reads them again, so changes of them take effect. The environment variable CARES_HOSTS
@@ -46,7 +46,7 @@ class resolver_cares final : private timer {
 
  private:
   class watched_socket;
-  struct callbacks;  // what c-ares calls
+  struct callbacks;  // The functions that c-ares calls.
   struct query {
     resolver_cares* requester;
     dns_name name;
@@ -67,11 +67,12 @@ class resolver_cares final : private timer {
   finished done_;
   time_point deadline_;
   seed_answer answer_;
-  std::deque<query> queries_;  // c-ares has pointers to them
+  std::deque<query> queries_;  // A deque, because c-ares keeps pointers to the queries.
   std::size_t started_count_ = 0;
   std::size_t pending_count_ = 0;
   std::map<int, std::unique_ptr<watched_socket>> sockets_;
-  std::unique_ptr<ares_channeldata, closer> channel_;  // its end uses the other members
+  /// The channel is destroyed first, because that runs callbacks which use the other members.
+  std::unique_ptr<ares_channeldata, closer> channel_;
 };
 
 }  // namespace gossamer::discovery

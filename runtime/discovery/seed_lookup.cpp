@@ -48,7 +48,7 @@ void seed_lookup::resolve(seed_list seeds) {
     if (!fault.empty()) answer.fault = fault;
     if (answer.addresses.empty() && answer.fault.empty()) answer.fault = "it has no addresses";
     const finished done = std::move(done_);
-    done(std::move(answer));  // may destroy this object
+    done(std::move(answer));  // The call may destroy this object.
   };
   resolver_.emplace(home_, servers_, std::move(seeds.names), std::move(add_known));
 }

@@ -1,9 +1,10 @@
-// One look at one source of seeds: reads the file or runs the program, then looks up the names.
+// Asks one source for seeds, the addresses through which a node joins its cluster. It reads the
+// file or runs the program, and then resolves the names.
 //
-// Runs on: its lane. The constructor starts, the destructor ends everything that is under way.
-// Limits: a file has at most `file_bytes_max`. Otherwise those of seed_source, program_output and
-//   resolver_cares.
-// Errors: `seed_answer::fault`. Everything that was found in spite of the fault counts.
+// Runs on: its lane. The constructor starts the lookup, and the destructor cancels it.
+// Limits: a file has at most `file_bytes_max` bytes. The limits of seed_source, program_output and
+// resolver_cares apply too.
+// Errors: `seed_answer::fault`. Addresses that were found in spite of the fault are valid.
 #pragma once
 
 #include "runtime/discovery/program_output.hpp"
@@ -24,7 +25,7 @@ class seed_lookup {
 
   using finished = std::function<void(seed_answer)>;
   /// Calls `done` once, in a later turn. `done` may destroy the object.
-  /// `servers`: see resolver_cares.
+  /// `servers` names other DNS servers for tests; see resolver_cares.
   seed_lookup(lane& home, const seed_source& source, std::string servers, finished done);
   seed_lookup(const seed_lookup&) = delete;
   seed_lookup& operator=(const seed_lookup&) = delete;

@@ -15,7 +15,7 @@ namespace {
 using membership::address;
 
 constexpr std::size_t shown_bytes_max = 200;
-constexpr std::size_t name_bytes_max = 253;  // RFC 1035, 2.3.4, without the last dot
+constexpr std::size_t name_bytes_max = 253;  // See RFC 1035, 2.3.4. A last dot does not count.
 constexpr std::size_t label_bytes_max = 63;
 
 constexpr std::string_view service_prefix = "srv:";
@@ -26,7 +26,7 @@ constexpr std::string_view allowed_in_lists =
     "10.0.0.1:7946, [fd00::1]:7946, node.example:7946 and srv:_gossamer._udp.example";
 constexpr std::string_view allowed_outside = ", file:/path and exec:/path/to/program";
 
-/// Either the value or why there is none.
+/// A parsed value, or a text that says why parsing failed.
 template <class T>
 using checked = boost::system::result<T, std::string_view>;
 using entry = std::variant<address, dns_name>;
@@ -45,7 +45,7 @@ host_text split(std::string_view text) {
     }
     if (text.ends_with(']')) return {std::string(text.substr(1, text.size() - 2)), {}, true};
   }
-  // With more than one colon it is an IPv6 address without a port.
+  // A text with more than one colon is an IPv6 address without a port.
   const auto colon = text.find(':');
   if (colon == std::string_view::npos || text.find(':', colon + 1) != std::string_view::npos) {
     return {std::string(text), {}, false};
@@ -53,7 +53,7 @@ host_text split(std::string_view text) {
   return {std::string(text.substr(0, colon)), text.substr(colon + 1), false};
 }
 
-/// 0 if the text is not a port.
+/// Returns the port in `text`, the default port if there is no text, or 0 if the text is invalid.
 std::uint16_t port_of(const std::optional<std::string_view>& text) {
   if (!text) return net::default_port;
   return net::number_in<std::uint16_t>(*text).value_or(0);
@@ -65,7 +65,7 @@ std::optional<address> address_of(const host_text& parts, std::uint16_t port) {
   return v4 || !may_be_v6 ? v4 : net::ipv6_in(parts.host, port);
 }
 
-/// Names may have underscores: services have them, and so do containers.
+/// True for a valid part of a DNS name. Underscores pass, as services and containers have them.
 bool is_label(std::string_view label) {
   return !label.empty() && label.size() <= label_bytes_max && label.front() != '-' &&
          std::all_of(label.begin(), label.end(),
@@ -143,8 +143,8 @@ std::optional<address> parse_address(std::string_view text) {
 
 bool can_be_seed(const address& endpoint) {
   if (endpoint.port == 0) return false;
-  if (endpoint.is_v4())
-    return endpoint.ip[12] != 0 && endpoint.ip[12] < 224;  // not multicast, reserved or broadcast
+  // IPv4 addresses from 224.0.0.0 on are multicast, reserved or broadcast.
+  if (endpoint.is_v4()) return endpoint.ip[12] != 0 && endpoint.ip[12] < 224;
   const bool unspecified =
       std::all_of(endpoint.ip.begin(), endpoint.ip.end(), [](auto byte) { return byte == 0; });
   return !unspecified && endpoint.ip[0] != 0xff;

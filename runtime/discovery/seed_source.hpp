@@ -1,4 +1,4 @@
-// Where a node finds its seeds, the members through which it joins: parses what an operator lists.
+// Parses the sources in which a node finds its seeds, the addresses through which it joins:
 //
 //     10.0.0.1  10.0.0.1:7946  [fd00::1]:7946    an address; 7946 is the default port
 //     node.example  node.example:7946            a name: all its A and AAAA records
@@ -33,8 +33,8 @@ inline constexpr std::size_t seeds_max = 1024;
 /// A name to look up in DNS.
 struct dns_name {
   std::string text;
-  std::uint16_t port = net::default_port;  // not for services: their records have ports
-  bool is_service = false;
+  std::uint16_t port = net::default_port;  // A service takes its ports from SRV records instead.
+  bool is_service = false;                 // True for a name with `srv:`.
   friend bool operator==(const dns_name&, const dns_name&) = default;
 };
 struct seed_file {
@@ -42,12 +42,12 @@ struct seed_file {
   friend bool operator==(const seed_file&, const seed_file&) = default;
 };
 struct seed_program {
-  std::vector<std::string> arguments;  // the first one is the path of the program
+  std::vector<std::string> arguments;  // The first argument is the path of the program.
   friend bool operator==(const seed_program&, const seed_program&) = default;
 };
 
 struct seed_source {
-  std::string text;  // as the operator wrote it
+  std::string text;  // The source as the operator wrote it.
   std::variant<membership::address, dns_name, seed_file, seed_program> location;
 };
 
@@ -62,23 +62,23 @@ struct bad_seed_source {
 struct seed_list {
   std::vector<membership::address> addresses{};
   std::vector<dns_name> names{};
-  std::string fault{};  // why an entry was ignored; empty if none was
+  std::string fault{};  // Why an entry was ignored; empty if none was.
 };
 [[nodiscard]] seed_list read_seeds(std::string_view content);
 
-/// What one look at a source has found. It may have addresses and a fault.
+/// The result of asking one source. It may have both addresses and a fault.
 struct seed_answer {
   std::vector<membership::address> addresses{};
-  std::string fault{};                // why something was not found; empty if everything was
-  std::optional<seconds> lifetime{};  // the shortest TTL of the DNS records
+  std::string fault{};                // Why some seeds were not found; empty if all were.
+  std::optional<seconds> lifetime{};  // The shortest TTL of the DNS records.
 };
 
-/// Reads `10.0.0.1`, `10.0.0.1:7946`, `::1`, `[::1]` or `[::1]:7946`. Empty for other texts.
+/// Reads `10.0.0.1`, `10.0.0.1:7946`, `::1`, `[::1]` or `[::1]:7946`. Returns nothing otherwise.
 [[nodiscard]] std::optional<membership::address> parse_address(std::string_view text);
 /// False for addresses that no node can have, such as 0.0.0.0, multicast addresses and port 0.
 [[nodiscard]] bool can_be_seed(const membership::address& endpoint);
-/// Text from outside, for a log line: its first 200 bytes, with `?` for bytes that are not
-/// printable ASCII.
+/// Makes text from outside safe for a log line: returns its first 200 bytes, with `?` for bytes
+/// that are not printable ASCII.
 [[nodiscard]] std::string excerpt(std::string_view text);
 
 }  // namespace gossamer::discovery
