@@ -66,7 +66,8 @@ void connection::become_up(lane_stream::owned subscriptions) {
   phase_ = phase::up;
   is_proven_ = false;
   heard_at_ = answered_at_ = heartbeat_at_ = home_.now();
-  // Others can count only the subscribers of channels. So a node that they count has its patterns.
+  // Patterns come first. Other servers count this node by its channel subscriptions, and once they
+  // count it, it must already receive the events that its patterns match.
   for (const auto& pattern : patterns_) change_subscription("PSUBSCRIBE", pattern);
   for (const auto& channel : channels_) change_subscription("SUBSCRIBE", channel);
   publish_early();
@@ -76,7 +77,7 @@ void connection::become_up(lane_stream::owned subscriptions) {
   });
 }
 
-/// Answers everything that waits.
+/// Closes both connections, and reports a failure for the publications and commands that wait.
 void connection::close() {
   phase_ = phase::waiting;
   dialer_.reset();
@@ -102,7 +103,8 @@ void connection::fail(const std::string& reason) {
   close();
 }
 
-/// Redis gives no reason. If it still serves the other connection, it has not ended.
+/// Finds out why Redis has closed the subscribers' connection, as it gives no reason. If Redis
+/// still answers on the other connection, it is running, and has probably hit its output limit.
 void connection::on_subscriber_closed(const failure& error) {
   if (error.code != boost::system::errc::connection_reset) return fail(error.text);
   subscriptions_.reset();

@@ -13,7 +13,7 @@ namespace posix = boost::system::errc;
 struct probe {
   std::string_view command;
   std::string_view argument;
-  bool tells_role;  // otherwise only the mode
+  bool tells_role;  // If false, the reply tells only whether the server is a Redis Cluster.
   [[nodiscard]] std::vector<std::string_view> words() const {
     return argument.empty() ? std::vector{command} : std::vector{command, argument};
   }
@@ -32,7 +32,7 @@ void server_facts::learn(std::string_view command, const reply& answer) {
   if (!answer.error.empty() || answer.values.empty()) return;
   const auto& values = answer.values;
   if (command == "HELLO") {
-    // Pairs, until the list of modules.
+    // The reply has pairs of a name and a value, up to the list of modules.
     for (std::size_t i = 0; i + 1 < values.size() && values[i] != "modules"; i += 2) {
       if (values[i] == "role") is_replica = names_replica(values[i + 1]);
       if (values[i] != "mode") continue;
@@ -174,7 +174,7 @@ dialer::step dialer::replied(const reply& answer) {
 }
 
 dialer::step dialer::on_login(const reply& answer) {
-  // An emitter's user may have no right but to publish.
+  // A refused PING is no failure, because an emitter's user may have no right but to publish.
   const bool may_not_ping = !has_sent_auth_ && answer.error.starts_with("NOPERM");
   if (!answer.error.empty() && !may_not_ping) {
     const bool is_login = has_sent_auth_ || answer.error.starts_with("NOAUTH");
@@ -220,6 +220,8 @@ dialer::step dialer::ask_for_facts() {
   return judge();
 }
 
+/// Accepts the present server if it is a primary, or a replica that is the last resort. Otherwise
+/// it goes on to the next address.
 dialer::step dialer::judge() {
   if (facts_.is_sentinel) {
     return broke({posix::not_supported, "it is a sentinel: use redis+sentinel://host/name"});

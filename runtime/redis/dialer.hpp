@@ -1,4 +1,4 @@
-// Finds the primary of a URL and logs in, one step at a time.
+// Finds the primary Redis server behind a URL and logs in, one step at a time.
 //
 //     each sentinel, each of its addresses: [AUTH] -> get-master-addr-by-name
 //     each address of the server:           AUTH or PING -> role and mode
@@ -29,11 +29,11 @@
 namespace gossamer::redis {
 
 struct target {
-  endpoint address;  // no name
-  std::string name;  // that its certificate must have
+  endpoint address;  // An IP address or a path, never a DNS name.
+  std::string name;  // The name that the server's certificate must have.
 };
 
-/// What a reply to one of the commands above tells. Empty: nothing.
+/// What the replies to HELLO, INFO, ROLE and CLUSTER INFO have told. An empty field is unknown.
 struct server_facts {
   std::optional<bool> is_replica;
   std::optional<bool> is_cluster;
@@ -44,43 +44,48 @@ struct server_facts {
 struct found_server {
   target destination;
   bool is_replica = false;
-  std::vector<std::string_view> role_command{};  // that it answers; empty if there is none
-  /// True if this reply to `role_command` tells that it has become the primary, or a replica.
+  /// The command to which the server answers with its role; empty if there is none.
+  std::vector<std::string_view> role_command{};
+  /// True if `answer`, a reply to `role_command`, shows that the server has become the primary, or
+  /// a replica.
   [[nodiscard]] bool has_changed_role(const reply& answer) const;
 };
 
 class dialer {
  public:
-  static constexpr std::size_t addresses_max = 16;  // of one name
-  /// For one reply: while other addresses wait, and at the last one.
+  /// The most addresses that are tried for one name.
+  static constexpr std::size_t addresses_max = 16;
+  /// The time for one reply is short while other addresses remain, and long at the last address.
   static constexpr duration short_timeout = seconds(2);
   static constexpr duration long_timeout = seconds(5);
 
   struct resolve {
     std::string name;
   };
-  /// The words live as long as the dialer.
+  /// The step that sends a command. Its words live as long as the dialer.
   struct send {
-    std::optional<target> connect_to;  // first replace the connection by one to this server
+    /// If set, first replace the connection by one to this server.
+    std::optional<target> connect_to;
     std::vector<std::string_view> words;
     duration timeout;
   };
-  /// After `found_server` the last connection is logged in to it. That and `failure` are the end.
+  /// What the caller must do next. `found_server` and `failure` end the search. After
+  /// `found_server`, the caller's last connection is logged in to that server.
   using step = std::variant<resolve, send, found_server, failure>;
 
-  /// `location` outlives it.
+  /// `location` must outlive the dialer.
   explicit dialer(const url& location) : location_(location) {}
 
   // Call one of these three first.
   [[nodiscard]] step find() { return next_address(); }
   /// Fails unless the URL now leads to a primary at another address.
   [[nodiscard]] step find_other_than(const endpoint& current);
-  /// Only logs in.
+  /// Logs in to a known server, without asking for its role.
   [[nodiscard]] step log_in(const target& server);
 
   [[nodiscard]] step resolved(const std::vector<std::string>& addresses);
   [[nodiscard]] step replied(const reply& answer);
-  /// The connection has failed, or the reply is late.
+  /// Call it if the connection has failed, or the reply is late.
   [[nodiscard]] step broke(const failure& error);
 
  private:
@@ -102,16 +107,16 @@ class dialer {
   const url& location_;
   std::optional<endpoint> avoided_;
   bool only_logs_in_ = false;
-  std::size_t next_host_ = 0;  // of the URL
+  std::size_t next_host_ = 0;  // The index of the next of the URL's endpoints.
   endpoint resolving_;
   bool resolves_sentinel_ = false;
   std::deque<target> sentinels_;
   std::deque<target> servers_;
-  std::optional<target> replica_;  // the first one
+  std::optional<target> replica_;  // The first replica that was found, as a last resort.
   bool takes_replica_ = false;
-  std::optional<failure> failure_;  // all so far
+  std::optional<failure> failure_;  // All failures so far, joined into one.
 
-  // Of the present connection.
+  // These members describe the present connection.
   found_server current_;
   bool at_sentinel_ = false;
   bool has_sent_auth_ = false;

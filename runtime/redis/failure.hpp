@@ -15,7 +15,7 @@ struct failure {
   explicit failure(error_code error) : failure(error, error.message()) {}
 
   error_code code;
-  std::string text;  // for operators; never has a password
+  std::string text;  // The description for operators. It never contains a password.
 };
 
 }  // namespace gossamer::redis

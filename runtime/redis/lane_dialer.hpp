@@ -1,4 +1,5 @@
-// Executes the steps of a `dialer` on a lane.
+// Connects to the primary Redis server without blocking a lane. `dialer` decides on the steps, and
+// this class resolves the names, sends the commands and keeps the timeouts.
 //
 // Runs on: its lane.
 #pragma once
@@ -18,18 +19,18 @@ namespace gossamer::redis {
 
 class lane_dialer final : private timer {
  public:
-  /// One of them is called, once. It may destroy the dialer. `found` must set the stream's
-  /// handlers.
+  /// Exactly one handler is called, once, and it may destroy the dialer. `on_found` must set the
+  /// stream's handlers.
   struct handlers {
     std::function<void(const found_server&, lane_stream::owned)> on_found;
     std::function<void(const failure&)> on_error;
   };
 
-  /// `location` and `tls` outlive it.
+  /// `location` and `tls` must outlive the dialer.
   lane_dialer(lane& home, const url& location, const tls_context& tls, handlers callbacks);
   ~lane_dialer() override;
 
-  // As those of `dialer`.
+  // Each of these starts the search of the same name in `dialer`.
   void find() { execute(core_.find()); }
   void find_other_than(const endpoint& current) { execute(core_.find_other_than(current)); }
   void log_in(const target& server) { execute(core_.log_in(server)); }

@@ -37,7 +37,8 @@ void lane_stream::read() {
     if (next == nullptr) break;
     try {
       callbacks->on_reply(*next);
-    } catch (...) {  // the other replies would wait for more bytes
+    } catch (...) {
+      // The loop must go on, or the replies that are buffered would wait until more bytes arrive.
       home_.report_exception();
     }
   }

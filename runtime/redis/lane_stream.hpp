@@ -1,4 +1,5 @@
-// A `stream` on a lane. Commands of one turn are written together.
+// Lets a lane drive one connection to Redis (a `stream`), and passes its replies to handlers. The
+// commands of one turn of the lane are written together.
 //
 // Runs on: its lane. A handler may close or drop the stream.
 #pragma once
@@ -22,15 +23,15 @@ class lane_stream final : public pollable,
       shared.reset();
     }
   };
-  /// No handler is called after its end.
+  /// Dropping this pointer closes the stream, and no handler is called afterwards.
   using owned = std::unique_ptr<lane_stream, closer>;
 
   struct handlers {
     std::function<void(const reply&)> on_reply;
-    std::function<void(const failure&)> on_error;  // the last call
+    std::function<void(const failure&)> on_error;  // No handler is called after this one.
   };
 
-  /// Calls no handler before a later turn.
+  /// Begins to connect. No handler is called before this function has returned.
   [[nodiscard]] static owned open(lane& home, const target& server, const tls_context& tls,
                                   handlers callbacks);
   explicit lane_stream(lane& home) : home_(home) {}
@@ -51,9 +52,9 @@ class lane_stream final : public pollable,
 
   lane& home_;
   stream stream_;
-  std::shared_ptr<const handlers> handlers_;  // null once closed
-  std::optional<failure> failure_;            // `flush` reports it
-  std::uint32_t watched_ = 0;                 // events
+  std::shared_ptr<const handlers> handlers_;  // The pointer is null once the stream is closed.
+  std::optional<failure> failure_;            // A failure that the next `flush` reports.
+  std::uint32_t watched_ = 0;                 // The epoll events that the lane watches, or 0.
 };
 
 }  // namespace gossamer::redis

@@ -14,7 +14,8 @@ namespace posix = boost::system::errc;
 
 constexpr duration message_timeout = seconds(5);
 constexpr duration check_interval = seconds(1);
-// Looking for another primary delays a message. Sentinels that hang get a twentieth of the time.
+// A search for another primary delays a message. The next search begins only after 20 times the
+// duration of the last, so that sentinels that hang take at most a twentieth of the time.
 constexpr duration search_timeout = seconds(2);
 constexpr duration search_step_timeout = milliseconds(500);
 constexpr int search_pause_factor = 20;
@@ -51,7 +52,7 @@ error_code publisher::fail(const failure& error) {
   return error.code;
 }
 
-// A message is never sent a second time: Redis may have passed on the first one.
+// A failed message is never sent again, because Redis may already have passed it on.
 result<std::size_t> publisher::publish(std::string_view channel, std::string_view payload) {
   const std::lock_guard lock(mutex_);
   last_failure_.clear();
@@ -80,6 +81,8 @@ result<std::size_t> publisher::publish(std::string_view channel, std::string_vie
   return from_server(make_error_code(posix::read_only_file_system), "it is a replica");
 }
 
+// Returns true if the connection is open and its server has kept its role. On the way it may switch
+// to a new primary.
 bool publisher::is_current(time_point until) {
   if (stream_ == nullptr) return false;
   pollfd ended{stream_->fd(), POLLRDHUP, 0};

@@ -1,4 +1,4 @@
-// A connection for programs without lanes: it publishes, and waits for the answer.
+// Publishes to Redis from a program without an event loop: each call blocks until Redis answers.
 //
 // It connects for the first message, and again if the connection has ended. If its last check is
 // over a second old, it first checks that the server is still the primary.
@@ -27,7 +27,7 @@ class publisher {
   /// Errors: those of `make_tls_context`.
   explicit publisher(url location);
 
-  /// Returns how many subscriptions have got it.
+  /// Publishes a message, and returns the number of subscriptions that have received it.
   result<std::size_t> publish(std::string_view channel, std::string_view payload);
   /// Why the last message has failed; empty if it has not.
   [[nodiscard]] std::string last_failure() const;
@@ -36,7 +36,7 @@ class publisher {
   using outcome = std::variant<const reply*, failure>;
 
   [[nodiscard]] bool is_current(time_point until);
-  /// Takes the server that the dialer finds.
+  /// Executes the steps of `plan` from `next` on, and switches to the server that it finds.
   [[nodiscard]] std::optional<failure> dial(dialer& plan, dialer::step next, time_point until,
                                             duration step_timeout);
   [[nodiscard]] static outcome ask(stream& server_stream,

@@ -26,7 +26,8 @@ void add_values(const redisReply& input, reply& output, std::deque<std::string>&
   }
 }
 
-/// hiredis allocates and later walks an array by the length that it is told.
+/// Returns hiredis's functions for building replies, but with a limit for arrays. hiredis itself
+/// allocates, and later walks, an array of whatever length the server announces.
 redisReplyObjectFunctions* with_bounded_arrays(const redisReplyObjectFunctions& defaults) {
   static const redisReplyObjectFunctions usual = defaults;
   static redisReplyObjectFunctions bounded = [] {
@@ -80,12 +81,13 @@ reply_reader::reply_reader() : reader_(redisReaderCreate()) {
 }
 
 void reply_reader::feed(std::string_view bytes) {
-  (void)redisReaderFeed(reader_.get(), bytes.data(), bytes.size());  // see has_failed
+  // `has_failed` reports an error of this call.
+  (void)redisReaderFeed(reader_.get(), bytes.data(), bytes.size());
 }
 
 const reply* reply_reader::next() {
   void* parsed = nullptr;
-  (void)redisReaderGetReply(reader_.get(), &parsed);  // see has_failed
+  (void)redisReaderGetReply(reader_.get(), &parsed);  // `has_failed` reports an error.
   parsed_.reset(parsed);
   if (parsed == nullptr) return nullptr;
   const auto& top = *static_cast<const redisReply*>(parsed);

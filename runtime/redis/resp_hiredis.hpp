@@ -1,4 +1,4 @@
-// Commands and replies in RESP2, the protocol of Redis.
+// Formats commands and parses replies in RESP2, the protocol of Redis, with hiredis.
 //
 // Pure.
 #pragma once
@@ -15,9 +15,9 @@ struct redisReader;
 namespace gossamer::redis {
 
 struct reply {
-  /// Texts and numbers in order, of nested arrays too. Nil is an empty text.
+  /// The reply's texts and numbers in order, with nested arrays flattened. Nil is an empty text.
   std::vector<std::string_view> values{};
-  std::string_view error{};  // empty if it is none
+  std::string_view error{};  // The text of an error reply; empty for other replies.
   bool is_number = false;
   /// The error in one short line, without the arguments that Redis may repeat.
   [[nodiscard]] std::string error_text() const;
@@ -27,13 +27,13 @@ void append_command(std::string& output, std::span<const std::string_view> words
 
 class reply_reader {
  public:
-  static constexpr int array_size_max = 4096;  // a longer array is a failure
+  static constexpr int array_size_max = 4096;  // A longer array is a failure.
 
   reply_reader();
   void feed(std::string_view bytes);
   /// The next complete reply, valid until the next call. Null if there is none.
   [[nodiscard]] const reply* next();
-  /// True once bytes were not RESP. No reply follows then.
+  /// True once the input has violated RESP. No reply follows then.
   [[nodiscard]] bool has_failed() const;
 
  private:
@@ -42,8 +42,8 @@ class reply_reader {
     void operator()(void* parsed) const;
   };
   std::unique_ptr<redisReader, release> reader_;
-  std::unique_ptr<void, release> parsed_;  // `current_` points into it
-  std::deque<std::string> numbers_;        // and into these
+  std::unique_ptr<void, release> parsed_;  // The texts of `current_` point into this reply.
+  std::deque<std::string> numbers_;        // The numbers of `current_` point into these strings.
   reply current_;
 };
 

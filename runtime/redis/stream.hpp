@@ -35,9 +35,9 @@ class stream {
   /// Reads once, at most 16 KiB. Take all replies, also after a failure, and then call `write`.
   [[nodiscard]] std::optional<failure> read();
   [[nodiscard]] const reply* next_reply() { return reader_.next(); }
-  /// Call it after the last `next_reply`.
+  /// Returns a failure if the server's bytes were not RESP. Call it after the last `next_reply`.
   [[nodiscard]] std::optional<failure> protocol_failure() const;
-  /// For a caller whose time is over.
+  /// Returns the failure that a caller should report when it has waited too long for a reply.
   [[nodiscard]] failure timeout() const;
 
  private:
@@ -46,8 +46,8 @@ class stream {
   unique_fd fd_;
   std::optional<tls_client> tls_;
   reply_reader reader_;
-  std::string queued_;    // commands
-  std::string outgoing_;  // for the socket, from `sent_` on
+  std::string queued_;    // The commands that `write` has not taken yet.
+  std::string outgoing_;  // The bytes for the socket. Those before `sent_` are written.
   std::size_t sent_ = 0;
   bool has_written_ = false;
   bool has_read_ = false;

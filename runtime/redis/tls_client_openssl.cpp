@@ -15,7 +15,7 @@
 namespace gossamer::redis {
 namespace {
 
-/// The first error of OpenSSL on this thread. Clears all of them.
+/// Returns the text of OpenSSL's first error on this thread, and clears all its errors.
 std::string openssl_reason() {
   const auto error = ERR_peek_error();
   ERR_clear_error();
@@ -41,7 +41,8 @@ tls_context make_tls_context(const url& location) {
   GOSSAMER_CHECK(context != nullptr && SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION) == 1);
   SSL_CTX_set_verify(context, SSL_VERIFY_PEER, nullptr);
   SSL_CTX_set_options(context, SSL_OP_NO_RENEGOTIATION);
-  SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return 0; });  // no prompt
+  // This keeps OpenSSL from prompting for the password of an encrypted key.
+  SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return 0; });
   ERR_clear_error();
   const auto& [authorities, certificate, own_key] = location.files;
   if (authorities.empty()) {
@@ -71,13 +72,14 @@ tls_client::tls_client(const tls_context& context, const std::string& name)
   SSL_set_bio(ssl, BIO_new(BIO_s_mem()), BIO_new(BIO_s_mem()));
   SSL_set_hostflags(ssl, X509_CHECK_FLAG_NO_PARTIAL_WILDCARDS);
   if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(ssl), name_.c_str()) != 1) {
-    // An empty name would turn the check off. No certificate has the reserved name instead.
+    // An empty name would turn the check off. It is replaced by the reserved name `invalid`, which
+    // no certificate has.
     GOSSAMER_CHECK(
         SSL_set1_host(ssl, name_.empty() || name_[0] == '\0' ? "invalid" : name_.c_str()));
     (void)SSL_set_tlsext_host_name(ssl, name_.c_str());
   }
   SSL_set_connect_state(ssl);
-  (void)SSL_do_handshake(ssl);  // writes the ClientHello
+  (void)SSL_do_handshake(ssl);  // This writes the ClientHello.
   ERR_clear_error();
 }
 
@@ -112,7 +114,7 @@ std::optional<failure> tls_client::read(std::string_view sealed, std::string& pl
     plain.append(record.data(), size);
   }
   const int error = SSL_get_error(ssl_.get(), 0);
-  // After the closing alert, the socket reports the end.
+  // The server's closing alert is no failure here, because the socket reports the end next.
   if (error == SSL_ERROR_WANT_READ || error == SSL_ERROR_ZERO_RETURN) return std::nullopt;
   return last_failure();
 }

@@ -1,4 +1,5 @@
-// The client's side of TLS 1.2 or later, without a socket: the caller moves the bytes.
+// Secures a connection to Redis as the client of TLS 1.2 or later. It has no socket: the caller
+// moves the bytes.
 //
 // The server's certificate must be signed by a trusted authority and have the server's name or
 // address. Nothing is encrypted before that is verified.
@@ -17,10 +18,10 @@ struct ssl_st;
 
 namespace gossamer::redis {
 
-/// Authorities and the client's certificate. Any thread.
+/// The trusted authorities and the client's certificate. Any thread may use a context.
 using tls_context = std::shared_ptr<ssl_ctx_st>;
 
-/// Reads the files. Null if the URL has no TLS.
+/// Reads the certificate files that the URL names. Returns null if the URL has no TLS.
 /// Errors: throws std::invalid_argument if a file is unusable, or is given without TLS.
 [[nodiscard]] tls_context make_tls_context(const url& location);
 
@@ -32,9 +33,9 @@ class tls_client {
   /// Continues the handshake, or appends the plaintext of `sealed` to `plain`.
   [[nodiscard]] std::optional<failure> read(std::string_view sealed, std::string& plain);
   [[nodiscard]] bool is_secure() const;
-  /// Only if `is_secure`.
+  /// Encrypts `plain` for `take_output`. Call it only if `is_secure`.
   [[nodiscard]] std::optional<failure> write(std::string_view plain);
-  /// Appends what must be sent.
+  /// Appends the bytes that must be sent to the server.
   void take_output(std::string& output);
 
  private:

@@ -68,7 +68,7 @@ std::optional<scheme> read_scheme(std::string_view text) {
   return is_known && !(parsed.tls && parsed.is_path) ? std::optional(parsed) : std::nullopt;
 }
 
-/// One word is a password, as for redis-cli.
+/// Parses `user:password`. A text without a colon is a password, as for redis-cli.
 bool read_login(std::string_view text, credentials& login) {
   const auto user = percent_decoded(text.find(':') == nowhere ? "" : take_until(text, ':'));
   const auto password = percent_decoded(text);
@@ -88,7 +88,8 @@ std::string* text_parameter(std::string_view name, url& location) {
   return nullptr;
 }
 
-/// Names are compared without case and underscores. False if it has no effect.
+/// Applies one parameter of the query. Its name is compared without case and underscores. Returns
+/// false if the parameter is not honoured, and should be reported as ignored.
 bool apply_parameter(std::string_view as_written, const std::string& value, url& location) {
   auto name = lower_case(as_written);
   std::erase(name, '_');
@@ -121,12 +122,13 @@ void read_query(std::string_view query, url& location) {
       location.ignored.emplace_back(name);
     }
   }
-  // In `redis://me@host?password=x`, the one word was the user.
+  // In `redis://me@host?password=x`, the word `me` was read as the password, but is the user.
   if (location.login.user.empty() && location.login.password != before.password)
     location.login.user = before.password;
 }
 
-/// `name`, `name/0`, `0/name` or `0#name`. The number is that of a database.
+/// Returns the primary's name from the path of a sentinel URL: `name`, `name/0`, `0/name` or
+/// `0#name`. The number is that of a database.
 std::optional<std::string> master_in(std::string_view path) {
   if (const auto mark = path.find('#'); mark != nowhere) {
     if (mark == 0 || is_number(path.substr(0, mark))) path.remove_prefix(mark + 1);
@@ -143,7 +145,7 @@ std::optional<std::string> master_in(std::string_view path) {
   return path.empty() ? std::nullopt : std::optional(std::string(path));
 }
 
-/// Everything between the scheme and the query.
+/// Parses the part between the scheme and the query: login, hosts and path.
 std::optional<url> read_place(const scheme& form, std::string_view rest) {
   url parsed{.tls = form.tls};
   const auto at_sign = !form.is_path ? rest.rfind('@') : rest[0] == '/' ? nowhere : rest.find("@/");
@@ -172,7 +174,8 @@ std::optional<url> read_place(const scheme& form, std::string_view rest) {
   return parsed;
 }
 
-/// A password that is not percent-encoded may contain `?`, and a parameter may contain `@`.
+/// Returns the position of the `?` that begins the query. That is not always the first: a password
+/// that is not percent-encoded may contain `?`, and a parameter may contain `@`.
 std::size_t query_begin(const scheme& form, std::string_view rest) {
   const auto first = rest.find('?');
   const auto at_sign = rest.rfind('@');

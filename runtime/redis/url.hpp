@@ -1,4 +1,4 @@
-// Where a Redis server is, in the forms that Redis clients use:
+// Parses the URL of a Redis server, in the forms that Redis clients use:
 //
 //     redis://[[user:]password@]host[:port][/db][?parameters], or rediss:// for TLS
 //     redis+unix://[[user:]password@]/path/of/socket
@@ -19,12 +19,12 @@
 namespace gossamer::redis {
 
 struct endpoint {
-  std::string host;  // an address or a name, or the path of a socket
+  std::string host;  // An address or a name, or the path of a socket.
   std::uint16_t port = 6379;
   bool is_path = false;
-  /// `host:port`, `[::1]:port` or the path.
+  /// Returns `host:port`, `[::1]:port` or the path.
   [[nodiscard]] std::string text() const;
-  /// False for addresses and paths.
+  /// True if `host` is a DNS name, rather than an address or a path.
   [[nodiscard]] bool is_name() const;
   friend bool operator==(const endpoint&, const endpoint&) = default;
 };
@@ -38,22 +38,22 @@ struct credentials {
 
 /// Paths of PEM files.
 struct tls_files {
-  std::string authorities{};  // empty: those of the system
-  std::string certificate{};  // of this client; empty: none
-  std::string key{};          // empty: in the certificate's file
+  std::string authorities{};  // If it is empty, the system's authorities are trusted.
+  std::string certificate{};  // This client's certificate, if it has one.
+  std::string key{};          // If it is empty, the key is in the certificate's file.
   friend bool operator==(const tls_files&, const tls_files&) = default;
 };
 
 struct url {
-  std::vector<endpoint> endpoints{};  // several sentinels, or one server
-  std::string master{};               // its name for the sentinels; empty without them
+  std::vector<endpoint> endpoints{};  // Several sentinels, or one server.
+  std::string master{};               // The primary's name at the sentinels, if there are any.
   credentials login{};
-  credentials sentinel_login{};  // empty: `login`, if a sentinel asks for one
+  credentials sentinel_login{};  // If it is empty, a sentinel that asks for a login gets `login`.
   bool tls = false;
   tls_files files{};
-  std::string server_name{};           // that certificates must have; empty: the host
-  int family = 0;                      // 4 or 6: only such addresses of a name
-  std::vector<std::string> ignored{};  // names of parameters that have no effect here
+  std::string server_name{};           // The name that certificates must have, if not the host.
+  int family = 0;                      // With 4 or 6, only addresses of that IP version are used.
+  std::vector<std::string> ignored{};  // Names of parameters that have no effect here.
   friend bool operator==(const url&, const url&) = default;
 };
 
@@ -61,7 +61,7 @@ inline constexpr std::string_view url_forms =
     "redis://[user:password@]host[:port], rediss:// for TLS, redis+unix://[user:password@]/path, "
     "redis+sentinel://host[:port],.../name, or empty";
 
-/// Empty if the text has another form. White space around it does not count.
+/// Parses a URL, ignoring white space around it. Returns nothing if it has no known form.
 [[nodiscard]] std::optional<url> read_url(std::string_view text);
 
 }  // namespace gossamer::redis
