@@ -13,10 +13,10 @@
 namespace gossamer::redis {
 namespace {
 
-constexpr milliseconds answer_timeout{5'000};  // requestsTimeout of the adapters
+constexpr milliseconds answer_timeout{5'000};  // The `requestsTimeout` of Node's adapters.
 constexpr seconds others_reconnect_in{10};
 
-/// For PSUBSCRIBE, whose patterns are globs.
+/// Escapes `text` for PSUBSCRIBE, whose patterns are globs.
 std::string glob_escaped(std::string_view text) {
   std::string pattern;
   for (const char character : text) {
@@ -28,7 +28,8 @@ std::string glob_escaped(std::string_view text) {
   return pattern;
 }
 
-/// True for one copy of an event for several rooms. Old emitters publish it to each of them.
+/// Returns false if an undecoded msgpack event surely names just one room. Old emitters publish a
+/// copy of an event for several rooms on the channel of each room.
 bool names_several_rooms(std::string_view payload) {
   constexpr std::string_view key = "\xa5rooms";
   constexpr char list_of_one = '\x91';
@@ -62,7 +63,7 @@ bridge::bridge(lane_group& lanes, const bridge_settings& settings,
     subscribe_pattern(key + "-request#*#", subscription::kind::requests);
     subscribe_pattern(key + "-gossamer#*#", subscription::kind::barriers);
   } else {
-    // `of(id)` of old emitters meant a socket. Its id has 20 characters.
+    // In old emitters, `of(id)` meant a socket. These patterns match any id of 20 characters.
     const std::string any_id(short_id::length, '?');
     for (const char* const slash : {"/", ""})
       subscribe_pattern(fmt::format("{}#{}{}#*", key, slash, any_id), subscription::kind::events);
@@ -88,7 +89,8 @@ bridge::~bridge() {
 }
 
 void bridge::on_up() {
-  if (counters_.has_tried) on_gap_(gap_cause::redis);  // before sessions may recover again
+  // The gap must be reported before `is_connected` lets sessions recover again.
+  if (counters_.has_tried) on_gap_(gap_cause::redis);
   if (counters_.has_tried) others_back_by_ = home_.now() + others_reconnect_in;
   counters_.on_replica = connection_.server().is_replica;
   counters_.is_connected = true;
@@ -111,7 +113,7 @@ void bridge::warn_of_replica() {
 void bridge::on_down(const std::string& reason) {
   counters_.has_tried = true;
   present_servers_ = 0;
-  // The attempts that follow mostly say the same.
+  // Repeated attempts to connect mostly fail for the same reason, which is logged only rarely.
   const bool is_worth_logging = log_limiter_.allows("down " + reason, home_.now());
   if (counters_.is_connected.exchange(false) || is_worth_logging) {
     log_.warn("redis: away: {}. This server goes on without it, and connects again by itself",
@@ -132,7 +134,7 @@ void bridge::add_namespace(const std::string& name) {
     }
   };
   add(glob_escaped(fmt::format("{}#{}#", writer_->key(), name)) + "*", subscription::kind::events);
-  // Some emitters leave out the slash. Without its first one, //a would be another namespace.
+  // Some emitters leave out the leading slash. `//a` is exempt, as `/a` is another namespace.
   if (name.size() > 1 && name[1] != '/') {
     add(glob_escaped(fmt::format("{}#{}#", writer_->key(), name.substr(1))) + "*",
         subscription::kind::events);
@@ -172,7 +174,7 @@ void bridge::tick() {
 void bridge::on_message(std::string_view subscribed, std::string_view channel,
                         std::string_view payload) {
   const auto entry = subscriptions_.find(subscribed);
-  if (entry == subscriptions_.end()) return;  // taken back just now
+  if (entry == subscriptions_.end()) return;  // The subscription has just been cancelled.
   ++counters_.received;
   if (payload.size() > message_max) {
     ++counters_.refused;
@@ -210,7 +212,8 @@ void bridge::report_malformed(std::string_view channel, std::string_view payload
             discovery::excerpt(channel), sample);
 }
 
-/// An emitter's format matters only if there are adapters that read it.
+/// Warns if a sender writes JSON and this server msgpack, or the reverse. An emitter's format
+/// matters only if there are other servers that read it.
 void bridge::check_format(std::string_view uid, std::string_view payload) {
   const bool is_json = is_json_message(payload);
   if (is_json == (writer_->writes() == format::json)) return;
@@ -222,7 +225,8 @@ void bridge::check_format(std::string_view uid, std::string_view payload) {
       uid == "emitter" ? "an emitter" : "another server", is_json ? "JSON" : "msgpack");
 }
 
-// Old emitters publish an event once for each room, and name all rooms each time.
+// Old emitters publish an event once for each room, and name all rooms each time. Returns true for
+// every copy but the one on the first room's channel.
 bool bridge::repeats_event(std::string_view channel_room,
                            const std::vector<std::string>& rooms) const {
   return !channel_room.empty() && rooms.size() > 1 && rooms.front() != channel_room &&
@@ -232,10 +236,12 @@ bool bridge::repeats_event(std::string_view channel_room,
 void bridge::hear_event_of_any_namespace(std::string_view channel, std::string_view payload) {
   auto event = read_event(payload, number_mark);
   if (!event) {
-    on_gap_(gap_cause::refused);  // It may be an event beyond the limits, such as that of depth.
+    // The payload may be a real event that exceeds a limit, such as the depth of nesting.
+    on_gap_(gap_cause::refused);
     return report_malformed(channel, payload);
   }
-  // The channel is P#N#room#. Some emitters leave out the slash of N, and both may contain #.
+  // The channel is `key#namespace#room#`. Some emitters leave out the namespace's slash, and both
+  // names may contain `#`.
   const std::string name = event->image.nsp.substr(1);
   std::string_view room = channel.substr(std::min(writer_->key().size() + 1, channel.size()));
   if (room.starts_with('/')) room.remove_prefix(1);
@@ -258,8 +264,9 @@ void bridge::hear_old_event(std::string_view channel, std::string_view payload) 
                 payload.size());
 }
 
-// A namespace may have a name like an id too, also one that exists only on other servers. So
-// without the option only an id that this node has made is worth a warning.
+// Returns true if the namespace `name` in a channel is really a socket id. A real namespace may
+// look like an id too, even one that exists only on other servers. So without the option
+// redis_namespace_as_socket_id, only an id that this node has made counts, and causes a warning.
 bool bridge::means_socket(std::string_view name) const {
   const auto id = socket_id::parse(name);
   if (!id || channels_of_.contains("/" + std::string(name))) return false;
@@ -268,7 +275,7 @@ bool bridge::means_socket(std::string_view name) const {
 
 void bridge::hear_event(const subscription& source, std::string_view channel,
                         std::string_view payload) {
-  // P#N#room#, where the room may contain #.
+  // The channel is `key#namespace#room#`, where the room may contain `#`.
   const auto name_begin = writer_->key().size() + 1;
   const auto name_end =
       channel.find('#', name_begin + (source.nsp.empty() ? 0 : source.nsp.size() - 1));
@@ -278,7 +285,7 @@ void bridge::hear_event(const subscription& source, std::string_view channel,
   auto id = channel.substr(name_begin, name_end - name_begin);
   if (id.starts_with('/')) id.remove_prefix(1);
   if (source.nsp.empty() && !means_socket(id)) return;
-  // That of a 2.x client is `<namespace>#<id>`.
+  // `interest_` lacks the rooms named after socket ids. A 2.x client's id is `<namespace>#<id>`.
   const bool may_be_id = short_id::looks_like(room.substr(room.rfind('#') + 1));
   if (!source.nsp.empty() && !room.empty() && !may_be_id && unhandled_joins_.empty() &&
       !interest_.has(source.nsp, room) && !names_several_rooms(payload)) {
@@ -287,7 +294,8 @@ void bridge::hear_event(const subscription& source, std::string_view channel,
   }
   auto event = read_event(payload);
   if (!event) return report_malformed(channel, payload);
-  if (writer_->uids().has(event->uid)) return;  // the cluster delivers it over a link
+  // An event from a node of this cluster also arrives over that node's link.
+  if (writer_->uids().has(event->uid)) return;
   check_format(event->uid, payload);
   if (source.nsp.empty()) {
     if (!namespace_as_socket_id_) {
@@ -295,14 +303,14 @@ void bridge::hear_event(const subscription& source, std::string_view channel,
         log_.warn(
             "redis: an emitter uses of(id) for the socket {}...: it must use to(id), or set "
             "redis_namespace_as_socket_id",
-            id.substr(0, 4));  // The whole id may be that of a session.
+            id.substr(0, 4));  // The whole id is not logged, as it may be a session's id.
       }
       return;
     }
     event->image.nsp = "/";
     event->receivers.rooms = {std::string(id)};
   } else if (event->image.nsp != source.nsp) {
-    return;  // the pattern of /a also matches the channels of /a#b
+    return;  // The pattern of /a also matches the channels of /a#b.
   }
   if (repeats_event(room, event->receivers.rooms)) return;
   (void)deliver(cluster::broadcast{std::move(event->image), std::move(event->receivers), {}},
@@ -393,7 +401,8 @@ void bridge::hear_request(const std::string& nsp, std::string_view payload) {
   }
 }
 
-/// Acks may come until their time is over.
+/// Forgets expired requests of other servers, at most once a second. A broadcast with acks ends
+/// only here, because acks may come until its timeout.
 void bridge::forget_old_requests() {
   if (home_.now() < forget_at_) return;
   forget_at_ = home_.now() + seconds(1);
@@ -401,6 +410,8 @@ void bridge::forget_old_requests() {
                 [now = home_.now()](const auto& entry) { return entry.second.until < now; });
 }
 
+/// Collects the parts of this node's answer to another server, and publishes the answer after its
+/// last part. Acks, their expected count and barriers are published at once.
 void bridge::answer(cluster::message message) {
   if (const auto* const barrier = std::get_if<cluster::barrier_request>(&message)) {
     return publish_barrier(*barrier);
@@ -446,8 +457,8 @@ void bridge::answer(cluster::message message) {
                         .attachments = std::move(ack->attachments)});
     });
   } else if (const auto* const refusal = std::get_if<cluster::request_refusal>(&message)) {
-    incoming_requests_.erase(
-        refusal->request);  // the server that asked waits until its time is over
+    // The server that asked gets no answer, and waits until its timeout.
+    incoming_requests_.erase(refusal->request);
   }
 }
 
@@ -480,8 +491,6 @@ void bridge::on_published(bool is_confirmed) noexcept {
 
 // -- requests to other servers --------------------------------------------------------------------
 
-// The requests of this node to the other servers on Redis, and their answers.
-
 namespace {
 
 std::string random_id(random_source& random) {
@@ -509,19 +518,22 @@ Outcome incomplete() {
   return outcome;
 }
 
-/// The reply to PUBSUB NUMSUB has pairs of names and numbers: all servers, then this cluster's.
+/// Returns the number of servers outside this cluster. The reply to PUBSUB NUMSUB has pairs of a
+/// channel and its subscriber count: first the channel of all servers, then this cluster's
+/// channels.
 std::optional<std::size_t> others_in(const reply& counts) {
   if (counts.values.size() < 4) return std::nullopt;
   const auto count_at = [&](std::size_t i) {
     return net::number_in<std::size_t>(counts.values[i]).value_or(0);
   };
-  std::size_t own_nodes = 0;  // while a secret changes, some nodes have only one of two keys
+  // The cluster has a channel for each key. While its secret changes, some nodes lack a key.
+  std::size_t own_nodes = 0;
   for (std::size_t i = 3; i < counts.values.size(); i += 2)
     own_nodes = std::max(own_nodes, count_at(i));
   return count_at(1) - std::min(count_at(1), own_nodes);
 }
 
-/// The servers for whose answers a request waits. These servers have no names.
+/// Makes up ids and names for the `count` anonymous servers whose answers a request awaits.
 std::vector<cluster::member> servers(std::size_t count) {
   std::vector<cluster::member> members;
   for (std::size_t i = 1; i <= count; ++i) {
@@ -559,7 +571,7 @@ std::vector<std::string> bridge::count_command(const std::string& nsp) const {
   return words;
 }
 
-/// Every server has the main namespace.
+/// Updates the number of other servers. It counts in the main namespace, which every server has.
 void bridge::count_known_servers() {
   if (!counters_.is_connected || is_passive_) return;
   connection_.command(count_command("/"), [this](const reply& counts) {
@@ -582,7 +594,7 @@ std::function<void(Outcome)> bridge::marking_absent_servers(
 
 void bridge::finish_count(std::uint64_t number, std::optional<std::size_t> count) {
   const auto entry = pending_counts_.extract(number);
-  if (entry.empty()) return;  // too late
+  if (entry.empty()) return;  // The count has timed out already.
   counting_bytes_ -= entry.mapped().size;
   entry.mapped().on_count(count);
 }
@@ -605,7 +617,8 @@ void bridge::ask(const cluster::message& query, duration timeout, outcome_handle
   } else if (const auto* const count = std::get_if<cluster::count_sockets>(&query)) {
     nsp = count->nsp;
     outgoing = {.type = request_type::fetch, .selection = count->which};
-    // Any answer confirms the earlier commands, so no server needs to send its sockets.
+    // This count only confirms that earlier commands have run. Any answer does that, so the request
+    // selects no sockets.
     if (count->only_confirms()) outgoing.selection = {{""}, {}};
     counts_only = true;
   } else if (const auto* const rooms = std::get_if<cluster::fetch_rooms>(&query)) {
@@ -663,7 +676,8 @@ void bridge::hear_response(std::string_view payload) {
   auto incoming = read_response(payload);
   if (!incoming) return report_malformed("responses", payload);
   const auto entry = outgoing_requests_.find(incoming->id);
-  if (entry == outgoing_requests_.end()) return;  // for another server, or too late
+  // An unknown id belongs to another server's request, or to a request that has ended.
+  if (entry == outgoing_requests_.end()) return;
   outgoing_request& progress = entry->second;
   const node_id first{others.high, 1};
   if (incoming->type == request_type::client_count) {
@@ -673,7 +687,7 @@ void bridge::hear_response(std::string_view payload) {
     return report_finished();
   }
   if (incoming->type == request_type::ack) {
-    // The others do not say which client has answered.
+    // Other servers do not say which client has answered, so the ack gets a made-up socket id.
     const auto name = fmt::format("{:020}", ++progress.acks);
     acks_.answer({progress.id, *socket_id::parse(name), incoming->json, incoming->attachments},
                  first);
@@ -702,6 +716,7 @@ void bridge::end_requests() {
   report_finished();
 }
 
+/// Passes the outcomes of finished requests to their callers, and arms the next timeout.
 void bridge::report_finished() {
   const auto forget = [&](cluster::request_id id) {
     std::erase_if(outgoing_requests_, [&](const auto& entry) { return entry.second.id == id; });
@@ -736,8 +751,9 @@ void bridge::on_timer(time_point now) {
 
 // -- barriers -------------------------------------------------------------------------------------
 
-// Barriers for the handover of sessions. All nodes hear Redis in one order, so one message divides
-// its events alike for the source and the target.
+// When a session moves from a source node to a target node, a barrier marks which events each of
+// them must deliver. All nodes receive Redis's messages in one order, so a single message divides
+// the events in the same place for both.
 
 namespace {
 
@@ -754,7 +770,8 @@ void bridge::publish_barrier(const cluster::barrier_request& barrier) {
            std::move(payload)});
 }
 
-// The numbers are random, so only their own node knows them.
+// Delivers both numbers of a barrier. They are random, so only the node that chose a number knows
+// it.
 void bridge::hear_barrier(const std::string& nsp, std::string_view payload) {
   wire::reader reader(payload);
   const auto source_number = reader.fixed(number_bytes);

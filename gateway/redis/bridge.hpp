@@ -1,27 +1,32 @@
-// One node's part in a Redis server that other Socket.IO servers and emitters use: hears them,
-// answers them, and asks them.
+// Lets this node work with the Socket.IO servers and emitters that talk through Redis. The bridge
+// receives their events, answers their requests, and sends requests to them, on these channels:
 //
 //     P#N#  P#N#room#     events               -> broadcast, to this node's sockets only
 //     P-request#N#        requests             -> sockets_join, fetch_sockets, ...
 //     P-response#N#       answers to requests  -> the outcome of `ask`
 //     P-gossamer-K#N#     barriers             -> barrier, in Redis's one order with the events
 //
-// P is the option redis_key, N a namespace. All nodes of a cluster hear all of it, so each serves
-// its own sockets, and nobody gets an event twice. What the cluster's own nodes write is known by
-// their uid: its second half is a MAC of the first one, with the name of the cluster's key.
+// P is the option redis_key, N a namespace, and K a name that only this cluster uses. A barrier
+// marks the place among the events at which a session moves to another node.
 //
-// Other servers answer without names. So the bridge counts them: those that listen for requests,
-// less those that listen on a channel of this cluster. It does so each second, so that it knows
-// whether a request leaves some out while Redis is away.
+// All nodes of a cluster receive every message, so each node serves only its own sockets, and no
+// client gets an event twice. The messages of the cluster's own nodes are recognised by their uid,
+// whose second half is a MAC of its first half (see writer.hpp).
 //
-// A *passive* bridge only hears events and commands, for all namespaces. It subscribes by patterns,
-// which no adapter counts, and publishes nothing but its heartbeats and barriers.
+// Other servers do not name themselves in their answers. So the bridge counts those servers: the
+// subscribers of the request channel, less the subscribers of this cluster's channel. It counts
+// each second, so that it knows whether a request leaves out some servers while Redis is
+// unreachable.
+//
+// A *passive* bridge only receives events and commands, for all namespaces. It subscribes by
+// patterns, which no adapter counts, and publishes nothing but its heartbeats and barriers.
 //
 // Runs on: the service lane, except where marked.
-// Limits: `held_max` bytes that lanes have not handled. Events beyond it are dropped and counted,
-// and so are messages over `message_max`, since reading one takes up to 24 times its size.
-// `requests_max` in each direction, and `held_max` bytes of those that wait for Redis: the next
-// ones are answered at once, as incomplete, and those of others not at all.
+// Limits: `held_max` bytes of messages that the lanes have not handled. Further events are dropped
+// and counted. So are messages over `message_max`, since reading a message takes up to 24 times its
+// size. At most `requests_max` requests wait in each direction, and `held_max` bytes of outgoing
+// requests wait for Redis. Further outgoing requests end at once as incomplete, and further
+// incoming requests get no answer.
 #pragma once
 
 #include "gateway/redis/counters.hpp"
@@ -60,13 +65,13 @@ class bridge final : private connection::owner, private timer {
   static constexpr std::size_t held_max = std::size_t{64} << 20U;
   static constexpr std::size_t message_max = std::size_t{16} << 20U;
   static constexpr std::size_t requests_max = 4'096;
-  /// Stands for all servers that are heard through Redis.
+  /// The node id that stands for all servers on Redis, as the sender of their messages.
   static constexpr node_id others{0x7265646973, 0};
   /// A passive bridge puts this before a room that is a number, because Node tells 7 from "7".
   static constexpr std::string_view number_mark = "\xfe";
 
   using receiver = std::function<void(const cluster::receipt&, cluster::message)>;
-  /// Messages from Redis are lost.
+  /// Is called when messages from Redis may have been lost.
   using gap_listener = std::function<void(gap_cause)>;
   bridge(lane_group& lanes, const bridge_settings& settings, std::shared_ptr<writer> message_writer,
          const room_interest& interest, bridge_counters& counters, receiver deliver,
@@ -78,7 +83,7 @@ class bridge final : private connection::owner, private timer {
   void start() { connection_.start(); }
   void add_namespace(const std::string& name);
   void remove_namespace(const std::string& name);
-  /// Call it once a second.
+  /// Counts the other servers, and follows a change of the cluster's keys. Call it once a second.
   void tick();
 
   void publish(const channel_message& message);
@@ -87,19 +92,21 @@ class bridge final : private connection::owner, private timer {
   using acks_handler = std::function<void(cluster::ack_outcome)>;
   void ask(const cluster::message& query, duration timeout, outcome_handler done);
   void ask(cluster::broadcast_ack query, acks_handler done);
-  /// They end without the answers that are missing.
+  /// Ends all requests that were sent to other servers, without the answers that are missing.
   void end_requests();
 
-  /// A part of this node's answer to another server, or a `barrier_request`.
+  /// Takes a part of this node's answer to another server, or a `barrier_request` to publish.
   void answer(cluster::message message);
+  /// Notes that the lanes have handled a delivered message, which no longer counts for `held_max`.
   void handled(const cluster::message_place& place);
 
  private:
   struct subscription {
-    std::string nsp;  // It is empty if the subscription is not for one namespace.
+    std::string nsp;  // The namespace; empty if the subscription is not for a single namespace.
     enum class kind : std::uint8_t { events, old_events, requests, responses, barriers } traffic{};
   };
-  struct incoming_request {  // by another server
+  /// A request of another server, with the parts of this node's answer so far.
+  struct incoming_request {
     request query;
     std::string nsp;
     response collected{};
@@ -111,7 +118,7 @@ class bridge final : private connection::owner, private timer {
     bool counts_only = false;
     std::size_t answers = 0;
     std::size_t servers = 0;
-    std::uint32_t clients = 0;  // that owe acks
+    std::uint32_t clients = 0;  // The number of clients that owe an ack.
     std::uint64_t acks = 0;
   };
 
@@ -134,7 +141,7 @@ class bridge final : private connection::owner, private timer {
   void publish_barrier(const cluster::barrier_request& barrier);
   void hear_barrier(const std::string& nsp, std::string_view payload);
   void hear_request(const std::string& nsp, std::string_view payload);
-  /// False if it was dropped.
+  /// Passes a message to the lanes. Returns false if it is dropped because of `held_max`.
   bool deliver(cluster::message message, std::size_t size);
   void respond(const incoming_request& pending, const response& content);
   void report_malformed(std::string_view channel, std::string_view payload);
@@ -149,14 +156,15 @@ class bridge final : private connection::owner, private timer {
     std::size_t size = 0;
     count_handler on_count;
   };
-  /// How many other servers there are: 0 while Redis is away, and nothing if it does not answer in
-  /// time. `size` bytes wait for it.
+  /// Asks Redis how many other servers there are. `on_count` gets 0 while Redis is unreachable, and
+  /// nothing if Redis does not answer in time. `size` is the size of the request that waits for the
+  /// count.
   void count_others(const std::string& nsp, time_point until, std::size_t size,
                     count_handler on_count);
   void finish_count(std::uint64_t number, std::optional<std::size_t> count);
   [[nodiscard]] std::vector<std::string> count_command(const std::string& nsp) const;
   void count_known_servers();
-  /// Makes the outcome incomplete if known servers cannot be asked.
+  /// Wraps `done` so that the outcome is incomplete if some known servers cannot be asked now.
   template <class Outcome>
   [[nodiscard]] std::function<void(Outcome)> marking_absent_servers(
       std::function<void(Outcome)> done) const;
@@ -176,25 +184,33 @@ class bridge final : private connection::owner, private timer {
   const gap_listener on_gap_;
   const logger log_;
   log_limiter log_limiter_;
-  std::map<std::string, subscription, std::less<>> subscriptions_;  // by channel or pattern
-  std::map<std::string, std::set<std::string>> channels_of_;        // by namespace
+  /// The key is a channel or a pattern.
+  std::map<std::string, subscription, std::less<>> subscriptions_;
+  std::map<std::string, std::set<std::string>> channels_of_;  // The key is a namespace.
 
-  std::uint64_t last_number_ = 0;
-  std::map<std::uint64_t, std::size_t> unhandled_;  // bytes of messages that lanes have not handled
+  std::uint64_t last_number_ = 0;  // The last number given to a message, request or count.
+  /// The size of each message that the lanes have not handled yet, by its number.
+  std::map<std::uint64_t, std::size_t> unhandled_;
   std::size_t unhandled_bytes_ = 0;
-  std::set<std::uint64_t>
-      unhandled_joins_;  // in `held_`: this node does not know yet who is in which room
+  /// The joins in `unhandled_`. While there are any, `interest_` may lack some rooms.
+  std::set<std::uint64_t> unhandled_joins_;
   std::map<cluster::request_id, incoming_request> incoming_requests_;
   time_point forget_at_{};
   std::map<std::uint64_t, pending_count> pending_counts_;
   std::size_t counting_bytes_ = 0;
-  std::size_t known_servers_ = 0;    // when Redis was last whole
-  std::size_t present_servers_ = 0;  // at the last count; 0 while Redis is away
-  time_point others_back_by_{};      // after an outage they reconnect too
-  std::map<std::string, outgoing_request, std::less<>> outgoing_requests_;  // by the id in Redis
+  /// The number of other servers that should answer. It does not shrink during an outage.
+  std::size_t known_servers_ = 0;
+  /// The number of other servers at the last count; 0 while Redis is unreachable.
+  std::size_t present_servers_ = 0;
+  /// The time by which the other servers should have reconnected after an outage.
+  time_point others_back_by_{};
+  /// The key is the request's id in Redis.
+  std::map<std::string, outgoing_request, std::less<>> outgoing_requests_;
   cluster::pending_requests requests_;
   cluster::ack_gatherer acks_;
-  connection connection_;  // ends first, because its end answers commands
+  /// The connection is destroyed first, because its destructor calls the pending commands'
+  /// handlers.
+  connection connection_;
 };
 
 }  // namespace gossamer::redis

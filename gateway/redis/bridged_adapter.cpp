@@ -8,7 +8,7 @@
 namespace gossamer::redis {
 namespace {
 
-// Namespaces that clients have made may end.
+// The interval at which the bridge unsubscribes from dynamic namespaces that have ended.
 constexpr duration sweep_interval = seconds(10);
 constexpr duration closing_takes = milliseconds(500);
 
@@ -71,7 +71,7 @@ void bridged_adapter::close(time_point until) {
   const auto on_service = [&](time_point deadline, auto action) {
     const auto done = std::make_shared<std::promise<void>>();
     const auto posted = service_->post([self = shared_from_this(), action, done] {
-      self->run();  // what was said last
+      self->run();  // The queued messages go out first.
       action(*self);
       done->set_value();
     });
@@ -93,12 +93,14 @@ void bridged_adapter::post(command action, std::size_t bytes) {
   if (outcome == handoff::first) (void)service_->post([self = shared_from_this()] { self->run(); });
 }
 
+/// Gives the new namespaces and the queued actions to the bridge, on the service lane.
 void bridged_adapter::run() {
-  if (is_open_ && bridge_ == nullptr) return;  // `open` calls again when it has made the bridge
+  // `open` calls this function again when it has made the bridge.
+  if (is_open_ && bridge_ == nullptr) return;
   std::vector<command> commands;
   queue_.take(commands);
   if (queue_.runs_again(false)) (void)service_->post([self = shared_from_this()] { self->run(); });
-  if (bridge_ == nullptr) return;  // it does not listen yet, or no more
+  if (bridge_ == nullptr) return;  // The adapter is not open yet, or is closed.
   namespace_map new_namespaces;
   {
     const std::lock_guard lock(mutex_);
@@ -141,7 +143,8 @@ void bridged_adapter::when_published(published_handler done) {
   (void)first_lane_->post([done = std::move(done)] { done({}); });
 }
 
-/// Each namespace asks for it once, and keeps it.
+/// Each namespace asks for this counter once, and keeps it. So the call announces a new namespace,
+/// and the counter's destruction shows that the namespace has ended.
 cluster::adapter::count bridged_adapter::sockets_elsewhere(std::string_view nsp) {
   auto counter = inner_ == nullptr ? std::make_shared<const std::atomic<std::uint64_t>>(0)
                                    : inner_->sockets_elsewhere(nsp);
@@ -174,14 +177,16 @@ error_code bridged_adapter::send(cluster::message message, cluster::priority pri
   auto text = publishes() ? writer_->text_of(message) : std::nullopt;
   const error_code error =
       inner_ == nullptr ? error_code() : inner_->send(std::move(message), priority);
-  if (text && error != cluster::errc::link_full) {  // after that error the caller may try again
+  // After `link_full` the caller may send the message again, so Redis must not get it now.
+  if (text && error != cluster::errc::link_full) {
     const auto size = text->channel.size() + text->payload.size();
     post([text = std::move(*text)](bridge& redis_bridge) { redis_bridge.publish(text); }, size);
   }
   return error;
 }
 
-/// Calls `done` when both have answered, with all of it. Both answer on the first lane.
+/// Returns a handler that takes the outcomes of the cluster and of Redis, and then calls `done`
+/// with their sum. Both outcomes arrive on the first lane.
 template <class Outcome>
 std::function<void(Outcome)> bridged_adapter::merging_two_outcomes(
     std::function<void(Outcome)> done) {
@@ -298,7 +303,8 @@ cluster::lane_set bridged_adapter::assign(const cluster::receipt& receipt, clust
 
 void bridged_adapter::handled(const cluster::receipt& receipt, cluster::lane_set lanes) {
   if (receipt.from != bridge::others) return inner_->handled(receipt, lanes);
-  if (lanes != ~cluster::lane_set{0}) return;  // the end of the whole message follows
+  // Only the last call for a message counts, which has the bits of all lanes set.
+  if (lanes != ~cluster::lane_set{0}) return;
   post([place = receipt.place](bridge& redis_bridge) { redis_bridge.handled(place); });
 }
 

@@ -1,12 +1,12 @@
-// A server's adapter with Redis beside the cluster: what the server tells other nodes also goes to
-// the servers on Redis, and what it asks them is answered by both.
+// Lets a server reach both its cluster and the servers on Redis through one adapter. Messages for
+// other nodes also go to Redis, and a request collects the answers from both sides.
 //
 //     lanes -> bridged_adapter -+-> the adapter of the cluster, if there is one
-//                            +-> bridge, on the service lane -> Redis
+//                               +-> bridge, on the service lane -> Redis
 //
 // Runs on: any thread, except where marked.
-// Limits: `queue_bytes_max` of events wait for the service lane. Beyond them, they are dropped and
-// counted.
+// Limits: `queue_bytes_max` bytes of events wait for the service lane. Further events are dropped
+// and counted.
 #pragma once
 
 #include "gateway/redis/bridge.hpp"
@@ -32,20 +32,22 @@ class bridged_adapter final : public cluster::adapter,
  public:
   static constexpr std::size_t queue_bytes_max = std::size_t{64} << 20U;
 
-  /// `inner` may be null.
+  /// `inner` is the cluster's adapter, or null if there is no cluster.
   bridged_adapter(lane_group& lanes, std::shared_ptr<cluster::adapter> inner,
                   bridge_settings settings);
-  /// Makes the bridge passive, and gives each of its messages to `translator`, on the service lane.
-  /// The server gets it only through `resume`. Call it before `open`.
+  /// Makes the bridge only listen (see bridge.hpp), and gives each message from Redis to
+  /// `translator`, on the service lane. The server then gets messages only through `resume`. Call
+  /// it before `open`.
   void make_passive(bridge::receiver translator);
-  /// Call it once for each message of the translator, in their order. An empty message is dropped.
+  /// Passes a translated message to the server, or drops it if `message` is empty. Call it once for
+  /// each message that the translator got, in their order.
   void resume(const cluster::receipt& receipt, std::optional<cluster::message> message);
-  /// Reports a gap, because the translator must drop an event.
+  /// Tells the server that messages are missing, because the translator must drop an event.
   void report_lost_event();
   /// Connects to Redis, with the writer that `make_writer` makes now. Later calls do nothing.
   void open(const std::function<std::shared_ptr<writer>()>& make_writer);
-  /// Waits until Redis has confirmed all messages, or until this time, and ends the connection. Not
-  /// on a lane.
+  /// Waits until Redis has confirmed all messages, but not beyond `until`, and ends the connection.
+  /// Do not call it on a lane.
   void close(time_point until);
   [[nodiscard]] const bridge_counters& counters() const { return counters_; }
 
@@ -71,11 +73,12 @@ class bridged_adapter final : public cluster::adapter,
   [[nodiscard]] std::optional<node_id> other_origin() const override { return bridge::others; }
 
  private:
-  using namespace_lifetime =
-      std::weak_ptr<const std::atomic<std::uint64_t>>;  // until the namespace ends
+  /// Expires when the namespace ends, and drops the counter that `sockets_elsewhere` gave it.
+  using namespace_lifetime = std::weak_ptr<const std::atomic<std::uint64_t>>;
   using namespace_map = std::map<std::string, namespace_lifetime, std::less<>>;
   using command = std::function<void(bridge&)>;
-  /// In order, on the service lane.
+  /// Queues `action` for the service lane, which runs actions in order. An action with 0 `bytes` is
+  /// never dropped.
   void post(command action, std::size_t bytes = 0);
   void run();
   /// True if the server's messages and requests go to Redis too.
@@ -93,8 +96,9 @@ class bridged_adapter final : public cluster::adapter,
   bridge_settings settings_;
   bridge::receiver translator_;
   once opened_;
-  std::shared_ptr<writer> writer_;  // set before `is_open_`
-  /// From `open` to `close`, also while Redis is away: the bridge counts what is lost then.
+  std::shared_ptr<writer> writer_;  // The writer is set before `is_open_` becomes true.
+  /// True from `open` to `close`, even while Redis is unreachable, so that the bridge counts the
+  /// messages that are lost then.
   std::atomic<bool> is_open_{false};
   const std::shared_ptr<cluster::adapter> inner_;
   bridge_counters counters_;
@@ -107,7 +111,7 @@ class bridged_adapter final : public cluster::adapter,
   std::mutex receiving_;
   receiver* receiver_ = nullptr;
 
-  // Only on the service lane.
+  // Only the service lane uses these members.
   std::unique_ptr<bridge> bridge_;
   namespace_map namespaces_;
   time_point sweep_at_{};

@@ -21,16 +21,16 @@ std::string with_slash(std::string nsp) {
 void read_flags(const packed_map& flags, cluster::event_image& image, milliseconds& timeout) {
   image.is_volatile = flags.flag("volatile").value_or(false);
   image.compress = flags.flag("compress").value_or(true);
-  constexpr std::int64_t timeout_max_ms = 3'600'000;  // an hour
+  constexpr std::int64_t timeout_max_ms = 3'600'000;  // One hour.
   timeout = milliseconds(
       std::clamp<std::int64_t>(flags.number("timeout").value_or(0), 0, timeout_max_ms));
 }
 
-/// The event in `{type, data, nsp}`. Empty if it is none.
+/// Returns the event in a packet `{type, data, nsp}`, or nothing if the packet has no valid event.
 std::optional<cluster::event_image> image_in(const packed_map& packet) {
   const auto values = values_in(packet, "data");
   if (!values || !values->json.starts_with('[')) return std::nullopt;
-  const char name = values->json[1];  // begins a text or a number
+  const char name = values->json[1];  // The event's name must be a string or a number.
   if (name != '"' && name != '-' && !is_digit(name)) return std::nullopt;
   cluster::event_image image;
   image.nsp = with_slash(packet.text("nsp").value_or("/"));
@@ -43,7 +43,8 @@ cluster::selection selection_in(const packed_map& opts, std::string_view number_
   return {opts.texts("rooms", number_prefix), opts.texts("except", number_prefix)};
 }
 
-/// With `as_numbers_too`, as `packed_writer::rooms`.
+/// Returns `texts` as a JSON array. With `as_numbers_too`, a text such as "42" is followed by the
+/// number 42, because these are two rooms in Node.
 std::string list_of(const std::vector<std::string>& texts, bool as_numbers_too = false) {
   std::string json;
   for (const auto& text : texts) {
@@ -74,7 +75,8 @@ cluster::found_socket socket_in(const packed_map& fields) {
   return socket;
 }
 
-/// A 2.x client's id, which is its first room, begins with its namespace.
+/// Returns the id by which Node knows a socket. A 2.x client's id is `<namespace>#<id>`, which is
+/// also the name of its first room.
 std::string_view id_text(const cluster::found_socket& socket) {
   const bool is_prefixed =
       !socket.rooms.empty() && socket.rooms.front().ends_with("#" + socket.id.string());
@@ -193,12 +195,12 @@ heard_request read_request(std::string_view payload, std::string_view number_pre
                           decoded.type == request_type::leave ||
                           decoded.type == request_type::disconnect;
   if (is_command && !fields.has_map("opts") && !fields.has("sid"))
-    return {};  // it would mean everybody
+    return {};  // A command without a selection would hit all sockets.
   const auto opts = fields.map("opts");
   decoded.selection = selection_in(opts, number_prefix);
   decoded.rooms = fields.texts("rooms", number_prefix);
   decoded.close = fields.flag("close").value_or(false);
-  // The forms of adapter 6 for one socket.
+  // Adapter 6 names a single socket in `sid`, and a single room in `room`.
   if (const auto sid = fields.text("sid")) decoded.selection.rooms = {*sid};
   if (const auto room = fields.text("room")) decoded.rooms = {*room};
   if (decoded.type == request_type::sockets)
@@ -224,7 +226,7 @@ void begin_request(packed_writer& writer, const request& message, std::size_t ex
   writer.map((message.id.empty() ? 2 : 3) + extra_keys);
   writer.text("uid");
   writer.text(message.uid);
-  if (!message.id.empty()) {  // with any id, Node adds a callback to the arguments
+  if (!message.id.empty()) {  // Even an empty id would make Node add a callback argument.
     writer.text("requestId");
     writer.text(message.id);
   }
@@ -304,7 +306,7 @@ std::optional<response> read_response(std::string_view payload) {
   decoded.count = static_cast<std::uint32_t>(fields.number("clientCount").value_or(0));
   const bool is_ack = decoded.type == request_type::ack;
   if (is_ack || decoded.type == request_type::server_emit) {
-    // Node leaves out an answer without a value.
+    // Node leaves out the field if the answer has no value.
     const auto value = values_in(fields, is_ack ? "packet" : "data");
     decoded.json = bytes(value ? "[" + value->json + "]" : "[]");
     if (value) decoded.attachments = value->attachments;
@@ -331,7 +333,7 @@ std::string response_text(const response& message, request_type query_type) {
     return fmt::format(R"({{"type":8,"requestId":{},"clientCount":{}}})", id, message.count);
   }
   if (message.type == request_type::server_emit) {
-    // One value in an array.
+    // The answer is an array, and Node expects only its first value.
     const auto items = message.json.view().substr(1, message.json.size() - 2);
     if (items.empty()) return fmt::format(R"({{"type":6,"requestId":{}}})", id);
     const auto value = args_view(items, 1).raw(0);

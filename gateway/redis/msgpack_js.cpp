@@ -7,7 +7,8 @@
 namespace gossamer::redis {
 namespace {
 
-/// Rewrites what differs. False if the message ends early.
+/// Copies a message of msgpack-js, and replaces the type bytes that differ in today's msgpack. The
+/// `copy` functions return false if the message ends early or is invalid.
 class old_reader {
  public:
   explicit old_reader(std::string_view input) : input_(input) {}
@@ -22,7 +23,8 @@ class old_reader {
     input_.remove_prefix(size);
     return true;
   }
-  /// A head with a size of so many bytes.
+  /// Writes `head` in place of the next type byte, and copies the length field of `size_bytes`
+  /// bytes that follows. Returns that length.
   std::optional<std::size_t> size_after_head(std::size_t size_bytes, unsigned char head) {
     if (input_.size() < 1 + size_bytes) return std::nullopt;
     std::size_t size = 0;

@@ -1,5 +1,5 @@
-// The format of msgpack-js, which socket.io-emitter 1 used: strings are never d9, binaries are d8
-// and d9, and undefined is c4.
+// Reads the events of socket.io-emitter 1, whose library msgpack-js has other type bytes than
+// today's msgpack: strings are never 0xd9, binaries are 0xd8 and 0xd9, and undefined is 0xc4.
 //
 // Pure.
 #pragma once
@@ -10,7 +10,7 @@
 
 namespace gossamer::redis {
 
-/// The same message in today's msgpack. Empty if it is not in that format.
+/// Converts a message to today's msgpack. Returns nothing if it is not valid msgpack-js.
 [[nodiscard]] std::optional<std::string> from_msgpack_js(std::string_view message);
 
 }  // namespace gossamer::redis

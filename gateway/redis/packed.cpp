@@ -34,7 +34,8 @@ std::vector<packed_value> items_of(const object& array) {
   return items;
 }
 
-/// Only there the form of an extension is known, see `is_array_buffer`.
+/// Tells msgpack-cxx to point into the message for extensions instead of copying them, because
+/// `is_array_buffer` reads the byte before an extension.
 bool stays_in_message(msgpack::type::object_type type, std::size_t, void*) {
   return type == msgpack::type::EXT;
 }
@@ -49,7 +50,7 @@ std::optional<msgpack::object_handle> unpack(std::string_view message) {
                                                       count_max, limits::json_depth_max));
     if (end != message.size()) return std::nullopt;
     return tree;
-  } catch (const std::exception&) {  // also std::bad_alloc
+  } catch (const std::exception&) {  // This includes std::bad_alloc.
     return std::nullopt;
   }
 }
@@ -62,14 +63,14 @@ std::uint64_t big_endian(const char* input, std::size_t size) {
   return value;
 }
 
-/// The milliseconds of a date in one of the other forms: the timestamp of msgpack (type -1), and
-/// that of msgpack-lite (type 13, a packed number).
+/// Returns the milliseconds since 1970 if the extension is a timestamp of msgpack (type -1) or a
+/// date of msgpack-lite (type 13, a packed number).
 std::optional<std::int64_t> date_in(const msgpack::object_ext& ext) {
   constexpr std::int8_t timestamp = -1;
   constexpr std::int8_t lite = 13;
   const char* const input = ext.data();
   if (ext.type() == lite) {
-    constexpr double date_max_ms = 8.64e15;  // of JavaScript's dates
+    constexpr double date_max_ms = 8.64e15;  // The latest date of JavaScript.
     const auto inner = unpack({input, ext.size});
     const auto ms =
         inner ? number_named(packed_value(&inner->get()).text().value_or("")) : std::nullopt;
@@ -92,19 +93,21 @@ std::optional<std::int64_t> date_in(const msgpack::object_ext& ext) {
 
 using packer = msgpack::packer<msgpack::sbuffer>;
 
-/// notepack uses type 0 for three things. `undefined` and dates have the forms of a fixed size (d4,
-/// d7), and an ArrayBuffer has a form with a length, whose last byte precedes the type.
+/// Node's msgpack library, notepack, uses the extension type 0 for three things. `undefined` and
+/// dates have the forms of a fixed size (0xd4, 0xd7). An ArrayBuffer has a form with a length,
+/// whose last byte precedes the type.
 bool is_array_buffer(const msgpack::object_ext& ext) {
   constexpr std::uint32_t fixed_size_max = 16;
   return ext.type() == 0 &&
          (ext.size > fixed_size_max || static_cast<unsigned char>(ext.ptr[-1]) == ext.size);
 }
 
-/// The types of msgpack-lite for typed arrays, ArrayBuffer, Buffer and DataView.
+/// True for the extension types of msgpack-lite for typed arrays, ArrayBuffer, Buffer and DataView.
 bool is_lite_binary(const msgpack::object_ext& ext) {
   return ext.type() >= 0x11 && ext.type() <= 0x1d;
 }
 
+/// Packs an extension. The dates and binaries of other libraries get the forms of notepack.
 void pack_extension(msgpack::sbuffer& output, const msgpack::object_ext& ext) {
   packer writer(output);
   if (const auto date = date_in(ext)) {
@@ -115,7 +118,8 @@ void pack_extension(msgpack::sbuffer& output, const msgpack::object_ext& ext) {
   }
   if (is_lite_binary(ext)) {
     writer.pack_bin(ext.size);
-  } else if (is_array_buffer(ext) && ext.size <= UINT8_MAX) {  // pack_ext prefers the fixed forms
+  } else if (is_array_buffer(ext) && ext.size <= UINT8_MAX) {
+    // `pack_ext` would prefer a form of a fixed size, which means `undefined` or a date.
     const std::array<char, 3> head{'\xc7', static_cast<char>(ext.size), 0};
     output.write(head.data(), head.size());
   } else {
@@ -124,7 +128,7 @@ void pack_extension(msgpack::sbuffer& output, const msgpack::object_ext& ext) {
   output.write(ext.data(), ext.size);
 }
 
-/// Packs again what `decode_msgpack` reads, with extensions in the forms that it knows.
+/// Packs a parsed value again, with its extensions in the forms that `decode_msgpack` knows.
 void pack(msgpack::sbuffer& output, const object& element) {
   packer writer(output);
   switch (element.type) {
@@ -145,7 +149,7 @@ void pack(msgpack::sbuffer& output, const object& element) {
   }
 }
 
-/// `data` in a packet for the functions that know packets, whose payload is an array.
+/// Wraps `data` as the only argument of an event packet, since `decode_msgpack` reads only packets.
 std::string packet_with(const object& data) {
   msgpack::sbuffer output;
   packer writer(output);
@@ -179,7 +183,7 @@ std::optional<std::string> packed_value::text() const {
 }
 
 struct packed::storage {
-  std::string rewritten;  // the message, if it was in JSON or the old format
+  std::string rewritten;  // The message in msgpack, if it came as JSON or msgpack-js.
   msgpack::object_handle tree;
 };
 
@@ -263,7 +267,7 @@ std::vector<std::string> packed_map::texts(std::string_view key,
   const object& element = object_of(find(key));
   if (element.type == msgpack::type::ARRAY) {
     for (std::uint32_t i = 0; i < element.via.array.size; ++i) add(element.via.array.ptr[i]);
-  } else if (element.type == msgpack::type::MAP) {  // an array of PHP with gaps
+  } else if (element.type == msgpack::type::MAP) {  // PHP packs an array with gaps as a map.
     for (std::uint32_t i = 0; i < element.via.map.size; ++i) add(element.via.map.ptr[i].val);
   } else if (element.type == msgpack::type::STR && element.via.str.size != 0) {
     add(element);
@@ -305,7 +309,8 @@ std::string json_of_packed(std::string_view message) {
   if (document.top().object() == nullptr) return {};
   const auto packet = socketio::decode_msgpack(packet_with(object_of(document.top())));
   if (!packet) return {};
-  // Strings and marks keep all else from looking like this.
+  // Only a real placeholder has this text. Inside a string the quotes are escaped, and a user's
+  // object of the same shape carries a mark (see `socketio::marks`).
   constexpr std::string_view placeholder = R"({"_placeholder":true,"num":)";
   std::string_view rest = std::string_view(packet->json).substr(1, packet->json.size() - 2);
   std::string output;
@@ -318,7 +323,7 @@ std::string json_of_packed(std::string_view message) {
     rest.remove_prefix(rest.find('}', offset));
   }
   output += rest;
-  std::erase(output, '\t');  // the marks
+  std::erase(output, '\t');  // The tabs are the marks of `socketio::marks`.
   return output;
 }
 
@@ -338,6 +343,8 @@ std::string first_of(std::string_view packed_array) {
   return {output.data(), output.size()};
 }
 
+/// Begins an array or a map. `small` is its type byte for up to 15 items, and `large` its type byte
+/// with a 16-bit length. The type byte after `large` has a 32-bit length.
 void packed_writer::head(std::size_t size, unsigned small, unsigned large) {
   constexpr std::size_t small_max = 15;
   if (size <= small_max) {

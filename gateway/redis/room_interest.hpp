@@ -1,6 +1,7 @@
-// Which rooms have somebody on this node: an event for another room need not be read.
+// Knows which rooms have members on this node, so that events from Redis for other rooms need not
+// be decoded.
 //
-// It may say yes for a room that nobody is in, since it keeps only hashes, but never no by mistake.
+// It keeps only hashes. So `has` may return true for an empty room, but never misses a room.
 //
 // Runs on: any thread.
 #pragma once
@@ -35,7 +36,8 @@ class room_interest {
     return std::hash<std::string_view>()(nsp) * odd + std::hash<std::string_view>()(room);
   }
   mutable std::mutex mutex_;
-  std::unordered_map<std::size_t, std::int32_t> counts_;  // of lanes, by room
+  /// The number of lanes that have members in a room, by the room's hash.
+  std::unordered_map<std::size_t, std::int32_t> counts_;
 };
 
 }  // namespace gossamer::redis

@@ -1,5 +1,5 @@
-// What a node writes into Redis for the other servers, and how it knows what its own cluster has
-// written.
+// Turns a node's messages into channels and payloads for Redis. Each payload names its sender by a
+// uid, from which a node recognises the messages of its own cluster (its fleet).
 //
 // Pure. Any thread.
 #pragma once
@@ -21,19 +21,20 @@ class random_source;
 
 namespace gossamer::redis {
 
-/// The uids of a cluster's nodes: 12 random characters, and a MAC of them with the name of the
-/// cluster's key. That name follows from the secret, and other clusters have another one.
+/// The uids of a cluster's nodes: 12 random characters, and their MAC under the name of the
+/// cluster's key. That name follows from the secret, so it differs between clusters.
 /// Any thread.
 class fleet_uids {
  public:
-  /// `keys` are names, that of the key in use first. Without any, no other node has such a uid.
+  /// `keys` has the names of the cluster's keys, the primary key first. If it is empty, a random
+  /// name is used, which no other node shares.
   fleet_uids(std::vector<std::string> keys, random_source& random);
-  /// The cluster has other keys now. False if they are the same.
+  /// Replaces the names of the keys. Returns false if `keys` is empty or has not changed.
   bool follow(const std::vector<std::string>& keys);
   [[nodiscard]] std::string own() const;
-  /// Also for keys of before.
+  /// True if `uid` belongs to a node of this cluster, by a present key or an earlier key.
   [[nodiscard]] bool has(std::string_view uid) const;
-  /// For each key, a name for a channel that only this cluster uses.
+  /// Returns a name for each key, for a channel that only this cluster uses.
   [[nodiscard]] std::vector<std::string> channel_names() const;
 
  private:
@@ -50,16 +51,17 @@ struct channel_message {
 
 class writer {
  public:
-  /// `keys` gives the names of the cluster's keys, on any thread.
+  /// Returns the names of the cluster's keys. It is called on any thread.
   using key_names = std::function<std::vector<std::string>()>;
   writer(std::string key, format writes, key_names keys, random_source& random)
       : key_(std::move(key)), format_(writes), keys_(std::move(keys)), uids_(keys_(), random) {}
   [[nodiscard]] const std::string& key() const { return key_; }
   [[nodiscard]] format writes() const { return format_; }
   [[nodiscard]] const fleet_uids& uids() const { return uids_; }
-  /// True if the cluster has other keys since the last call, and with them other channels.
+  /// Reads the cluster's keys again. Returns true if they have changed, and so have
+  /// `fleet_channels`.
   bool follow_keys() { return uids_.follow(keys_()); }
-  /// For a message that is no request. Empty if others need not know of it.
+  /// Encodes a message that expects no answer. Returns nothing if other servers do not need it.
   [[nodiscard]] std::optional<channel_message> text_of(const cluster::message& message) const;
 
   [[nodiscard]] std::string request_channel(std::string_view nsp) const;
