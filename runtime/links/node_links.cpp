@@ -67,14 +67,14 @@ void node_links::close(const address& endpoint) {
   if (const auto number = table_.find(endpoint)) carrier_->close(*number);
 }
 
-node_links::link_map::iterator node_links::open_link(const address& endpoint) {
+node_links::link_map::iterator node_links::find_open_link(const address& endpoint) {
   const auto number = table_.find(endpoint);
   const auto link_entry = number ? links_.find(*number) : links_.end();
   return link_entry != links_.end() && link_entry->second.open ? link_entry : links_.end();
 }
 
 bool node_links::time_out(const address& endpoint) {
-  const auto link_entry = open_link(endpoint);
+  const auto link_entry = find_open_link(endpoint);
   if (link_entry == links_.end()) return false;
   ++counters_.timed_out;
   carrier_->close(link_entry->first);
@@ -109,7 +109,7 @@ void node_links::send_packet(const address& destination, std::string_view packet
 
 void node_links::send_batch(const address& endpoint, const node_id& sender, const node_id& target,
                             std::span<const bytes> batch) {
-  if (cut_ || open_link(endpoint) == links_.end()) return;
+  if (cut_ || find_open_link(endpoint) == links_.end()) return;
   auto& frames = waiting_[endpoint].batches;
   if (frames.empty() || frames.back().size_bytes() >= frame_bytes_wanted) frames.emplace_back();
   frames.back().add_batch(sender, target, batch);
@@ -119,7 +119,7 @@ void node_links::send_batch(const address& endpoint, const node_id& sender, cons
 void node_links::flush() {
   ended_.clear();
   for (auto entry = waiting_.begin(); entry != waiting_.end();) {
-    if (const auto link_entry = open_link(entry->first); link_entry != links_.end()) {
+    if (const auto link_entry = find_open_link(entry->first); link_entry != links_.end()) {
       send(link_entry->first, link_entry->second, entry->second);
       entry = waiting_.erase(entry);
     } else {
@@ -270,7 +270,7 @@ void node_links::on_failed(link_attempt& attempt, error_code code, std::string_v
 
 /// Drops the packets that waited for a failed dial. The membership protocol sends them again.
 void node_links::drop_packets(const address& endpoint) {
-  if (open_link(endpoint) != links_.end()) return;  // The peer has opened a link meanwhile.
+  if (find_open_link(endpoint) != links_.end()) return;  // The peer has opened a link meanwhile.
   const auto dropped = waiting_.extract(endpoint);
   if (!dropped.empty()) counters_.packets_dropped += dropped.mapped().packets.size();
 }

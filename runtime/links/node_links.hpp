@@ -157,7 +157,7 @@ class node_links final : private net::link_listener::owner,
   void refuse(attempt_list::iterator position, link_refusal reason);
   void end(attempt_list::iterator position);
   void evict();
-  [[nodiscard]] link_map::iterator open_link(const membership::address& endpoint);
+  [[nodiscard]] link_map::iterator find_open_link(const membership::address& endpoint);
   void look_at_traffic();
   /// Closes links whose other end has said nothing in time. Returns when to call it next.
   [[nodiscard]] time_point close_silent(time_point now);

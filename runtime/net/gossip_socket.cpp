@@ -123,27 +123,27 @@ bool gossip_socket::drain() {
   GOSSAMER_CHECK(!std::exchange(draining_, true));
   home_.mark_dirty(*this);  // `flush` resets the count of datagrams at the end of the turn.
   bool has_more = true;
-  while (has_more && turn_count_ < datagrams_per_turn) has_more = take_batch();
+  while (has_more && received_in_turn_ < datagrams_per_turn) has_more = take_batch();
   draining_ = false;
   return !has_more;
 }
 
 void gossip_socket::flush() {
-  turn_count_ = 0;
+  received_in_turn_ = 0;
 }
 
 /// Receives one batch of datagrams, and passes them on. Returns false if the socket has no more.
 bool gossip_socket::take_batch() {
-  const std::size_t count_max = std::min(batch::size_max, datagrams_per_turn - turn_count_);
+  const std::size_t count_max = std::min(batch::size_max, datagrams_per_turn - received_in_turn_);
   const int outcome = ::recvmmsg(fd_.get(), batch_->prepare(), static_cast<unsigned>(count_max),
                                  MSG_DONTWAIT, nullptr);
   if (outcome < 0) {
     if (errno == EAGAIN) return false;
-    ++turn_count_;  // An error of the socket is reported once. Datagrams may wait behind it.
+    ++received_in_turn_;  // An error of the socket is reported once. Datagrams may wait behind it.
     return true;
   }
   const auto count = static_cast<std::size_t>(outcome);
-  turn_count_ += count;
+  received_in_turn_ += count;
   for (std::size_t i = 0; i < count; ++i) pass_on(i);
   return count == count_max;
 }

@@ -100,7 +100,7 @@ class gossip_socket final : private pollable, private flushable {
   unique_fd fd_;
   membership::address local_;
   std::unique_ptr<batch> batch_;
-  std::size_t turn_count_ = 0;  // The datagrams received in this turn of the lane.
+  std::size_t received_in_turn_ = 0;
   bool draining_ = false;
   gossip_counters counters_;
 };
