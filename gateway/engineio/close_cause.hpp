@@ -8,21 +8,21 @@
 namespace gossamer::engineio {
 
 enum class close_cause : std::uint8_t {
-  none = 0,          // not closed
-  client_closed,     // packet `1`
-  websocket_closed,  // the WebSocket connection ended
-  websocket_error,   // the client broke RFC 6455, or a message was too big
-  poll_aborted,      // the client aborted the waiting GET
-  poll_overlap,      // a second GET while one waits
-  post_overlap,      // a second POST while one is read
+  none = 0,          // The session has not closed.
+  client_closed,     // The client sent the close packet `1`.
+  websocket_closed,  // The WebSocket connection ended.
+  websocket_error,   // The client broke RFC 6455, or a message was too big.
+  poll_aborted,      // The client aborted the waiting GET.
+  poll_overlap,      // A second GET arrived while the first was waiting.
+  post_overlap,      // A second POST arrived while the first was being read.
   post_aborted,
-  bad_content,      // a POST of type application/octet-stream in revision 4
-  wrong_heartbeat,  // a ping from a client of revision 4, a pong from one of revision 3
+  bad_content,      // A POST had the type application/octet-stream in revision 4.
+  wrong_heartbeat,  // A client of revision 4 sent a ping, or a client of revision 3 a pong.
   bad_packet,
   ping_timeout,
-  slow_client,    // over its byte budget
-  application,    // closed by the application
-  shutting_down,  // the server shuts down
+  slow_client,    // More bytes waited for the client than its budget allows.
+  application,    // The application closed the session.
+  shutting_down,  // The server is shutting down.
 };
 inline constexpr std::size_t close_cause_count = 15;
 

@@ -1,4 +1,5 @@
-// What the driver must do for a session: a short list, executed in order.
+// The actions that a session (session.hpp) asks for. A session does no I/O, so each call returns a
+// short list of effects, which the caller executes in order.
 #pragma once
 
 #include "runtime/base/check.hpp"
@@ -11,25 +12,26 @@
 
 namespace gossamer::engineio {
 
-/// "The poll" is the GET that waits; "the outbox" holds the frames for the next poll.
+/// "The poll" is the GET that waits, and "the outbox" holds the frames for the next poll. "The
+/// probe" is a WebSocket that the client tests before it upgrades from polling.
 enum class effect : std::uint8_t {
-  deliver,            // give the received message to the application
-  send_ping,          // put `2` into the outbox, or send it over the WebSocket
-  send_pong,          // the same with `3`
-  answer_poll,        // with the whole outbox
-  answer_poll_noop,   // with `6` only; the outbox stays
-  answer_poll_close,  // with the whole outbox, then `1`
-  answer_late_close,  // the same for a GET after the close, where `6` replaces an empty outbox
-  refuse_request,     // answer this request with 400 and no body
-  accept_probe,       // keep the new WebSocket as the probe of an upgrade
-  refuse_websocket,   // accept the new WebSocket (101) and close it at once
-  send_probe_pong,    // send `3probe` over the probe
-  close_probe,        // close the probe; the session continues on polling
-  adopt_probe,        // make the probe the transport and send it the outbox
-  hold_websocket,     // stop reading the WebSocket: a POST from before the upgrade comes first
-  release_websocket,  // read it again
-  close_websocket,    // send a close frame after the queued frames
-  closed,             // the session has ended, `session::cause()` says why; always the last effect
+  deliver,            // Give the received message to the application.
+  send_ping,          // Put the ping `2` into the outbox, or send it over the WebSocket.
+  send_pong,          // Put the pong `3` into the outbox, or send it over the WebSocket.
+  answer_poll,        // Answer the poll with the whole outbox.
+  answer_poll_noop,   // Answer the poll with the noop `6` only, and keep the outbox.
+  answer_poll_close,  // Answer the poll with the whole outbox, then the close packet `1`.
+  answer_late_close,  // Answer a GET after the close with the outbox (`6` if empty), then `1`.
+  refuse_request,     // Answer the current request with 400 and no body.
+  accept_probe,       // Keep the new WebSocket as the probe of an upgrade.
+  refuse_websocket,   // Accept the new WebSocket (101), and close it at once.
+  send_probe_pong,    // Send `3probe` over the probe.
+  close_probe,        // Close the probe. The session continues on polling.
+  adopt_probe,        // Make the probe the transport, and send the outbox over it.
+  hold_websocket,     // Stop reading the WebSocket: a POST from before the upgrade comes first.
+  release_websocket,  // Read the WebSocket again.
+  close_websocket,    // Send a close frame after the queued frames.
+  closed,             // The session has ended with `session::cause()`. No effect follows.
 };
 
 /// A list of effects that needs no heap memory.

@@ -48,7 +48,8 @@ error_code make_error_code(errc error) noexcept {
 std::string json_string(std::string_view text) {
   std::string output;
   output.reserve(text.size() + 2);
-  append_json_string(output, repaired_utf8(text));  // append_json_string alone accepts surrogates
+  // The text is repaired first, because append_json_string would let surrogates through.
+  append_json_string(output, repaired_utf8(text));
   return output;
 }
 

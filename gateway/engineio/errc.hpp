@@ -14,35 +14,35 @@
 namespace gossamer::engineio {
 
 enum class errc : std::uint8_t {
-  // Refused requests.
-  unknown_transport = 1,      // code 0
-  unknown_sid,                // code 1
-  bad_handshake_method,       // code 2
-  invalid_origin,             // code 3, like all up to protocol_mismatch
-  transport_mismatch,         // the session uses another transport
-  transport_handshake_error,  // transport=websocket without an upgrade
-  id_generation_error,        // the application's id is invalid or in use
+  // These errors refuse a request. Their Engine.IO code is 3, unless another code is given.
+  unknown_transport = 1,      // The code is 0.
+  unknown_sid,                // The code is 1.
+  bad_handshake_method,       // The code is 2.
+  invalid_origin,             // The Origin field contains a control character.
+  transport_mismatch,         // The session uses another transport.
+  transport_handshake_error,  // The request has transport=websocket, but is no upgrade.
+  id_generation_error,        // The id from the application is invalid or in use.
   middleware_failure,
-  protocol_mismatch,    // not the session's revision
-  forbidden,            // code 4
-  unsupported_version,  // code 5
-  // Data of a session.
+  protocol_mismatch,    // The request and its session have different Engine.IO revisions.
+  forbidden,            // The code is 4.
+  unsupported_version,  // The code is 5.
+  // These errors concern the data of an open session.
   bad_packet,
   bad_base64,
 };
 
 [[nodiscard]] error_code make_error_code(errc error) noexcept;
 
-/// The form of a request: plain HTTP or a WebSocket upgrade.
+/// The form of a request: plain HTTP or a WebSocket upgrade. Nodes exchange these numbers.
 enum class request_form : std::uint8_t { http = 0, upgrade = 1 };
 
 /// The whole answer to a refused request.
 struct refusal {
   unsigned status = 400;
-  int code = 3;                   // Engine.IO's error code
-  std::string_view message;       // the protocol's text for the code: `Bad request`
-  std::string_view context;       // the reason for logs: `TRANSPORT_MISMATCH`
-  std::string_view content_type;  // header field Content-Type
+  int code = 3;              // Engine.IO's error code
+  std::string_view message;  // The protocol's text for the code, such as `Bad request`.
+  std::string_view context;  // The reason for logs, such as `TRANSPORT_MISMATCH`.
+  std::string_view content_type;
   std::string body;
 };
 
@@ -50,7 +50,7 @@ struct refusal {
 /// protocol's text; it may contain any bytes.
 [[nodiscard]] refusal refuse(errc error, request_form form, std::string_view message = {});
 
-/// `text` as a JSON string with quotes; invalid UTF-8 becomes U+FFFD.
+/// Returns `text` as a JSON string with quotes. Invalid UTF-8 becomes U+FFFD.
 [[nodiscard]] std::string json_string(std::string_view text);
 
 }  // namespace gossamer::engineio

@@ -10,7 +10,7 @@
 
 namespace gossamer::engineio {
 
-/// A transport as a request names it.
+/// A transport as a request names it. Nodes exchange these numbers.
 enum class transport_name : std::uint8_t { polling = 0, websocket = 1 };
 
 struct transport_set {

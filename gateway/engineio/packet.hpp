@@ -16,6 +16,7 @@
 
 namespace gossamer::engineio {
 
+/// The numbers are those of the protocol.
 enum class packet_type : std::uint8_t {
   open = 0,
   close = 1,
@@ -30,8 +31,8 @@ enum class packet_type : std::uint8_t {
 struct packet {
   enum class form : std::uint8_t {
     text,
-    base64,  // a binary message inside text: `data` is still base64
-    binary,  // a WebSocket binary frame: `data` is the message
+    base64,  // A binary message inside text. `data` is still base64.
+    binary,  // A WebSocket binary frame. `data` is the message.
   };
   packet_type type = packet_type::noop;
   form encoding = form::text;
@@ -40,11 +41,11 @@ struct packet {
 };
 
 /// Reads the text of one packet: part of a payload, or a WebSocket text frame.
-/// Errors: `errc::bad_packet` if it is empty or has no known type.
+/// Errors: `errc::bad_packet` if the text is empty or has no known type.
 [[nodiscard]] result<packet> decode_packet(std::string_view text);
 
-/// The same for revision 3, where a type follows the `b`. As in the reference implementation,
-/// binary data of unknown type becomes a noop, not an error.
+/// Reads the text of one packet in revision 3, where a type follows the `b`. As in the reference
+/// implementation, binary data of unknown type becomes a noop, not an error.
 [[nodiscard]] result<packet> decode_packet_v3(std::string_view text);
 /// Reads a WebSocket binary frame or a binary part of a payload in revision 3: a type byte, then
 /// the data. Binary data of unknown type becomes a noop.

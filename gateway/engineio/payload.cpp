@@ -68,7 +68,8 @@ result<packet> payload_reader::next_counted() {
   if (!size) return errc::bad_packet;
   const std::string_view text = take(rest_, *size);
   done_ = rest_.empty();
-  if (text.empty()) return packet{};  // as in the reference implementation, which skips it
+  // An empty packet becomes a noop, because the reference implementation skips it.
+  if (text.empty()) return packet{};
   return decode_packet_v3(text);
 }
 

@@ -1,4 +1,5 @@
-// Polling payloads: several packets in one HTTP body.
+// Reads and writes polling payloads, which carry several packets in one HTTP body. They have three
+// forms, depending on the Engine.IO revision:
 //
 //     separated  revision 4: joined by 0x1e, binary messages as `b` + base64
 //     counted    revision 3: `<length>:<packet>`, the length in UTF-16 code units, binary messages
@@ -24,19 +25,20 @@ enum class payload_form : std::uint8_t { separated, counted, binary };
 
 /// Reads the packets of a POST body one after the other. Holds a view of the body, copies nothing.
 ///
-/// The body must be valid UTF-8, except for `binary`, where the reader checks each text. It is
-/// stricter than the reference implementation: a length has decimal digits only, and neither splits
-/// a character nor exceeds the body; the first byte of a binary part is 0 or 1.
+/// The body must be valid UTF-8, except for the form `binary`, where the reader checks each text.
+/// The reader is stricter than the reference implementation: a length has decimal digits only, and
+/// neither splits a character nor exceeds the body; the first byte of a binary part is 0 or 1.
 ///
 /// Limits: none of its own; HTTP limits the size of the body.
 class payload_reader {
  public:
   explicit payload_reader(std::string_view body, payload_form form = payload_form::separated)
-      // An empty body is one empty packet, which is an error. For `binary` it has no packets.
+      // An empty body is one empty packet, which is an error. In the form `binary`, an empty body
+      // has no packets.
       : rest_(body), form_(form), done_(form == payload_form::binary && body.empty()) {}
 
   [[nodiscard]] bool done() const { return done_; }
-  /// The next packet. Call it only while `done()` is false. An error ends the payload.
+  /// Reads the next packet. Call it only while `done()` is false. An error ends the payload.
   /// Errors: `errc::bad_packet`.
   [[nodiscard]] result<packet> next();
   /// The unread part of the body. Unless `done()`, a new reader can continue with it.
@@ -59,9 +61,9 @@ class payload_writer {
  public:
   explicit payload_writer(payload_form form = payload_form::separated) : form_(form) {}
 
-  /// A message frame (text with its type character, or binary).
+  /// Appends the packet in `frame`, which is binary data, or text with its type character.
   void add(const shared_frame& frame);
-  /// A packet without data, or with text.
+  /// Appends a packet that has text or no data.
   void add(packet_type type, std::string_view data = {});
 
   [[nodiscard]] bool empty() const { return text_.empty(); }

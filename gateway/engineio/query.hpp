@@ -12,7 +12,8 @@
 
 namespace gossamer::engineio {
 
-/// Further parameters are ignored. HTTP's limit for the request head bounds their size.
+/// Parameters beyond this number are ignored. HTTP's limit for the request head bounds the size of
+/// a query.
 inline constexpr std::size_t query_parameters_max = 256;
 
 /// The part of a request target between the first `?` and a `#`.

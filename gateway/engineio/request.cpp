@@ -72,7 +72,8 @@ std::optional<errc> refuses_revision(const request& parameters, bool allow_eio3)
   return std::nullopt;
 }
 
-// The other clients put EIO first, and have no dot in their timestamp.
+// Clients other than python-engineio put EIO first in the query, and have no dot in their timestamp
+// `t`.
 bool is_python_client(const handshake_info& handshake) {
   const std::string_view target = handshake.url();
   constexpr std::string_view python_query = "transport=polling&EIO=4";

@@ -7,7 +7,8 @@
 namespace gossamer::engineio {
 namespace {
 
-// If a ping is at most this late, the client's time to answer counts from when it was due.
+// If a ping is sent at most this late, the client's time to answer counts from when the ping was
+// due.
 constexpr milliseconds ping_lateness{15};
 
 }  // namespace
@@ -138,7 +139,8 @@ effects session::ping_received(time_point now) {
 
 effects session::pong_received(time_point now) {
   if (revision_3_) return abort_by_packet(close_cause::wrong_heartbeat);
-  if (!awaiting_pong_ && pongs_may_be_late_) return {};  // it has counted already
+  // `not_reading` has counted this pong already.
+  if (!awaiting_pong_ && pongs_may_be_late_) return {};
   awaiting_pong_ = false;
   heartbeat_at_ = now + settings_->ping_interval;
   return {};
@@ -286,7 +288,8 @@ effects session::abort_refusing(close_cause cause) {
   return actions;
 }
 
-// If a POST brought the packet, it is refused too.
+// Ends the session because of an illegal packet. If a POST brought the packet, that POST is refused
+// too.
 effects session::abort_by_packet(close_cause cause) {
   return post_active_ ? abort_refusing(cause) : abort(cause);
 }

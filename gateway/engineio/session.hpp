@@ -1,4 +1,7 @@
-// One Engine.IO session: heartbeat, requests, transport upgrade, close.
+// The state machine of one Engine.IO session: heartbeat, requests, transport upgrade, close.
+//
+// The *outbox* is the caller's list of frames for the next poll (GET). The *probe* is a WebSocket
+// that the client tests before it upgrades from polling.
 //
 // Pure: no socket, no timer, no clock, no heap. The caller passes each event with the time, then
 // executes the returned effects in order. Messages do not pass through the session: it returns
@@ -44,9 +47,9 @@ enum class channel : std::uint8_t { transport, probe };
 
 class session {
  public:
-  /// A session that starts on `transport`. The driver sends the open packet first.
-  /// `first_ping_in` is at most ping_interval. The driver varies it, so that clients that connected
-  /// together are not pinged together. `revision` is 3 or 4. `settings` outlives the session.
+  /// Makes a session that starts on `transport`. The caller sends the open packet first.
+  /// `first_ping_in` is at most ping_interval. The caller varies it, so that clients that connected
+  /// together are not pinged together. `revision` is 3 or 4. `settings` must outlive the session.
   session(const options& settings, transport_name transport, duration first_ping_in, time_point now,
           int revision = 4);
 
@@ -58,7 +61,7 @@ class session {
   [[nodiscard]] bool upgrading() const { return upgrade_ != upgrade::none; }
   [[nodiscard]] close_cause cause() const { return cause_; }
 
-  /// The checks of a request that need the session. Empty if it passes.
+  /// Checks a request against the session. Returns the error, or nothing if the request passes.
   [[nodiscard]] std::optional<errc> refuses(const request& parameters) const;
 
   /// A GET has arrived.
@@ -75,7 +78,7 @@ class session {
   /// A WebSocket has ended. If it was the transport, the session ends with `cause`.
   [[nodiscard]] effects websocket_lost(channel source, close_cause cause);
 
-  /// A packet of the current POST, or of a WebSocket.
+  /// Handles a packet of the current POST, or of a WebSocket.
   [[nodiscard]] effects receive(channel source, const packet& incoming, time_point now);
   /// The client has sent data that is not a packet. After `refuse_request` the caller may still
   /// pass the rest of a POST; it has no effect.
@@ -83,12 +86,13 @@ class session {
 
   /// Bytes have arrived, but no whole packet.
   void bytes_arrived(time_point now);
-  /// The caller holds back the client's packets, so a pong may be among them. The pings go on: they
-  /// keep the client's own timer from expiring, and find a connection that has gone.
+  /// Tells the session that the caller holds back the client's packets, so an awaited pong counts
+  /// as received. The pings go on: they keep the client's own timer from expiring, and find a
+  /// connection that has gone.
   void not_reading(time_point now);
 
-  /// The outbox has frames. Answers the waiting poll, if there is one. Not needed on WebSocket,
-  /// where frames are sent at once.
+  /// Answers the waiting poll, if there is one, because the outbox has frames now. The call is not
+  /// needed on WebSocket, where frames are sent at once.
   [[nodiscard]] effects outbox_filled();
 
   /// Ends the session after the queued frames are sent. A polling client has
@@ -97,9 +101,10 @@ class session {
   /// Ends the session at once.
   [[nodiscard]] effects abort(close_cause cause);
 
-  /// Call when `deadline()` has passed.
+  /// Sends pings and applies timeouts. Call it when `deadline()` has passed.
   [[nodiscard]] effects tick(time_point now);
-  /// Any call may change it. `time_point::max()` after the end.
+  /// Returns when `tick` is next due, or `time_point::max()` after the session's end. Any event may
+  /// change this time.
   [[nodiscard]] time_point deadline() const;
   /// True if `tick` will end the session or its probe because the client has been silent.
   [[nodiscard]] bool overdue(time_point now) const;
@@ -125,10 +130,11 @@ class session {
   void answer_poll(effects& actions, effect answer);
 
   const options* settings_;
-  time_point heartbeat_at_;   // the next ping, or the client's deadline while awaits_client()
-  time_point upgrade_until_;  // while upgrading
-  time_point noop_at_;        // while probed: when a poll may next be ended with a noop
-  time_point close_until_;    // while closing
+  /// The time of the next ping, or the client's deadline while `awaits_client()`.
+  time_point heartbeat_at_;
+  time_point upgrade_until_;  // The deadline of the current upgrade.
+  time_point noop_at_;        // In the state `probed`: when a noop may next end a poll.
+  time_point close_until_;    // In the phase `closing`: the deadline for the last poll.
   transport_name transport_;
   phase phase_ = phase::open;
   upgrade upgrade_ = upgrade::none;
@@ -137,7 +143,7 @@ class session {
   bool post_active_ : 1 = false;
   bool post_holds_websocket_ : 1 = false;
   bool awaiting_pong_ : 1 = false;
-  bool pongs_may_be_late_ : 1 = false;  // see not_reading
+  bool pongs_may_be_late_ : 1 = false;  // `not_reading` has counted a pong before it was read.
   const bool revision_3_ : 1;
 };
 

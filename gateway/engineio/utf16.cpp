@@ -9,18 +9,19 @@ namespace {
 
 constexpr std::uint64_t high_bits = 0x8080808080808080U;
 
-// The code units that a byte adds: 0 for a continuation byte, 2 for the lead of four bytes, else 1.
+// Returns the UTF-16 code units that one byte of UTF-8 adds: 0 for a continuation byte, 2 for the
+// first byte of a four-byte character, else 1.
 std::size_t units_of(char character) {
   const auto byte = static_cast<unsigned char>(character);
   if (byte >= 0xf0) return 2;
   return (byte & 0xc0U) == 0x80 ? 0 : 1;
 }
 
-// The same for eight bytes.
+// Returns the sum of `units_of` for the eight bytes in `word`.
 std::size_t count_units(std::uint64_t word) {
   // Continuation bytes are 10xxxxxx: the high bit is set and the next is not.
   const std::uint64_t continuation = word & ~(word << 1U) & high_bits;
-  // The leads of four bytes are 1111xxxx.
+  // The first byte of a four-byte character is 1111xxxx.
   const std::uint64_t leads = word & (word << 1U) & (word << 2U) & (word << 3U) & high_bits;
   return 8 - static_cast<std::size_t>(std::popcount(continuation)) +
          static_cast<std::size_t>(std::popcount(leads));

@@ -1,4 +1,5 @@
-// The length of UTF-8 text in UTF-16 code units, as in JavaScript. Payloads of revision 3 use it.
+// Measures UTF-8 text in UTF-16 code units, as JavaScript does. The payloads of Engine.IO revision
+// 3 give their lengths in these units.
 #pragma once
 
 #include <cstddef>
