@@ -41,7 +41,7 @@ void chunked_bodies::add(const node_id& target, message outgoing, messages& read
     take_body(std::get<forward_answer>(outgoing));
   }
   transfer.last_message = std::move(outgoing);
-  remove(key, ready);  // a node that errs may use a stream twice
+  remove(key, ready);  // A faulty node may use a stream number twice.
   if (leaving_.emplace(key, std::move(transfer)).second) turns_[target].waiting.push_back(key);
 }
 
@@ -128,7 +128,8 @@ std::vector<message> chunked_bodies::on_credit(const node_id& sender,
 
 bool chunked_bodies::is_due(const node_id& sender, const forward_credit& credit) const {
   const auto entry = leaving_.find({sender, credit.stream, !credit.to_session});
-  if (entry == leaving_.end()) return credits_owed_.contains(sender);  // for its last parts
+  // The credits for the last parts of a body arrive after that body has left.
+  if (entry == leaving_.end()) return credits_owed_.contains(sender);
   return credit.total_bytes <= entry->second.window.sent() || credit.total_bytes == all_credit;
 }
 

@@ -1,12 +1,14 @@
-// Large bodies of clients' requests and answers on their way between nodes. They travel in parts,
-// so that others on the same link need not wait for all of them.
+// Splits the large bodies of forwarded requests and answers into parts, so that other messages on
+// the link between two nodes need not wait for a whole body. A *stream* is the number of a
+// forwarded request. A *credit* tells the sender how many bytes of a body have arrived.
 //
 //     sender  == forward_data, forward_data, ... ==  the message with the last part ==>  receiver
 //             <== forward_credit for each part ==
 //
-// Pure. Limits: a window (stream_credit.hpp) of a body may wait at the receiver's link, and
-// `held_max` bytes of one sender at the receiver. So a sender begins bodies of at most `begun_max`
-// bytes, and the others wait for their turn.
+// Pure.
+// Limits: one window (stream_credit.hpp) of each body may wait at the receiver's link, and the
+// receiver holds `held_max` bytes of one sender. So a sender begins bodies of at most `begun_max`
+// bytes in total, and further bodies wait for their turn.
 #pragma once
 
 #include "gateway/transport/stream_credit.hpp"
@@ -28,45 +30,47 @@ class chunked_bodies {
  public:
   static constexpr std::size_t part_max = transport::stream_step_bytes;
   static constexpr std::size_t held_max = 64U << 20U;
-  static constexpr std::size_t begun_max = 4U << 20U;  // or one body of any size
+  static constexpr std::size_t begun_max = 4U << 20U;  // A single body may be larger.
 
   /// True if a body of this size needs more than one part.
   [[nodiscard]] static bool is_large(std::size_t size) { return size > part_max; }
 
   // -- at the sender ------------------------------------------------------------------------------
 
-  /// What to send of a forward_request or forward_answer now, in this order. The rest follows with
-  /// the receiver's credit.
+  /// Takes a forward_request or forward_answer, and returns the messages to send now, in order.
+  /// `on_credit` returns the later parts.
   [[nodiscard]] std::vector<cluster::message> send(const node_id& target,
                                                    cluster::message outgoing);
   [[nodiscard]] std::vector<cluster::message> on_credit(const node_id& sender,
                                                         const cluster::forward_credit& credit);
-  /// Credit for a body that its receiver no longer wants: the sender need not wait.
+  /// The credit for a body that its receiver no longer wants, so that the sender need not wait.
   static constexpr std::uint64_t all_credit = ~std::uint64_t{0};
-  /// False if the node owes no credit, or claims more bytes than were sent. A node owes one credit
-  /// for each part.
+  /// Checks whether a credit is plausible. Returns false if `sender` owes no credit, or claims more
+  /// bytes than were sent. A node owes one credit for each part.
   [[nodiscard]] bool is_due(const node_id& sender, const cluster::forward_credit& credit) const;
   [[nodiscard]] bool is_sending() const { return !leaving_.empty(); }
-  /// True if an earlier body for the same session is on its way. Then `request` is kept, and sent
-  /// after it.
+  /// If an earlier body for the same session is on its way, takes `request`, to send it after that
+  /// body, and returns true.
   [[nodiscard]] bool queue_behind_body(const node_id& target, cluster::forward_request& request);
 
   // -- at the receiver ----------------------------------------------------------------------------
 
-  /// Keeps a part, and returns what its sender must get.
+  /// Stores a part, and returns the credit to send back.
   [[nodiscard]] cluster::forward_credit on_part(const node_id& sender,
                                                 const cluster::forward_data& part);
-  /// The whole body of this message. Nothing if the sender has sent more than `held_max`.
+  /// Joins the stored parts with the part in `last`, and returns the whole body. Returns nothing if
+  /// the sender has exceeded `held_max`.
   [[nodiscard]] std::optional<std::string> complete(const node_id& sender,
                                                     const cluster::forward_request& last);
   [[nodiscard]] std::optional<std::string> complete(const node_id& sender,
                                                     const cluster::forward_answer& last);
 
-  /// This node's request at `peer` has ended early. Returns what waited for its body, to be sent
-  /// now.
+  /// Drops the bodies of a request that this node sent to `peer`, and that has ended early. Returns
+  /// the messages that waited behind them, to be sent now.
   [[nodiscard]] std::vector<cluster::message> forget_sent(const node_id& peer,
                                                           std::uint64_t stream);
-  /// A request of `peer` has ended early. Both nodes may use the same numbers for their streams.
+  /// Like `forget_sent`, for a request that `peer` sent to this node. There are two functions
+  /// because both nodes may use the same numbers for their streams.
   [[nodiscard]] std::vector<cluster::message> forget_served(const node_id& peer,
                                                             std::uint64_t stream);
   void lose(const node_id& peer);
@@ -81,10 +85,11 @@ class chunked_bodies {
     auto operator<=>(const direction&) const = default;
   };
   struct outgoing_body {
-    cluster::message last_message;  // without its body
+    cluster::message last_message;  // The request or answer, which will carry the last part.
     bytes body;
     transport::credit_sender window;
-    std::vector<cluster::forward_request> later_requests{};  // for the same session
+    /// The requests for the same session that must follow this body.
+    std::vector<cluster::forward_request> later_requests{};
     bool has_begun = false;
   };
   /// The bodies that wait for their turn to go to one node.
@@ -95,9 +100,9 @@ class chunked_bodies {
   struct incoming_body {
     std::string body;
     transport::credit_receiver window;
-    bool too_large = false;  // its body is dropped
+    bool too_large = false;  // The sender has exceeded `held_max`, so the body is dropped.
   };
-  // These functions append the messages that must be sent to `now`.
+  // These functions append the messages that must be sent now to `ready`.
   using messages = std::vector<cluster::message>;
   void add(const node_id& target, cluster::message outgoing, messages& ready);
   void begin_bodies(const node_id& target, messages& ready);
@@ -111,7 +116,7 @@ class chunked_bodies {
   std::map<node_id, turns> turns_;
   std::map<node_id, std::size_t> credits_owed_;
   std::map<direction, incoming_body> arriving_;
-  std::map<node_id, std::size_t> held_bytes_;  // bytes in arriving_, by sender
+  std::map<node_id, std::size_t> held_bytes_;  // The bytes in `arriving_`, by sender.
 };
 
 }  // namespace gossamer::forwarding

@@ -11,7 +11,7 @@ using transport::websocket_request;
 
 namespace {
 
-// The parameters of a request, one byte each.
+// The offsets of a request's parameters on the wire. Each parameter takes one byte.
 enum parameter : std::size_t {
   request_type = 0,
   octets = 1,
@@ -23,10 +23,10 @@ enum parameter : std::size_t {
   jsonp = 7,
   count = 8,
 };
-// Older nodes do not send this one.
+// The offset of `is_confirmed_later`. Nodes of older releases do not send this byte.
 constexpr std::size_t confirms = count;
 
-// Between the fields of a 101. None of them can contain it.
+// This byte ends each field of a WebSocket upgrade. No field can contain it.
 constexpr char separator = '\0';
 
 template <class Request>

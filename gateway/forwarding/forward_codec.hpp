@@ -1,7 +1,7 @@
-// What messages between nodes say about a client's request: its parameters, and the fields of an
-// answer.
+// Encodes and decodes the parts of a client's request, and of its answer, that one node forwards to
+// the node of the client's session.
 //
-// Pure. Parsers accept any bytes and return nothing for those that they cannot have written.
+// Pure. The decoders accept any bytes, and return nothing for bytes that no encoder writes.
 #pragma once
 
 #include "gateway/transport/messages.hpp"
@@ -14,20 +14,22 @@
 
 namespace gossamer::forwarding {
 
-/// Encodes the request, without the session's id, `from` and the body.
+/// Encodes the request, without its session id, key and body. `entrance` names the checks that the
+/// request has passed; see `session_forwarder::set_entrance`.
 [[nodiscard]] bytes parameters_of(const transport::session_request& request,
                                   std::string_view entrance = {});
-/// The `entrance` of these parameters. It is empty if a release before 0.6 has written them.
+/// Returns the `entrance` that was given to `parameters_of`. It is empty if a release before 0.6
+/// has encoded the parameters.
 [[nodiscard]] std::string_view entrance_in(std::string_view parameters);
 [[nodiscard]] std::optional<transport::session_request> request_with(std::string_view parameters);
 
 /// Encodes what the 101 answer to a WebSocket upgrade needs, besides the parameters.
 [[nodiscard]] bytes upgrade_fields_of(const transport::websocket_request& request);
-/// False if `text` has too few fields.
+/// Decodes the result of `upgrade_fields_of`. Returns false if `text` has too few fields.
 [[nodiscard]] bool read_upgrade_fields(std::string_view text,
                                        transport::websocket_request& request);
 
-/// The header fields of an answer, from `http::header_fields::text`.
+/// Parses the header fields of an answer, as `http::header_fields::text` wrote them.
 [[nodiscard]] http::header_fields fields_in(std::string_view text);
 
 }  // namespace gossamer::forwarding

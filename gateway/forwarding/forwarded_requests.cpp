@@ -106,7 +106,8 @@ std::uint64_t forwarded_requests::serve(served_request request) {
   const auto [entry, is_new] =
       numbers_.try_emplace(std::pair(request.sender, request.stream), last_number_ + 1);
   if (is_new) served_.emplace(++last_number_, std::move(request));
-  return entry->second;  // the body comes after the head
+  // A body that follows its head in a second message gets the same number.
+  return entry->second;
 }
 
 std::uint64_t forwarded_requests::number_of(const node_id& sender, std::uint64_t stream) const {

@@ -51,7 +51,8 @@ void frames_for_node::add(const relay_end& source, std::vector<shared_frame> fra
   lane_state.batch.add(source.stream, std::move(frames));
   if (lane_state.batch.is_full()) return flush(source);
   if (std::exchange(lane_state.will_flush, true)) return;
-  // Relays send at the end of a turn, and this runs at the start of the next.
+  // Relays add their frames at the end of a turn, so a flush at the start of the next turn has the
+  // frames of all relays.
   (void)source.home.post([self = shared_from_this(), &lane_state, source] {
     lane_state.will_flush = false;
     self->flush(source);
@@ -174,7 +175,8 @@ void relayed_websockets::receive(const node_id& sender, const cluster::forward_f
 std::shared_ptr<frames_for_node> relayed_websockets::frames_for(const node_id& front,
                                                                 std::size_t lanes) {
   auto& batcher = sent_[front];
-  // Nanoseconds grow faster than ids, so they are above those of an earlier object.
+  // Frame ids must be above the ids of an earlier batcher for that node. The clock ensures this,
+  // because nanoseconds grow faster than ids.
   const auto first_id = static_cast<std::uint64_t>(clock::now().time_since_epoch().count());
   if (batcher == nullptr) batcher = std::make_shared<frames_for_node>(lanes, first_id);
   return batcher;
@@ -191,11 +193,11 @@ void relayed_websockets::lose(const node_id& peer_id) {
   sent_.erase(peer_id);
   received_.erase(peer_id);
   for (const auto stream : fronts_.streams_of(peer_id)) {
-    receive(peer_id,
-            cluster::forward_close{stream, {}, false, false});  // what has come is for the client
+    // The close is not abrupt, so the client still gets the frames that have arrived.
+    receive(peer_id, cluster::forward_close{stream, {}, false, false});
   }
   for (const auto stream : websockets_.streams_of(peer_id)) {
-    // The node may live, and only messages are lost.
+    // The peer may be alive although messages were lost, so it is told to close its end.
     if (const auto channel = websockets_.find(peer_id, stream)) {
       channel->port->send_to(peer_id, cluster::forward_close{stream, channel->engine, false, true});
     }

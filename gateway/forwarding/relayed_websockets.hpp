@@ -1,10 +1,11 @@
-// WebSockets whose connection is on one node and whose session on another.
+// Relays WebSockets whose connection is on one node and whose session is on another. The *front* is
+// the end of a relay that has the connection, and a *stream* is the number of a relay.
 //
 //     relay_front -- channel_to_other_node
 //                          == messages ==
 //                               channel_to_front_node -- relayed_websocket
 //
-// The ends live on their lanes. Messages of other nodes find them here by stream.
+// Each end lives on one lane. The messages of other nodes find their end here, by stream.
 //
 // Runs on: any thread.
 #pragma once
@@ -36,8 +37,8 @@ struct relay_end;
 /// This bit is set in a relay's stream number if the relay's front accepts `forward_frames`.
 inline constexpr std::uint64_t shared_frames_bit = std::uint64_t{1} << 61U;
 
-/// The frames of all sessions here for the connections at one node. Each lane sends one message for
-/// its turn.
+/// Batches the frames that this node's sessions send to the connections at one other node. Each
+/// lane sends the frames of one turn in one message.
 class frames_for_node final : public std::enable_shared_from_this<frames_for_node> {
  public:
   frames_for_node(std::size_t lanes, std::uint64_t first_id)
@@ -54,7 +55,8 @@ class frames_for_node final : public std::enable_shared_from_this<frames_for_nod
     bool will_flush = false;
   };
   std::vector<of_lane> lanes_;
-  std::mutex mutex_;  // messages reach the port in the order in which they use `known_`
+  /// Ensures that messages are sent in the order in which they have used `sent_frames_`.
+  std::mutex mutex_;
   sent_frames sent_frames_;
 };
 
@@ -64,7 +66,7 @@ struct relay_end {
   static constexpr std::size_t congested_bytes = 8U << 20U;
 
   [[nodiscard]] bool has_backlog() const;
-  /// Sends data, and counts it.
+  /// Sends `data` to the other end, and adds its size to the counters.
   void send_data(bool to_session, bytes data) const;
 
   lane& home;
@@ -78,8 +80,8 @@ struct relay_end {
 /// The end of a relay on the node that has the client's connection.
 class channel_to_other_node final : public transport::channel_to_session, public relay_end {
  public:
-  /// The session's node closes a client for which too much data waits. If it fails to, this end
-  /// closes the client at `queued_max` bytes.
+  /// The session's node closes a client for which too much data waits. If that node fails to do so,
+  /// this end closes the client at `queued_max` bytes.
   channel_to_other_node(relay_end end, std::size_t queued_max)
       : relay_end(std::move(end)), queued_max_(queued_max) {}
   /// Starts the relay. Call it when `peer` is set to the session's node.
@@ -92,9 +94,9 @@ class channel_to_other_node final : public transport::channel_to_session, public
 
  private:
   const std::size_t queued_max_;
-  std::string early_data_;  // data that came before `begin`
+  std::string early_data_;  // The client's bytes that came before `begin`.
   bool begun_ = false;
-  bool closed_ = false;  // before `begin`
+  bool closed_ = false;  // The connection has closed. `begin` reports an early close.
 };
 
 /// The end of a relay on the node that has the session.
@@ -112,7 +114,7 @@ class channel_to_front_node final : public transport::channel_to_front, public r
   const std::shared_ptr<frames_for_node> batcher_;
 };
 
-/// The ends of one kind, by the node at the other end and the stream.
+/// A table of relay ends, by the node at the other end and the stream. It does not own the ends.
 template <class Channel>
 class relay_ends {
  public:
@@ -130,7 +132,7 @@ class relay_ends {
     const auto entry = channels_.find({peer, stream});
     return entry == channels_.end() ? nullptr : entry->second.lock();
   }
-  /// Calls `visit(channel)` for each of the streams, with null if there is none.
+  /// Calls `visit(channel)` for each of the streams, with null for a stream that has no end here.
   template <class Visit>
   void find_each(const node_id& peer, const std::vector<std::uint64_t>& streams, Visit visit) {
     const std::lock_guard lock(mutex_);
@@ -176,12 +178,12 @@ class relayed_websockets {
  public:
   void add(const std::shared_ptr<channel_to_other_node>& front) { fronts_.add(front); }
   void add(const std::shared_ptr<channel_to_front_node>& websocket) { websockets_.add(websocket); }
-  /// Passes a message of the other end to its relay. False if there is no such relay with that
-  /// node.
+  /// Passes a message of the other end to its relay. Returns false if there is no such relay with
+  /// `sender`.
   bool receive(const node_id& sender, const cluster::forward_data& message);
   bool receive(const node_id& sender, const cluster::forward_credit& message);
   bool receive(const node_id& sender, const cluster::forward_close& message);
-  /// Runs on: the service lane.
+  /// Passes a batch of frames to the connections that it names. Runs on: the service lane.
   void receive(const node_id& sender, const cluster::forward_frames& message);
   /// The batcher of frames for the relays whose fronts are on node `front`.
   /// Runs on: the service lane.
@@ -189,15 +191,16 @@ class relayed_websockets {
                                                             std::size_t lanes);
   /// The number of connections on this node whose sessions are on other nodes.
   [[nodiscard]] std::size_t connections() { return fronts_.count(); }
-  /// The number of relays whose sessions are on this node, or were.
+  /// The number of relays whose session end is on this node, even if the session has closed.
   [[nodiscard]] std::size_t websocket_count() { return websockets_.count(); }
   /// Closes `count` of the connections whose sessions are on other nodes.
   void close_connections(std::size_t count);
-  /// Ends all relays with this node, as if the connections had broken. Runs on: the service lane.
+  /// Ends all relays with `peer_id`, as if the connections had broken. Runs on: the service lane.
   void lose(const node_id& peer_id);
 
  private:
-  /// Calls one of the functions on the lane of the end that the message is for.
+  /// Calls `at_front` or `at_session` on the lane of the end that the message is for. Returns false
+  /// if that end does not exist.
   template <class Message, class AtFront, class AtSession>
   bool post(const node_id& sender, const Message& message, std::size_t size_bytes, AtFront at_front,
             AtSession at_session);

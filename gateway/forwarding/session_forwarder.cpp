@@ -59,8 +59,8 @@ session_forwarder::session_forwarder(lane_group& lanes,
 
 void session_forwarder::close() {
   port_->set_sessions(nullptr);
-  // Sessions that end leave some requests without an answer. A client that is here sees its
-  // connection close.
+  // Sessions that end leave some requests without an answer. A client of this node sees its
+  // connection close, but the node of any other client must be told.
   for (shard& each_shard : shards_) {
     const std::lock_guard lock(each_shard.mutex);
     for (const auto& request : each_shard.requests.finish_all()) {
@@ -137,13 +137,15 @@ forward_result session_forwarder::forward(const std::string& path, session_reque
   if (engine == nullptr) return forward_result::no_owner;
   const std::lock_guard lock(own_shard.mutex);
   if (request.type == kind::aborted) {
-    // Clients send a last message and close the connection.
+    // A complete POST is still delivered, because clients send a last message and then close the
+    // connection.
     if (own_shard.requests.is_posted(stream)) return forward_result::sent;
     const auto aborted_request = own_shard.requests.abort(stream);
     if (aborted_request) abort_at_owner(stream, *aborted_request);
     return forward_result::sent;
   }
-  // A poll may wait for the next ping, and the ping for a body that the client is sending.
+  // The timeout must allow for a poll that waits for the next ping, and for a ping that waits for a
+  // body that the client is still sending.
   const auto& options = engine->options();
   duration timeout = options.ping_timeout;
   const bool is_poll = request.type == kind::poll;
@@ -161,7 +163,8 @@ forward_result session_forwarder::forward(const std::string& path, session_reque
     return forward_result::busy;
   }
   check_timeouts_later();
-  // The session learns of a POST before a WebSocket can overtake its body.
+  // A large POST is announced first, so that the session learns of it before WebSocket data can
+  // overtake its body.
   if (request.type == kind::post && chunked_bodies::is_large(request.body.size())) {
     send_to_owner(*engine, owner, stream, without_body(request, kind::post_begins));
     request.type = kind::post_body;
@@ -170,7 +173,8 @@ forward_result session_forwarder::forward(const std::string& path, session_reque
   return forward_result::sent;
 }
 
-/// The session cannot go on with a request that has lost its client, or its answer.
+/// Tells the session's node that a request has lost its client or its answer. The session cannot go
+/// on with such a request.
 void session_forwarder::abort_at_owner(std::uint64_t stream,
                                        const forwarded_requests::sent_request& request) {
   if (!request.owner) return;
@@ -224,7 +228,8 @@ void session_forwarder::give_to_client(const node_id& sender,
   }
   auto body = own_shard.bodies.complete(sender, message);
   const auto request = own_shard.requests.take_answered(message.stream, sender);
-  if (request && request->body_bytes != 0) {  // a refusal may come before the body has left
+  // A refusal may arrive before the whole body of the request has left.
+  if (request && request->body_bytes != 0) {
     send_all(sender, own_shard.bodies.forget_sent(sender, message.stream));
   }
   lock.unlock();
@@ -243,7 +248,8 @@ void session_forwarder::give_to_client(const node_id& sender,
   if (request->is_poll) confirm(sender, message.stream, *request);
 }
 
-/// One message confirms all answers that a lane writes together.
+/// Tells the session's node that the answer to a poll has been written to the client; see
+/// unconfirmed_polls.hpp. One message confirms all answers that a lane writes together.
 void session_forwarder::confirm(const node_id& target, std::uint64_t stream,
                                 const forwarded_requests::sent_request& poll) {
   const auto key = std::pair(forwarded_requests::key_of(unmarked(stream)).front, target);
@@ -257,14 +263,15 @@ void session_forwarder::confirm(const node_id& target, std::uint64_t stream,
        message = message_about(stream, poll, kind::passed_on)](lane& front) mutable {
         const std::lock_guard shard_lock(own_shard.mutex);
         message.body = bytes(own_shard.to_confirm.extract(key).mapped());
-        // Their answers are in the lane's queue by now.
+        // The answers to these polls are in the lane's queue by now.
         after_writes(front, [port = self->port_, node = key.second, message = std::move(message)] {
           port->send_to(node, message);
         });
       });
 }
 
-/// The session's server has stopped, and others on that node have not.
+/// Ends a request or a lookup whose server on `node` has stopped, while other servers on that node
+/// still run.
 void session_forwarder::on_server_stopped(const node_id& node, std::uint64_t stream) {
   shard& own_shard = shard_of(stream);
   std::unique_lock lock(own_shard.mutex);
@@ -320,7 +327,8 @@ void session_forwarder::join(const std::string& path, lane& home, http::connecti
   const auto engine = find_engine(path);
   if (engine == nullptr) return connection.abort();
   const auto& options = engine->options();
-  // More than the session's node lets wait, also with what is not reported to it yet.
+  // This bound is above the limit that the session's node applies to a slow client, even with the
+  // bytes that are not yet reported to that node.
   const std::size_t queued_max = 2 * options.send_cap_bytes + transport::stream_window_bytes;
   const auto channel = std::make_shared<channel_to_other_node>(
       relay_end{home, port_, ++last_relay_ | relay_bit | shared_frames_bit, path}, queued_max);
@@ -357,7 +365,7 @@ void session_forwarder::begin_relay(const std::shared_ptr<channel_to_other_node>
   const auto engine = find_engine(message.engine);
   const std::lock_guard lock(shard_of(message.session).mutex);
   channel->counters = counters_of(owner);
-  // The node may have been lost before the relay was there to be ended.
+  // If the owner was lost before this relay was registered, `lost` could not end the relay.
   if (engine == nullptr || owner_of(*engine, message.session) != owner || is_stuck(owner))
     return channel->front->end(true);
   ++channel->counters->websockets;
@@ -384,7 +392,8 @@ void session_forwarder::receive(const node_id& sender, cluster::message message)
     receive_on_stream(sender, *credit);
   } else if (const auto* const close = std::get_if<cluster::forward_close>(&message)) {
     if ((close->stream & relay_bit) == 0) return on_server_stopped(sender, close->stream);
-    relays_.receive(sender, *close);  // both ends say it, so the second one finds no relay
+    // Both ends of a relay send a close, so it is no error if the relay has gone.
+    relays_.receive(sender, *close);
   }
 }
 
@@ -423,7 +432,7 @@ void session_forwarder::lost(const node_id& peer_id) {
     std::unique_lock lock(each_shard.mutex);
     each_shard.bodies.lose(peer_id);
     const auto requests = each_shard.requests.lose(peer_id);
-    // If only messages were lost, and not the node.
+    // The peer may be alive although messages were lost, so it is told to abort the requests.
     for (const auto& [stream, request] : requests.sent) abort_at_owner(stream, request);
     for (const auto& outcome : each_shard.lookup.lose(peer_id)) execute(each_shard, outcome);
     lock.unlock();
@@ -440,15 +449,13 @@ void session_forwarder::lost(const node_id& peer_id) {
 
 // -- lookup ---------------------------------------------------------------------------------------
 
-// How a forwarder finds the node of a session.
-
 namespace {
 
 constexpr milliseconds ask_again_after{100};
-constexpr milliseconds spread_time{1000};  // until all nodes know a new one
+constexpr milliseconds spread_time{1000};  // The time until all nodes know of a new node.
 
-/// The name under which nodes report the sessions whose ids the program made. No namespace has it,
-/// because that would begin with a slash.
+/// Returns the name under which nodes report the sessions whose ids the program made. It cannot
+/// clash with a namespace, because the name of a namespace begins with a slash.
 std::string sessions_of(const std::string& engine) {
   return "sessions of " + engine;
 }
@@ -475,7 +482,7 @@ std::optional<node_id> session_forwarder::owner_of(const transport::engine& engi
   const auto tags = port_->tags();
   const auto tag = id.tag().value;
   const auto entry = tags->others.find(tag);
-  if (entry == tags->others.end()) return std::nullopt;  // its node has gone just now
+  if (entry == tags->others.end()) return std::nullopt;  // The tag's node has just gone.
   if (entry->second.size() == 1 && !tags->own.contains(tag)) return entry->second.front();
   return lookup.known_owner(id);
 }
@@ -622,7 +629,8 @@ void session_forwarder::serve_websocket(const node_id& sender,
   });
 }
 
-/// An id that names no lane is refused by the first one.
+/// Returns the session's lane. For an id that names no lane, returns the first lane, which will
+/// refuse the request.
 lane& session_forwarder::home_of(lane_group& lanes, transport::engine& engine,
                                  const session_id& id) {
   lane* const home = engine.lane_of(id);
@@ -646,7 +654,8 @@ void session_forwarder::post_to_session(const std::string& path, session_request
   if (outcome != post_result::accepted) refuse(path, std::move(head), 503);
 }
 
-/// A session cannot continue without this body. It ends as if the client had aborted the POST.
+/// Answers another node's request with `status`. The session cannot continue without the request's
+/// body, so it ends as if the client had aborted the POST.
 void session_forwarder::refuse(const std::string& path, session_request&& request,
                                unsigned status) {
   const auto number = request.key.number;

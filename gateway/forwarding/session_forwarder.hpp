@@ -1,16 +1,17 @@
-// Lets clients reach their sessions through any node.
+// Lets clients reach their sessions through any node, by forwarding requests and WebSockets from
+// the *front*, which has the connection, to the *owner*, the node that has the session.
 //
-//     front's lane -- forward --> this ==> forward_request ==> the other's --> session's lane
-//     front's lane <------------- this <== forward_answer  <== the other's <-- answer
+//     front's lane --> forwarder == forward_request ==> owner's forwarder --> session's lane
+//     front's lane <-- forwarder <== forward_answer == owner's forwarder <-- session's lane
 //
-// The tag in a session's id names the session's node. If the tag names several nodes, or the
-// program made the id, the nodes are asked first. A client whose session's node dies gets the
-// answer for an unknown session, and
-// one whose session's node never answers gets 504. A session whose client was at a node that dies
-// loses its request, as if the client had closed the connection.
+// A session's id contains a *tag* that names its owner. If several nodes have that tag, or the
+// program made the id, the nodes are asked first. If the owner dies, the client gets the answer for
+// an unknown session. If the owner never answers, the client gets 504. If the front's node dies,
+// the session loses its request, as if the client had closed the connection.
 //
-// The state has shards, each with a mutex. A session's id chooses the shard, and the streams of its
-// requests name it, so all requests of a session keep their order.
+// A *stream* is the number by which two nodes know a request, a WebSocket or a lookup. The state
+// has shards, each with a mutex. A session's id chooses the shard, and the streams of its requests
+// name that shard, so all requests of a session keep their order.
 //
 // Runs on: any thread.
 #pragma once
@@ -53,8 +54,8 @@ class session_forwarder final : public transport::session_nodes,
 
   session_forwarder(lane_group& lanes, std::shared_ptr<cluster::session_channel> port,
                     forward_limits bounds, later call_later);
-  /// Call it when the server's sessions have ended, on a thread that is no lane. Then nothing
-  /// arrives any more, and other nodes hear that the sessions are unknown.
+  /// Stops receiving messages, and tells other nodes that the sessions of their open requests are
+  /// unknown. Call it when the server's sessions have ended, on a thread that is not a lane.
   void close();
   /// Ends the polls and WebSockets on this node whose sessions are elsewhere. Call it when the
   /// server stops.
@@ -62,8 +63,9 @@ class session_forwarder final : public transport::session_nodes,
   /// True if nothing is on its way to clients at other nodes.
   [[nodiscard]] bool is_idle();
   void add(const std::shared_ptr<transport::engine>& engine);
-  /// Names the checks that this server's requests have passed. Its sessions are unknown to requests
-  /// from nodes with another name. Call it before the node joins its cluster.
+  /// Sets a name for the checks that this server applies to requests. A request that a server with
+  /// another name has forwarded has not passed these checks, so it is answered as if its session
+  /// were unknown. Call this before the node joins its cluster.
   void set_entrance(std::string name) { entrance_ = std::move(name); }
 
   /// The number of WebSockets on this node whose sessions are elsewhere.
@@ -75,8 +77,8 @@ class session_forwarder final : public transport::session_nodes,
   using counts = std::map<node_id, std::shared_ptr<const forward_counters>>;
   [[nodiscard]] counts sent() const;
 
-  /// Also true if the id names no known node and this node has met others in the last second,
-  /// because it may not know all nodes yet.
+  /// True if the id's tag names another node. Also true for an unknown tag if this node has met
+  /// other nodes in the last second, because it may not know all nodes yet.
   [[nodiscard]] bool is_elsewhere(const session_id& id) const override;
   [[nodiscard]] bool has_others() const override { return !port_->is_alone(); }
   void generated_id_changed(const std::string& engine, const session_id& id, bool opened) override;
@@ -101,12 +103,13 @@ class session_forwarder final : public transport::session_nodes,
     shard(std::size_t index, forward_limits bounds, std::shared_ptr<forward_usage> usage)
         : mark(std::uint64_t{index} << shard_shift), requests(bounds, std::move(usage)) {}
 
-    const std::uint64_t mark;
+    const std::uint64_t mark;  // The shard's index, shifted to its bits in a stream.
     std::mutex mutex;
     forwarded_requests requests;
     chunked_bodies bodies;
     session_lookup lookup;
-    std::map<std::pair<lane_index, node_id>, std::string> to_confirm;  // streams, as varints
+    /// The streams, as varints, of the polls whose answers a lane has yet to confirm to an owner.
+    std::map<std::pair<lane_index, node_id>, std::string> to_confirm;
   };
   [[nodiscard]] shard& shard_of(std::uint64_t stream) {
     return shards_[(stream >> shard_shift) % shard_count];
@@ -123,7 +126,7 @@ class session_forwarder final : public transport::session_nodes,
   void found(std::uint64_t number, std::vector<node_id> nodes) override;
 
   // These functions find a session's node. Hold the mutex of the session's shard.
-  /// Calls `on_found` with the session's node now or later, or with nothing.
+  /// Calls `on_found` now or later with the session's node, or with nothing if no node is found.
   void with_owner(const transport::engine& engine, const session_id& id,
                   const session_lookup::found_handler& on_found);
   [[nodiscard]] std::optional<node_id> owner_of(const transport::engine& engine,
@@ -132,13 +135,14 @@ class session_forwarder final : public transport::session_nodes,
   void look_up(shard& own_shard, std::uint64_t number, std::vector<node_id> nodes);
   void execute(shard& own_shard, const session_lookup::outcome& outcome);
 
-  // Requests of this node's clients. Hold the mutex of their shard.
+  // These functions forward the requests of this node's clients. Hold the mutex of their shard.
   void send_to_owner(const transport::engine& engine, std::optional<node_id> owner,
                      std::uint64_t stream, const transport::session_request& request);
-  /// Requests of a session keep their order, unless they may overtake large bodies.
+  /// Sends a request or an answer, in parts if its body is large. A request waits behind an earlier
+  /// large body of its session, unless `may_overtake` is set.
   void send(shard& own_shard, const node_id& target, cluster::message message,
             bool may_overtake = false);
-  /// Sends what `chunked_bodies` has released.
+  /// Sends the messages that `chunked_bodies` has returned.
   void send_all(const node_id& target, std::vector<cluster::message> ready);
   void abort_at_owner(std::uint64_t stream, const forwarded_requests::sent_request& request);
   [[nodiscard]] std::shared_ptr<forward_counters> counters_of(const node_id& peer);
@@ -161,7 +165,7 @@ class session_forwarder final : public transport::session_nodes,
   void receive_on_stream(const node_id& sender, const cluster::forward_data& message);
   void receive_on_stream(const node_id& sender, const cluster::forward_credit& message);
 
-  // Requests from other nodes.
+  // These functions serve the requests from other nodes.
   void serve(const node_id& sender, cluster::forward_request&& message);
   void serve_confirmations(const node_id& sender, std::string_view streams);
   void serve_websocket(const node_id& sender, const cluster::forward_request& message,
@@ -177,7 +181,8 @@ class session_forwarder final : public transport::session_nodes,
   const std::shared_ptr<cluster::session_channel> port_;
   const later call_later_;
   std::string entrance_;
-  mutable std::shared_mutex tables_mutex_;  // for the next two, which rarely change
+  /// Guards `engines_` and `counters_`, which rarely change.
+  mutable std::shared_mutex tables_mutex_;
   std::vector<std::weak_ptr<transport::engine>> engines_;
   std::map<node_id, std::shared_ptr<forward_counters>> counters_;
 

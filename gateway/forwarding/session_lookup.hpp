@@ -1,8 +1,9 @@
-// Sessions that are looked for, because their ids do not name one node: those with an id of
-// `generate_id`, and those with a tag that several nodes have. All nodes that may have such a
-// session are asked. Requests for the session wait until one of the nodes says that it has it.
+// Finds the node of a session whose id does not name exactly one node: either the application's
+// `generate_id` made the id, or several nodes have the node tag that is in the id. All nodes that
+// may have the session are asked, and the session's requests wait until one node has it.
 //
-// Pure. Limits: `sought_max` sessions are looked for at once, and `known_max` places are
+// Pure.
+// Limits: `sought_max` sessions are looked for at once, and the nodes of `known_max` sessions are
 // remembered.
 #pragma once
 
@@ -27,7 +28,7 @@ class session_lookup {
   static constexpr std::size_t known_max = 100'000;
   static constexpr seconds timeout{2};
 
-  /// Called with the node of the session, or with nothing.
+  /// Gets the node of the session, or nothing if no node was found.
   using found_handler = std::function<void(std::optional<node_id>)>;
 
   /// The node that had the session when it was last looked up.
@@ -43,8 +44,8 @@ class session_lookup {
 
   /// What the caller must do after an answer.
   struct outcome {
-    std::uint64_t ask_again = 0;           // this request, soon
-    std::vector<found_handler> waiting{};  // call them in this order
+    std::uint64_t ask_again = 0;           // The number of a request to repeat soon, or 0.
+    std::vector<found_handler> waiting{};  // The handlers to call with `owner`, in this order.
     std::optional<node_id> owner{};
   };
   /// Records which nodes may have the session, and so are asked.
@@ -59,7 +60,7 @@ class session_lookup {
   struct open_lookup {
     std::string engine;
     session_id id;
-    std::vector<node_id> awaited_nodes;  // and did not answer yet
+    std::vector<node_id> awaited_nodes;  // The nodes that were asked and have not answered.
     std::vector<found_handler> waiting;
     time_point since;
     int attempts_left = 0;
@@ -73,11 +74,12 @@ class session_lookup {
   [[nodiscard]] outcome end(place entry, std::optional<node_id> owner);
   [[nodiscard]] outcome retry_or_end(place entry);
 
-  std::map<std::uint64_t, open_lookup> lookups_;  // by request, so the oldest comes first
+  /// The lookups by request number, so the oldest comes first.
+  std::map<std::uint64_t, open_lookup> lookups_;
   std::unordered_map<session_id, std::uint64_t, short_id_hash> requests_;
   std::uint64_t last_request_ = 0;
   std::unordered_map<session_id, node_id, short_id_hash> owners_;
-  std::deque<session_id> owners_order_;  // the oldest first
+  std::deque<session_id> owners_order_;  // The keys of `owners_`, the oldest first.
 };
 
 }  // namespace gossamer::forwarding

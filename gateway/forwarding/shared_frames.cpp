@@ -5,7 +5,7 @@
 namespace gossamer::forwarding {
 namespace {
 
-// A batch stays far below the limits of a message, and delays others on the link only briefly.
+// A batch stays far below the limits of a message, and delays other messages only briefly.
 constexpr std::size_t batch_items_max = 8192;
 constexpr std::size_t batch_bytes_max = 256U << 10U;
 
@@ -42,7 +42,7 @@ bool relay_batch::takes(const std::vector<shared_frame>& frames) {
 }
 
 void relay_batch::add(std::uint64_t stream, std::vector<shared_frame> frames) {
-  // The receivers of a broadcast follow each other.
+  // The receivers of a broadcast are added one after the other, so only the last group is compared.
   if (groups_.empty() || groups_.back().frames != frames) {
     items_ += frames.size();
     bytes_ += size_of(frames);

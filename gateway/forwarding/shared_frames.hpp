@@ -1,11 +1,15 @@
-// Lets a frame cross a link once, however many relayed clients get it.
+// Lets a frame cross the link between two nodes once, however many relayed clients get it. A
+// relayed client has its WebSocket on another node than its session, and a *stream* is the number
+// of such a WebSocket.
 //
 //     relay_batch of each lane -> sent_frames == forward_frames ==> received_frames -> connections
 //
 // A lane collects the frames of its turn for one node, and names the streams that get them. Both
 // nodes keep the latest large frames, so that another lane can refer to them.
 //
-// Pure. Limits: both keep `kept_frames_max` frames and `kept_bytes_max`, or one frame of any size.
+// Pure.
+// Limits: each of the two nodes keeps `kept_frames_max` frames and `kept_bytes_max` bytes, or one
+// frame of any size.
 #pragma once
 
 #include "gossamer/shared_frame.hpp"
@@ -30,29 +34,30 @@ class sent_frames {
   /// Sending a smaller frame again costs less than remembering it.
   static constexpr std::size_t frame_bytes_min = 128;
 
-  /// `first_id` is above 0, and above all ids that the node has got before.
+  /// `first_id` must be above 0, and above all frame ids that the other node has got before.
   explicit sent_frames(std::uint64_t first_id) : oldest_id_(first_id) {}
 
-  /// Returns the frame for the message, or only its id if the node already has the frame.
+  /// Returns the frame as a part of a message, or only its id if the other node has it already.
   [[nodiscard]] cluster::relayed_frame send(const shared_frame& frame);
   [[nodiscard]] std::uint64_t oldest_id() const { return oldest_id_; }
 
  private:
   std::uint64_t oldest_id_;
-  std::deque<shared_frame> kept_frames_;                // by id
-  std::unordered_map<const char*, std::uint64_t> ids_;  // by the address of their bytes
+  std::deque<shared_frame> kept_frames_;                // The ids count up from `oldest_id_`.
+  std::unordered_map<const char*, std::uint64_t> ids_;  // The key is the address of the bytes.
   std::size_t kept_bytes_ = 0;
 };
 
+/// The frames that one lane has collected for one node, with the streams that get them.
 class relay_batch {
  public:
-  /// False if the frames are too many or too large for a batch.
+  /// True unless the frames are too many or too large for a batch.
   [[nodiscard]] static bool takes(const std::vector<shared_frame>& frames);
 
-  /// The stream gets these frames after those of earlier calls.
+  /// Adds frames for a stream, which gets them after the frames of earlier calls.
   void add(std::uint64_t stream, std::vector<shared_frame> frames);
   [[nodiscard]] bool empty() const { return groups_.empty(); }
-  /// Call `take` before the next `add` if this is true.
+  /// True if `take` must be called before the next `add`.
   [[nodiscard]] bool is_full() const;
   /// Empties the batch into a message, whose `engine` the caller sets. Send the messages in the
   /// order of these calls.
@@ -64,14 +69,15 @@ class relay_batch {
     std::vector<std::uint64_t> streams;
   };
   std::vector<group> groups_;
-  std::size_t items_ = 0;  // frames and streams of all groups
+  std::size_t items_ = 0;  // The number of frames and streams in all groups.
   std::size_t bytes_ = 0;
 };
 
-/// The frames that this node has got from another one.
+/// The frames that this node has got from one other node.
 class received_frames {
  public:
-  /// The frames of a group. Nothing if one is unknown; its streams cannot continue then.
+  /// The frames for a group of streams. Empty if a frame is unknown; those streams cannot continue
+  /// then.
   using frame_list = std::optional<std::vector<shared_frame>>;
 
   /// Returns one list of frames for each group of the message.
