@@ -5,7 +5,8 @@
 namespace gossamer::http {
 namespace {
 
-// Nobody knows when another session will end.
+// The wait for a client whose address has too many sessions. It is a guess, because nobody knows
+// when one of those sessions will end.
 constexpr seconds retry_when_full{5};
 
 }  // namespace
@@ -19,7 +20,8 @@ address_limits::address_limits(const settings& config)
 // SplitMix64's mixing is a bijection, so different prefixes have different keys.
 std::uint64_t address_limits::key_of(const peer_address& address) const {
   const auto bytes = address.bytes();
-  std::uint64_t key = bytes.size() == 4 ? 0xffff'ffffU : 0;  // no client has a multicast prefix
+  // An IPv4 address gets an IPv6 multicast prefix, which no IPv6 client can have.
+  std::uint64_t key = bytes.size() == 4 ? 0xffff'ffffU : 0;
   for (const auto byte : bytes.first(std::min<std::size_t>(bytes.size(), 8)))
     key = key << 8U | byte;
   key ^= seed_;

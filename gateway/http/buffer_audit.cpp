@@ -26,7 +26,8 @@ void buffer_audit::flush() {
     ++position;
   }
   const auto victims = pool_->ledger.report(home_.index(), std::move(holdings), pool_->bounds);
-  // The timer's audits take at most a twentieth of the lane's time, unless they take very long.
+  // The pause is 20 times as long as this audit took, up to a second, so that audits take little of
+  // the lane's time.
   if (!holders_.empty())
     home_.arm(*this, std::clamp<duration>(20 * (home_.read_clock() - now), interval, seconds(1)));
   if (!victims.empty() && pool_->limiter.allows("buffers", now)) {
@@ -36,7 +37,7 @@ void buffer_audit::flush() {
         victims.size(), pool_->bounds.hard);
   }
   for (void* const holder : victims) {
-    // The end of one holder may have ended another.
+    // Evicting one holder may have ended another holder.
     if (const auto found = holders_.find(holder); found != holders_.end())
       found->second.evict(holder);
   }

@@ -1,8 +1,9 @@
 // Keeps the buffers of one lane's clients within the bound of their server; see limits.hpp.
 //
-// A connection or session registers when bytes stay in its buffers, so clients that keep up cost
-// nothing. The audit measures the registered holders about ten times a second, and at the end of a
-// turn in which they have grown much. A frame with several receivers counts once.
+// A *holder* is a connection or a session. It registers when bytes stay in its buffers, so clients
+// that keep up cost nothing. The audit measures the registered holders about ten times a second,
+// and at the end of a turn in which they have grown much. A frame with several receivers counts
+// once. resource_ledger.hpp chooses the holders to close.
 //
 // Runs on: its lane.
 #pragma once
@@ -16,7 +17,7 @@
 
 namespace gossamer::http {
 
-/// What the audits of a server's lanes share.
+/// The state that the buffer audits of all lanes of a server share.
 struct buffer_pool {
   resource_ledger::bounds bounds;
   std::size_t lane_count = 1;
@@ -30,7 +31,7 @@ struct buffer_usage {
   std::size_t input_bytes = 0;
   std::size_t output_bytes = 0;
   bool is_output_stalled = false;
-  std::size_t room_bytes = 0;  // These never count as stalled.
+  std::size_t room_bytes = 0;  // The memory for the client's rooms. It never counts as stalled.
 
   [[nodiscard]] std::size_t size_bytes() const { return input_bytes + output_bytes + room_bytes; }
 };
@@ -42,8 +43,8 @@ class buffer_audit final : private timer, private flushable {
   ~buffer_audit() override = default;
 
   /// Registers a holder until `remove`, or until its `measure_buffers()` gives no bytes. Its
-  /// `evict()` must close it, and must not destroy any holder. There is no base class, because each
-  /// idle client would pay for it.
+  /// `evict()` must close it, and must not destroy any holder. Holders have no base class, because
+  /// that would make each idle client larger.
   template <class Holder>
   void add(Holder& holder) {
     holders_[&holder] = {
@@ -52,12 +53,14 @@ class buffer_audit final : private timer, private flushable {
     if (!armed()) home_.arm(*this, interval);
   }
   void remove(void* holder) { holders_.erase(holder); }
-  /// The registered holders have grown by about so much.
+  /// Notes that the buffers have grown by about `size_bytes`. Much growth causes an audit at the
+  /// end of this turn.
   void note_growth(std::size_t size_bytes) {
     growth_bytes_ += size_bytes;
     if (growth_bytes_ >= growth_max_) home_.mark_dirty(*this);
   }
-  /// False while it does not matter who is stalled.
+  /// True if the server's buffers exceed half of the soft bound. Below that, holders need not find
+  /// out whether they are stalled.
   [[nodiscard]] bool is_under_pressure() const {
     return pool_->ledger.total() > pool_->bounds.soft / 2;
   }

@@ -26,18 +26,19 @@ class chunk_decoder {
                              std::size_t body_bytes_max);
 
  private:
+  /// What the next byte must be.
   enum class state : std::uint8_t {
-    size_first,  // first digit of a size
-    size,        // further digits
-    extension,   // to the end of the size line
-    size_lf,     // CR seen
+    size_first,  // The first digit of a chunk's size.
+    size,        // A further digit, or the end of the size.
+    extension,   // The rest of the size line.
+    size_lf,     // The line feed of the size line.
     data,
     data_cr,
     data_lf,
-    trailer_first,  // at the start of a trailer line
+    trailer_first,  // The first byte of a trailer line.
     trailer,
     trailer_lf,
-    end_lf,  // CR of the empty line seen
+    end_lf,  // The line feed of the final empty line.
   };
   [[nodiscard]] outcome step(char character, std::size_t body_bytes_left);
   [[nodiscard]] outcome size_digit(char character, std::size_t body_bytes_left);
@@ -46,7 +47,7 @@ class chunk_decoder {
 
   state state_ = state::size_first;
   std::uint16_t line_bytes_ = 0;
-  std::uint64_t chunk_bytes_left_ = 0;  // of the current chunk
+  std::uint64_t chunk_bytes_left_ = 0;
 };
 
 }  // namespace gossamer::http

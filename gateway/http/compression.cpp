@@ -12,11 +12,12 @@
 namespace gossamer::http {
 namespace {
 
-// The best first: decides between equal weights.
+// Among codings of equal weight, the earliest in this list is chosen.
 constexpr std::array<coding, coding_count> by_merit{coding::br, coding::gzip, coding::deflate,
                                                     coding::identity};
 
-// `;q=0.5` in thousandths; 1000 without it. A malformed weight counts as 0.
+// Returns the weight in `;q=0.5` in thousandths. A missing weight counts as 1000, and a malformed
+// weight as 0.
 int weight_of(std::string_view parameters) {
   const auto offset = parameters.find_first_of("qQ");
   if (offset == std::string_view::npos) return 1000;
@@ -97,7 +98,7 @@ coding choose_coding(std::optional<std::string_view> accept, codings available) 
     if (candidate != coding::identity && (available & set_of(candidate)) == 0) continue;
     int weight = weights[static_cast<std::size_t>(candidate)];
     if (weight == unset) weight = wildcard_weight;
-    // What is not named is refused, but for identity, which is the last choice.
+    // A coding that the field does not name is refused, except identity, which is the last choice.
     if (weight == unset) weight = candidate == coding::identity ? 1 : 0;
     if (weight <= best_weight) continue;
     best = candidate;

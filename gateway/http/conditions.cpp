@@ -17,7 +17,8 @@ std::string_view strong_part(std::string_view tag) {
 
 std::optional<std::int64_t> date_in(std::optional<std::string_view> field) {
   if (!field) return std::nullopt;
-  // RFC 9110, 5.6.7. The last character shows that all of the text was read.
+  // These are the date formats of RFC 9110, 5.6.7. The added `;` matches only if the whole field
+  // was read.
   for (const char* form :
        {"%a, %d %b %Y %H:%M:%S GMT;", "%A, %d-%b-%y %H:%M:%S GMT;", "%a %b %e %H:%M:%S %Y;"}) {
     std::istringstream input{std::string(*field) + ';'};
@@ -29,14 +30,16 @@ std::optional<std::int64_t> date_in(std::optional<std::string_view> field) {
 }
 
 std::optional<std::size_t> position_in(std::string_view digits) {
-  std::size_t position = std::numeric_limits<std::size_t>::max();  // It stays for a larger number.
+  // If the number overflows, from_chars leaves this maximum in place.
+  std::size_t position = std::numeric_limits<std::size_t>::max();
   const char* const end = digits.data() + digits.size();
   if (digits.empty() || std::from_chars(digits.data(), end, position).ptr != end)
     return std::nullopt;
   return position;
 }
 
-/// Nothing if the field must be ignored, and an empty range if it is outside the file.
+/// Parses a Range field. Returns nothing if the field must be ignored, and an empty range if the
+/// range is outside the file.
 std::optional<byte_range> range_in(std::string_view field, std::size_t size) {
   constexpr std::string_view unit = "bytes=";
   const std::size_t dash = field.find('-');

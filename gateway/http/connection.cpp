@@ -19,12 +19,15 @@
 namespace gossamer::http {
 namespace {
 
-constexpr std::size_t vectors_max = 64;              // per system call
-constexpr std::size_t writes_per_turn = 16;          // then other connections get their turn
-constexpr std::size_t sealed_at_once = 128U << 10U;  // plaintext that is encrypted into one backlog
-constexpr std::uint8_t linger_reads_max = 200;       // of at most 64 KiB
+constexpr std::size_t vectors_max = 64;  // The frames in one system call.
+// After these writes, other connections get their turn.
+constexpr std::size_t writes_per_turn = 16;
+// This much plaintext is encrypted before the result is sent.
+constexpr std::size_t sealed_at_once = 128U << 10U;
+// A closing connection discards the input of this many reads, each of at most 64 KiB.
+constexpr std::uint8_t linger_reads_max = 200;
 constexpr milliseconds linger_time{2'000};
-constexpr seconds linger_time_max{60};  // for a slow reader
+constexpr seconds linger_time_max{60};  // A client that still takes bytes gets this time.
 constexpr milliseconds stall_time{limits::send_stall_ms};
 
 bool is_transient_error(int error) {
@@ -123,7 +126,8 @@ void connection::close_after_flush(milliseconds timeout, errc reason) {
   // The timer fires every `stall_time`, so that a client that takes nothing is noticed early.
   rounds_ = static_cast<std::uint8_t>(std::min<std::int64_t>(timeout / stall_time, 255));
   home().arm(*this, home().now() + timeout - rounds_ * stall_time);
-  // The flush mostly sends all, and then the connection reads again. That saves two system calls.
+  // Unless writing is blocked, epoll is updated only after the flush. That flush mostly sends
+  // everything, and the connection then reads again to linger, so two system calls are saved.
   if (blocked_) {
     update_interest();
   } else {
@@ -212,7 +216,8 @@ void connection::on_timer(time_point now) {
   }
 }
 
-// A client that takes nothing does not get the whole time if much is queued.
+// Ends a closing connection whose time is over. A client that takes no bytes does not get the whole
+// time if much is queued.
 void connection::check_flush(time_point now) {
   const bool is_stalled =
       queued_bytes() > limits::send_hard_bytes && now - last_progress_ >= stall_time;
@@ -297,7 +302,7 @@ void connection::write_some() {
   if (queue_.empty() && tls_backlog_bytes() == 0) {
     on_all_sent();
   } else if (!blocked_ && (tls_ == nullptr || !tls_->handshaking())) {
-    home().mark_dirty(*this);  // the kernel would take more, but other connections wait
+    home().mark_dirty(*this);  // The kernel would take more, but other connections go first.
   }
 }
 
@@ -376,7 +381,7 @@ void connection::on_all_sent() {
 
 void connection::begin_linger() {
   if (tls_ != nullptr && !tls_->handshaking()) {
-    tls_->shut_down();  // the alert is sent only if the kernel takes it now
+    tls_->shut_down();  // The closing alert is sent only if the kernel takes it now.
     if (!push_backlog()) return;
   }
   if (peer_done_) return finish(end_reason_);

@@ -1,4 +1,6 @@
-// A client's connection over TCP, TLS or a Unix stream socket.
+// Moves the bytes of a client's connection over TCP, TLS or a Unix stream socket. A `protocol`
+// interprets them. A *lane* is the thread of the connection, and a *turn* is one pass of its event
+// loop.
 //
 // An idle connection has no buffers: it reads into the lane's buffer when epoll reports bytes, its
 // queue is empty, and the TLS filter keeps no buffers either. The lane's connection_registry
@@ -10,8 +12,8 @@
 //
 // Runs on: its lane.
 // Owns: the fd, the protocol, the unsent frames, and a TLS filter if there is one.
-// Limits: the queue has only that of buffer_audit. Senders must watch queued_bytes(): a session has
-// a budget, and HTTP stops reading requests.
+// Limits: only buffer_audit bounds the send queue. Senders must watch queued_bytes(): a session has
+// a byte budget, and HTTP stops reading requests.
 #pragma once
 
 #include "gateway/http/buffer_audit.hpp"
@@ -40,12 +42,12 @@ struct detached_connection {
   unique_fd fd;
   peer_address peer;
   std::string unread;
-  bool has_moved = false;  // from another lane
+  bool has_moved = false;  // The connection comes from another lane, and is not new.
 };
 
 class connection final : public pollable, private timer, public flushable {
  public:
-  /// Made by connection_registry::adopt.
+  /// Only connection_registry::adopt makes connections.
   connection(connection_registry& owner, int fd, peer_address peer,
              std::unique_ptr<tls_filter> tls);
   connection(const connection&) = delete;
@@ -63,16 +65,17 @@ class connection final : public pollable, private timer, public flushable {
   [[nodiscard]] bool has_ended() const { return state_ == state::closed; }
   [[nodiscard]] time_point opened_at() const { return opened_at_; }
 
-  /// Whom the fd and the buffers are charged to; at first the peer's address.
+  /// The user or address to which the fd and the buffers are charged; at first the peer's address.
   [[nodiscard]] account_id account() const { return account_; }
   void charge_to(account_id account) { account_ = account; }
-  /// So many more bytes stay in the queue or in the protocol's buffers.
+  /// Tells the buffer audit that `size_bytes` more stay in the queue or in the protocol's buffers.
   void note_buffered(std::size_t size_bytes);
 
   /// From now on `next` consumes the bytes. The old protocol gets no more calls and is destroyed at
   /// the end of the turn.
   void become(std::unique_ptr<protocol> next);
-  /// The PROXY header has named the client. `rest` and all later bytes pass through `tls`, if any.
+  /// Sets the client that a PROXY header has named. `rest`, the bytes after that header, and all
+  /// later bytes pass through `tls` if it is not null.
   void proxied(const peer_address& client, bool secure, std::unique_ptr<tls_filter> tls,
                std::span<char> rest);
   /// Takes back bytes that the protocol did not consume. At the end of the turn they go to the
@@ -88,7 +91,7 @@ class connection final : public pollable, private timer, public flushable {
   [[nodiscard]] bool unsent_from_earlier_turn() const { return blocked_; }
   /// When the kernel last took a byte, or when something was last queued on an empty queue.
   [[nodiscard]] time_point last_progress() const { return last_progress_; }
-  /// True if the client has taken bytes from the kernel's buffer within this time.
+  /// True if the client has taken bytes from the kernel's buffer within the last `period`.
   [[nodiscard]] bool has_delivered(milliseconds period) const;
 
   /// Sends what is queued, then ends the stream. To avoid a reset, it first reads and discards what
@@ -107,7 +110,7 @@ class connection final : public pollable, private timer, public flushable {
   void resume_reading();
   [[nodiscard]] bool reading() const { return reading_; }
 
-  /// Calls protocol::on_timer once at that time; a later call replaces an earlier one.
+  /// Calls protocol::on_timer once at `time`. A later call replaces the earlier time.
   void wake_at(time_point time);
   void cancel_wake();
 
@@ -116,7 +119,7 @@ class connection final : public pollable, private timer, public flushable {
   /// nothing changes, and the result has no fd.
   [[nodiscard]] detached_connection detach();
 
-  /// \name For the audits
+  /// \name For buffer_audit and connection_audit
   [[nodiscard]] buffer_usage measure_buffers();
   /// Resets the connection, which also frees the kernel's buffers.
   void evict();
@@ -157,19 +160,20 @@ class connection final : public pollable, private timer, public flushable {
   errc end_reason_ = errc::closed_by_us;
   state state_ : 2 = state::open;
   bool reading_ : 1 = true;
-  bool blocked_ : 1 = false;       // waits for EPOLLOUT
-  bool drain_wanted_ : 1 = false;  // on_drained is due when the queue empties
-  bool peer_done_ : 1 = false;     // the client's FIN came
-  bool has_unread_ : 1 = false;    // the registry holds bytes that precede those in the kernel
-  bool watches_in_ : 1 = false;    // the lane watches the fd for these
-  bool watches_out_ : 1 = false;
+  bool blocked_ : 1 = false;       // Writing waits for EPOLLOUT.
+  bool drain_wanted_ : 1 = false;  // on_drained is due when the queue empties.
+  bool peer_done_ : 1 = false;     // The client's FIN has arrived.
+  bool has_unread_ : 1 = false;    // The registry holds bytes that were given to `unread`.
+  bool watches_in_ : 1 = false;    // The lane watches the fd for EPOLLIN.
+  bool watches_out_ : 1 = false;   // The lane watches the fd for EPOLLOUT.
   bool secure_at_proxy_ : 1 = false;
-  bool counted_ : 1 = false;            // in the server's address_limits
-  bool was_reset_ : 1 = false;          // see protocol::takes_rest
-  bool is_audited_ : 1 = false;         // in the registry's buffer_audit
-  std::uint8_t read_halvings_ : 3 = 0;  // see read_share
-  std::uint8_t rounds_ = 0;             // flushing: progress checks left; lingering: reads done
-  std::uint32_t index_ = 0;             // in the registry
+  bool counted_ : 1 = false;            // The server's address_limits count this connection.
+  bool was_reset_ : 1 = false;          // After a reset, only reads go on (protocol::takes_rest).
+  bool is_audited_ : 1 = false;         // The connection is registered with the buffer_audit.
+  std::uint8_t read_halvings_ : 3 = 0;  // How often read_share has halved the size of a read.
+  /// While flushing, the number of progress checks left. While lingering, the number of reads.
+  std::uint8_t rounds_ = 0;
+  std::uint32_t index_ = 0;  // The position in the registry's list of connections.
   connection_registry* owner_;
   std::unique_ptr<protocol> protocol_;
   std::unique_ptr<tls_filter> tls_;

@@ -7,7 +7,7 @@
 
 namespace gossamer::http {
 
-// One round would not do, because a lane needs the reports of the others.
+// One round would not do, because a lane needs the reports of the other lanes.
 void connection_audit::request() {
   constexpr int rounds = 10;
   if (rounds_left_.exchange(rounds) != 0) return;

@@ -1,7 +1,8 @@
-// Frees descriptors for new clients when a server has no more, and one account holds many of them.
+// Frees file descriptors for new clients when a server has none left, and one account (a user, or
+// else an address) holds many of them.
 //
-// Such an account loses its newest connections. So if thousands of real clients share it, those
-// that are connected stay, and they do not displace each other in turn.
+// That account loses its newest connections. So if thousands of real clients share an address, the
+// connected clients stay, and the clients do not keep displacing each other.
 //
 // Runs on: its lane, except where marked. It does nothing while the server is not full.
 #pragma once
@@ -16,7 +17,7 @@ namespace gossamer::http {
 
 class connection_registry;
 
-/// What the audits of a server's lanes share. Any thread.
+/// The state that the connection audits of all lanes of a server share. Runs on: any thread.
 struct connection_pool {
   static constexpr account_id nobody{~std::uint64_t{0}};
 
@@ -29,11 +30,11 @@ struct connection_pool {
 
 class connection_audit final : private timer {
  public:
-  /// The arguments must outlive it.
+  /// The arguments must outlive the audit.
   connection_audit(connection_registry& connections, connection_pool& pool, const logger& log)
       : connections_(connections), pool_(pool), log_(log) {}
 
-  /// Audits the lane's connections a few times. Any thread.
+  /// Starts a few rounds of audits of the lane's connections. Runs on: any thread.
   void request();
 
  private:

@@ -80,7 +80,8 @@ std::string connection_registry::take_unread(connection& client) {
   return {};
 }
 
-// A delivery may change the list. So this collects the connections and then looks each one up.
+// Gives each connection the bytes that its protocol has not consumed. That may change `unread_`, so
+// the connections are collected first.
 void connection_registry::deliver_unread() {
   std::vector<connection*> due_clients;
   for (const auto& entry : unread_) {

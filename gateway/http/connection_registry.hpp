@@ -1,4 +1,5 @@
-// All connections of one lane.
+// Owns all connections of one lane (thread). It destroys connections and protocols only at the end
+// of a turn of the lane's event loop, so they may end within their own calls.
 //
 // Runs on: its lane, except the counters.
 // Owns: the connections, their pool of queue chunks, and the work for the end of the turn:
@@ -27,37 +28,40 @@ struct connection_counters {
   std::atomic<std::uint64_t> closed{0};
   std::atomic<std::uint64_t> bytes_in{0};
   std::atomic<std::uint64_t> bytes_out{0};
-  std::atomic<std::uint64_t> writes{0};  // system calls that sent something
+  std::atomic<std::uint64_t> writes{0};  // The system calls that have sent something.
   std::atomic<std::uint64_t> tls_failures{0};
 };
 
 class connection_registry final : private flushable {
  public:
-  /// `options` outlive it.
+  /// `options` must outlive the registry.
   connection_registry(lane& home, const server_options& options,
                       std::shared_ptr<buffer_pool> buffers);
   connection_registry(const connection_registry&) = delete;
   connection_registry& operator=(const connection_registry&) = delete;
-  ~connection_registry();  // on the lane, or after it has ended; calls no protocol
+  /// Calls no protocol. Runs on: the lane, or any thread after the lane has ended.
+  ~connection_registry();
 
   [[nodiscard]] lane& home() const { return home_; }
   [[nodiscard]] std::size_t count() const { return connections_.size(); }
-  /// The sessions of the lane use it too.
+  /// The lane's buffer audit, which the connections share with the lane's sessions.
   [[nodiscard]] const std::shared_ptr<buffer_audit>& buffers() const { return buffers_; }
   [[nodiscard]] const connection_counters& counters() const { return counters_; }
-  /// The bytes in all queues, without the frames in their inline slots. Any thread.
+  /// The bytes in all send queues, without the frames in their inline slots (send_queue.hpp).
+  /// Runs on: any thread.
   [[nodiscard]] std::uint64_t queued_bytes() const { return chunks_.bytes_waiting(); }
 
   /// Takes over a non-blocking fd and watches it. Call become() on the result in the same turn.
-  /// `tls` is ready for a server's handshake; null: no TLS.
-  /// The result is closed already if its address has too many.
+  /// `tls` must be ready for a server's handshake, or null for a plain connection. The result is
+  /// closed already if its address has too many connections.
   connection& adopt(detached_connection&& detached, std::unique_ptr<tls_filter> tls = nullptr);
 
-  /// Closes all fds and destroys the connections without a call to their protocols. For a lane that
-  /// ends: the connections must not be used afterwards.
+  /// Closes all fds and destroys the connections without a call to their protocols. Call it when
+  /// the lane ends; the connections must not be used afterwards.
   void hang_up() noexcept;
 
-  /// Calls `visit(connection&)` for each connection. It may close connections, but not open any.
+  /// Calls `visit(connection&)` for each connection. `visit` may close connections, but must not
+  /// open any.
   template <class Visit>
   void each(Visit&& visit) {
     for (std::size_t i = 0; i < connections_.size(); ++i) visit(*connections_[i]);
@@ -65,7 +69,7 @@ class connection_registry final : private flushable {
 
  private:
   friend class connection;
-  void flush() override;  // at the end of a turn
+  void flush() override;  // The lane calls this at the end of a turn.
   void wake() { home_.mark_dirty(*this); }
   void retire(std::unique_ptr<protocol> old_protocol);
   void keep_unread(connection& client, std::span<const char> data);

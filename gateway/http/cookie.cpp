@@ -30,7 +30,8 @@ constexpr std::string_view name_of(cookie_priority value) {
   return {};
 }
 
-// An attribute ends at a semicolon; control characters end the field.
+// Appends `; name=value`. Drops semicolons, which would end the attribute, and control characters,
+// which would end the field.
 void add_attribute(std::string& output, std::string_view name, std::string_view value) {
   output.append("; ").append(name).append("=");
   for (const char character : value) {

@@ -12,14 +12,15 @@
 namespace gossamer::http {
 namespace {
 
-// std::regex recurses; a longer origin is no origin (RFC 6454: scheme, host, port).
+// This bounds the recursion of std::regex. A real origin is shorter, because it has only a scheme,
+// a host and a port (RFC 6454).
 constexpr std::size_t origin_bytes_max = 512;
 
 bool matches(const std::regex& expression, std::string_view origin) {
   if (origin.size() > origin_bytes_max) return false;
   try {
     return std::regex_search(origin.begin(), origin.end(), expression);
-  } catch (const std::regex_error&) {  // too complex for this input
+  } catch (const std::regex_error&) {  // The expression is too complex for this input.
     return false;
   }
 }
@@ -53,7 +54,7 @@ origin_policy origin_policy::list(std::vector<origin_policy> members) {
   return origin_policy(rule{std::move(members)});
 }
 
-// In a list `*` is an origin like any other, as in the model, so it matches none.
+// As in the `cors` package for Node, `*` in a list is no wildcard, so it matches no real origin.
 origin_policy origin_policy::list(const std::vector<std::string>& origins) {
   std::vector<origin_policy> members;
   members.reserve(origins.size());

@@ -21,15 +21,15 @@
 namespace gossamer::http {
 
 struct cors_decision {
-  header_fields headers;   // for the answer, whoever gives it
-  bool preflight = false;  // answer preflight_response() now
+  header_fields headers;   // The fields to add to the answer, whoever gives that answer.
+  bool preflight = false;  // The caller must answer with preflight_response() now.
 };
 
 class cors_rules {
  public:
   explicit cors_rules(cors_options options) : options_(std::move(options)) {}
 
-  /// Any thread. A predicate that throws lets the exception through.
+  /// Runs on: any thread. Errors: passes on the exception of an origin predicate.
   [[nodiscard]] cors_decision decide(method verb, const header_fields& request) const;
   /// The answer to a preflight, with `Content-Length: 0`.
   [[nodiscard]] response preflight_response(const cors_decision& decision) const;
@@ -42,7 +42,7 @@ class cors_rules {
   cors_options options_;
 };
 
-/// Adds the fields of a decision to an answer: `Vary` is merged, the others are set.
+/// Adds the fields of a decision to an answer. `Vary` is merged, and other fields are replaced.
 void apply(const header_fields& cors_fields, header_fields& output);
 
 }  // namespace gossamer::http

@@ -1,5 +1,6 @@
-// The share of a process's limit of open files that client connections may take. The rest is for
-// links, hooks and files, and for clients that arrive before the next audit.
+// Computes how much of a process's limit of open files client connections may take. The spare
+// descriptors are for links to other nodes, webhooks and files, and for clients that arrive before
+// connection_audit next closes connections.
 //
 // Runs on: any thread.
 #pragma once
@@ -10,20 +11,20 @@
 namespace gossamer::http {
 
 inline constexpr std::uint64_t spare_descriptors_min = 64;
-/// One descriptor in so many is spare.
+/// Of every this many descriptors, one is kept spare.
 inline constexpr std::uint64_t descriptors_per_spare = 16;
 
-/// The margin that a server keeps around a bound of so many descriptors.
+/// Returns the margin that a server keeps around a bound of `descriptors`.
 constexpr std::uint64_t spare_share(std::uint64_t descriptors) {
   return descriptors / descriptors_per_spare;
 }
 
-/// The connections that a server holds under this limit before it closes any.
+/// Returns how many connections a server holds before it closes any, if it may open `files` files.
 constexpr std::uint64_t connections_within(std::uint64_t files) {
   return files - std::min(files / 2, std::max(spare_share(files), spare_descriptors_min));
 }
 
-/// A limit of open files under which a server holds so many connections.
+/// Returns a limit of open files under which a server can hold `connections` connections.
 constexpr std::uint64_t files_for(std::uint64_t connections) {
   constexpr std::uint64_t connections_per_spare = descriptors_per_spare - 1;
   const std::uint64_t spare_count =

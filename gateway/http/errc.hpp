@@ -13,40 +13,41 @@
 namespace gossamer::http {
 
 enum class errc : std::uint8_t {
-  closed_by_us = 1,  // close_after_flush() without a better reason
-  closed_by_peer,    // the client ended the stream or the connection
-  aborted,           // abort() without a better reason
-  close_timeout,     // the client did not take the last bytes in time
-  timeout,           // no request came in time
-  write_stalled,     // the client took no byte of an answer for too long
-  tls_failed,        // a handshake or a record was invalid
-  tls_timeout,       // the handshake did not finish in time
-  server_stopping,   // the server is stopping
-  bad_certificate,   // a bad or missing PEM file, key or cipher list
-  bad_address,       // no IP address, known name or usable path
-  not_a_directory,   // static files: no such directory
-  too_large,         // static files: a limit was exceeded
-  unreadable_file,   // static files: a file could not be read
-  stopped,           // the lanes accept no more work
+  closed_by_us = 1,  // close_after_flush() was called without a better reason.
+  closed_by_peer,    // The client ended the stream or the connection.
+  aborted,           // abort() was called without a better reason.
+  close_timeout,     // The client did not take the last bytes in time.
+  timeout,           // No request came in time.
+  write_stalled,     // The client took no byte of an answer for too long.
+  tls_failed,        // A TLS handshake or record was invalid.
+  tls_timeout,       // The TLS handshake did not finish in time.
+  server_stopping,
+  bad_certificate,  // A PEM file, a key or the cipher list is bad or missing.
+  bad_address,      // The text is no IP address, known name or usable path.
+  not_a_directory,  // The directory of static files does not exist.
+  too_large,        // The static files exceed a limit.
+  unreadable_file,  // A file could not be read.
+  stopped,          // The lanes accept no more work.
 };
 [[nodiscard]] const boost::system::error_category& error_category();
 [[nodiscard]] error_code make_error_code(errc value);
 
-/// Why HTTP itself refuses a request. The values are the indexes of the counters.
+/// Why HTTP itself refuses a request, with the status of the answer. The values are the indexes of
+/// the counters.
 enum class refusal : std::uint8_t {
   malformed,        // 400: not HTTP/1.x, a bad byte, a bare line feed, a folded field
-  bad_host,         // 400: HTTP/1.1 without exactly one Host, or an empty one
+  bad_host,         // 400: several Host fields, or none in HTTP/1.1
   bad_framing,      // 400: an ambiguous length, which allows request smuggling (RFC 9112, 6.3)
   bad_chunk,        // 400: an invalid chunk header or trailer
   transfer_coding,  // 501: a transfer coding other than `chunked`
-  bad_version,      // 505
-  bad_expectation,  // 417
-  head_too_large,   // 431: limits::http_head_bytes_max
-  too_many_fields,  // 431: limits::http_header_fields_max
-  body_too_large,   // 413: the limit of the route
+  bad_version,      // 505: an unsupported version of HTTP
+  bad_expectation,  // 417: an Expect field other than `100-continue`
+  head_too_large,   // 431: a head over limits::http_head_bytes_max
+  too_many_fields,  // 431: more fields than limits::http_header_fields_max
+  body_too_large,   // 413: a body over the limit of its route
   head_timeout,     // 408
   body_timeout,     // 408
-  server_full,      // 503: server_options::connections_max
+  server_full,      // 503: more connections than server_options::connections_max
   count             // the number of reasons
 };
 inline constexpr std::size_t refusal_count = static_cast<std::size_t>(refusal::count);

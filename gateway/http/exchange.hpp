@@ -1,8 +1,10 @@
-// One HTTP request with its answer. It begins when the head is complete.
+// An exchange is one HTTP request with its answer. It begins when the head is complete, and lets a
+// handler answer at any later time.
 //
-// A handler may keep it longer than the connection lives; it then does nothing. If the last pointer
-// is dropped without an answer, the client gets a 500. Several exchanges of one connection may be
-// open at once (pipelining). Their answers are sent in the order of the requests.
+// A handler may keep an exchange longer than the connection lives; the exchange then does nothing.
+// If the last pointer to it is dropped without an answer, the client gets a 500. Several exchanges
+// of one connection may be open at once (pipelining). Their answers are sent in the order of the
+// requests.
 //
 // Runs on: the connection's lane. The last pointer must be dropped there too.
 // Owns: the request, until drop_request.
@@ -20,11 +22,11 @@ class connection;
 class exchange;
 
 /// Sends the answers of exchanges: an HTTP connection, or the link of a process that relays
-/// requests.
+/// requests. `place` is the position of an exchange among the requests of its owner.
 class exchange_owner {
  public:
   virtual void answer(std::uint32_t place, response&& content) = 0;
-  /// The last pointer was dropped without an answer.
+  /// Called when the exchange is destroyed without an answer.
   virtual void dropped(std::uint32_t place) = 0;
   [[nodiscard]] virtual connection* own_connection() { return nullptr; }
   [[nodiscard]] virtual connection* hijack(std::uint32_t /*place*/) { return nullptr; }
@@ -32,7 +34,7 @@ class exchange_owner {
  protected:
   ~exchange_owner() = default;
   static void mark_complete(exchange& target);
-  /// The exchange is no longer open, and calls its owner no more.
+  /// Closes the exchange, so that it calls its owner no more.
   static void detach(exchange& target);
 };
 
@@ -48,7 +50,7 @@ class exchange {
   [[nodiscard]] std::uint64_t number() const { return number_; }
   /// True once the body has arrived. Until then only the head of the request is complete.
   [[nodiscard]] bool complete() const { return complete_; }
-  /// Do not call it after drop_request().
+  /// Returns the request. Do not call this after drop_request().
   [[nodiscard]] request& req() { return *request_; }
   [[nodiscard]] const request& req() const { return *request_; }
   /// Frees the request, so that a poll that waits for minutes is small. Does nothing before
@@ -61,10 +63,10 @@ class exchange {
   /// Sends the answer. Does nothing if there was an answer already, or if the client has gone.
   void respond(response&& answer);
 
-  /// True until it is answered or hijacked, or the client has gone.
+  /// True until the exchange is answered or hijacked, or the client has gone.
   [[nodiscard]] bool open() const { return owner_ != nullptr; }
   [[nodiscard]] bool is_upgrade() const { return upgrade_; }
-  /// Its connection, or nullptr if it is not open() or was relayed.
+  /// Returns the connection, or null if the exchange is not open() or another process relayed it.
   [[nodiscard]] connection* connection_or_null() const;
 
   /// Takes the connection from HTTP. The caller sends the 101 and whatever else it likes, and then
@@ -72,17 +74,17 @@ class exchange {
   /// of the turn. Only for an open exchange with is_upgrade(). Returns nullptr if the client has
   /// gone or earlier answers are still due.
   [[nodiscard]] connection* hijack();
-  /// The same for any complete request, whose answer the caller leaves to another server.
+  /// Like `hijack`, but for any complete request, whose answer the caller leaves to another server.
   [[nodiscard]] connection* release();
 
  private:
   friend class exchange_owner;
   friend class http_protocol;
 
-  exchange_owner* owner_;  // nullptr if not open()
+  exchange_owner* owner_;  // Null once the exchange is no longer open().
   std::unique_ptr<request> request_;
   std::uint64_t number_;
-  std::uint32_t place_;  // the position among the requests of its connection
+  std::uint32_t place_;  // The position among the requests of the connection.
   bool upgrade_;
   bool complete_ = false;
 };

@@ -13,8 +13,8 @@ result<std::shared_ptr<tls_context>> fresh_tls_context::make(tls_options options
                                                              ticket_key_source key_source) {
   const std::shared_ptr<fresh_tls_context> context(
       new fresh_tls_context(std::move(options), std::move(log), interval, std::move(key_source)));
-  context->tried_stamps_ =
-      context->read_stamps();  // before it reads them, so that no change is missed
+  // The stamps are taken before the files are read, so that no change is missed.
+  context->tried_stamps_ = context->read_stamps();
   auto first_context = make_tls_context(context->options_, detail, context->key_source_);
   if (!first_context) return first_context.error();
   context->current_ = std::move(*first_context);

@@ -24,8 +24,8 @@ class fresh_tls_context final : public tls_context {
  public:
   static constexpr seconds check_interval{10};
 
-  /// Looks at the files again at the first connection after each `interval`. Errors, `detail` and
-  /// `key_source`: as make_tls_context.
+  /// Makes a context that checks the files again at the first connection after each `interval`.
+  /// make_tls_context (tls.hpp) describes `detail`, `key_source` and the errors.
   [[nodiscard]] static result<std::shared_ptr<tls_context>> make(tls_options options, logger log,
                                                                  std::string* detail,
                                                                  duration interval = check_interval,
@@ -33,7 +33,7 @@ class fresh_tls_context final : public tls_context {
   [[nodiscard]] std::unique_ptr<tls_filter> accept() override;
 
  private:
-  /// What tells a file from an earlier one of the same name.
+  /// A number for each certificate file and key file, which changes when the file does.
   using stamps = std::vector<std::size_t>;
   fresh_tls_context(tls_options options, logger log, duration interval,
                     ticket_key_source key_source)
@@ -50,7 +50,7 @@ class fresh_tls_context final : public tls_context {
   const ticket_key_source key_source_;
   std::mutex mutex_;
   std::shared_ptr<tls_context> current_;
-  stamps tried_stamps_;  // of the files that were last tried
+  stamps tried_stamps_;  // The stamps of the files at the last attempt to load them.
   bool has_failed_ = false;
   time_point next_check_{};
 };

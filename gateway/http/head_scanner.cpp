@@ -19,7 +19,8 @@ head_scanner::scan_result head_scanner::read(std::string_view data) {
   return {outcome::more, data.size()};
 }
 
-// Takes the bytes within a line that `step` would only count, and returns how many.
+// A fast path: consumes the printable bytes within a line, which `step` would only count, and
+// returns their number.
 std::size_t head_scanner::skip_printable(std::string_view data) {
   const auto is_control = [](unsigned char byte) { return byte < 0x20 || byte == 0x7f; };
   auto size =

@@ -18,13 +18,13 @@ class head_scanner {
   enum class outcome : std::uint8_t { more, complete, bad };
   struct scan_result {
     outcome status;
-    std::size_t used_bytes;  // if complete, up to and including the empty line
+    std::size_t used_bytes;  // For a complete head, this count ends after the empty line.
   };
 
   /// Scans the next bytes. Empty lines before the request line are allowed (RFC 9112, 2.2) and
   /// count as bytes of the head.
   [[nodiscard]] scan_result read(std::string_view data);
-  /// Bytes of the head so far.
+  /// The number of bytes of the head that were scanned so far.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
  private:
@@ -33,8 +33,8 @@ class head_scanner {
   [[nodiscard]] outcome end_of_line();
   [[nodiscard]] bool looks_like_version() const;
 
-  static constexpr std::size_t tail_size = 9;  // ` HTTP/1.1`
-  char tail_[tail_size] = {};                  // the last bytes of the request line
+  static constexpr std::size_t tail_size = 9;  // The length of ` HTTP/1.1`.
+  char tail_[tail_size] = {};                  // The last bytes of the request line.
   std::size_t bytes_ = 0;
   std::uint32_t line_bytes_ = 0;
   bool request_line_ = true;

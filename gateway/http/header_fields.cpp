@@ -7,7 +7,8 @@
 namespace gossamer::http {
 namespace {
 
-// Control characters would end the line and start another one.
+// Copies `text` with spaces in place of control characters, which could start a new header line.
+// Returns the end of the copy.
 char* copy_safely(std::string_view text, char* output) {
   static constexpr auto replacements = [] {
     std::array<char, 256> table{};
@@ -19,7 +20,7 @@ char* copy_safely(std::string_view text, char* output) {
   return output;
 }
 
-// Skips the lines before the next one with this name. False if there is none.
+// Removes the lines before the next field with this name. Returns false if there is no such field.
 bool skip_to(std::string_view& lines, std::string_view name) {
   while (lines.size() > name.size()) {
     if (lines[name.size()] == ':' && equal_ignoring_case(lines.substr(0, name.size()), name)) {
@@ -30,7 +31,7 @@ bool skip_to(std::string_view& lines, std::string_view name) {
   return false;
 }
 
-// Of which Node's http keeps the first one.
+// If one of these fields is repeated, only its first value counts, as in Node's http module.
 constexpr std::array<std::string_view, 18> single_fields{"age",
                                                          "authorization",
                                                          "content-length",
@@ -74,7 +75,7 @@ void header_fields::add(std::string_view name, std::string_view value) {
 
 void header_fields::set(std::string_view name, std::string_view value) {
   if (text_.empty()) return add(name, value);
-  const std::string copy(value);  // may be one of our own
+  const std::string copy(value);  // `value` may point into `text_`, which `remove` changes.
   remove(name);
   add(name, copy);
 }

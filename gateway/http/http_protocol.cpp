@@ -40,7 +40,8 @@ void http_protocol::on_bytes(std::span<char> data) {
   if (!hijacked_) update_reading();
 }
 
-// False if the connection is closing, so that the other bytes are of no use.
+// Reads from `data` up to the end of one request. Returns false if the connection is closing, so
+// that the remaining bytes are of no use.
 bool http_protocol::read_request(std::string_view& data) {
   if (incoming_ == nullptr) {
     incoming_ = std::make_unique<incoming_request>(server_.options().head_bytes_max,
@@ -50,7 +51,8 @@ bool http_protocol::read_request(std::string_view& data) {
   }
   auto progress = incoming_->reader.read(data);
   if (progress == request_reader::progress::head) progress = on_head(data);
-  if (incoming_ == nullptr) return false;  // an answer to an earlier request closes the connection
+  // The request is gone if the answer to an earlier request has closed the connection.
+  if (incoming_ == nullptr) return false;
   if (progress == request_reader::progress::refused && skips_rest())
     progress = request_reader::progress::complete;
   switch (progress) {
@@ -64,7 +66,8 @@ bool http_protocol::read_request(std::string_view& data) {
   return true;
 }
 
-// Some handlers get a request without its body if that exceeds the limit, in chunks or not.
+// If the body is too large, and the handler takes such requests, drops the body and returns true.
+// The handler then gets the request without a body, whether that was chunked or not.
 bool http_protocol::skips_rest() {
   if (incoming_->reader.refusal_reason() != refusal::body_too_large ||
       incoming_->oversize_bytes == 0)
@@ -82,7 +85,8 @@ request_reader::progress http_protocol::on_head(std::string_view& data) {
   head.peer = connection_.peer();
   head.secure = connection_.secure();
   server_.options().proxies.identify_client(head);
-  // A proxy uses one connection for many clients.
+  // A proxy uses one connection for many clients, so the connection is charged to the latest
+  // client.
   if (head.peer != connection_.peer()) connection_.charge_to(address_account(head.peer.bytes()));
   const auto [handler, body_bytes_max, takes_oversize, skips_body] = server_.routes().choose(head);
   if (takes_oversize && !head.is_upgrade()) incoming_->oversize_bytes = body_bytes_max + 1;
@@ -111,7 +115,7 @@ request_reader::progress http_protocol::begin_body(std::size_t bytes_max, std::s
     // of its empty body must not be read as a WebSocket frame.
     constexpr std::string_view no_chunks = "0\r\n\r\n";
     if (data.starts_with(no_chunks)) data.remove_prefix(no_chunks.size());
-    head.keep_alive = false;  // after a refused upgrade, these bytes are no request
+    head.keep_alive = false;  // If the upgrade is refused, later bytes must not count as a request.
     return request_reader::progress::complete;
   }
   auto progress = incoming_->reader.accept_body(bytes_max);
@@ -162,7 +166,7 @@ void http_protocol::dispatch() {
   try {
     finished->handler->on_body(std::move(finished->exchange));
   } catch (...) {
-    server_.home().report_exception();  // the dropped exchange has answered 500
+    server_.home().report_exception();  // The exchange was dropped, so the client gets 500.
   }
 }
 
@@ -176,7 +180,7 @@ void http_protocol::warn_of_old_proxy() const {
 
 void http_protocol::answer(std::uint32_t place, response&& content) {
   const std::uint32_t index = place - first_place_;
-  // An answer given before the body is complete waits for the rest of it.
+  // An answer that is given early waits until the whole body of its request has arrived.
   if (index == slots_.size() && incoming_ != nullptr) {
     incoming_->early_answer = std::move(content);
     return;
@@ -202,7 +206,8 @@ head_context http_protocol::context_of(const slot& request_slot) const {
 }
 
 void http_protocol::send_answered() {
-  // Answers leave in the order of the requests, so the first open exchange holds up the others.
+  // Answers leave in the order of the requests, so the first open exchange holds up all later
+  // answers.
   std::size_t sent_count = 0;
   bool must_close = false;
   while (sent_count < slots_.size() && slots_[sent_count].open_exchange == nullptr && !must_close) {
@@ -221,15 +226,16 @@ void http_protocol::send_answered() {
     connection_.close_after_flush(flush_time_max);
     return abort_open();
   }
-  if (slots_.empty() && slots_.capacity() > 1) slots_.shrink_to_fit();  // idle: no memory
+  // An idle connection does not keep the memory of a long pipeline.
+  if (slots_.empty() && slots_.capacity() > 1) slots_.shrink_to_fit();
   send_continue();
   update_timer();
   if (slots_.empty() && incoming_ != nullptr && incoming_->deferred) return dispatch();
   update_reading();
 }
 
-// True once the kernel has all of it. The next piece is read when the kernel has taken the last
-// one.
+// Sends the body piece by piece, and returns true once the kernel has the whole body. A piece is
+// read only when the kernel has taken the previous piece.
 bool http_protocol::send_body(const body_source& source) {
   if (transfer_ == nullptr) transfer_ = std::make_shared<body_transfer>();
   const std::size_t left_bytes = source.size_bytes() - transfer_->sent_bytes;
@@ -279,8 +285,8 @@ void http_protocol::refuse(refusal reason) {
   send_answered();
 }
 
-// The last pointer was dropped without an answer. If this is not the lane, the lanes have ended,
-// and nothing can be sent.
+// Answers 500 for an exchange that was destroyed without an answer. If that happens on another
+// thread, the lanes have ended, and nothing can be sent.
 void http_protocol::dropped(std::uint32_t place) {
   if (server_.home().is_current()) return answer(place, plain_response(500));
   slots_[place - first_place_].open_exchange = nullptr;
@@ -290,7 +296,8 @@ connection* http_protocol::hijack(std::uint32_t place) {
   if (slots_.size() != 1 || place != first_place_ || !connection_.open()) return nullptr;
   slots_.clear();
   hijacked_ = true;
-  // Stored now, because the connection may move to another lane and must take these bytes along.
+  // The connection gets the unread bytes now, because it may move to another lane and must take
+  // them along.
   if (unconsumed_ != nullptr) connection_.unread(std::exchange(*unconsumed_, {}));
   upgrade_pending_ = false;
   connection_.cancel_wake();
@@ -325,7 +332,7 @@ void http_protocol::abort_incoming(bool notify) {
   if (notify) unfinished->handler->on_abort(unfinished->exchange->number());
 }
 
-// Closes all exchanges before it calls a handler, because the handler may answer another one.
+// Closes all exchanges before it calls any handler, because a handler may answer another exchange.
 void http_protocol::abort_open(bool notify) {
   abort_incoming(notify);
   transfer_.reset();
@@ -345,7 +352,7 @@ void http_protocol::on_drained() {
   update_reading();
 }
 
-// The last answer of a connection gets as much time as any other.
+// The last answer before a close gets as much time as any other answer.
 bool http_protocol::keeps_flushing(time_point now) const {
   const milliseconds limit = server_.options().write_stall_max;
   return now - connection_.last_progress() < limit || connection_.has_delivered(limit);
@@ -390,7 +397,8 @@ void http_protocol::update_timer() {
     connection_.wake_at(now +
                         (first_place_ == 0 ? options.headers_timeout : options.keep_alive_timeout));
   } else if (is_half_closed_) {
-    // The client may have gone altogether, and only an answer would show that.
+    // A client that has ended its side may have gone altogether, and only an answer would show
+    // that. So the wait for the handler is limited.
     connection_.wake_at(now + options.write_stall_max);
   } else {
     connection_.cancel_wake();
@@ -402,7 +410,8 @@ void http_protocol::on_timer(time_point now) {
   if (connection_.queued_bytes() != 0) {
     if (now - connection_.last_progress() < server_.options().write_stall_max)
       return update_timer();
-    // The kernel takes more only when a third of its buffer is free, which may take minutes.
+    // A slow client may still be reading: the kernel takes more bytes only when a third of its
+    // buffer is free, which may take minutes.
     if (connection_.has_delivered(server_.options().write_stall_max))
       return connection_.wake_at(now + server_.options().write_stall_max / 4);
     return connection_.abort(errc::write_stalled);

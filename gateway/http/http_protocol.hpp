@@ -56,14 +56,14 @@ class http_protocol final : public protocol, public exchange_owner {
  private:
   // A request whose answer is due.
   struct slot {
-    exchange* open_exchange = nullptr;  // null once it is answered
+    exchange* open_exchange = nullptr;  // Null once the request is answered.
     std::shared_ptr<request_handler> handler;
-    std::uint64_t number = 0;  // of the exchange
-    encoded_response encoded;  // the answer, until the earlier ones are sent
+    std::uint64_t number = 0;  // The number of the exchange.
+    encoded_response encoded;  // The answer, until the earlier answers are sent.
     bool head_only = false;
     bool close = false;
   };
-  // The progress of the first slot, if its body comes from a source.
+  // The progress of the first slot's answer, if its body is read in pieces from a `body_source`.
   struct body_transfer {
     std::size_t sent_bytes = 0;
     bool is_reading = false;
@@ -74,12 +74,13 @@ class http_protocol final : public protocol, public exchange_owner {
         : reader(head_bytes_max, fields_max) {}
     request_reader reader;
     std::shared_ptr<request_handler> handler;
-    std::shared_ptr<http::exchange> exchange;  // once the head is complete
-    std::optional<response> early_answer;      // an answer given before the body was complete
-    time_point deadline{};                     // of the head, then of the body
-    std::size_t oversize_bytes = 0;  // a length over the limit, if the handler takes such requests
-    bool continue_due = false;       // `100 Continue` is due after the earlier answers
-    bool deferred = false;           // a complete upgrade that waits for earlier answers
+    std::shared_ptr<http::exchange> exchange;  // Null until the head is complete.
+    std::optional<response> early_answer;      // An answer given before the body was complete.
+    time_point deadline{};                     // The deadline of the head, then of the body.
+    /// If the handler takes requests whose body is too large: a length over its limit. Otherwise 0.
+    std::size_t oversize_bytes = 0;
+    bool continue_due = false;  // `100 Continue` is due after the earlier answers.
+    bool deferred = false;      // The request is a complete upgrade, and waits for earlier answers.
   };
 
   void answer(std::uint32_t place, response&& content) override;
@@ -110,9 +111,9 @@ class http_protocol final : public protocol, public exchange_owner {
   std::unique_ptr<incoming_request> incoming_;
   std::vector<slot> slots_;
   std::shared_ptr<body_transfer> transfer_;
-  std::string_view* unconsumed_ = nullptr;  // what is left in on_bytes
-  std::uint32_t first_place_ = 0;           // of the request in the first slot
-  bool no_more_requests_ = false;           // further bytes are discarded
+  std::string_view* unconsumed_ = nullptr;  // During on_bytes, the input that is not read yet.
+  std::uint32_t first_place_ = 0;           // The position of `slots_[0]` among all requests.
+  bool no_more_requests_ = false;           // Further input is discarded.
   bool upgrade_pending_ = false;
   bool hijacked_ = false;
   bool is_half_closed_ = false;

@@ -1,4 +1,5 @@
-// An HTTP server's part on one lane: connections, counters and the text of the `Date` field.
+// The part of an HTTP server (server.hpp) that belongs to one lane, and so to one thread: its
+// connections, its counters and the cached text of the `Date` field.
 //
 // Runs on: its lane, except the counters.
 #pragma once
@@ -27,7 +28,7 @@ class tls_filter;
 
 class lane_server final : private timer {
  public:
-  /// All arguments must outlive it.
+  /// All arguments must outlive this object.
   lane_server(const server_options& options, const route_table& routes, log_limiter& limiter,
               lane& home, std::shared_ptr<buffer_pool> buffers, connection_pool& descriptors);
   ~lane_server();
@@ -37,7 +38,7 @@ class lane_server final : private timer {
   [[nodiscard]] lane& home() { return connections_.home(); }
   [[nodiscard]] const server_options& options() const { return options_; }
   [[nodiscard]] connection_registry& connections() { return connections_; }
-  /// Any thread.
+  /// Starts an audit of the lane's connections (connection_audit.hpp). Runs on: any thread.
   void request_audit() { audit_.request(); }
 
   /// Starts HTTP on a new connection.
@@ -45,11 +46,11 @@ class lane_server final : private timer {
   /// Answers a new connection with 503 and closes it.
   void turn_away(detached_connection&& detached);
 
-  /// Does what server::close_connections describes, for this lane.
+  /// Closes this lane's connections, as server::close_connections describes.
   void stop(milliseconds timeout, std::function<void()> done);
   /// Aborts all connections now.
   void cut_off();
-  /// From now on, each connection is closed after its next answer. Any thread.
+  /// From now on, each connection is closed after its next answer. Runs on: any thread.
   void close_after_answers() { closes_after_answers_ = true; }
   [[nodiscard]] bool closes_after_answers() const { return closes_after_answers_ || stopping_; }
 
@@ -59,9 +60,9 @@ class lane_server final : private timer {
   void count(refusal reason) {
     refusals_[static_cast<std::size_t>(reason)].fetch_add(1, std::memory_order_relaxed);
   }
-  /// The number of the next exchange.
+  /// Returns a new number for an exchange (a request with its answer).
   [[nodiscard]] std::uint64_t next_number() { return ++last_number_; }
-  /// Adds this lane's counters. Any thread.
+  /// Adds this lane's counters to `sum`. Runs on: any thread.
   void add_to(server_stats& sum) const;
   /// The current `Date` field; empty if the option `send_date` is off.
   [[nodiscard]] std::string_view date();
@@ -78,7 +79,7 @@ class lane_server final : private timer {
   connection_audit audit_;
   std::atomic<std::uint64_t> requests_{0};
   std::atomic<std::uint64_t> idle_closed_{0};
-  std::atomic<std::uint64_t> accept_pauses_{0};  // of all listeners; only the first lane counts
+  std::atomic<std::uint64_t> accept_pauses_{0};  // The first lane counts for all listeners.
   std::array<std::atomic<std::uint64_t>, refusal_count> refusals_{};
   std::uint64_t last_number_ = 0;
   std::string date_;

@@ -36,7 +36,7 @@ std::size_t connection_capacity(std::size_t connections_max) {
   return connections_max == 0 ? usable_count : std::min(usable_count, connections_max);
 }
 
-// bind() would fail because of a socket file that an earlier process has left.
+// Removes a socket file that an earlier process has left, because bind() would fail on it.
 void remove_stale_socket(const socket_address& address, const std::string& path) {
   struct stat file_status {};
   if (::stat(path.c_str(), &file_status) != 0 || !S_ISSOCK(file_status.st_mode)) return;
@@ -47,7 +47,7 @@ void remove_stale_socket(const socket_address& address, const std::string& path)
   ::close(probe);
 }
 
-// True if the machine does not have this address, or no address of its family.
+// True if the error says that the machine lacks the address, or any address of its family.
 bool is_missing(const error_code& error) {
   return error.category() == boost::system::system_category() &&
          (error.value() == EAFNOSUPPORT || error.value() == EADDRNOTAVAIL);
@@ -72,7 +72,8 @@ result<std::vector<bound_listener>> bind_all(server& owner, lane& home,
   std::vector<bound_listener> bindings;
   std::vector<error_code> missing_errors;
   for (auto& address : addresses) {
-    // If the kernel chose the port of the first address, the others must use the same one.
+    // If the kernel chose the port of the first address, the other addresses must use that port
+    // too.
     if (!bindings.empty()) address.set_port(bindings.front().local_address.port);
     auto binding = bind_one(owner, home, address, settings);
     if (binding) {
@@ -105,7 +106,7 @@ result<std::vector<bound_listener>> bind_listeners(server& owner, lane& home,
   }
   const auto addresses = addresses_of(settings.address, settings.port);
   if (!addresses) return addresses.error();
-  // The port that the kernel chose for the first address may be in use on the next one.
+  // The port that the kernel chose for the first address may be in use on the next address.
   for (int tries = 1;; ++tries) {
     auto bindings = bind_all(owner, home, *addresses, settings);
     const bool may_retry = !bindings && settings.port == 0 && addresses->size() > 1 &&
@@ -150,7 +151,7 @@ result<endpoint> listener::bind_now(const socket_address& address, const listen_
   if (!bound_fd_) return last_error();
   const int fd = bound_fd_.get();
   if (!is_unix) set_flag(fd, SOL_SOCKET, SO_REUSEADDR, 1);
-  // Accepts IPv4 clients too, whatever the system's default is.
+  // An IPv6 socket accepts IPv4 clients too, whatever the system's default is.
   if (address.family() == AF_INET6) set_flag(fd, IPPROTO_IPV6, IPV6_V6ONLY, 0);
   if (const auto error = bind_to(address, is_unix ? settings.unix_mode : std::nullopt))
     return error;
@@ -177,7 +178,7 @@ error_code listener::bind_to(const socket_address& address, std::optional<unsign
   if (mode && ::fchmod(bound_fd_.get(), *mode) != 0) return last_error();
   if (::bind(bound_fd_.get(), address.get(), address.size) != 0) {
     const auto error = last_error();
-    unix_path_.clear();  // the file is not ours, so close() must not remove it
+    unix_path_.clear();  // The file is not ours, so close() must not remove it.
     return error;
   }
   if (unix_path_.empty()) return {};
@@ -189,7 +190,7 @@ error_code listener::bind_to(const socket_address& address, std::optional<unsign
   return {};
 }
 
-// Another server may have replaced the file in the meantime.
+// Removes the file of a Unix socket, unless another server has replaced it in the meantime.
 void listener::remove_unix_path() {
   const std::string path = std::exchange(unix_path_, {});
   struct stat file_status {};
@@ -238,7 +239,8 @@ void listener::on_accepted(unique_fd connection, const socket_address& peer) {
 
 void listener::on_exhausted() {
   owner_.per_lane_.front()->count_accept_pause();
-  // Other files have taken the spare descriptors, so the connections give up that share of theirs.
+  // Other files have taken the spare descriptors, so the audit aims for fewer connections than are
+  // open now, to make a new spare share.
   const std::size_t kept_count =
       spare_share(owner_.connection_count()) * (descriptors_per_spare - 1);
   owner_.audit_connections(std::min(capacity_, kept_count));
@@ -255,11 +257,11 @@ void listener::hand_out(detached_connection&& accepted) {
   };
   const bool is_full = count_max != 0 && open_count >= count_max && !displaces_another();
   if (is_full && (tls_ != nullptr || open_count >= count_max + turned_away_max)) {
-    // Any lane's part will do, because the counts are added up.
+    // Any lane may count the refusal, because the counters of all lanes are added up.
     owner_.per_lane_.front()->count(refusal::server_full);
     return;
   }
-  // `slot` and `counted` count the connection until its lane has taken it over.
+  // `slot` and `count_token` count the connection until its lane has taken it over.
   auto slot = owner_.place_connection();
   lane& target_lane = *slot.home();
   auto take_over = [owner = &owner_, is_full, tls = tls_, slot = std::move(slot),

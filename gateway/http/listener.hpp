@@ -1,10 +1,11 @@
 // A listening socket and its accept loop.
 //
-// An accepted connection goes to the clients' lane with the fewest connections.
+// An accepted connection goes to the lane (thread) with the fewest connections. The service lane,
+// which has no clients, accepts it.
 //
 // Runs on: the service lane, except where marked.
 // Owns: the fd and, for a Unix socket, its file.
-// Limits: those of acceptor. Each of its rests is counted.
+// Limits: see runtime/lanes/acceptor.hpp. Each pause for lack of fds or memory is counted.
 #pragma once
 
 #include "gateway/http/server.hpp"
@@ -31,16 +32,15 @@ class listener final : private acceptor::owner {
   listener& operator=(const listener&) = delete;
   ~listener();
 
-  /// Binds and listens on `address`; `settings` has the other settings. Any thread, once, before
-  /// start().
+  /// Binds and listens on `address`. Call it once, before start(). Runs on: any thread.
   [[nodiscard]] result<endpoint> bind(const socket_address& address,
                                       const listen_options& settings);
-  /// Takes over a socket that listens already, instead of bind(). Errors: it does not listen; then
-  /// the caller keeps it.
+  /// Takes over a socket that listens already, instead of bind().
+  /// Errors: fails if the socket does not listen; the caller then keeps `fd`.
   [[nodiscard]] result<endpoint> adopt(int fd, std::function<unsigned()> ticks_for_others);
-  /// Starts to accept. Any thread.
+  /// Starts to accept connections. Runs on: any thread.
   [[nodiscard]] result<void> start();
-  /// Closes the port before it returns. Any thread but a lane.
+  /// Closes the port before it returns. Runs on: any thread but a lane.
   void stop();
 
  private:
@@ -60,14 +60,14 @@ class listener final : private acceptor::owner {
   server& owner_;
   lane& home_;
   std::shared_ptr<tls_context> tls_;
-  const std::size_t capacity_;  // From so many connections on, the server audits them.
-  unique_fd bound_fd_;          // until start()
+  const std::size_t capacity_;  // With this many connections, the server starts to audit them.
+  unique_fd bound_fd_;          // The socket, until start() gives it to `loop_`.
   std::function<unsigned()> ticks_for_others_;
-  std::function<bool()> bind_again_;  // if the address was in use
+  std::function<bool()> bind_again_;  // Set if the address was in use. Returns true on success.
   std::optional<retry_timer> attempts_;
   acceptor loop_;
   std::string unix_path_;
-  std::uint64_t unix_device_ = 0, unix_inode_ = 0;  // of the file that bind() made
+  std::uint64_t unix_device_ = 0, unix_inode_ = 0;  // These identify the file that bind() made.
 };
 
 struct bound_listener {
@@ -77,7 +77,7 @@ struct bound_listener {
 
 /// Makes a listener for each address that `settings` stands for, all on the same port. Addresses
 /// that this machine does not have are logged and left out, but at least one must remain. Looks up
-/// names. Any thread but a lane.
+/// names. Runs on: any thread but a lane.
 /// Errors: see server::listen.
 [[nodiscard]] result<std::vector<bound_listener>> bind_listeners(server& owner, lane& home,
                                                                  const listen_options& settings);

@@ -25,7 +25,7 @@ peer_address peer_address::from(std::span<const std::uint8_t> address, std::uint
   constexpr std::array<std::uint8_t, 12> mapped_prefix{0, 0, 0, 0, 0, 0, 0, 0, 0, 0, 0xff, 0xff};
   peer_address peer;
   if (address.size() != 4 && address.size() != 16) return peer;
-  // A client of IPv4 on a socket for both is shown as what it is.
+  // On an IPv6 socket, an IPv4 client appears as `::ffff:a.b.c.d`. It is stored as plain IPv4.
   if (address.size() == 16 &&
       std::equal(mapped_prefix.begin(), mapped_prefix.end(), address.begin())) {
     address = address.last(4);

@@ -14,7 +14,7 @@ bool is_unreserved(char character) {
          std::string_view("-_.!~*'()").find(character) != std::string_view::npos;
 }
 
-// If one escape is invalid, none is decoded.
+// Decodes a name or a value of a query. If one escape is invalid, no escape is decoded.
 std::string parameter_decoded(std::string_view text) {
   std::string spaced(text);
   std::replace(spaced.begin(), spaced.end(), '+', ' ');

@@ -12,11 +12,11 @@ namespace gossamer::http {
 
 /// Like encodeURIComponent: encodes everything except letters, digits and - _ . ! ~ * ' ( ).
 [[nodiscard]] std::string percent_encoded(std::string_view text);
-/// The first parameter of that name in `a=1&b=2`, decoded; `+` is a space. If it has an invalid
-/// `%`, no `%` in it is decoded.
+/// Returns the decoded value of the first parameter of that name in a query such as `a=1&b=2`. `+`
+/// is a space. If the value has an invalid escape, none of its escapes is decoded.
 [[nodiscard]] std::optional<std::string> query_parameter(std::string_view query,
                                                          std::string_view name);
-/// All of them, in order.
+/// Returns the decoded values of all parameters of that name, in order.
 [[nodiscard]] std::vector<std::string> query_parameters(std::string_view query,
                                                         std::string_view name);
 /// Encodes the bytes that a URL cannot have, and leaves its escapes as they are.
@@ -28,9 +28,10 @@ namespace gossamer::http {
 /// and other parsers for a part of the user or the host.
 [[nodiscard]] bool has_ambiguous_host(std::string_view url);
 
-/// The one spelling of a path: upper-case escapes, for exactly the bytes that need one. Middleware
-/// matches paths as they are sent, while files are found by their decoded path, so another spelling
-/// would reach a file without its middleware. Empty for an invalid escape, and for `//`.
+/// Returns the canonical spelling of a path, which has upper-case escapes for exactly the bytes
+/// that need an escape. Middleware matches paths as they are sent, while files are found by their
+/// decoded path, so another spelling would reach a file without its middleware. Returns nothing if
+/// the path has an invalid escape or `//`.
 [[nodiscard]] std::optional<std::string> canonical_path(std::string_view path);
 [[nodiscard]] inline bool is_canonical_path(std::string_view path) {
   return canonical_path(path) == path;

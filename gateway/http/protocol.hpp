@@ -1,4 +1,5 @@
-// Consumes the bytes of a connection: HTTP at first, WebSocket after an upgrade.
+// The interface through which a `connection` passes on its bytes and events: to HTTP at first, and
+// to WebSocket after an upgrade.
 //
 // Runs on: the connection's lane. Calls never nest: if `on_bytes` closes the connection,
 // `on_closed` follows at the end of the turn.
@@ -19,9 +20,9 @@ class protocol {
   protocol& operator=(const protocol&) = delete;
   virtual ~protocol() = default;
 
-  /// Decrypted bytes from the client, valid until the call returns. They may be changed in place
-  /// (unmasking). Give those that are not consumed to connection::unread. Not called after
-  /// connection::become, close_after_flush or abort.
+  /// Gets decrypted bytes from the client, which are valid until the call returns. They may be
+  /// changed in place (unmasking). Give unconsumed bytes to connection::unread. It is not called
+  /// after connection::become, close_after_flush or abort.
   virtual void on_bytes(std::span<char> data) = 0;
 
   /// The connection has ended. This is the last call, and comes exactly once, unless the connection
@@ -42,15 +43,16 @@ class protocol {
   virtual bool on_half_closed() { return false; }
 
   /// The client has reset the connection before all of its bytes were read. If this returns true,
-  /// they are still delivered, and nothing is sent any more. It is asked again after each pause.
+  /// those bytes are still delivered, and nothing is sent any more. The connection asks again after
+  /// each pause in reading.
   [[nodiscard]] virtual bool takes_rest() const { return false; }
 
   /// The time of connection::close_after_flush is over, and bytes are still queued. If this returns
   /// true, the connection goes on sending, and asks again after send_stall_ms.
   [[nodiscard]] virtual bool keeps_flushing(time_point /*now*/) const { return false; }
 
-  /// The memory of unfinished requests, and of answers that wait for earlier ones. Call
-  /// connection::note_buffered when it grows.
+  /// Returns the memory of unfinished requests, and of answers that wait for earlier answers. Call
+  /// connection::note_buffered when that memory grows.
   [[nodiscard]] virtual std::size_t buffered_bytes() const { return 0; }
 
   /// The server is stopping: close if idle, finish what is under way, start nothing new.

@@ -16,7 +16,7 @@ constexpr auto text_signature = "PROXY "sv;
 constexpr auto binary_signature = "\r\n\r\n\0\r\nQUIT\n"sv;
 constexpr proxy_header incomplete_header{proxy_header::state::incomplete};
 
-/// `PROXY TCP4 SOURCE DESTINATION SOURCE-PORT DESTINATION-PORT`
+/// Parses a header of version 1: `PROXY TCP4 SOURCE DESTINATION SOURCE-PORT DESTINATION-PORT`.
 proxy_header read_text_header(std::string_view bytes) {
   constexpr std::size_t size_max = 107;
   const auto end = bytes.substr(0, size_max).find("\r\n");
@@ -41,7 +41,8 @@ proxy_header read_text_header(std::string_view bytes) {
   return header.client && read_address(words[2], words[4]) ? header : proxy_header{};
 }
 
-/// False if they are cut off.
+/// Reads the type-length-value extensions of version 2, to learn whether the client uses TLS.
+/// Returns false if an extension is cut off.
 bool read_extensions(wire::reader& reader, proxy_header& header) {
   constexpr std::uint64_t type_ssl = 0x20;
   while (reader.left() != 0) {
@@ -57,7 +58,7 @@ bool read_extensions(wire::reader& reader, proxy_header& header) {
 
 proxy_header read_binary_header(std::string_view bytes) {
   constexpr std::size_t head_size = 16;
-  constexpr std::uint64_t local_command = 0x20;  // with the version
+  constexpr std::uint64_t local_command = 0x20;  // The upper four bits are the version.
   constexpr std::uint64_t proxy_command = 0x21;
   if (bytes.size() < head_size) return incomplete_header;
   wire::reader head(bytes.substr(binary_signature.size()));
@@ -68,7 +69,8 @@ proxy_header read_binary_header(std::string_view bytes) {
     return {};
   if (bytes.size() < size) return incomplete_header;
   proxy_header header{proxy_header::state::complete, size};
-  // Unspecified, IPv4, IPv6 or Unix; then unspecified, stream or datagram.
+  // The upper four bits are the family: unspecified (0), IPv4, IPv6 or Unix (3). The lower four are
+  // the type: unspecified (0), stream or datagram (2).
   const auto family = transport >> 4U;
   if (command == local_command) return header;
   if (family > 3 || (transport & 0xfU) > 2) return {};

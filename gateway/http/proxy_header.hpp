@@ -1,4 +1,5 @@
-// The header of HAProxy's PROXY protocol, versions 1 (text) and 2 (binary).
+// Parses the header of HAProxy's PROXY protocol, in which a proxy names the real client of a
+// connection. Version 1 is text, and version 2 is binary.
 //
 // Pure.
 // Limits: 107 bytes in version 1; `proxy_header_bytes_max` in version 2. A checksum in version 2
@@ -21,10 +22,10 @@ struct proxy_header {
   std::size_t size = 0;
   /// Empty for the proxy's own connections, and for clients without an IP address.
   std::optional<peer_address> client{};
-  bool secure = false;  // the client has TLS with the proxy
+  bool secure = false;  // The client uses TLS to the proxy.
 };
 
-/// `bytes` are the first ones of a connection. More may follow the header.
+/// Parses the header in the first `bytes` of a connection. More bytes may follow the header.
 [[nodiscard]] proxy_header read_proxy_header(std::string_view bytes);
 
 }  // namespace gossamer::http

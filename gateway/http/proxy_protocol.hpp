@@ -20,7 +20,9 @@ class proxy_protocol final : public protocol {
  public:
   struct handlers {
     std::function<std::unique_ptr<protocol>()> make_next;
-    std::function<void()> on_refused;  // not for a peer that sent nothing, as health checks do
+    /// Called for a bad or unfinished header, but not for a peer that sent nothing, as health
+    /// checks do.
+    std::function<void()> on_refused;
   };
 
   /// `tls` is for the bytes after the header; it may be null. With `only_skips` the header may be

@@ -12,7 +12,8 @@ constexpr std::pair<method, std::string_view> method_names[] = {
     {method::options, "OPTIONS"},
 };
 
-// `http://host/path` -> `/path`: a proxy's form, which a server must accept too.
+// Turns `http://host/path` into `/path`. The absolute form is meant for proxies, but a server must
+// accept it too.
 std::string_view origin_form(std::string_view target) {
   if (target.starts_with('/') || target == "*") return target;
   const auto scheme = target.find("://");

@@ -87,8 +87,8 @@ refusal refusal_of(const beast::error_code& error, std::string_view head) {
   return refusal::malformed;
 }
 
-// Beast accepts a list of equal lengths and ignores unknown codings. A proxy and this server could
-// then see different requests.
+// Refuses a request whose length is ambiguous. Beast accepts a list of equal lengths and ignores
+// unknown codings, so a proxy and this server could see different requests.
 std::optional<refusal> check_framing(const request& head) {
   const auto length_count = head.headers.count("Content-Length");
   const auto coding_fields = head.headers.count("Transfer-Encoding");

@@ -6,7 +6,7 @@
 //     read() -> head -> accept_body(max) -> read() -> complete -> take()
 //
 // Pure.
-// Limits: the constructor sets those of the head, accept_body that of the body.
+// Limits: the constructor sets the limits of the head, and accept_body the limit of the body.
 #pragma once
 
 #include "gateway/http/chunk_decoder.hpp"
@@ -35,10 +35,10 @@ class request_reader {
 
   request_reader(std::size_t head_bytes_max, std::size_t fields_max);
 
-  /// Removes the bytes it reads from `input`. `head`: the head is complete; call accept_body.
-  /// `complete`: call take. `refused`: see why(); the rest of the stream is useless.
+  /// Reads bytes, and removes them from `input`. After the result `head`, call accept_body. After
+  /// `complete`, call take. After `refused`, see refusal_reason; the rest of the stream is useless.
   [[nodiscard]] progress read(std::string_view& input);
-  /// Allows a body of up to that size. One that announces more is refused at once.
+  /// Allows a body of up to `bytes_max`. A request that announces more is refused at once.
   [[nodiscard]] progress accept_body(std::size_t bytes_max);
 
   [[nodiscard]] refusal refusal_reason() const { return reason_; }
@@ -47,9 +47,10 @@ class request_reader {
   [[nodiscard]] std::size_t buffered_bytes() const {
     return in_body() ? parsed_->body.size() : partial_head_.size();
   }
-  /// After `head`.
+  /// The request so far. Call this only after `read` has returned `head`.
   [[nodiscard]] request& parsed() { return *parsed_; }
-  /// May be called after `head`. The request must then exist until its body is `complete`.
+  /// Hands out the request, once `read` has returned `head`. The reader still writes the body into
+  /// it, so the request must exist until it is `complete`.
   [[nodiscard]] std::unique_ptr<request> take() { return std::move(request_); }
 
  private:
@@ -65,9 +66,9 @@ class request_reader {
   refusal reason_ = refusal::malformed;
   head_scanner scanner_;
   chunk_decoder chunks_;
-  std::string partial_head_;  // of a head that comes in pieces
+  std::string partial_head_;  // The bytes so far of a head that comes in pieces.
   std::unique_ptr<request> request_;
-  request* parsed_ = nullptr;  // still valid after take()
+  request* parsed_ = nullptr;  // Points to the request, even after take().
 };
 
 }  // namespace gossamer::http

@@ -1,4 +1,6 @@
-// What the clients of all lanes hold of one resource, as each lane has last reported it.
+// Adds up how much of one resource, buffers or connections, the clients of all lanes hold, and
+// chooses whom to close when it runs out. A *holder* is a connection or a session, and its
+// *holding* is the amount that its lane has last reported for it.
 //
 // Every lane applies the same rule to the same reports, and evicts only its own holders. So no lane
 // waits for another, and one lane may use all of the resource.
@@ -20,15 +22,16 @@ namespace gossamer::http {
 class resource_ledger {
  public:
   struct bounds {
-    std::size_t soft = 0;  // Beyond it, only stalled holdings are evicted.
-    std::size_t hard = 0;
-    std::size_t account_min = 0;  // See `choose_evictions`.
+    std::size_t soft = 0;         // Above this total, stalled holders are evicted.
+    std::size_t hard = 0;         // Above this total, other holders are evicted too.
+    std::size_t account_min = 0;  // An account that holds at most this much loses nothing.
   };
 
   /// Replaces the holdings of a lane. Returns the holders that the lane must evict now.
   [[nodiscard]] std::vector<void*> report(lane_index reporter, std::vector<holding> own_holdings,
                                           const bounds& limits);
-  /// The account that holds most, if that is more than `account_min`.
+  /// Returns the account (a user or an address) that holds most, if it holds more than
+  /// `account_min`.
   [[nodiscard]] std::optional<account_id> largest(std::size_t account_min) const;
 
   [[nodiscard]] std::size_t total() const { return total_; }

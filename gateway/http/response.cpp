@@ -51,7 +51,7 @@ constexpr std::pair<unsigned, std::string_view> reasons[] = {
     {505, "HTTP Version Not Supported"},
 };
 
-// RFC 9110, 6.4.1: these have no content.
+// Answers with these statuses have no content (RFC 9110, 6.4.1).
 bool has_no_body(unsigned status) {
   return status < 200 || status == 204 || status == 304;
 }

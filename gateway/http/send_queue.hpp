@@ -20,16 +20,16 @@ namespace gossamer::http {
 struct frame_chunk {
   static constexpr std::uint16_t capacity = 61;
   frame_chunk* next = nullptr;
-  frame_chunk* last = this;  // of the chain; valid in its first chunk only
+  frame_chunk* last = this;  // The last chunk of the chain. Only the first chunk keeps it valid.
   std::uint16_t begin = 0, end = 0;
   shared_frame slots[capacity];
 };
 
-/// Empty chunks for reuse, and the number of bytes in the chunks in use. One per lane.
-/// Limits: stores `kept_max` empty chunks; more are freed.
+/// Keeps a lane's empty chunks for reuse, and counts the bytes of the frames in its used chunks.
+/// Limits: stores `kept_max` empty chunks; further chunks are freed.
 class chunk_pool {
  public:
-  static constexpr std::size_t kept_max = 2048;  // 1 MiB
+  static constexpr std::size_t kept_max = 2048;  // These chunks take 1 MiB.
   chunk_pool() = default;
   chunk_pool(const chunk_pool&) = delete;
   chunk_pool& operator=(const chunk_pool&) = delete;
@@ -40,7 +40,7 @@ class chunk_pool {
   /// \name For the queues
   void queued(std::size_t bytes) { waiting_.add(bytes); }
   void unqueued(std::size_t bytes) { waiting_.subtract(bytes); }
-  /// Any thread.
+  /// Runs on: any thread.
   [[nodiscard]] std::uint64_t bytes_waiting() const { return waiting_.get(); }
 
  private:
@@ -54,13 +54,14 @@ class send_queue {
   send_queue() = default;
   send_queue(const send_queue&) = delete;
   send_queue& operator=(const send_queue&) = delete;
-  ~send_queue();  // clear() must have been called
+  ~send_queue();  // The queue must be empty, so call clear() first.
 
   void push(const shared_frame& frame, chunk_pool& pool);
   void clear(chunk_pool& pool);
   [[nodiscard]] bool empty() const { return inline_count_ == 0 && chunks_ == nullptr; }
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
-  /// The sum of the frames' `share_bytes`. O(frames).
+  /// Returns this queue's share of the memory of its frames, which other receivers may hold too.
+  /// The cost is O(frames).
   [[nodiscard]] std::size_t share_bytes() const;
 
   /// Fills up to `capacity` vectors with the next bytes to send. Returns the number of vectors.

@@ -1,4 +1,5 @@
-// HTTP on all lanes: listeners, connections, limits, counters.
+// An HTTP server that spreads its connections over all lanes (threads). It has the listeners, the
+// limits and the counters.
 //
 // Stop: stop_listening() accepts no more connections. close_connections() lets answers under way
 // finish, then closes; it returns at once and calls back. Before the destructor runs, the lanes
@@ -6,7 +7,7 @@
 //
 // Runs on: any thread, except where marked.
 // Owns: the listeners, and the connections of each lane. The lanes and the route table must outlive
-// it.
+// the server.
 #pragma once
 
 #include "gateway/http/buffer_audit.hpp"
@@ -33,7 +34,7 @@ class listener;
 
 class server {
  public:
-  /// The lanes may start before or after this.
+  /// The lanes may start before or after the server is constructed.
   server(lane_group& lanes, const route_table& routes, server_options options = {});
   server(const server&) = delete;
   server& operator=(const server&) = delete;
@@ -48,38 +49,38 @@ class server {
   /// Closes the ports before it returns. Runs on: any thread but a lane.
   void stop_listening();
   /// From now on, each connection is closed after its next answer, so that clients and proxies open
-  /// new ones elsewhere. Idle connections stay, because a request may be on its way. It holds for
-  /// all lanes when it returns, also for busy ones. Runs on: any thread.
+  /// new connections elsewhere. Idle connections stay, because a request may be on its way. This
+  /// applies to all lanes, even busy lanes, as soon as the call returns. Runs on: any thread.
   void close_after_answers();
-  /// Closes idle connections now, and the others after their answer. Aborts what is left after
-  /// `timeout`, including connections that no longer speak HTTP. When none is left, calls `done` on
-  /// some lane; it may be empty.
+  /// Closes idle connections now, and busy connections after their answer. Aborts what is left
+  /// after `timeout`, including connections that no longer speak HTTP. When no connection is left,
+  /// calls `done`, which may be empty, on some lane.
   void close_connections(milliseconds timeout, std::function<void()> done);
 
-  /// Aborts all connections, on each lane as soon as it runs this. A lane that ends first closes
-  /// them without a call to their protocols.
+  /// Asks each lane to abort all its connections. A lane that ends before it can do so closes them
+  /// without a call to their protocols.
   void cut_off();
-  /// For lanes that continue without this server: destroys its part of the lane. The server must
-  /// have no connections.
+  /// Destroys the server's state on a lane that continues without this server. The server must have
+  /// no connections.
   /// Runs on: `current_lane`.
   void clear_lane(const lane& current_lane);
 
-  /// The connections of a clients' lane, where a connection that another lane detached can be
-  /// adopted.
+  /// Returns the connections of a lane, so that it can adopt a connection that another lane has
+  /// detached.
   /// Runs on: that lane.
   [[nodiscard]] connection_registry& registry(lane_index index);
-  /// The part of a lane, which can adopt the connections of another process.
+  /// Returns the server's state on a lane, which can adopt the connections of another process.
   [[nodiscard]] lane_server& part_of(const lane& home);
 
-  /// A handler for another server of this process, which moves each connection here together with
-  /// its request. Those with TLS or with unsent answers get 503. It may outlive this server, if
-  /// the lanes end with that.
+  /// Makes a handler for another server of this process. The handler moves each connection to this
+  /// server, together with its request. Connections with TLS or with unsent answers get 503. The
+  /// handler may outlive this server, provided that the lanes end with this server.
   [[nodiscard]] std::shared_ptr<request_handler> make_adopter();
 
   [[nodiscard]] const server_options& options() const { return options_; }
   [[nodiscard]] lane_group& lanes() { return lanes_; }
   [[nodiscard]] server_stats stats() const;
-  /// This server's connections, also accepted ones that have not reached their lane.
+  /// Counts this server's connections, including accepted ones that have not reached their lane.
   /// Runs on: the lane that accepts, or any thread after `stop_listening`.
   [[nodiscard]] std::size_t connection_count() const;
 
@@ -92,12 +93,13 @@ class server {
   lane_group& lanes_;
   const route_table& routes_;
   server_options options_;
-  log_limiter log_limiter_;  // for log lines that clients and proxies can provoke
+  log_limiter log_limiter_;  // Limits the log lines that clients and proxies can provoke.
   const std::shared_ptr<buffer_pool> buffers_ = std::make_shared<buffer_pool>();
   connection_pool descriptors_;
   std::vector<std::unique_ptr<lane_server>> per_lane_;
   std::vector<std::unique_ptr<listener>> listeners_;
-  // Counts accepted connections that have not reached their lane: each carries a copy.
+  // Each accepted connection carries a copy of this pointer until it reaches its lane, so the use
+  // count tells how many connections are on their way.
   std::shared_ptr<const int> under_way_ = std::make_shared<const int>();
 };
 

@@ -12,12 +12,13 @@
 
 namespace gossamer::http {
 
-/// All addresses that `text` stands for: one for `127.0.0.1`, `::1`, `[::1]` or `unix:/path`, or
-/// those of a name, which is looked up.
+/// Returns all addresses that `text` stands for. `127.0.0.1`, `::1`, `[::1]` and `unix:/path` give
+/// one address each, and a host name is looked up.
 /// Errors: errc::bad_address, even for an unknown name.
 [[nodiscard]] result<std::vector<socket_address>> addresses_of(const std::string& text,
                                                                std::uint16_t port);
-/// The replacement on a machine without IPv6: `0.0.0.0` for `::`, empty for other addresses.
+/// Returns the address to use on a machine without IPv6: `0.0.0.0` for `::`, and nothing for other
+/// addresses.
 [[nodiscard]] std::optional<socket_address> without_ipv6(const socket_address& address);
 /// Like addresses_of, for one address without brackets. Does not look up names.
 /// Errors: errc::bad_address.

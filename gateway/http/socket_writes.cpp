@@ -11,7 +11,7 @@
 namespace gossamer::http {
 namespace {
 
-constexpr std::size_t joined_bytes_max = 16U << 10U;  // a TLS record
+constexpr std::size_t joined_bytes_max = 16U << 10U;  // The size of a TLS record.
 
 bool is_small_frame(const iovec& frame) {
   return frame.iov_len <= 512;
@@ -45,7 +45,7 @@ ssize_t send_frames(int fd, std::span<iovec> frames, std::size_t total_bytes) {
 }
 
 bool is_delivering(int fd, duration period) {
-  int unsent_bytes = 0;  // with the FIN
+  int unsent_bytes = 0;  // The kernel counts a FIN as one byte.
   tcp_info state{};
   socklen_t size = sizeof state;
   return ::ioctl(fd, TIOCOUTQ, &unsent_bytes) == 0 && unsent_bytes > 1 &&

@@ -1,7 +1,7 @@
-// How queued frames get into a socket. To copy a small frame is cheaper than an iovec or a TLS
-// record of its own.
+// Writes queued frames to a socket. Small frames are joined first, because copying a small frame is
+// cheaper than giving it an iovec or a TLS record of its own.
 //
-// Any thread.
+// Runs on: any thread.
 #pragma once
 
 #include "runtime/base/time.hpp"
@@ -14,14 +14,16 @@
 
 namespace gossamer::http {
 
-/// The small frames at the front as one piece of up to 16 KiB, or else the first frame. There must
-/// be one. Valid until this thread's next call of either function.
+/// Returns the small frames at the front as one piece of up to 16 KiB, or else the first frame.
+/// `frames` must not be empty. The result is valid until this thread next calls `joined_front` or
+/// `send_frames`.
 [[nodiscard]] std::string_view joined_front(std::span<const iovec> frames);
-/// As sendmsg(2).
+/// Sends the frames with one system call. The result and `errno` are those of sendmsg(2).
 [[nodiscard]] ssize_t send_frames(int fd, std::span<iovec> frames, std::size_t total_bytes);
 
-/// True while the kernel has bytes for a TCP peer that has taken some `period` this time. After a
-/// close, any byte from that peer would reset the connection and discard them.
+/// True while the kernel has bytes for a TCP peer, and that peer has taken some within the last
+/// `period`. After a close, any byte from the peer would reset the connection and discard the
+/// unsent bytes.
 [[nodiscard]] bool is_delivering(int fd, duration period);
 
 }  // namespace gossamer::http

@@ -59,7 +59,7 @@ constexpr type_row types[] = {
     {".m3u8", "application/vnd.apple.mpegurl"},
 };
 
-constexpr std::size_t compress_from = 1024;  // bytes
+constexpr std::size_t compress_from = 1024;  // Files with fewer bytes are not compressed.
 constexpr int compress_level = 9;
 
 /// A range of a file, which is copied only as the client takes it.
@@ -78,7 +78,8 @@ class stored_range final : public body_source {
   byte_range range_;
 };
 
-// FNV-1a, 64 bits. It tells versions of a file apart, and need not resist attacks.
+// Makes an entity tag with the 64-bit hash FNV-1a. The tag tells versions of a file apart, and need
+// not resist attacks.
 std::string tag_of(std::string_view content) {
   std::uint64_t hash = 0xcbf29ce484222325ULL;
   for (const char byte : content)
@@ -103,8 +104,8 @@ bool is_cycle(const fs::path& directory, const fs::path& relative) {
   return false;
 }
 
-/// Leads from the path `base` to the path `target` (RFC 3986, 4.2). It begins with a dot, so that
-/// no name is taken for a scheme.
+/// Returns a relative reference that leads from the path `base` to the path `target` (RFC 3986,
+/// 4.2). The reference begins with a dot, so that no name is taken for a scheme.
 std::string relative_reference(std::string_view base, std::string_view target) {
   // Clients disagree about the depth of a path with empty segments or dot segments.
   for (const std::string_view segment : {"//", "/./", "/../"}) {
@@ -149,7 +150,8 @@ std::optional<std::string> link_target_within(const std::string& directory,
 }
 
 response path_redirect(unsigned status, std::string_view path, const request& incoming) {
-  if (path.starts_with("//")) return plain_response(404);  // it would name another host
+  // A location that begins with two slashes would name another host.
+  if (path.starts_with("//")) return plain_response(404);
   std::string location = relative_reference(incoming.path(), path);
   if (!incoming.query().empty()) location.append("?").append(incoming.query());
   response redirect = plain_response(status);
@@ -205,10 +207,10 @@ result<std::size_t> static_files::add_directory(const std::string& directory,
                                          error);
   if (error) return errc::not_a_directory;
   std::size_t added_count = 0;
-  // An error ends the iteration, so the loop sees it only after its last turn.
+  // An error ends the iteration, so `error` is checked after the loop.
   for (; entry != fs::recursive_directory_iterator(); entry.increment(error)) {
     const fs::path relative = entry->path().lexically_relative(directory);
-    std::error_code entry_error;  // a file that has been deleted meanwhile
+    std::error_code entry_error;  // The file may have been deleted meanwhile.
     if (is_hidden_name(relative.filename().string()) ||
         (entry->is_symlink(entry_error) &&
          (!link_target_within(directory, relative) || is_cycle(directory, relative)))) {
@@ -250,7 +252,8 @@ response static_files::answer(const request& incoming, std::string_view path) co
   response output;
   output.headers.add("Cache-Control", default_cache_control);
   if (file->available != set_of(coding::identity)) output.headers.vary("Accept-Encoding");
-  // Ranges count the bytes of the file itself, unless If-Range names another coding or version.
+  // A range is served from the uncompressed file. If If-Range names another coding or version, the
+  // client gets the whole file, which may be compressed.
   const bool wants_range =
       incoming.header("Range") && incoming.header("If-Range").value_or(file->etag) == file->etag;
   const coding encoding =

@@ -27,8 +27,8 @@
 
 namespace gossamer::http {
 
-/// `text/html; charset=utf-8` for `index.html`; `application/octet-stream` if the extension is
-/// unknown.
+/// Returns the media type for a file's extension, such as `text/html; charset=utf-8` for
+/// `index.html`. An unknown extension gives `application/octet-stream`.
 [[nodiscard]] std::string_view content_type_of(std::string_view file_name);
 
 /// True for a name that begins with a dot, except `.well-known` (RFC 8615).
@@ -37,17 +37,17 @@ namespace gossamer::http {
 /// so the client keeps a prefix that a proxy has removed.
 [[nodiscard]] response path_redirect(unsigned status, std::string_view path,
                                      const request& incoming);
-/// 301 to the request's path with a slash, because an index page's links are relative to its
-/// folder.
+/// Makes a 301 redirect to the request's path with a slash added, because an index page's links are
+/// relative to its folder.
 [[nodiscard]] response folder_redirect(const request& incoming);
-/// As Socket.IO's own server: browsers may store a file, but ask each time if it has changed.
+/// As with Socket.IO's own server, browsers may store a file, but ask each time if it has changed.
 inline constexpr std::string_view default_cache_control = "public, max-age=0";
 
 struct static_file {
-  std::string path;  // of the request, percent-decoded: `/socket.io/socket.io.js`
+  std::string path;  // The request path, percent-decoded, such as `/socket.io/socket.io.js`.
   std::string content;
-  std::string content_type;  // empty: derived from the path
-  std::string etag;          // without quotes; empty: derived from the content
+  std::string content_type;  // If empty, the type is derived from the path.
+  std::string etag;          // The tag without quotes. If empty, it is derived from the content.
 };
 
 class static_files final : public request_handler {
@@ -59,21 +59,22 @@ class static_files final : public request_handler {
   /// Adds or replaces a file.
   [[nodiscard]] result<void> add(static_file file);
   /// Adds the regular files of a directory and its subdirectories under `prefix` (`/` or `/app/`).
-  /// `index.html` also stands for its directory. Hidden files and symbolic links are left out.
-  /// Returns the number of files.
+  /// `index.html` also stands for its directory. Hidden files are left out, and so are symbolic
+  /// links that form a cycle or that `link_target_within` refuses. Returns the number of files.
   [[nodiscard]] result<std::size_t> add_directory(const std::string& directory,
                                                   std::string_view prefix);
 
   /// Lets pages of other origins read the files, as they must to import a module.
   void allow(const cors_options& options) { cors_.emplace(options); }
 
-  /// A `path` is as sent, not decoded. It also has a folder without its slash.
+  /// True if `path`, which is not decoded, names a file, or a folder with an index page. The last
+  /// slash of a folder may be missing.
   [[nodiscard]] bool has(std::string_view path) const {
     return find(path) != nullptr || find(std::string(path) + '/') != nullptr;
   }
   [[nodiscard]] bool has(const request& incoming) const { return has(incoming.path()); }
-  /// A status of `apply_conditions`, 301 for a folder, 404, or 405 for methods other than GET and
-  /// HEAD.
+  /// Makes the answer for the file at `path`. The status is that of `apply_conditions`, 301 for a
+  /// folder without its slash, 404, or 405 for methods other than GET and HEAD.
   [[nodiscard]] response answer(const request& incoming, std::string_view path) const;
   [[nodiscard]] response answer(const request& incoming) const {
     return answer(incoming, incoming.path());
@@ -85,7 +86,7 @@ class static_files final : public request_handler {
  private:
   struct stored_file {
     std::string content_type;
-    std::string etag;  // as sent
+    std::string etag;  // The entity tag as it is sent, with its quotes.
     std::array<shared_frame, coding_count> forms;
     codings available = set_of(coding::identity);
     [[nodiscard]] std::size_t bytes() const;
@@ -97,9 +98,9 @@ class static_files final : public request_handler {
   std::optional<cors_rules> cors_;
 };
 
-/// Where `name` in `directory` leads when all symbolic links are followed, relative to that folder.
-/// Empty if that is outside of the folder, or hidden. The folders of Kubernetes volumes, whose
-/// names begin with two dots, do not count as hidden here.
+/// Follows all symbolic links of `name` in `directory`, and returns the target relative to that
+/// directory. Returns nothing if the target is outside of the directory, or hidden. The folders of
+/// Kubernetes volumes, whose names begin with two dots, do not count as hidden here.
 [[nodiscard]] std::optional<std::string> link_target_within(const std::string& directory,
                                                             const std::string& name);
 

@@ -14,8 +14,9 @@
 
 namespace gossamer::http {
 
+/// Loads the certificates of `options`.
 /// Errors: errc::bad_certificate (a file cannot be read, key and certificate do not match, a bad
-/// cipher list, no certificate); `detail`, if given, then says which and why.
+/// cipher list, no certificate); `detail`, if given, then describes the problem.
 ///
 /// `key_source`, if given, has the keys for the tickets of TLS 1.3. A ticket of TLS 1.2 contains
 /// the secret of its connection, so its key is random and never leaves the context.

@@ -1,10 +1,10 @@
-// TLS of one connection, without a socket of its own.
+// Encrypts and decrypts the bytes of one TLS connection. The caller does all I/O on the socket.
 //
 // feed() takes ciphertext, and read() returns its plaintext. write() encrypts into the backlog,
 // which the connection sends.
 //
 // Runs on: the connection's lane.
-// Limits: the backlog has none. The connection does not write while the backlog is not empty.
+// Limits: the backlog is unbounded. The connection does not write while the backlog is not empty.
 #pragma once
 
 #include <cstddef>
@@ -20,21 +20,21 @@ class tls_filter {
   virtual ~tls_filter() = default;
 
   enum class outcome : std::uint8_t {
-    data,    // bytes were read
-    more,    // needs more ciphertext
-    closed,  // the peer ended the stream properly
-    failed,  // invalid ciphertext; the backlog may hold an alert
+    data,    // Bytes were read.
+    more,    // The filter needs more ciphertext.
+    closed,  // The peer has ended the stream properly.
+    failed,  // The ciphertext is invalid. The backlog may hold an alert.
   };
   struct read_result {
     std::size_t size;
     outcome status;
   };
 
-  /// Ciphertext for the following read() calls. Call read() until its outcome is not `data`;
-  /// everything is then consumed.
+  /// Provides the ciphertext for the following read() calls. Call read() until its outcome is not
+  /// `data`; all ciphertext is then consumed.
   virtual void feed(std::span<const char> ciphertext) = 0;
   [[nodiscard]] virtual read_result read(std::span<char> output) = 0;
-  /// Encrypts all of `plaintext`. False if the stream is broken. Do not call it while
+  /// Encrypts all of `plaintext`. Returns false if the stream is broken. Do not call it while
   /// handshaking().
   [[nodiscard]] virtual bool write(std::string_view plaintext) = 0;
   /// Puts the closing alert into the backlog, once.
@@ -45,11 +45,11 @@ class tls_filter {
   virtual void consume_backlog(std::size_t count) = 0;
 };
 
-/// Certificates and settings that a listener's connections share. Any thread.
+/// The certificates and settings that a listener's connections share. Runs on: any thread.
 class tls_context {
  public:
   virtual ~tls_context() = default;
-  /// A filter that is ready for the server's side of a handshake.
+  /// Makes a filter that is ready for the server's side of a handshake.
   [[nodiscard]] virtual std::unique_ptr<tls_filter> accept() = 0;
 };
 

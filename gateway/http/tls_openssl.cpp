@@ -1,6 +1,6 @@
-// The only file that uses OpenSSL.
+// Implements tls_filter.hpp and tls.hpp. This is the only file of the folder that uses OpenSSL.
 //
-//     feed(ciphertext) -> in_ -> BIO read  \            / SSL_read  -> read(plaintext)
+//     feed() -> input_ -> BIO read         \            / SSL_read  -> read(plaintext)
 //                                            SSL object
 //     backlog() <- backlog_ <- BIO write   /            \ SSL_write <- write(plaintext)
 //
@@ -39,7 +39,7 @@ using context_ptr = std::unique_ptr<SSL_CTX, context_free>;
 
 class filter final : public tls_filter {
  public:
-  /// `owner` owns what the callbacks of `context` use.
+  /// `owner` keeps alive the data that the callbacks of `context` use.
   filter(SSL_CTX* context, std::shared_ptr<const tls_context> owner);
 
   void feed(std::span<const char> ciphertext) override { input_ = ciphertext; }
@@ -52,7 +52,7 @@ class filter final : public tls_filter {
   }
   void consume_backlog(std::size_t count) override;
 
-  // For the BIO.
+  // The BIO reads and writes ciphertext through these two functions.
   int take(char* output, int size);
   int put(const char* data, int size);
 
@@ -178,13 +178,13 @@ int choose_protocol(SSL*, const unsigned char** output, unsigned char* output_si
   unsigned char* chosen_protocol = nullptr;
   if (SSL_select_next_proto(&chosen_protocol, output_size, own_protocols, sizeof own_protocols - 1,
                             offered, offered_size) != OPENSSL_NPN_NEGOTIATED) {
-    return SSL_TLSEXT_ERR_ALERT_FATAL;  // RFC 7301, 3.2: no_application_protocol
+    return SSL_TLSEXT_ERR_ALERT_FATAL;  // This sends no_application_protocol (RFC 7301, 3.2).
   }
   *output = chosen_protocol;
   return SSL_TLSEXT_ERR_OK;
 }
 
-/// Chooses the keys of session tickets. OpenSSL seals and opens them.
+/// Chooses the keys of session tickets. OpenSSL encrypts (seals) and decrypts the tickets.
 class ticket_sealer {
  public:
   explicit ticket_sealer(ticket_key_source key_source) : key_source_(std::move(key_source)) {
@@ -230,7 +230,7 @@ class ticket_sealer {
         EVP_MAC_init(mac, key->mac.data(), key->mac.size(), parameters.data()) != 1) {
       return failed;
     }
-    // A client of TLS 1.3 uses each ticket once.
+    // A client of TLS 1.3 uses each ticket once, so it needs a new ticket when it resumes.
     return seals == 0 && is_tls_13 ? done_and_renew : done;
   }
 
@@ -267,14 +267,14 @@ void set_up(SSL_CTX* context) {
   SSL_CTX_set_min_proto_version(context, TLS1_2_VERSION);
   SSL_CTX_set_options(
       context, SSL_OP_NO_RENEGOTIATION | SSL_OP_NO_COMPRESSION | SSL_OP_CIPHER_SERVER_PREFERENCE);
-  // The file has the whole chain, so no handshake needs to look for one.
+  // The certificate file has the whole chain, so no handshake needs to build a chain.
   SSL_CTX_set_mode(context, SSL_MODE_RELEASE_BUFFERS | SSL_MODE_NO_AUTO_CHAIN);
   // Session tickets hold the state at the client. A cache in memory would grow with the clients.
   SSL_CTX_set_session_cache_mode(context, SSL_SESS_CACHE_OFF);
   SSL_CTX_set_alpn_select_cb(context, choose_protocol, nullptr);
 }
 
-// Null on failure; `problem` then says what is wrong.
+// Makes the context for one certificate. On failure, returns null and sets `problem`.
 context_ptr load(const tls_certificate& certificate, const std::string& ciphers,
                  std::string& problem) {
   ERR_clear_error();

@@ -100,7 +100,8 @@ void trusted_proxies::identify_client(request& incoming) const {
     incoming.peer = *next;
     ++hops;
   }
-  // Some proxies append to this list too, and others replace it.
+  // Some proxies append to X-Forwarded-Proto and some replace it, so it may have fewer items than
+  // there are hops.
   const auto protocols = list_items(incoming, "X-Forwarded-Proto");
   if (protocols.empty()) return;
   const auto scheme =

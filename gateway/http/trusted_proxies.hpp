@@ -1,4 +1,5 @@
-// The proxies whose word counts about a client's address and protocol.
+// Finds the real address and protocol of a client behind proxies. Only the proxies that the
+// operator has listed are believed.
 //
 // Pure.
 #pragma once
@@ -14,28 +15,28 @@
 
 namespace gossamer::http {
 
-/// `10.0.0.1`, `10.0.0.1:80`, `::1`, `[::1]` or `[::1]:80`. Without a port it is 0.
+/// Parses `10.0.0.1`, `10.0.0.1:80`, `::1`, `[::1]` or `[::1]:80`. A missing port becomes 0.
 [[nodiscard]] std::optional<peer_address> read_peer(std::string_view text);
 
 class trusted_proxies {
  public:
   trusted_proxies() = default;
-  /// Entries that are not `is_entry` are left out.
+  /// Ignores the entries that `is_entry` refuses.
   explicit trusted_proxies(const std::vector<std::string>& entries);
-  /// An address, a CIDR range, or `unix` for all peers on Unix sockets.
+  /// True for an address, a CIDR range, or `unix`, which stands for all peers on Unix sockets.
   [[nodiscard]] static bool is_entry(std::string_view text);
 
   [[nodiscard]] bool has(const peer_address& peer) const;
 
   /// If the request's peer is trusted, replaces it and `secure` by what X-Forwarded-For and
   /// X-Forwarded-Proto say. Each proxy appends its own peer, so the list is read from its end, up
-  /// to the first address that is not trusted. What precedes that one may be forged.
+  /// to the first address that is not trusted. The addresses before it may be forged.
   void identify_client(request& incoming) const;
 
  private:
   struct range {
     std::array<std::uint8_t, 16> address{};
-    std::size_t size = 0;  // 4 or 16; 0: Unix sockets
+    std::size_t size = 0;  // The bytes of the address: 4, 16, or 0 for Unix sockets.
     std::size_t bits = 0;
   };
   [[nodiscard]] static std::optional<range> read_range(std::string_view text);

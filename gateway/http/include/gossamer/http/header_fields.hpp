@@ -2,7 +2,7 @@
 //
 //     Host: example.org\r\nAccept: */*\r\n
 //
-// Pure. One allocation for all fields. Each look-up scans them.
+// Pure. All fields share one allocation, and each look-up scans them.
 #pragma once
 
 #include "gossamer/ascii.hpp"
@@ -26,10 +26,9 @@ void each_list_item(std::string_view list, Visit&& visit) {
   }
 }
 
-/// Adds the value of another field of that name, as Node does: cookies are joined with "; ", most
-/// others with ", ". Of fields that must be single (User-Agent, Authorization, Referer,
-/// Content-Type,
-/// ...) the first one counts.
+/// Adds the value of a repeated field to its earlier `values`, as Node does: cookies are joined
+/// with "; ", and most other fields with ", ". If the field must be single, such as User-Agent,
+/// Authorization, Referer or Content-Type, only its first value counts.
 void add_repeated(std::string& values, std::string_view name, std::string_view value);
 
 class header_fields {
@@ -48,15 +47,15 @@ class header_fields {
   /// Adds `item` to `Vary`, unless it is there already or `Vary` is `*`.
   void vary(std::string_view item);
 
-  /// The value of the first field of that name. Names are not case-sensitive. Valid until the next
-  /// change.
+  /// Returns the value of the first field of that name. Names are not case-sensitive. The view is
+  /// valid until the fields change.
   [[nodiscard]] std::optional<std::string_view> find(std::string_view name) const;
   /// The values of all fields of that name, joined with ", ".
   [[nodiscard]] std::optional<std::string> joined(std::string_view name) const;
   /// The values of all fields of that name, combined as in Node, see add_repeated.
   [[nodiscard]] std::optional<std::string> combined(std::string_view name) const;
   [[nodiscard]] bool has(std::string_view name) const { return find(name).has_value(); }
-  /// True if a comma-separated list in one of these fields contains the token, in any case.
+  /// True if a field of that name has `token` in its comma-separated list, ignoring letter case.
   [[nodiscard]] bool has_token(std::string_view name, std::string_view token) const;
   [[nodiscard]] std::size_t count(std::string_view name) const;
 

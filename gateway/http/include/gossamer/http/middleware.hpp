@@ -1,4 +1,5 @@
-// How a middleware that decides later gives its decision about a request.
+// Lets an engine middleware decide about a request after its call has returned. Such a middleware
+// sees each request before the *engine*, the Engine.IO server, does.
 #pragma once
 
 #include "gossamer/http/header_fields.hpp"
@@ -14,14 +15,14 @@ namespace gossamer::http {
 
 /// A middleware's decision. Without `own` and `failed`, the request continues.
 struct middleware_outcome {
-  std::optional<response> own;  // answers the request instead of the engine
-  header_fields more;           // for the answer, whoever gives it
-  bool failed = false;          // answers code 3, like an exception
+  std::optional<response> own;  // The middleware's own answer, which replaces the engine's.
+  header_fields more;           // The fields to add to the answer, whoever gives that answer.
+  bool failed = false;          // The request is refused with Engine.IO's error code 3.
 };
 
 /// Decides about one request, now or later. Copies share one decision, and the first call counts.
 /// Calls after the client has gone do nothing. Without a call, the client waits until it gives up
-/// or the engine closes. Any thread.
+/// or the engine closes. Runs on: any thread.
 class middleware_next {
  public:
   explicit middleware_next(std::function<void(middleware_outcome&&)> deliver)
@@ -32,7 +33,7 @@ class middleware_next {
     give({{}, std::move(extra_fields), false});
   }
   void answer(response content) const { give({std::move(content), {}, false}); }
-  /// Refuses with code 3, `Bad request`.
+  /// Refuses the request with Engine.IO's error code 3, `Bad request`, as an exception does.
   void fail() const { give({{}, {}, true}); }
 
  private:

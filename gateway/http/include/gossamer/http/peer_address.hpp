@@ -1,4 +1,4 @@
-// Where a client connects from, in 20 bytes.
+// The address from which a client connects. It takes only 20 bytes, since each connection has one.
 #pragma once
 
 #include <array>
@@ -15,22 +15,23 @@ namespace gossamer::http {
 class peer_address {
  public:
   peer_address() = default;
-  /// From the result of accept() or getpeername().
+  /// Converts the result of accept() or getpeername().
   [[nodiscard]] static peer_address from(const sockaddr* address, std::size_t size);
-  /// From 4 or 16 bytes in network order; empty for other sizes.
+  /// Converts 4 or 16 bytes in network order. The result is empty for other sizes.
   [[nodiscard]] static peer_address from(std::span<const std::uint8_t> address, std::uint16_t port);
 
-  /// For example `127.0.0.1` or `2001:db8::1`. An IPv4 address never has the form `::ffff:...`.
+  /// Returns the address as text, such as `127.0.0.1` or `2001:db8::1`. An IPv4 address never has
+  /// the form `::ffff:...`.
   [[nodiscard]] std::string ip() const;
   [[nodiscard]] std::uint16_t port() const { return port_; }
-  /// 4 or 16 bytes in network order, or none.
+  /// Returns 4 or 16 bytes in network order, or no bytes for an empty address.
   [[nodiscard]] std::span<const std::uint8_t> bytes() const { return {address_.data(), length_}; }
   friend bool operator==(const peer_address&, const peer_address&) = default;
 
  private:
   std::array<std::uint8_t, 16> address_{};
   std::uint16_t port_ = 0;
-  std::uint8_t length_ = 0;  // 0: none, 4, 16
+  std::uint8_t length_ = 0;  // The number of bytes used in `address_`: 0, 4 or 16.
 };
 
 }  // namespace gossamer::http

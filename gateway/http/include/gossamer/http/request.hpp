@@ -1,4 +1,4 @@
-// An HTTP request.
+// A parsed HTTP request, as handlers and middleware get it.
 #pragma once
 
 #include "gossamer/http/header_fields.hpp"
@@ -15,24 +15,24 @@ enum class method : std::uint8_t { get, head, post, put, patch, delete_, options
 [[nodiscard]] std::string_view text(method value);
 [[nodiscard]] method method_from(std::string_view name);
 
-/// Plain data. The parser has checked that fields contain no control characters.
+/// A request as plain data. The parser has checked that its fields contain no control characters.
 struct request {
   http::method method = method::get;
   bool http_1_0 = false;
   bool keep_alive = true;
-  bool secure = false;            // came over TLS, here or at a trusted proxy
-  bool expects_continue = false;  // `Expect: 100-continue`
-  bool chunked = false;           // framing, used by the reader
+  bool secure = false;            // The client uses TLS, to this server or to a trusted proxy.
+  bool expects_continue = false;  // The request has `Expect: 100-continue`.
+  bool chunked = false;           // The body is sent in chunked transfer coding.
   std::uint64_t content_length = 0;
-  peer_address peer;   // behind a trusted proxy: the client that it names
-  std::string target;  // as sent: path and query
+  peer_address peer;   // Behind a trusted proxy, this is the client that the proxy names.
+  std::string target;  // The path and the query, as they were sent.
   header_fields headers;
   std::string body;
 
-  /// The target up to the `?`, not percent-decoded. Without the scheme and authority of an absolute
-  /// target (RFC 9112, 3.2.2).
+  /// Returns the target up to the `?`, not percent-decoded. The scheme and authority of an absolute
+  /// target (RFC 9112, 3.2.2) are left out.
   [[nodiscard]] std::string_view path() const;
-  /// The target after the `?`, without it.
+  /// Returns the part of the target that follows the `?`.
   [[nodiscard]] std::string_view query() const;
   [[nodiscard]] std::optional<std::string_view> header(std::string_view name) const {
     return headers.find(name);

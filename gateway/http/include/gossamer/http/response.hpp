@@ -1,4 +1,4 @@
-// An HTTP answer, and its bytes.
+// An HTTP answer as handlers give it, and its encoding for the connection.
 #pragma once
 
 #include "gossamer/http/header_fields.hpp"
@@ -13,25 +13,27 @@
 
 namespace gossamer::http {
 
-/// A body that is read in pieces while the client takes them, as `send_file` makes it. Any thread.
+/// A body that is read in pieces while the client takes them, such as a file of
+/// `responder::send_file`. Runs on: any thread.
 class body_source {
  public:
   virtual ~body_source() = default;
   [[nodiscard]] virtual std::size_t size_bytes() const = 0;
-  /// Does not block. Calls `done` once, on any thread, with exactly these bytes or with nothing.
+  /// Reads `count` bytes from `offset` without blocking. Calls `done` once, on any thread, with
+  /// exactly these bytes, or with nothing on failure.
   virtual void read(std::size_t offset, std::size_t count,
                     std::function<void(std::optional<std::string>)> done) const = 0;
 };
 
-/// Plain data. `Content-Length`, `Date` and `Connection` are added when it is sent.
+/// An answer as plain data. `Content-Length`, `Date` and `Connection` are added when it is sent.
 struct response {
   unsigned status = 200;
-  bool close = false;         // the connection closes after it
-  bool compressible = false;  // a content coding is allowed
+  bool close = false;         // The connection closes after this answer.
+  bool compressible = false;  // The server may compress the body.
   header_fields headers;
   std::string body;
-  shared_frame shared;  // a `raw` frame that many answers share, instead of `body`
-  std::shared_ptr<const body_source> source{};  // instead of both
+  shared_frame shared;  // A `raw` frame that many answers share. It replaces `body`.
+  std::shared_ptr<const body_source> source{};  // If set, this replaces `body` and `shared`.
 
   [[nodiscard]] std::size_t body_bytes() const {
     if (source != nullptr) return source->size_bytes();
@@ -39,32 +41,32 @@ struct response {
   }
 };
 
-/// `Not Found` for 404; `Unknown` for a status without a name.
+/// Returns the name of a status, such as `Not Found` for 404, or else `Unknown`.
 [[nodiscard]] std::string_view reason_phrase(unsigned status);
 
-/// An answer with a plain text body, e.g. 404 `Not Found`.
+/// Makes an answer with a plain text body, which is the name of the status if `body` is empty.
 [[nodiscard]] response plain_response(unsigned status, std::string body = {});
 
-/// What the head of an answer depends on.
+/// The facts about the request and its connection that the head of an answer depends on.
 struct head_context {
-  bool to_head = false;            // an answer to HEAD has a length but no body
-  bool close = false;              // `Connection: close`
-  std::uint32_t keep_alive_s = 0;  // for the `Keep-Alive` field; 0: no field
-  std::string_view date{};         // IMF-fixdate; empty: no Date
+  bool to_head = false;            // The method was HEAD, so the answer has a length but no body.
+  bool close = false;              // The answer says `Connection: close`.
+  std::uint32_t keep_alive_s = 0;  // The timeout in the `Keep-Alive` field; 0 omits the field.
+  std::string_view date{};         // The `Date` field as an IMF-fixdate; empty omits the field.
 };
 
-/// The bytes of an answer. `head` includes the body unless that is shared.
+/// The bytes of an answer. `head` includes the body, unless `body` or `source` is set.
 struct encoded_response {
   shared_frame head;
-  shared_frame body;                            // may be empty
-  std::shared_ptr<const body_source> source{};  // null, or a body that is not empty
+  shared_frame body;                            // A body that many answers share, if any.
+  std::shared_ptr<const body_source> source{};  // Null, or a body that is not empty.
 };
 
-/// Pure. The status line always says HTTP/1.1 (RFC 9110, 6.2). Answers with status 1xx, 204 or 304
-/// have no body and no Content-Length except one in `headers`.
+/// Encodes an answer. The status line always says HTTP/1.1 (RFC 9110, 6.2). An answer with status
+/// 1xx, 204 or 304 has no body, and no Content-Length unless `headers` has that field. Pure.
 [[nodiscard]] encoded_response encode(const response& answer, const head_context& context);
 
-/// For example `Sun, 06 Nov 1994 08:49:37 GMT`.
+/// Formats a time for a header field, such as `Sun, 06 Nov 1994 08:49:37 GMT`.
 [[nodiscard]] std::string http_date(std::int64_t seconds_since_epoch);
 
 }  // namespace gossamer::http
