@@ -14,9 +14,10 @@
 namespace gossamer::http::routing {
 namespace {
 
-constexpr std::ptrdiff_t form_fields_max = 1000;  // each member of the struct scans them
+// The number of fields is limited, because they are scanned once for each member of a struct.
+constexpr std::ptrdiff_t form_fields_max = 1000;
 
-// `body.lines[2].quantity: expected integer, got string`
+// Throws a 400 with a message such as `body.lines[2].quantity: expected integer, got string`.
 [[noreturn]] void throw_bad_field(std::string_view field_path, conversion_error problem) {
   throw error(400, "bad_arguments", std::move(problem).under(field_path).message());
 }
@@ -65,7 +66,8 @@ void read_json_body(const routed_request& incoming, void* output,
   if (body.empty() && type.may_be_missing) return;
   if (!has_json_type(incoming.raw()))
     throw error(415, "expected Content-Type: application/json, in UTF-8");
-  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";  // of a file that a client sends
+  // A client may send a file that begins with a byte order mark.
+  constexpr std::string_view byte_order_mark = "\xEF\xBB\xBF";
   if (body.starts_with(byte_order_mark)) body.remove_prefix(byte_order_mark.size());
   if (!is_utf8(body) || !is_json(body)) {
     throw_bad_field(

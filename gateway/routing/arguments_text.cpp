@@ -11,7 +11,8 @@
 namespace gossamer::http::routing {
 namespace {
 
-// In lower case. Empty if the body is not plain UTF-8.
+// Returns the body's media type in lower case, or an empty text if the body has a content coding or
+// a charset other than UTF-8.
 std::string media_type(const request& incoming) {
   const auto coding = incoming.header("Content-Encoding");
   if (coding && !equal_ignoring_case(*coding, "identity")) return {};
@@ -32,12 +33,13 @@ std::string as_json_string(std::string_view text) {
   return output;
 }
 
-// The number or boolean that the text spells, or else the string.
+// Returns the JSON of the number or boolean that the text spells, or else of the string.
 std::string as_json_scalar(std::string_view text) {
   if (text.empty()) return "null";
   if (text == "on" || text == "true") return "true";
   if (text == "false") return "false";
-  // Without an exponent, so that it is finite. JSON has no leading zeros, but dates have.
+  // A number may have no exponent, so that it is always finite. Leading zeros, as in the parts of a
+  // date, are removed because JSON forbids them.
   const bool is_negative = text.starts_with('-');
   auto digits = text.substr(is_negative ? 1 : 0);
   while (digits.size() > 1 && digits[0] == '0' && is_digit(digits[1])) digits.remove_prefix(1);
@@ -69,7 +71,7 @@ std::string canonical_scalar(std::string text) {
   std::string json = as_json_scalar(text);
   if (json.starts_with('"')) return text;
   if (double number = 0; json.find('.') != std::string::npos && json_reader(json).number(number)) {
-    std::array<char, 80> digits{};  // enough for the 40 characters of a decimal
+    std::array<char, 80> digits{};  // `as_json_scalar` accepts decimals of at most 40 characters.
     json.assign(digits.data(), std::to_chars(digits.data(), digits.data() + digits.size(), number,
                                              std::chars_format::fixed)
                                    .ptr);

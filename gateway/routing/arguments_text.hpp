@@ -1,4 +1,5 @@
-// Typed values from the texts of a request: parameters, form fields and the content type.
+// Converts the texts of a request's parameters and form fields to the types that a handler takes,
+// and checks the request's content type.
 //
 // Pure.
 #pragma once
@@ -12,14 +13,14 @@
 
 namespace gossamer::http::routing {
 
-/// `application/json` or a type that ends in `+json`, without a charset other than UTF-8 and
-/// without a content coding.
+/// True if the body has the type `application/json` or `application/...+json`, no charset other
+/// than UTF-8, and no content coding.
 [[nodiscard]] bool has_json_type(const request& incoming);
-/// The same for `application/x-www-form-urlencoded`.
+/// Like `has_json_type`, for the type `application/x-www-form-urlencoded`.
 [[nodiscard]] bool has_form_type(const request& incoming);
 
-/// Reads the decoded values that a request has for one name; see arguments.hpp for the rules.
-/// Returns why they do not fit.
+/// Converts the decoded values that a request has for one name into `*output`; see arguments.hpp
+/// for the rules. Returns an error if the values do not fit `type`.
 [[nodiscard]] std::optional<conversion_error> read_texts(std::span<const std::string> texts,
                                                          void* output,
                                                          const socketio::value_reader& type);
@@ -27,7 +28,8 @@ namespace gossamer::http::routing {
 /// True if `read_texts` takes this text for a number or a boolean. It may change `output`.
 [[nodiscard]] bool reads_as_scalar(std::string_view text, void* output,
                                    const socketio::value_reader& type);
-/// One spelling for all texts that are the same number or boolean. Other texts stay as they are.
+/// Returns one spelling for all texts that are the same number or boolean, such as `1` for `01`.
+/// Other texts stay as they are.
 [[nodiscard]] std::string canonical_scalar(std::string text);
 
 }  // namespace gossamer::http::routing

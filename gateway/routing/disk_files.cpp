@@ -16,11 +16,11 @@
 namespace gossamer::http::routing {
 namespace {
 
-// Without O_NONBLOCK, a named pipe would hold the thread.
+// Without O_NONBLOCK, opening a named pipe would block the thread.
 constexpr int read_flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY;
 
 bool on_file_thread(std::function<void()> work) {
-  // It is never destroyed, because a server may end after the program's other static objects.
+  // The pool is never destroyed, because a server may outlive the program's other static objects.
   static auto* const threads = new detail::blocking_pool(4);
   return !threads->run(std::move(work));
 }
@@ -31,7 +31,8 @@ result<unique_fd> open_at(int folder, const std::string& name, int flags) {
   return unique_fd(fd);
 }
 
-/// Follows no link below the directory, so that none can be exchanged after it was checked.
+/// Opens `path` without following any link below `directory`, so that nobody can exchange a link
+/// after it was checked.
 result<unique_fd> open_below(const std::string& directory, std::string_view path) {
   constexpr int folder_flags = O_PATH | O_DIRECTORY | O_CLOEXEC;
   auto fd = open_at(AT_FDCWD, directory, folder_flags);
@@ -80,7 +81,7 @@ opened_file opened_now(const file_place& place) {
   file.fd = std::make_shared<unique_fd>(std::move(*fd));
   file.content_type = content_type_of(file.is_index ? ".html" : place.name);
   file.size_bytes = static_cast<std::size_t>(file_status.st_size);
-  // The time must not be after that of the answer (RFC 9110, 8.8.2.1).
+  // Last-Modified must not be later than the time of the answer (RFC 9110, 8.8.2.1).
   file.modified =
       std::min<std::int64_t>(file_status.st_mtim.tv_sec, static_cast<std::int64_t>(wall_seconds()));
   file.etag = fmt::format("\"{:x}-{:x}.{:x}\"", file_status.st_size, file_status.st_mtim.tv_sec,

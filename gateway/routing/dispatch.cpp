@@ -15,7 +15,8 @@ namespace {
 
 constexpr std::size_t delivery_cost = 256;
 
-// Fields of `earlier` yield to those of the same name, but cookies and Vary add up.
+// Merges `earlier` into `fields`. If both have a name, the value in `fields` wins, but the values
+// of Set-Cookie and Vary add up.
 void inherit(header_fields& fields, header_fields&& earlier) {
   if (earlier.empty()) return;
   if (fields.empty()) return std::swap(fields, earlier);
@@ -53,7 +54,7 @@ routed_state::~routed_state() {
   try {
     dispatcher->report_unanswered();
     deliver(plain_response(500));
-  } catch (...) {  // no memory: the exchange answers when it is dropped
+  } catch (...) {  // Memory has run out. The exchange answers 500 when it is dropped.
   }
 }
 
@@ -152,7 +153,8 @@ void dispatch::on_abort(std::uint64_t number) {
   if (handed_to_ != nullptr) handed_to_->on_abort(number);
 }
 
-// A function is a callback like a socket's handlers, so its coroutine returns to the lane.
+// Runs `call` on the request's lane, in the same kind of scope as a socket's handler. That scope
+// makes a coroutine resume on this lane.
 template <class Call>
 void dispatch::on_lane(Call call) {
   auto call_in_scope = [this, call = std::move(call)]() mutable {
@@ -189,14 +191,15 @@ void dispatch::fail(std::shared_ptr<routed_state> state, std::size_t step_index,
   });
 }
 
-// What the function has set is dropped: it was meant for another answer.
+// The status and fields that the throwing function has set are dropped, because they were meant for
+// another answer.
 void dispatch::threw(const std::shared_ptr<routed_state>& state, std::uint32_t step_index,
                      const std::exception_ptr& exception) noexcept {
   try {
     if (!state->take_from(step_index)) return state->dispatcher->report(exception);
     state->awaiting_step = routed_state::no_step;
     fail(state, step_index, error(exception));
-  } catch (...) {  // no memory: the last handle answers
+  } catch (...) {  // Memory has run out. The state answers 500 when it is destroyed.
   }
 }
 
@@ -261,7 +264,8 @@ bool dispatch::runs_mounted(const std::shared_ptr<routed_state>& state, const st
     state->deliver(plain_response(501));
     return true;
   }
-  // It has the exchange alone, so that dropping it gives 500.
+  // The mounted handler becomes the only owner of the exchange, so the client gets 500 if that
+  // handler drops it.
   auto incoming = std::move(exchange_);
   own_head_ = std::make_unique<request>(*head_);
   head_ = own_head_.get();
@@ -306,7 +310,7 @@ void dispatch::send(response&& answer) {
       cost));
 }
 
-// `route /users/:id`
+// Returns the route's name for logs, including its mount path, such as `route /users/:id`.
 std::string dispatch::full_name() const {
   std::string name(plan_.name);
   return name.insert(name.find(' ') + 1, url_encoded(plan_.path.substr(0, plan_.name_base_bytes)));
@@ -316,7 +320,8 @@ void dispatch::report(const std::exception_ptr& exception) const {
   report_on(*home_, full_name(), exception);
 }
 
-// A request whose client has gone, as at the server's end, may well be dropped.
+// Warns of a request that was dropped without an answer. There is no warning if the client has
+// gone, as it has when the server stops.
 void dispatch::report_unanswered() const {
   if (!home_->is_current() || exchange_ == nullptr || !exchange_->open()) return;
   home_->log().warn(

@@ -16,7 +16,7 @@
 namespace gossamer::http::routing {
 namespace {
 
-/// Which other spellings of a segment the function takes for the same.
+/// The differences in the spelling of a path segment that the request's handler does not notice.
 enum class tolerance : std::uint8_t { none, any_case, escapes, scalars };
 
 bool ignores_escapes(tolerance accepts) {
@@ -26,14 +26,14 @@ bool ignores_escapes(tolerance accepts) {
 struct seen_segment {
   std::string spelling;
   tolerance accepts = tolerance::none;
-  bool needs_literal = false;  // only a guard that names it is concerned
+  bool needs_literal = false;  // Only a guard with this literal text matches, not a `:parameter`.
 };
 
 // clang-tidy thinks that moving the small_vector can throw, but the move allocates nothing.
 // NOLINTNEXTLINE(bugprone-exception-escape)
 struct seen_path {
   boost::container::small_vector<seen_segment, 6> segments;
-  bool is_changed = false;  // it is not the path that was sent
+  bool is_changed = false;  // The segments differ from the path that the client sent.
 
   [[nodiscard]] std::string text(std::size_t first = 0) const {
     std::string path;
@@ -49,7 +49,8 @@ std::string decoded(std::string_view spelling) {
   return percent_decoded(spelling).value_or(std::string(spelling));
 }
 
-/// The same for all spellings of a segment, apart from letter case.
+/// Returns a key that is equal for all spellings of a segment, if keys are compared without regard
+/// to letter case.
 std::string meaning_of(std::string_view spelling) {
   std::string meaning = canonical_scalar(lower_case(decoded(spelling)));
   std::ranges::replace(meaning, '/', '\\');
@@ -73,7 +74,9 @@ bool resolves(path_reading reading) {
   return reading == path_reading::file_names || reading == path_reading::rooted_path;
 }
 
-/// False if a file system reads the parameter as it is. Only `*` has slashes that patterns see.
+/// True if a file system would see other segments in the parameter than patterns do, because of
+/// `//`, `.`, `..` or an escaped slash. Only in the parameter `*` (`is_rest`) do patterns see
+/// slashes.
 bool needs_resolving(std::string_view spelling, bool is_rest) {
   const std::string value = "/" + decoded(spelling) + "/";
   if (!is_rest && std::ranges::count(value, '/') > 2) return true;
@@ -81,7 +84,7 @@ bool needs_resolving(std::string_view spelling, bool is_rest) {
          value.find("/../") != std::string::npos;
 }
 
-/// The shortest spelling of the float that a number is rounded to. Other texts stay as they are.
+/// Rounds a number to a float, and returns its shortest spelling. Other texts stay as they are.
 std::string rounded_to_float(std::string_view spelling) {
   const std::string text = decoded(spelling);
   double number = 0;
@@ -105,7 +108,8 @@ void append_parameter(seen_path& path, std::string_view spelling, bool is_rest,
   if (!is_rest && !is_resolved) return path.segments.push_back({std::string(spelling), accepts});
   const std::size_t kept_count = reading == path_reading::rooted_path ? path.segments.size() : 0;
   const std::string value = "/" + decoded(spelling);
-  // An id such as `group%2Fname` is no concern of a guard that takes any id.
+  // An id such as `group%2Fname` is split at its slash here. That concerns a guard for `/group`,
+  // but not a guard for `/:id`, which takes any id.
   bool needs_literal = !is_rest;
   for (std::string_view rest = value; !rest.empty();) {
     const auto piece = take_segment(rest);
@@ -173,13 +177,13 @@ class guard_search {
   guard_search(const plan& request_plan, path_reading reading)
       : plan_(request_plan), reading_(reading) {}
 
-  /// A router on the way through the layers.
+  /// The router that the search is in, and how far the path has been matched.
   struct place {
     const table& routes;
     const application_settings& settings;
     std::size_t first_segment;
-    std::optional<std::uint32_t> scope;    // empty if the sent path does not get here
-    std::span<const std::uint32_t> chain;  // the scopes from here to the function
+    std::optional<std::uint32_t> scope;    // Empty if the sent path does not reach this router.
+    std::span<const std::uint32_t> chain;  // The scopes from this router to the handler.
   };
 
   [[nodiscard]] std::optional<std::string> visit(const place& position,
@@ -202,8 +206,8 @@ class guard_search {
   [[nodiscard]] std::optional<std::string> try_layer(const layer& guard, const place& position,
                                                      const seen_path& given_path,
                                                      bool is_last) const {
-    // A `get` route for the index page may itself redirect to the folder. An `any` route is a
-    // guard.
+    // A `get` route for the index page is no guard, because it may itself redirect to the folder.
+    // An `any` route does count as a guard.
     const bool is_exact_route = guard.is_route && !guard.pattern.takes_rest();
     const auto takes_any = [](const layer::entry& entry) { return !entry.verb; };
     if (reading_ == path_reading::index_page && is_exact_route &&
@@ -229,8 +233,9 @@ class guard_search {
                  path);
   }
 
-  /// The end of the layer's segments in the path, or nothing if they differ. Sets `respelt` if the
-  /// layer spells one of them otherwise.
+  /// Compares the guard's pattern with the path. Returns the index after the last matched segment,
+  /// or nothing if they differ. If the guard spells a segment differently, sets `respelt` to the
+  /// path in that spelling.
   [[nodiscard]] static std::optional<std::size_t> spell_as(const layer& guard,
                                                            const place& position,
                                                            const seen_path& path,
@@ -243,7 +248,8 @@ class guard_search {
       if (is_parameter && segment.needs_literal) return std::nullopt;
       if (is_parameter || segment.spelling == text) continue;
       if (!is_same(segment, text, !position.settings.case_sensitive)) return std::nullopt;
-      if (url_encoded(text) != text) return std::nullopt;  // no redirect can lead there
+      // No redirect can lead to a literal that a URL cannot contain.
+      if (url_encoded(text) != text) return std::nullopt;
       if (!respelt) respelt = path;
       respelt->segments[index - 1].spelling = text;
       respelt->is_changed = true;
@@ -251,7 +257,8 @@ class guard_search {
     return index;
   }
 
-  /// The layer's scope, if the sent path gives it the same parameters.
+  /// Returns the guard's scope in the plan, if the sent path passes that guard with the same
+  /// parameters.
   [[nodiscard]] std::optional<std::uint32_t> scope_of(
       const layer& guard, const place& position, const route_pattern::captures& captures) const {
     const auto own_scope = std::ranges::find_if(plan_.scopes, [&](const scope& candidate) {
@@ -269,7 +276,7 @@ class guard_search {
   const path_reading reading_;
 };
 
-/// False if the function tells this path from all others.
+/// True if the handler may be unable to tell the sent path from some other path.
 bool has_other_spellings(const plan& request_plan, const scope_chain& chain, path_reading reading) {
   if (reading == path_reading::index_page) return request_plan.path.ends_with('/');
   if (reading == path_reading::served_file) return true;

@@ -13,7 +13,7 @@ namespace {
 
 using kind = step::kind;
 
-// The body of a request that nothing takes is discarded. A larger one gets 413.
+// If no function takes a request, a body of up to this size is discarded. A larger body gets 413.
 constexpr std::size_t refused_body_bytes_max = 64U << 10U;
 
 void allow_also(std::string& allow, std::string_view name) {
@@ -53,20 +53,20 @@ class planner {
   }
 
  private:
-  /// Of the routes whose path has matched.
+  /// The methods of the routes whose path has matched.
   struct methods {
-    std::string allow;       // of those that do not take the request's method
-    bool is_served = false;  // one names it
+    std::string allow;  // The Allow field for the routes that do not take the request's method.
+    bool is_served = false;  // Some route names the request's method.
     [[nodiscard]] bool has_only_others() const { return !is_served && !allow.empty(); }
   };
-  /// One pass through a router.
+  /// The state of the planner while it goes through the layers of one router.
   struct visit_state {
     const table& routes;
     const std::uint32_t scope;
     const application_settings& settings;
-    methods all_methods{};  // with those of the routers in it
+    methods all_methods{};  // This includes the routes of inner routers.
     std::string own_allow{};
-    route_pattern::captures hooked_values{};  // the last value of each parameter
+    route_pattern::captures hooked_values{};  // The parameters whose `param` hooks are planned.
   };
 
   void add(kind type, std::uint32_t scope_index, const callback* call = nullptr,
@@ -96,8 +96,9 @@ class planner {
                    [&](std::string_view name) { allow_also(seen_methods.allow, name); });
   }
 
-  // Released programs rely on this: a route of the outermost router gets a parameter that cannot be
-  // decoded as it is.
+  // Adds the steps of a layer if its pattern matches. A parameter that cannot be decoded gives 400,
+  // except in a route of the outermost router: programs for earlier releases expect its raw text
+  // there.
   void try_layer(const layer& candidate, std::string_view rest, visit_state& state) {
     const bool is_outermost_route = state.scope == 0 && candidate.is_route;
     const auto rules = rules_for(candidate, state.settings, state.scope == 0);
@@ -135,7 +136,8 @@ class planner {
     if (!has_method(verb) && !has_method(std::nullopt)) {
       allow_also(state.all_methods.allow, route);
       if (plan_.verb == method::options) allow_also(state.own_allow, route);
-      if (plan_.verb == method::head) add_hooks(own_scope, state);  // as Express does
+      // As in Express, the parameter hooks run for HEAD even if the route does not take it.
+      if (plan_.verb == method::head) add_hooks(own_scope, state);
       return;
     }
     protect_guards(own_scope);
@@ -180,7 +182,8 @@ class planner {
 
   void add_fallbacks(visit_state& state) {
     if (!state.own_allow.empty()) return add_allow(state.scope, std::move(state.own_allow));
-    // A page may have the same path as the route that its form posts to.
+    // GET and HEAD reach mounted files even if the path has routes for other methods, because a
+    // page may have the same path as the route that its form posts to.
     const bool is_read = plan_.verb == method::get || plan_.verb == method::head;
     if (is_read || !state.all_methods.has_only_others()) add_mounted(state);
     if (!state.routes.on_not_found) return;
@@ -189,7 +192,9 @@ class planner {
     if (!other_limit_) other_limit_ = state.settings.body_bytes_max;
   }
 
-  // Files of a program without middleware stay at every spelling, as in the released ones.
+  // True if the path has an unusual spelling that may have bypassed a middleware or route on its
+  // way to a mounted handler. Without such functions, files are served under every spelling, as
+  // earlier releases serve them.
   [[nodiscard]] bool may_skip_a_guard(const visit_state& state) const {
     const auto canonical = canonical_path(plan_.path);
     if (canonical == plan_.path) return false;
@@ -223,8 +228,8 @@ class planner {
   }
 
   plan& plan_;
-  std::optional<std::size_t> route_limit_;  // of the first route
-  std::optional<std::size_t> other_limit_;
+  std::optional<std::size_t> route_limit_;  // The body limit of the first matching route.
+  std::optional<std::size_t> other_limit_;  // The body limit that applies if no route matches.
 };
 
 }  // namespace

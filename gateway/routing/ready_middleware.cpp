@@ -21,8 +21,9 @@ bool has_later_route(const routed_request& request) {
                      [](const auto& step) { return step.type == routing::step::kind::handler; });
 }
 
-/// Redirects or passes on a request whose spelling has skipped a guard, and then returns true. Call
-/// it before looking for the file, or the answer would tell which names exist behind the guard.
+/// Redirects or passes on a request whose spelling has skipped an earlier middleware (a guard; see
+/// guards.hpp), and then returns true. Call it before looking for the file, or the answer would
+/// tell which names exist behind the guard.
 bool diverts_unguarded(const routed_request& request, const route_next& next) {
   const auto path = request.raw().path();
   if (is_canonical_path(path)) return false;
@@ -30,7 +31,7 @@ bool diverts_unguarded(const routed_request& request, const route_next& next) {
   if (can_name_file &&
       !routed_access::guarded_spelling(request, routing::path_reading::served_file))
     return false;
-  // To a route, an escaped slash may be a part of an id.
+  // A later route gets the request unchanged, because an escaped slash may be a part of its id.
   if (!can_name_file || has_later_route(request)) {
     next();
   } else {
@@ -39,7 +40,8 @@ bool diverts_unguarded(const routed_request& request, const route_next& next) {
   return true;
 }
 
-/// A redirect, if the request would reach its file past a guard.
+/// Returns a redirect if the request's spelling would let it reach its file without passing a
+/// guard.
 std::optional<response> guard_redirect(const routed_request& incoming) {
   if (!is_canonical_path(incoming.raw().path())) return routing::canonical_redirect(incoming.raw());
   auto guarded_path = routed_access::guarded_spelling(incoming, routing::path_reading::index_page);

@@ -18,7 +18,7 @@ class compressed_body final : public body_source {
  public:
   static constexpr std::size_t total_bytes_max = std::size_t{64} << 20U;
 
-  /// Null if the bound is reached.
+  /// Makes an empty body that counts as `size_bytes`. Returns null if that exceeds the bound.
   static std::shared_ptr<compressed_body> reserve(std::size_t size_bytes) {
     auto body = std::make_shared<compressed_body>();
     body->counted_bytes_ = size_bytes;
@@ -26,7 +26,7 @@ class compressed_body final : public body_source {
   }
   ~compressed_body() override { total_bytes() -= counted_bytes_; }
 
-  /// False if the content does not become smaller.
+  /// Stores the compressed content. Returns false if the content does not become smaller.
   bool compress(std::string_view content, coding encoding, int level) {
     const auto compressed_text = compressed(encoding, content, level);
     if (!compressed_text || compressed_text->size() >= content.size()) return false;
@@ -60,9 +60,10 @@ bool may_compress(const routed_state& state) {
          lower_case(field("Cache-Control")).find("no-transform") == std::string::npos;
 }
 
-/// Under load an answer is sent as it is, rather than late. False if too much waits.
+/// Queues `work` for a compression thread. Returns false if too many bytes wait already, so that
+/// under load an answer is sent uncompressed rather than late.
 bool on_compression_thread(std::size_t size_bytes, std::function<void()> work) {
-  // They are never destroyed, because a server may end after the program's other static objects.
+  // The pool is never destroyed, because a server may outlive the program's other static objects.
   static auto* const threads = new detail::blocking_pool(2);
   static std::atomic<std::size_t> waiting_bytes{0};
   const bool is_queued = waiting_bytes.fetch_add(size_bytes) < compressed_file_bytes_max &&
@@ -110,7 +111,8 @@ route_function compression(compression_options options) {
     const std::string tag(answer.headers.find("ETag").value_or(""));
     if (answer.status == 304) {
       answer.headers.vary("Accept-Encoding");
-      // The client's tag shows whether the answer that it has stored was compressed.
+      // A weak tag in If-None-Match shows that the client has stored a compressed answer, so the
+      // 304 repeats that tag.
       if (tag.starts_with('"') &&
           incoming.header("If-None-Match").value_or("").find("W/" + tag) != std::string::npos)
         answer.headers.set("ETag", "W/" + tag);

@@ -154,7 +154,8 @@ responder& responder::clear_cookie(std::string_view name, cookie_options options
 
 namespace {
 
-// After `co_await next` there may be an earlier body, with fields that describe it.
+// After `co_await next`, the answer has the body of the later functions. This drops that body's
+// source and the fields that describe it, because the middleware sends another body.
 void drop_awaited_body(routed_state& state) {
   if (state.awaiting_step == routed_state::no_step) return;
   auto& answer = state.answer;
@@ -246,7 +247,8 @@ void route_next::operator()() const {
   if (std::exchange(state->awaiting_step, routed_state::no_step) == step)
     return responder(state).end();
   const auto& steps = state->dispatcher->plan().steps;
-  // Later routes may be behind the middleware that has failed.
+  // After an error handler, `next()` passes the error on. It must not run later routes, because the
+  // middleware that has failed may be what protects them.
   if (steps[step].type == routing::step::kind::error_handler) {
     return routing::dispatch::fail(state, step, state->dispatcher->failure.value_or(error()));
   }

@@ -42,7 +42,8 @@ std::optional<std::size_t> route_pattern::match(std::string_view path, const rul
 bool route_pattern::take(std::string_view& path, const rules& match_rules, captures& output) const {
   auto count = segments_.size();
   if (match_rules.prefix || (match_rules.slash_may_be_missing && !rest_)) {
-    const std::size_t count_min = match_rules.prefix ? 0 : 1;  // the route `/` is its slash
+    // Trailing empty segments are ignored, but the route `/` needs its one empty segment.
+    const std::size_t count_min = match_rules.prefix ? 0 : 1;
     while (count > count_min && segments_[count - 1].text.empty()) --count;
   }
   for (std::size_t i = 0; i < count; ++i) {

@@ -19,8 +19,8 @@ namespace gossamer::http {
 namespace routing {
 namespace {
 
-// One for all routers, because a change concerns all that contain the changed one. Requests take it
-// only after a change.
+// All routers share one mutex, because a change also concerns each router that contains the changed
+// router. A request takes this mutex only after a change.
 std::mutex& change_mutex() {
   static std::mutex mutex;
   return mutex;
@@ -28,12 +28,13 @@ std::mutex& change_mutex() {
 
 }  // namespace
 
-/// What the copies of a router share.
+/// The state that the copies of a router share.
 struct definition : std::enable_shared_from_this<definition> {
   template <class Change>
   auto change(Change&& edit) {
-    std::vector<std::shared_ptr<const void>>
-        replaced;  // their functions may use routers as they end
+    // The old tables are destroyed after the mutex is released, because the destructors of their
+    // functions may use routers.
+    std::vector<std::shared_ptr<const void>> replaced;
     const std::lock_guard lock(change_mutex());
     invalidate(replaced);
     return edit(content);
@@ -48,7 +49,7 @@ struct definition : std::enable_shared_from_this<definition> {
     return build();
   }
 
-  // The others need `changes()`.
+  // The caller of the following functions must hold `change_mutex()`.
 
   [[nodiscard]] bool contains(const definition& target) const {
     return this == &target || std::any_of(inners.begin(), inners.end(), [&](const auto& entry) {
@@ -56,7 +57,8 @@ struct definition : std::enable_shared_from_this<definition> {
            });
   }
 
-  // A router is built only after those in it, so those around an unbuilt one are unbuilt too.
+  // Drops the built tables of this router and of all routers around it. A router is built only
+  // after its inner routers, so the walk can stop at a router that is not built.
   void invalidate(std::vector<std::shared_ptr<const void>>& replaced) {
     if (built == nullptr) return;
     {
@@ -85,18 +87,21 @@ struct definition : std::enable_shared_from_this<definition> {
     return built;
   }
 
-  table content;                                              // without the index and inner tables
-  std::map<std::size_t, std::shared_ptr<definition>> inners;  // by layer
+  /// The registered functions, without the indexes and inner tables that `build` adds.
+  table content;
+  std::map<std::size_t, std::shared_ptr<definition>> inners;  // The mounted routers, by layer.
   std::vector<std::weak_ptr<definition>> outers;
-  std::optional<logger> warns_of_patterns;  // instead of throwing; constant
+  /// If set, a bad route pattern is logged here instead of being refused. It never changes.
+  std::optional<logger> warns_of_patterns;
   std::shared_mutex built_mutex;
   std::shared_ptr<const table> built;
 };
 
 namespace {
 
-// Express has more syntax. Taken literally it would never match, and leave routes without their
-// guard.
+// True if the path uses only the pattern syntax of this router. Express has more syntax, which
+// would be taken literally here. It would never match, and so leave routes without their
+// middleware.
 bool is_pattern(std::string_view path) {
   const auto is_in_name = [](char character) {
     return is_alphanumeric(character) || character == '_' || character == '-';

@@ -6,14 +6,15 @@
 
 namespace gossamer::http::routing {
 
-// Released programs rely on this: a route of the outermost router needs its pattern's last slash.
+// In the outermost router, the route `/a/` never matches the path `/a`. Programs for earlier
+// releases rely on that.
 route_pattern::rules rules_for(const layer& candidate, const application_settings& settings,
                                bool is_in_outermost) {
   return {!candidate.is_route, settings.case_sensitive, !settings.strict_slashes,
           !settings.strict_slashes && !(is_in_outermost && candidate.is_route)};
 }
 
-// The keys are the program's, so clients cannot provoke collisions.
+// A simple hash will do: the program chooses the keys, so clients cannot provoke collisions.
 std::size_t path_index::without_case::operator()(std::string_view text) const {
   std::size_t hash = 0;
   for (const char character : text)

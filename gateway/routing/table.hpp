@@ -1,4 +1,5 @@
-// A router's content at one moment, with an index by path. Requests share it; it never changes.
+// A snapshot of a router's routes and middleware, with an index by path. It never changes, so
+// requests on all threads can share it.
 //
 // Pure.
 #pragma once
@@ -27,7 +28,7 @@ class routed_request;
 
 namespace gossamer::http::routing {
 
-/// A route_function without its type.
+/// Holds a `route_function`, so that this header need not know that class.
 using callback = std::function<void(const routed_request&, responder&)>;
 struct table;
 
@@ -38,14 +39,14 @@ struct layer {
     callback call;
   };
   route_pattern pattern;
-  std::string name;  // for the log
+  std::string name;  // The name of a route in the log.
   bool is_route = false;
   std::vector<entry> entries{};
   std::optional<std::size_t> body_bytes_max{};
   std::shared_ptr<const table> inner{};
 };
 
-/// How a layer matches in an application with these settings.
+/// Returns the rules by which a layer's pattern matches, in an application with these settings.
 [[nodiscard]] route_pattern::rules rules_for(const layer& candidate,
                                              const application_settings& settings,
                                              bool is_in_outermost);
@@ -55,7 +56,8 @@ class path_index {
  public:
   using numbers = boost::container::small_vector<std::uint32_t, 16>;
   void add(const std::vector<route_pattern::segment>& segments, std::uint32_t number);
-  /// In ascending order. It has all patterns that match under any rules, and may have others.
+  /// Returns the numbers of the patterns that may match, in ascending order. The list has all
+  /// patterns that match under any rules, and perhaps further patterns.
   [[nodiscard]] numbers candidates(std::string_view path) const;
 
  private:
@@ -65,9 +67,9 @@ class path_index {
     bool operator()(std::string_view a, std::string_view b) const;
   };
   struct node {
-    std::vector<std::uint32_t> ending;  // patterns without further segments
+    std::vector<std::uint32_t> ending;  // The numbers of the patterns that end at this node.
     std::unordered_map<std::string, std::size_t, without_case, without_case> literals;
-    std::size_t parameter = 0;  // 0: none
+    std::size_t parameter = 0;  // The index of the child node for a `:name` segment, or 0.
   };
   void collect(const node& parent, std::string_view path, numbers& matches) const;
 
@@ -79,16 +81,16 @@ struct table {
     std::string prefix;
     std::size_t body_bytes_max;
     std::shared_ptr<request_handler> handler;
-    bool has_index = false;  // It also gets the prefix without its slash.
+    bool has_index = false;  // The handler also gets the prefix without its last slash.
   };
-  std::vector<layer> layers;  // in the order of registration
+  std::vector<layer> layers;  // The layers are in the order of their registration.
   path_index index;
-  path_index by_meaning;  // finds a layer under any spelling; see guards.hpp
+  path_index by_meaning;  // Finds a layer under any spelling of a path; see guards.hpp.
   std::multimap<std::string, callback, std::less<>> hooks;
   std::optional<callback> on_error;
-  std::vector<mount_point> mounts;  // the longest prefix first
+  std::vector<mount_point> mounts;  // The longest prefix comes first.
   bool has_use = false;
-  // Only an application has these.
+  // Only the table of an `application` has the following members.
   std::optional<application_settings> settings;
   std::optional<callback> on_not_found;
   std::function<bool(const request&)> reads_body;

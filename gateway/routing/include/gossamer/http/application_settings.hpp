@@ -1,5 +1,5 @@
-// The settings of an HTTP application. They apply to the routers in it, but not to the applications
-// in it.
+// The settings of an HTTP application. They also apply to the routers that are mounted in it,
+// whereas a mounted application has its own settings.
 #pragma once
 
 #include <cstddef>

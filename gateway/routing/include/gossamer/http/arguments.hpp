@@ -1,11 +1,11 @@
 // The types that an HTTP handler can take, and how each is read from the request.
 //
 //     users.put("/:id", [](http::param<"id", int> id, http::query<"dry", std::optional<bool>> dry,
-//                          const profile& body, http::attached<user> who) { ... });
+//                          const profile& body, http::attached<user> caller) { ... });
 //
 // A path parameter, query parameter or form field converts as the JSON string, number or boolean
-// that it spells; `on` is true. An empty or missing one fits a std::optional, and repeated ones a
-// std::vector.
+// that it spells; `on` is true. An empty or missing value fits a std::optional, and repeated values
+// fit a std::vector.
 //
 // Errors: each read throws an http::error: 400 with the path of the wrong field, or 415.
 #pragma once
@@ -40,18 +40,18 @@ struct holder {
 
 }  // namespace routing
 
-/// The path parameter of that name. `*id` is its value.
+/// The path parameter `Name`. The operator `*` gives its value.
 template <routing::literal Name, class T = std::string>
 struct param : routing::holder<T> {};
-/// The query parameter of that name.
+/// The query parameter `Name`.
 template <routing::literal Name, class T = std::string>
 struct query : routing::holder<T> {};
-/// An `application/x-www-form-urlencoded` body as a described struct.
+/// An `application/x-www-form-urlencoded` body, read into a struct with BOOST_DESCRIBE_STRUCT.
 template <class T>
 struct form : routing::holder<T> {};
 
-/// The T that middleware has attached to the request, or else that an application has set. Without
-/// one the request fails with 500.
+/// The T that middleware has attached to the request, or else that an application has set. If there
+/// is no such T, the request fails with 500.
 template <class T>
 class attached {
  public:
@@ -71,12 +71,14 @@ void read_field(const routed_request& incoming, field_source origin, std::string
                 void* output, const socketio::value_reader& type);
 void read_json_body(const routed_request& incoming, void* output,
                     const socketio::value_reader& type);
-/// A bearer token of `Authorization` is the member `token` of its auth payload.
+/// Presents the request as a socket's handshake. A bearer token in `Authorization` becomes the
+/// member `token` of the auth payload.
 [[nodiscard]] handshake handshake_of(const routed_request& incoming);
 [[nodiscard]] error error_of(const routed_request& incoming);
 [[noreturn]] void throw_unattached();
 
-/// Any other type is the JSON body.
+/// Reads a handler's argument of type T from the request. A type without a specialization below is
+/// read from the JSON body.
 template <class T>
 struct source {
   static_assert(!std::is_arithmetic_v<T> && !std::is_convertible_v<T, std::string_view>,

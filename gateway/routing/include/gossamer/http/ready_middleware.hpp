@@ -9,7 +9,7 @@
 
 namespace gossamer::http {
 
-/// As the `cors` package for Node: adds its fields to every answer, and answers preflights.
+/// Adds the CORS fields to every answer and answers preflights, like Node's `cors` package.
 [[nodiscard]] route_function cors(cors_options options = {});
 
 /// Logs each answer at level `info`: method, path, status, bytes of the body, milliseconds and the
@@ -21,9 +21,10 @@ namespace gossamer::http {
 /// boost::system::system_error, which names the directory.
 [[nodiscard]] route_function serve_static(const std::string& directory);
 
-/// Answers GET and HEAD with the files that are in the directory at that time, of any size. Other
-/// requests pass on, and so do those for hidden files and symbolic links. Errors: throws
-/// boost::system::system_error if there is no such directory.
+/// Answers GET and HEAD with the files, of any size, that are in the directory at the time of the
+/// request. Other requests pass on, and so do requests for hidden files, and for symbolic links
+/// whose target is hidden or outside the directory.
+/// Errors: throws boost::system::system_error if there is no such directory.
 [[nodiscard]] route_function serve_files(const std::string& directory);
 
 /// Compresses the answers of later functions with gzip or deflate, if they are text. Ranges, and

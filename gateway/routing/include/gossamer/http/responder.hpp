@@ -1,6 +1,6 @@
 // What a route's function gets: the request, the means to answer it, and the means to pass it on.
 //
-// All are small handles that may be copied and stored. The exchange stays open until it is
+// All three are small handles that may be copied and stored. The request stays open until it is
 // answered. If the last copy is destroyed without an answer, the client gets 500.
 #pragma once
 
@@ -27,7 +27,7 @@ class exchange;
 struct routed_state;
 struct routed_access;
 
-/// The request as one function sees it. Any thread; only `attach` changes it.
+/// The request as one function sees it. Runs on: any thread; only `attach` changes the request.
 class routed_request {
  public:
   explicit routed_request(std::shared_ptr<routed_state> state, std::uint32_t step = 0)
@@ -48,7 +48,8 @@ class routed_request {
   [[nodiscard]] std::optional<std::string> form(std::string_view name) const;
   /// A header field. Repeated fields are combined, see header_fields::combined.
   [[nodiscard]] std::optional<std::string> header(std::string_view name) const;
-  /// A cookie from any Cookie field, because HTTP/2 proxies send one field for each cookie.
+  /// Looks for the cookie in all Cookie fields, because HTTP/2 proxies send one field for each
+  /// cookie.
   [[nodiscard]] std::optional<std::string> cookie(std::string_view name) const;
   /// Errors: throws a 413 if the body is over its limit, and so was not read.
   [[nodiscard]] const std::string& body() const;
@@ -56,8 +57,8 @@ class routed_request {
   [[nodiscard]] bool secure() const;
   [[nodiscard]] const request& raw() const;
 
-  /// Keeps a value for later functions, until the request ends. It hides an earlier T. No other
-  /// thread may use the request meanwhile.
+  /// Keeps a value for later functions, until the request ends. The value hides an earlier T. No
+  /// other thread may use the request during this call.
   template <class T>
   T& attach(T value) const {
     auto attachment = std::make_shared<T>(std::move(value));
@@ -69,7 +70,7 @@ class routed_request {
   [[nodiscard]] T* find() const {
     return static_cast<T*>(kept(detail::type_key<T>()));
   }
-  /// The T that the nearest application has set. Null if none has.
+  /// The T that the nearest enclosing application has set, or null if no application has set a T.
   template <class T>
   [[nodiscard]] const T* setting() const {
     return static_cast<const T*>(set_above(detail::type_key<T>()));
@@ -85,8 +86,8 @@ class routed_request {
   std::uint32_t step_;
 };
 
-/// The first call of `send`, `send_file`, `json`, `end`, `redirect` or `respond` answers. Later
-/// ones do nothing. Any thread, but one at a time.
+/// Builds and sends the answer. The first call of `send`, `send_file`, `json`, `end`, `redirect` or
+/// `respond` answers, and later calls do nothing. Runs on: any thread, but one at a time.
 class responder {
  public:
   explicit responder(std::shared_ptr<routed_state> state) : state_(std::move(state)) {}
@@ -96,13 +97,13 @@ class responder {
   /// that is no token, and the fields that frame an answer (Content-Length, Transfer-Encoding,
   /// Connection and Keep-Alive): the server writes them.
   responder& header(std::string_view name, std::string_view value);
-  /// A media type, or a file's extension such as `html`.
+  /// Sets Content-Type from a media type, or from a file's extension such as `html`.
   responder& type(std::string_view content_type);
   /// Adds a cookie; `options.name` is not used. The value is percent-encoded. By default it has
   /// `Path=/; HttpOnly; SameSite=Lax`. Errors: throws std::invalid_argument if the name is no
   /// token.
   responder& cookie(std::string_view name, std::string_view value, cookie_options options = {});
-  /// Tells the client to delete a cookie. Path and domain must be those it was set with.
+  /// Tells the client to delete a cookie. Give the path and domain that the cookie was set with.
   responder& clear_cookie(std::string_view name, cookie_options options = {});
   /// Sends text. The default type is `text/plain; charset=utf-8`.
   void send(std::string_view body);
@@ -121,13 +122,13 @@ class responder {
                   "json(boost::json::object{{key, value}}), or pass a described struct");
   }
   /// Sends the file `name` below `directory`, as `serve_files` does. `name` may come from the
-  /// client:
-  /// `..`, hidden files and symbolic links give 404, as a missing file does. That goes to the error
-  /// handler. The fields that were set stay, and another status than 200 sends the whole file.
+  /// client: `..`, hidden files, and symbolic links whose target is hidden or outside the directory
+  /// give 404, as a missing file does. That error goes to the error handler. The fields that were
+  /// set stay. With a status other than 200, the whole file is sent.
   void send_file(std::string directory, std::string_view name);
-  /// The same for a path that the program has chosen. Only `..` is refused.
+  /// Sends the file at a path that the program has chosen. Only `..` is refused.
   void send_file(std::string path);
-  /// Sends no body.
+  /// Sends the answer as it was set, without adding a body.
   void end();
   /// Redirects to `location` with 302, or with the status that was set if it is 3xx. Bytes that a
   /// URL cannot have are percent-encoded. A backslash before the end of the host gives 400 instead,
@@ -135,7 +136,7 @@ class responder {
   void redirect(std::string_view location);
   /// Sends a complete answer instead of what this function has set.
   void respond(response&& answer);
-  /// What was set so far. After `co_await next`, the answer of the later functions.
+  /// The answer as it was set so far. After `co_await next`, it is the later functions' answer.
   [[nodiscard]] response& current();
 
  private:
@@ -144,26 +145,27 @@ class responder {
   std::shared_ptr<routed_state> state_;
 };
 
-/// Passes a request on. Only a function's first use of it counts, and none after an answer. Header
-/// fields that the function has set stay, in every answer that does not set them itself. Any
-/// thread; the next function runs on the request's lane.
+/// Passes a request on. Only a function's first use of `next` counts, and no use after an answer.
+/// Header fields that the function has set stay, in every answer that does not set them itself.
+/// Runs on: any thread; the next function runs on the request's lane.
 class route_next {
  public:
   explicit route_next(routed_request incoming) : request_(std::move(incoming)) {}
 
-  /// To the next function that matches.
+  /// Passes the request to the next function that matches.
   void operator()() const;
-  /// To the nearest error handler.
+  /// Passes the error to the nearest error handler.
   void operator()(error problem) const;
   /// `co_await next` runs the later functions, error handlers included, and continues with their
-  /// answer in the responder. That is sent when the middleware ends.
+  /// answer in the responder. That answer is sent when the middleware ends.
   [[nodiscard]] task<> operator co_await() const;
 
  private:
   routed_request request_;
 };
 
-/// Makes the state of these handles for an exchange. Runs on: its lane.
+/// Makes the state that a `routed_request` and a `responder` need, for a request that no router
+/// handles. Runs on: the lane of the request's connection.
 [[nodiscard]] std::shared_ptr<routed_state> make_routed(std::shared_ptr<exchange> incoming,
                                                         route_params params);
 

@@ -44,16 +44,17 @@ class next;
 
 namespace gossamer::http {
 
-/// A function that logs the exceptions of a coroutine on the calling lane.
+/// Returns a function that logs the exceptions of a coroutine on the calling lane.
 /// Runs on: a lane.
 [[nodiscard]] std::function<void(const std::exception_ptr&)> route_failure();
 
 namespace routing {
 
-// What follows the function that got `incoming`. Any thread.
+// `threw`, `returned_nothing` and `returned` continue a request after the function that got
+// `incoming` has ended in that way. Runs on: any thread.
 void threw(const routed_request& incoming, const std::exception_ptr& exception) noexcept;
 void returned_nothing(const routed_request& incoming);
-/// A responder whose copies also keep `owner` alive, which must hold `incoming`.
+/// Makes a responder whose copies also keep `owner` alive. `owner` must hold `incoming`.
 [[nodiscard]] responder responder_of(const routed_request& incoming,
                                      const std::shared_ptr<void>& owner);
 void returned(const routed_request& incoming, const admission& decision);
@@ -102,7 +103,8 @@ void answer_with(const routed_request& incoming, responder& answer, T value) {
   }
 }
 
-/// Handles are passed as lvalues, so that `auto&` takes them.
+/// The reference type with which an argument is passed. The request, responder, `next` and error
+/// are lvalues, so that `auto&` takes them.
 template <class P>
 using passed = std::conditional_t<
     std::is_same_v<P, responder> || std::is_same_v<P, route_next>, P&,
@@ -154,9 +156,10 @@ void call_typed(const std::shared_ptr<F>& handler, const routed_request& incomin
   }
 }
 
-/// Released programs may return anything from `(request, response)` and answer later. So there,
-/// only a result counts that can hardly mean anything else, and only if the function does not
-/// answer: see `fallback_answer`.
+/// True for the result types that count as the answer of a function `(request, response)`. Programs
+/// for earlier releases may return anything from such a function and answer later. So only a type
+/// counts that can hardly mean anything else, and only if the function does not answer itself: see
+/// `fallback_answer`.
 template <class T>
 constexpr bool is_plainly_an_answer() {
   if constexpr (socketio::described_struct<T> || std::is_convertible_v<T, std::string_view> ||
@@ -176,8 +179,9 @@ template <class F>
 concept has_typed_parameters =
     detail::one_function<F> || std::is_function_v<std::remove_pointer_t<F>>;
 
-/// The result of a function that may have kept its responder. It is the answer if the last copy of
-/// that responder ends without one, which is at once if the function has kept none.
+/// Holds the result of a function that may have kept its responder. The result is sent if the last
+/// copy of that responder is destroyed without an answer. If the function has kept no copy, that
+/// happens at once.
 template <class T>
 struct fallback_answer {
   explicit fallback_answer(routed_request incoming) : asked(std::move(incoming)) {}
@@ -227,7 +231,7 @@ void call_plain(const std::shared_ptr<F>& handler, const routed_request& incomin
   }
 }
 
-/// What three `auto` parameters stand for.
+/// The types that the `auto` parameters of a middleware or an error handler stand for.
 using middleware_parameters = detail::types<routed_request, responder, route_next>;
 using error_handler_parameters = detail::types<error, routed_request, responder>;
 using long_error_handler_parameters = detail::types<error, routed_request, responder, route_next>;
@@ -277,7 +281,8 @@ class route_function {
           }
         }) {}
 
-  /// Takes routers, and lambdas: these cannot be assigned, or are empty.
+  /// Turns a router, or a lambda with the wrong parameters, into a helpful compile error. A lambda
+  /// is recognised by being empty or not assignable.
   template <class F>
   requires(!std::is_same_v<F, route_function> &&
            (std::is_base_of_v<route_table, F> || std::is_empty_v<F> ||

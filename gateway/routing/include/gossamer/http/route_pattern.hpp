@@ -1,7 +1,7 @@
 // A path pattern such as `/files/:id/*`: `:name` matches one segment, and `*` at the end the rest.
 //
-// Pure. Segments are compared as they are sent, without decoding. Only bytes beyond ASCII match in
-// each spelling.
+// Pure. Segments are compared as they are sent, without decoding. Only bytes beyond ASCII match
+// whether they are raw or escaped.
 #pragma once
 
 #include <cstddef>
@@ -18,28 +18,29 @@ using route_params = std::vector<std::pair<std::string, std::string>>;
 class route_pattern {
  public:
   explicit route_pattern(std::string_view pattern);
-  /// The parameters in order, percent-decoded where possible, and the rest as `*`. Empty if the
-  /// path does not match.
+  /// Returns the parameters in order, percent-decoded where possible, and the rest of the path as
+  /// `*`. Returns nothing if the path does not match.
   [[nodiscard]] std::optional<route_params> match(std::string_view path) const;
 
-  // For the router.
+  // The remaining members serve the router.
   struct segment {
     std::string text;
     bool parameter;
   };
   struct rules {
-    bool prefix = false;  // further segments may follow
+    bool prefix = false;  // Further segments may follow the pattern.
     bool case_sensitive = true;
-    bool slash_may_follow = true;       // `/a` matches `/a/`
-    bool slash_may_be_missing = false;  // `/a/` matches `/a`
+    bool slash_may_follow = true;       // The pattern `/a` matches the path `/a/`.
+    bool slash_may_be_missing = false;  // The pattern `/a/` matches the path `/a`.
   };
-  /// Views of the pattern and of the path, not decoded.
+  /// The names of parameters and their undecoded values, as views of the pattern and of the path.
   using captures = std::vector<std::pair<std::string_view, std::string_view>>;
-  /// The bytes of the path that it matches. Appends to `output` only then.
+  /// Returns how many bytes of the path the pattern matches, and appends the parameters to
+  /// `output`. Without a match, returns nothing and leaves `output` as it was.
   [[nodiscard]] std::optional<std::size_t> match(std::string_view path, const rules& match_rules,
                                                  captures& output) const;
   [[nodiscard]] const std::vector<segment>& segments() const { return segments_; }
-  /// True if it ends with `*`, which is not among the segments.
+  /// True if the pattern ends with `*`, which is not among the segments.
   [[nodiscard]] bool takes_rest() const { return rest_; }
 
  private:

@@ -5,9 +5,9 @@
 //     users.get("/:id", [](http::param<"id", int> id) { return find_user(*id); });
 //     io.http().use("/users", users);
 //
-// The functions that match run in the order of registration, each one if the one before passes the
-// request on. HEAD falls back to GET. Without an answer the client gets 404, or 405 with `Allow` if
-// the path has routes for other methods (for OPTIONS: 204 with `Allow`).
+// The functions that match run in the order of registration, as long as each passes the request on.
+// HEAD falls back to GET. Without an answer the client gets 404, or 405 with `Allow` if the path
+// has routes for other methods (for OPTIONS: 204 with `Allow`).
 //
 // Functions run on the lane of their connection, several at once; route_function.hpp has their
 // forms. Errors and exceptions go to the nearest error handler.
@@ -27,7 +27,7 @@
 #include <functional>
 #include <memory>
 #include <optional>
-#include <shared_mutex>  // released programs get it from here
+#include <shared_mutex>  // Programs for earlier releases rely on this include.
 #include <string>
 #include <string_view>
 #include <vector>
@@ -38,8 +38,9 @@ class application;
 
 namespace routing {
 struct definition;
-/// That of a server. Its routes take any text as a pattern, as released programs expect, and warn
-/// of one that other routers refuse.
+/// Makes the application of a server, `io.http()`. Its routes take any text as a pattern, as
+/// programs for earlier releases expect. They log a warning for a pattern that other routers
+/// refuse.
 [[nodiscard]] application outermost_application(const logger& log);
 }  // namespace routing
 
@@ -85,7 +86,7 @@ class route_chain {
   std::size_t layer_;
 };
 
-/// A cheap value that needs no server. Copies are the same router.
+/// A list of routes and middleware. It needs no server, and its cheap copies are the same router.
 /// Errors: its methods throw std::invalid_argument for a path that could never match.
 class router : public route_table {
  public:
@@ -93,7 +94,7 @@ class router : public route_table {
   static constexpr std::size_t default_body_bytes_max = application_settings{}.body_bytes_max;
 
   router();
-  router(const router&) = default;  // no move, so that none is ever empty
+  router(const router&) = default;  // There is no move, so that no router is ever empty.
   router& operator=(const router&) = default;
   ~router() override;
 
@@ -127,7 +128,8 @@ class router : public route_table {
   void any(std::string_view pattern, function first, More... rest) {
     add_all(pattern, std::nullopt, {std::move(first), std::move(rest)...});
   }
-  /// Without `verb`, for every method. Without a limit, that of the application applies.
+  /// Adds a route. Without `verb`, it takes every method. Without `body_bytes_max`, the
+  /// application's limit applies.
   void add(std::optional<method> verb, std::string_view pattern, function handler,
            std::optional<std::size_t> body_bytes_max = {});
   [[nodiscard]] route_chain route(std::string_view pattern);
@@ -139,17 +141,18 @@ class router : public route_table {
     use_one(path, std::move(first));
     (use_one(path, std::move(rest)), ...);
   }
-  /// The same for all paths.
+  /// Adds middleware, routers and applications for all paths.
   template <class First, class... More>
   requires(!std::is_convertible_v<First, std::string_view>) void use(First first, More... rest) {
     use("/", std::move(first), std::move(rest)...);
   }
-  /// A middleware that runs before this router's routes and `use` paths with `:name`, once for each
-  /// value.
+  /// Adds a middleware that runs before those routes and `use` paths of this router that have the
+  /// parameter `:name`. In one request, it runs once for each value of the parameter.
   void param(std::string name, function hook);
-  /// Gets the errors of this router's functions, and those that the routers in it pass on. `auto`
-  /// parameters are `(error, request, response)`, and perhaps `next`. One that throws or calls
-  /// `next(error)` passes it on. Replaces an earlier one.
+  /// Sets the handler for the errors of this router's functions, and for the errors that inner
+  /// routers pass on. `auto` parameters are `(error, request, response)`, and perhaps `next`. If
+  /// the handler throws or calls `next(error)`, that error is passed on. Replaces an earlier
+  /// handler.
   template <class F>
   void on_error(F handler) {
     if constexpr (std::is_same_v<F, function>) {
@@ -194,12 +197,14 @@ class application final : public router {
   void set(T value) {
     set(detail::type_key<T>(), std::make_shared<const T>(std::move(value)));
   }
-  /// Gets the requests below this application's path that none of its functions has answered, with
-  /// the status preset to 404. Without one they go on in the enclosing router.
+  /// Sets the handler for the requests below this application's path that none of its functions has
+  /// answered. The status is preset to 404. Without this handler, such requests go on in the
+  /// enclosing router.
   void on_not_found(function handler);
-  /// Decides by its head whether the body of a request below this application's path is read, for
-  /// example by a key. If not, the request passes the middleware at once, which may refuse it, and
-  /// fails with 413 at its route. Runs on: several lanes at once.
+  /// Sets a function that decides from the head of a request, for example from an API key, whether
+  /// its body is read. It applies below this application's path. If the body is not read, the
+  /// request passes the middleware at once, which may refuse it, and fails with 413 at its route.
+  /// Runs on: several lanes at once.
   void read_body_if(std::function<bool(const request& head)> allows);
 
  private:
