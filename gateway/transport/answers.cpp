@@ -14,7 +14,7 @@ http::response poll_answer(std::string payload, engineio::payload_form form) {
   return answer;
 }
 
-// text/html, since some browsers offer to download a text/plain answer to a POST.
+// The type is text/html, since some browsers offer to download a text/plain answer to a POST.
 http::response post_answer() {
   http::response answer;
   answer.headers.add("Content-Type", "text/html");

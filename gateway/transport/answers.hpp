@@ -15,7 +15,7 @@ namespace gossamer::transport {
 [[nodiscard]] http::response poll_answer(std::string payload, engineio::payload_form form);
 /// The answer to a POST: 200 with the body `ok`.
 [[nodiscard]] http::response post_answer();
-/// A status without a body. With 503, the client may ask again after a second.
+/// An answer without a body. A 503 tells the client that it may ask again after a second.
 [[nodiscard]] http::response empty_answer(unsigned status);
 /// The answer to a refused request. It closes the connection of an upgrade.
 [[nodiscard]] http::response refusal_answer(const engineio::refusal& refusal,
@@ -23,7 +23,6 @@ namespace gossamer::transport {
 /// The answer to a refused request as raw bytes, for a connection that HTTP no longer handles.
 [[nodiscard]] shared_frame raw_refusal(const engineio::refusal& refusal);
 
-/// Appends the fields of `fields` to `output`.
 void append(http::header_fields& output, const http::header_fields& fields);
 /// The answer for an unknown session, which has Engine.IO's error code 1.
 [[nodiscard]] http::response unknown_session(engineio::request_form form);

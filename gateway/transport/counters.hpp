@@ -1,4 +1,5 @@
-// The counters of an engine. Each lane writes its own; any thread may read them.
+// The counters of an Engine.IO server. Each lane writes its own counters, and any thread may read
+// them.
 #pragma once
 
 #include "gateway/engineio/close_cause.hpp"
@@ -10,25 +11,27 @@
 
 namespace gossamer::transport {
 
-inline constexpr std::size_t refusal_codes = 6;  // Engine.IO's error codes 0 to 5
+inline constexpr std::size_t refusal_codes = 6;  // Engine.IO has the error codes 0 to 5.
 
 /// The sum over all lanes.
 struct engine_stats {
-  std::uint64_t polling = 0;    // open sessions on polling
-  std::uint64_t websocket = 0;  // open sessions on WebSocket
+  std::uint64_t polling = 0;    // The open sessions on polling.
+  std::uint64_t websocket = 0;  // The open sessions on WebSocket.
   std::uint64_t opened = 0;
   std::uint64_t upgraded = 0;
   std::uint64_t upgrades_failed = 0;
-  std::uint64_t forwarded = 0;         // requests sent to another lane
-  std::uint64_t websockets_moved = 0;  // connections that moved to their session's lane
+  std::uint64_t forwarded = 0;         // The requests that were sent to another lane or node.
+  std::uint64_t websockets_moved = 0;  // The connections that moved to their session's lane.
   std::uint64_t websockets_relayed = 0;
-  std::uint64_t packets_received = 0;   // Engine.IO packets, except those of refused requests
-  std::uint64_t packets_sent = 0;       // queued for clients, except those that only end a poll
-  std::uint64_t outbox_bytes = 0;       // now waiting for polls
-  std::uint64_t slow_client_bytes = 0;  // discarded when clients over their budget were closed
-  std::uint64_t throttled = 0;          // times that a client over its rate had to wait
-  std::array<std::uint64_t, refusal_codes> refusals{};              // by error code
-  std::array<std::uint64_t, engineio::close_cause_count> closed{};  // by close_cause
+  std::uint64_t packets_received = 0;   // The packets of refused requests do not count.
+  std::uint64_t packets_sent = 0;       // Packets that only end a poll do not count.
+  std::uint64_t outbox_bytes = 0;       // The bytes that wait for polls now.
+  std::uint64_t slow_client_bytes = 0;  // The bytes discarded when slow clients were closed.
+  std::uint64_t throttled = 0;          // The times that a client over its rate had to wait.
+  /// The refused requests, by Engine.IO error code.
+  std::array<std::uint64_t, refusal_codes> refusals{};
+  /// The closed sessions, by `close_cause`.
+  std::array<std::uint64_t, engineio::close_cause_count> closed{};
   [[nodiscard]] std::uint64_t sessions() const { return polling + websocket; }
 };
 

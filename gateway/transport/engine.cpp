@@ -131,7 +131,7 @@ forward_result engine::lane_router::forward(session_request&& request) {
     return forward_result::sent;
   }
   counters_.forwarded.add();
-  // A full queue may refuse a body, but never a small request.
+  // A lane whose queue is full may refuse a request with a body, but no other request.
   const auto kind = request.body.empty() ? post_kind::control : post_kind::data;
   const std::size_t cost = cost_of(request.body);
   auto deliver = [owner_engine = engine_.shared_from_this(),
@@ -163,7 +163,7 @@ void engine::lane_router::join(http::connection& connection, websocket_request&&
     return engine_.options().nodes->join(engine_.path(), home_, connection, std::move(request));
   }
   lane* owner = engine_.lane_of(*request.parameters.sid);
-  if (owner == nullptr) {  // the session has ended since `has_owner`
+  if (owner == nullptr) {  // The session has ended since `has_owner` was asked.
     connection.send(raw_refusal(
         engineio::refuse(engineio::errc::unknown_sid, engineio::request_form::upgrade)));
     return connection.close_after_flush(milliseconds(limits::polling_close_ms));
@@ -235,7 +235,8 @@ void engine::reconnect(std::uint64_t lanes) {
   }
 }
 
-// Each lane closes its share. Rounding the running sum loses none.
+// Each lane closes a share in proportion to its sessions. The running sum is rounded instead of
+// each share, so that the shares add up to `count`.
 void engine::shed(std::size_t count, milliseconds time) {
   const auto open_sessions = [](const engine_stats& counts) {
     return counts.polling + counts.websocket;
@@ -256,7 +257,7 @@ void engine::shed(std::size_t count, milliseconds time) {
 
 void engine::close(milliseconds timeout, std::function<void()> done) {
   if (!begin_to_close()) return;
-  // Each lane calls this; the last call reports.
+  // Each lane calls `lane_closed`, and the last of these calls runs `done`.
   auto open_lanes = std::make_shared<std::atomic<std::size_t>>(parts_.size());
   const auto lane_closed = [open_lanes, done = std::move(done)] {
     if (open_lanes->fetch_sub(1) == 1 && done) done();
@@ -265,7 +266,8 @@ void engine::close(milliseconds timeout, std::function<void()> done) {
   for (const auto& part : parts_) {
     auto deliver = [self = shared_from_this(), timeout, began_at, lane_closed](lane& current_lane) {
       self->front_of(current_lane).stop_undecided();
-      const duration rest = timeout - (clock::now() - began_at);  // a late lane gets no extra time
+      // A lane that runs this late gets no extra time.
+      const duration rest = timeout - (clock::now() - began_at);
       self->sessions_of(current_lane)
           .close_all(current_lane.now() + std::max(rest, duration::zero()), lane_closed);
     };

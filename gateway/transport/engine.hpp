@@ -1,13 +1,15 @@
-// An Engine.IO server at one path of an HTTP server.
+// An Engine.IO server at one path of an HTTP server. On each lane (thread), a `front` handles the
+// requests of that lane's connections, and a `lane_sessions` holds that lane's sessions.
 //
 //     connection -- http -- front (its lane) -- session_owner --> lane_sessions (session's lane)
 //                                                                   session_driver, client
 //
-// Runs on: any thread, except functions marked *lane*.
+// Runs on: any thread, except where marked.
 // Owns: the sessions of all lanes.
 //
-// A route table gives it the requests below its path. The lanes, the HTTP server and the acceptor
-// must outlive it. Destroy it only after close() has finished or the lanes have stopped.
+// A route table gives the engine the requests below its path. The lanes, the HTTP server and the
+// acceptor must outlive the engine. Destroy it only after close() has finished or the lanes have
+// stopped.
 //
 // A session lives on the lane of the connection that opened it. Its requests may arrive on any
 // connection of any lane. A WebSocket that joins a session on another lane moves there once, before
@@ -38,7 +40,7 @@ class engine final : public http::request_handler, public engine_base {
                                                     engine_options options);
   ~engine() override;
 
-  /// \name Called by HTTP. *lane*
+  /// \name Called by HTTP, on the connection's lane
   void on_head(const std::shared_ptr<http::exchange>& incoming) override;
   void on_body(std::shared_ptr<http::exchange> incoming) override;
   void on_abort(std::uint64_t number) override;
@@ -50,8 +52,8 @@ class engine final : public http::request_handler, public engine_base {
   /// Closes the sessions that are open now, one after the other over this time. Call it before
   /// `close`, which closes the rest.
   void close_over(milliseconds time);
-  /// Closes the present sessions of these lanes (a bit for each), 500 a second on each, so that
-  /// their clients connect again.
+  /// Closes the present sessions of the lanes in the bit mask `lanes`, 500 a second on each lane,
+  /// so that their clients connect again.
   void reconnect(std::uint64_t lanes);
   /// Closes `count` sessions evenly over this time, so that their clients connect again. This
   /// replaces what is left of an earlier call. Does nothing on a lane that closes sessions for
@@ -69,7 +71,7 @@ class engine final : public http::request_handler, public engine_base {
   [[nodiscard]] std::shared_ptr<engine> shared_from_this() {
     return std::static_pointer_cast<engine>(engine_base::shared_from_this());
   }
-  /// *lane*
+  /// Runs on: `current_lane`.
   [[nodiscard]] lane_sessions& sessions_of(const lane& current_lane);
 
  private:
@@ -80,7 +82,8 @@ class engine final : public http::request_handler, public engine_base {
   [[nodiscard]] front& front_of(const lane& current_lane);
 
   http::server& http_server_;
-  std::vector<std::unique_ptr<lane_part>> parts_;  // by lane; null after clear_lane()
+  /// The state of each lane. An entry is null after clear_lane().
+  std::vector<std::unique_ptr<lane_part>> parts_;
 };
 
 }  // namespace gossamer::transport

@@ -1,6 +1,8 @@
-// The state that the lanes of one engine share: options, session ids, and whether it is closing.
+// The state that the lanes of one Engine.IO server (an *engine*) share: its options, its session
+// ids, and whether it is closing.
 //
-// Runs on: any thread, except functions marked *lane*. The lanes and the acceptor outlive it.
+// Runs on: any thread, but a function with a `current_lane` runs on that lane. The lanes and the
+// acceptor must outlive this object.
 #pragma once
 
 #include "gateway/transport/messages.hpp"
@@ -24,26 +26,28 @@ class engine_base : public std::enable_shared_from_this<engine_base> {
   engine_base(const engine_base&) = delete;
   engine_base& operator=(const engine_base&) = delete;
 
-  /// The prefix of its request paths: `/socket.io/`.
+  /// The prefix of the engine's request paths, such as `/socket.io/`.
   [[nodiscard]] const std::string& path() const { return path_; }
   [[nodiscard]] const engine_options& options() const { return options_; }
   [[nodiscard]] session_acceptor& acceptor() const { return acceptor_; }
   [[nodiscard]] bool closing() const { return closing_.load(std::memory_order_relaxed); }
-  /// False while a lane does not read its clients' data, which may be for sessions of other lanes.
+  /// True if all lanes read their connections. While one lane does not, a session of any lane may
+  /// seem silent although its client has sent data.
   [[nodiscard]] bool all_listening() const;
 
-  /// An id for a new session. Empty if the application returns an unusable id. *lane*
+  /// Makes the id of a new session. Returns nothing if the application generates an unusable id.
   [[nodiscard]] std::optional<session_id> new_id(lane& current_lane,
                                                  const handshake_info& handshake);
   void forget_id(const session_id& id);
   /// The lane that an id belongs to, or null. There may be no such session on that lane.
   [[nodiscard]] lane* lane_of(const session_id& id);
 
-  /// Reports a refused request to the application. *lane*
+  /// Reports a refused request to the application.
   void report_refusal(lane& current_lane, const refused_request& refusal) const;
-  /// Logs that a client has sent more than `max_http_buffer_size`, at most once a minute. *lane*
+  /// Logs that a client has sent more than `max_http_buffer_size`, at most once a minute.
   void log_oversize(const lane& current_lane);
-  /// Sends an answer to the waiting request's front. Does nothing if the request is gone. *lane*
+  /// Sends an answer to the lane or node where its request waits. Does nothing if the request is
+  /// gone.
   virtual void answer(const lane& current_lane, session_answer&& response) = 0;
 
  protected:
@@ -63,7 +67,7 @@ class engine_base : public std::enable_shared_from_this<engine_base> {
   const std::string path_;
   std::atomic<bool> closing_{false};
   log_limiter log_limiter_;
-  // The lanes of ids from `generate_id`, which do not contain their lane.
+  // An id from `generate_id` does not contain its lane, so this table has the lanes of such ids.
   std::mutex generated_ids_mutex_;
   std::unordered_map<session_id, lane_index, short_id_hash> generated_ids_;
 };

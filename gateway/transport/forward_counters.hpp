@@ -13,11 +13,11 @@
 namespace gossamer::transport {
 
 enum class forward_refusal : std::uint8_t {
-  unknown_stream,  // a message for a request or WebSocket that has ended, or never existed
-  malformed,       // a message that no correct node sends, e.g. credit for bytes that nobody sent
-  too_large,       // a body or a WebSocket's data is over its limit
-  no_answer,       // the client got 504
-  full,            // this node holds too much for others: the client got 503
+  unknown_stream,  // A message was for a request or WebSocket that has ended, or never existed.
+  malformed,       // No correct node sends such a message, e.g. credit for unsent bytes.
+  too_large,       // A body or a WebSocket's data was over its limit.
+  no_answer,       // The other node did not answer in time, so the client got 504.
+  full,            // Too much data waited for other nodes, so the client got 503.
 };
 inline constexpr std::size_t forward_refusal_count = 5;
 
@@ -37,7 +37,7 @@ struct forward_counters {
 
   std::atomic<std::uint64_t> requests{0};
   std::atomic<std::uint64_t> websockets{0};
-  std::atomic<std::uint64_t> bytes{0};  // bodies and WebSocket data, for clients and for sessions
+  std::atomic<std::uint64_t> bytes{0};  // The bytes of bodies and WebSockets, in both directions.
   std::array<std::atomic<std::uint64_t>, forward_refusal_count> refusals{};
 };
 

@@ -92,7 +92,8 @@ void front::proceed(waiting_request& pending) {
   send_to_owner(pending, kind_of(pending));
 }
 
-// Chosen before the answer exists, since a waiting poll drops its request.
+// Chooses the compression of the answer. This happens before the answer exists, since a waiting
+// poll frees its request.
 http::coding front::coding_for(const http::request& head) const {
   if (!engine_.options().http_compression) return http::coding::identity;
   const auto accepted = head.headers.joined("accept-encoding");
@@ -120,7 +121,7 @@ void front::send_to_owner(waiting_request& pending, session_request::kind type) 
   }
   pending.exchange->drop_request();
   pending.at_owner = true;
-  // forward() may destroy `asks`: an owner on this lane may answer at once.
+  // forward() may destroy `pending`, because a session on this lane may answer at once.
   const std::uint64_t number = request.key.number;
   const engineio::request parameters = request.parameters;
   const auto outcome = owners_.forward(std::move(request));
@@ -212,7 +213,8 @@ void front::handshake(waiting_request& pending) {
   if (!call_user(home_, "allow_request", [&] { allow(info, decide); })) decide(false, {});
 }
 
-// False if the request was refused, and so is already answered.
+// Counts the new session towards the limits of the client's address. If they refuse it, answers 429
+// and returns false.
 bool front::admits_address(waiting_request& pending) {
   const auto& limits = engine_.options().addresses;
   if (limits == nullptr) return true;
@@ -277,7 +279,8 @@ std::optional<session_id> front::new_id(waiting_request& pending, transport_kind
 
 // ---- WebSocket ----
 
-// Empty if the request is not a valid WebSocket upgrade; it is then already refused.
+// Checks a WebSocket upgrade, and collects the fields for its 101. If the upgrade is invalid,
+// refuses it and returns nothing.
 std::optional<websocket_request> front::websocket_request_of(waiting_request& pending) {
   const http::request& head = pending.exchange->req();
   websocket_request request;
@@ -359,12 +362,10 @@ void front::join_websocket(waiting_request& pending) {
 
 // -- middlewares ----------------------------------------------------------------------------------
 
-// What the front does with the application's middlewares.
-
 namespace {
 
-// Where a decision goes that is made before the middleware's call returns. Touched on the lane
-// only.
+// Stores the decision of a middleware that calls `next` before it returns. Only the front's lane
+// touches it.
 struct early_outcome {
   bool in_call = true;
   std::optional<middleware_outcome> outcome;
@@ -377,7 +378,8 @@ const middleware_list::version* front::middlewares() const {
   return list == nullptr ? nullptr : list->current();
 }
 
-// Asks those that were not asked yet. False: one of them has answered, or decides later.
+// Runs the middlewares that have not seen the request yet. Returns false if one of them has
+// answered the request, or decides later.
 bool front::run_middlewares(waiting_request& pending) {
   if (pending.middlewares == nullptr) return true;
   while (pending.middlewares_asked < pending.middlewares->size()) {
@@ -388,7 +390,7 @@ bool front::run_middlewares(waiting_request& pending) {
   return true;
 }
 
-// Empty if the middleware decides later.
+// Calls one middleware. Returns its decision, or nothing if it decides later.
 std::optional<middleware_outcome> front::outcome_of(const middleware& handler,
                                                     waiting_request& pending) {
   std::optional<middleware_outcome> outcome;
@@ -428,7 +430,7 @@ std::optional<middleware_outcome> front::ask_later(const middleware& handler,
   return std::move(early->outcome);
 }
 
-// Applies a middleware's outcome. False if that has answered the request.
+// Applies a middleware's decision. Returns false if that has answered the request.
 bool front::apply_outcome(waiting_request& pending, middleware_outcome&& outcome) {
   append(pending.extra_fields, outcome.more);
   if (outcome.failed) {

@@ -1,5 +1,7 @@
-// The front of an engine on one lane: the requests of this lane's connections until they are
-// answered. Handles a POST for a session from its head on, any other request when it is complete.
+// The *front* is the part of an Engine.IO server that handles the requests of one lane's
+// connections. It checks them, passes them to the *owner* (the lane or node that has their
+// session), and sends the answers. It handles a POST for a session from its head on, and any other
+// request when that is complete.
 //
 //     request -> middlewares -> checks without a session -+-> has a sid: to the session's owner
 //                                                         +-> handshake: allow_request -> session
@@ -88,7 +90,7 @@ class front final : public std::enable_shared_from_this<front> {
   lane_sessions& sessions_;
   session_owner& owners_;
   lane_counters& counters_;
-  std::unordered_map<std::uint64_t, waiting_request> waiting_;  // by exchange number
+  std::unordered_map<std::uint64_t, waiting_request> waiting_;  // The key is the exchange number.
 };
 
 }  // namespace gossamer::transport

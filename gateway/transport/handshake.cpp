@@ -16,7 +16,7 @@
 namespace gossamer::transport {
 namespace {
 
-// Allocates `more` bytes after the one object of allocate_shared.
+// Allocates `tail_bytes` extra bytes after the one object of allocate_shared.
 template <class T>
 struct tail_allocator {
   using value_type = T;
@@ -34,8 +34,9 @@ struct tail_allocator {
   std::size_t tail_bytes;
 };
 
-// Most of a request's head is the same for all clients. A stored line that begins with a control
-// character stands for the entry of that number: for its name, or for its name and value.
+// Most of a request's head is the same for all clients, so a common field is stored as one control
+// character, `first_code` plus its index in `common_fields`. That code stands for the name, and
+// also for the value if the entry has a value.
 struct common_field {
   std::string_view name;
   std::string_view value = {};
@@ -64,7 +65,7 @@ constexpr std::array<common_field, 19> common_fields{{
 constexpr char first_code = '\n' + 1;
 static_assert(first_code + common_fields.size() <= ' ');
 
-/// The target of a client that opens a WebSocket directly. It is not stored.
+/// The target of a client that opens a WebSocket directly. A flag replaces this text in the copy.
 constexpr std::string_view common_target = "/socket.io/?EIO=4&transport=websocket";
 
 std::string_view stored_target(const http::request& first_request) {
@@ -72,7 +73,8 @@ std::string_view stored_target(const http::request& first_request) {
                                                : std::string_view(first_request.target);
 }
 
-/// Lines are `Name:value\n`, or a code and the rest of the value.
+/// Encodes header fields compactly. Each line is `Name:value\n`, or the code of a common field and
+/// the rest of its value.
 std::string shortened(const http::header_fields& head) {
   std::string text;
   text.reserve(head.text().size());

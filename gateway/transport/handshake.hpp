@@ -10,7 +10,7 @@
 
 namespace gossamer::transport {
 
-/// `issued_ms` is the wall clock, milliseconds since 1970.
+/// Makes the copy. `issued_ms` is the time of the request, in milliseconds since 1970.
 [[nodiscard]] std::shared_ptr<const handshake_info> make_handshake(
     const http::request& first_request, std::int64_t issued_ms);
 

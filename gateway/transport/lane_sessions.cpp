@@ -76,7 +76,8 @@ void lane_sessions::handle(session_request&& request) {
     return;
   }
   if (session == nullptr) return refuse(request, engineio::errc::unknown_sid);
-  // A POST is checked when it begins. A check now would refuse it after an upgrade.
+  // The POST was checked when it began. A second check would refuse its body if the session has
+  // upgraded meanwhile.
   if (request.type == session_request::kind::post_body) {
     return session->post_body(request.key, std::move(request.body), request.octet_stream);
   }
@@ -219,7 +220,7 @@ std::unique_ptr<client> lane_sessions::make_client(session_driver& session) {
 }
 
 const shared_frame& lane_sessions::revision_3_frame_of(const shared_frame& binary, bool base64) {
-  home_.mark_dirty(*this);  // flush() clears the frames
+  home_.mark_dirty(*this);  // flush() frees the converted frames at the end of the turn.
   return revision_3_frames_.form_of(binary, base64);
 }
 
@@ -255,7 +256,8 @@ void lane_sessions::session_upgraded(session_driver& session) {
   counters_.polling.subtract();
   counters_.websocket.add();
   counters_.upgraded.add();
-  release_polls(session.id());  // a client upgrades only after the answer to its last poll
+  // A client upgrades only after the answer to its last poll, so that answer needs no confirmation.
+  release_polls(session.id());
   if (options().log.enabled(log_level::debug))
     options().log.debug("session upgraded sid={}", log_alias(session.id().text()));
 }
@@ -328,7 +330,8 @@ void lane_sessions::close_in_turn(duration time, std::size_t count) {
   home_.arm(*this, next_close_);
 }
 
-// Each close runs handlers, so a turn has only some of them, unless the time of a stop is over.
+// Closes the sessions that are due. Each close runs handlers, so their number in one turn is
+// limited, unless the deadline of `close_all` has passed.
 void lane_sessions::close_some(time_point now) {
   constexpr std::size_t closes_per_turn = 200;
   std::size_t closes_left = now < cut_off_at_ ? closes_per_turn : to_close_.size();

@@ -1,4 +1,5 @@
-// The owner's side of an engine on one lane: its sessions, and the requests for them.
+// Holds the Engine.IO sessions of one lane (thread), and passes their requests to them. A request
+// comes from its *front* (front.hpp), which is on the lane or node of its connection.
 //
 // Runs on: its lane.
 // Owns: the sessions. A session that has ended is destroyed at the end of the turn.
@@ -60,7 +61,8 @@ class lane_sessions final : private flushable, private timer {
                     std::shared_ptr<const handshake_info> handshake, const request_key& first_poll);
   void open_websocket(const session_id& id, std::shared_ptr<const handshake_info> handshake,
                       websocket_stream& stream, const websocket_request& request);
-  /// Handles a WebSocket that has a sid. It becomes the session's probe, or is refused.
+  /// Handles a WebSocket that has a sid. It becomes the probe of the session's upgrade from
+  /// polling, or is refused.
   void join_websocket(websocket_stream& stream, const websocket_request& request);
   void join_relayed(const std::shared_ptr<channel_to_front>& front,
                     const websocket_request& request);
@@ -75,16 +77,18 @@ class lane_sessions final : private flushable, private timer {
   /// Closes only `count` sessions, evenly over this time. Does nothing while `close_over` or
   /// `reconnect` is closing sessions.
   void shed(std::size_t count, duration time);
-  /// Closes all sessions. At `until`, ends those that still wait for a poll. Calls `done` when none
-  /// is left.
+  /// Closes all sessions. At `until`, ends the sessions that still wait for a poll. Calls `done`
+  /// when no session is left.
   void close_all(time_point until, std::function<void()> done);
 
   /// \name For the sessions
-  /// Null if the application threw or does not accept the session.
+  /// Makes the Socket.IO side of a session. Returns null if the application threw or does not
+  /// accept the session.
   [[nodiscard]] std::unique_ptr<client> make_client(session_driver& session);
   void answer(const request_key& key, http::response&& content,
               std::optional<account_id> account = {});
-  /// False while a lane does not read its clients' data, which may be for sessions of this lane.
+  /// True if all lanes read their connections. While one lane does not, a session of this lane may
+  /// seem silent although its client has sent data.
   [[nodiscard]] bool all_listening() const;
   /// The form of a binary frame for a WebSocket client of revision 3. Valid until the next call.
   [[nodiscard]] const shared_frame& revision_3_frame_of(const shared_frame& binary, bool base64);
@@ -94,7 +98,8 @@ class lane_sessions final : private flushable, private timer {
                   std::size_t size_bytes = 64);
   /// As `call_later`, but the call waits until the paused lane reads again.
   void call_when_reading(const session_id& id, void (session_driver::*action)());
-  /// Few sessions ever need this state, so it is not theirs. It ends with the session.
+  /// Returns the session's state of backpressure, which ends with the session. It is stored here
+  /// instead of in each session, because few sessions ever need it.
   [[nodiscard]] source_pause& pause_of(const session_driver& session) { return pauses_[&session]; }
   void log_oversize();
   void session_upgraded(session_driver& session);
@@ -107,7 +112,8 @@ class lane_sessions final : private flushable, private timer {
   void on_timer(time_point now) override;
   session_driver& add(const session_id& id, const engineio::request& parameters,
                       std::shared_ptr<const handshake_info> handshake);
-  /// True if nothing more is to be done for the request. See unconfirmed_polls.hpp.
+  /// Applies the rules of unconfirmed_polls.hpp. Returns true if they have consumed the request: it
+  /// confirms or aborts the last poll, waits for that confirmation, or was refused.
   [[nodiscard]] bool concerns_last_poll(session_driver& session, session_request& request);
   void release_polls(const session_id& id);
   void handle_known(session_driver& session, session_request&& request);
@@ -125,7 +131,8 @@ class lane_sessions final : private flushable, private timer {
   session_table sessions_;
   unconfirmed_polls unconfirmed_;
   std::vector<std::unique_ptr<session_driver>> ended_;
-  std::vector<std::unique_ptr<client>> ended_clients_;  // freed first: they refer to sessions
+  /// These clients are freed before the sessions in `ended_`, to which they refer.
+  std::vector<std::unique_ptr<client>> ended_clients_;
   std::unordered_map<relayed_websocket*, std::unique_ptr<relayed_websocket>> relayed_;
   std::unordered_map<const session_driver*, source_pause> pauses_;
   outbox_pool outboxes_;
@@ -133,11 +140,11 @@ class lane_sessions final : private flushable, private timer {
   shared_frame ping_;
   shared_frame pong_;
   shared_frame probe_pong_;
-  std::unique_ptr<websocket::deflater> deflater_;  // null until it is needed
+  std::unique_ptr<websocket::deflater> deflater_;  // Null until the first frame is deflated.
   disconnect_reason close_as_ = disconnect_reason::forced_close;
-  std::vector<session_id> to_close_;  // in turn, by `close_over`
+  std::vector<session_id> to_close_;  // The sessions to close one after the other, last first.
   bool closes_all_ = false;
-  time_point cut_off_at_ = time_point::max();  // the end of `close_all`
+  time_point cut_off_at_ = time_point::max();  // The deadline of `close_all`.
   time_point next_close_{};
   duration between_closes_{};
   std::function<void()> all_closed_;

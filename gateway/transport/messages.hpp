@@ -31,6 +31,7 @@ struct request_key {
 };
 
 struct session_request {
+  /// Nodes exchange these numbers.
   enum class kind : std::uint8_t {
     poll = 0,
     post = 1,
@@ -38,19 +39,19 @@ struct session_request {
     post_body = 3,
     other_method = 4,
     aborted = 5,
-    find = 6,       // of another node: 200 if there is such a session, else 404
-    passed_on = 7,  // of another node: it has written the answer of this poll to its client
+    find = 6,       // Another node asks whether the session is here. The answer is 200 or 404.
+    passed_on = 7,  // Another node has written the answer of this poll to its client.
   };
   kind type = kind::poll;
   bool octet_stream = false;
   request_key key;
-  engineio::request parameters;  // with a sid
+  engineio::request parameters;  // They always have a sid.
   std::string body;
-  bool is_confirmed_later = false;  // a poll of another node, which will send `passed_on`
-  account_id account{};             // of its connection; it stays on the front's node
+  bool is_confirmed_later = false;  // The poll is from another node, which will send `passed_on`.
+  account_id account{};             // The connection's account. It is not sent to other nodes.
 };
 
-/// Tells a session what has become of a request.
+/// Makes a message that tells a session what has become of a request.
 inline session_request notice(const session_id& session, session_request::kind type) {
   session_request request;
   request.type = type;
@@ -67,19 +68,22 @@ inline session_request without_body(const session_request& request, session_requ
 /// A WebSocket upgrade whose 101 is not sent yet.
 struct websocket_request {
   engineio::request parameters;
-  std::string key{};          // Sec-WebSocket-Key
-  std::string protocol{};     // Sec-WebSocket-Protocol of the 101; empty if the client offers none
-  std::string more_fields{};  // more header lines of the 101
-  std::string extensions{};   // Sec-WebSocket-Extensions of the 101; empty if there are none
+  std::string key{};          // The client's Sec-WebSocket-Key.
+  std::string protocol{};     // The 101's Sec-WebSocket-Protocol; empty if none was offered.
+  std::string more_fields{};  // Further header lines of the 101.
+  std::string extensions{};   // The 101's Sec-WebSocket-Extensions; empty if there are none.
   [[nodiscard]] bool deflate() const { return !extensions.empty(); }
 };
 
 struct session_answer {
   request_key key;
   http::response content;
-  bool is_unknown = false;  // no node has the session: the front refuses, and `content` is empty
-  std::optional<account_id> account{};  // of the session, if that is on this node
-  bool is_pending = false;              // It only names the account, and the answer follows later.
+  /// True if no node has the session. The front then refuses the request, and `content` is empty.
+  bool is_unknown = false;
+  /// The user or address to which the session is charged, if the session is on this node.
+  std::optional<account_id> account{};
+  /// True if this message only names the account, and the real answer follows later.
+  bool is_pending = false;
 };
 
 }  // namespace gossamer::transport

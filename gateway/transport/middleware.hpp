@@ -1,4 +1,4 @@
-// The middlewares of an engine.
+// The middlewares of an Engine.IO server. The list may grow while lanes read it without a lock.
 #pragma once
 
 #include "gossamer/http/middleware.hpp"
@@ -16,7 +16,7 @@ using http::middleware;
 using http::middleware_next;
 using http::middleware_outcome;
 
-/// The middlewares of an engine, in the order in which they were added. Any thread.
+/// The middlewares in the order in which they were added. Runs on: any thread.
 class middleware_list {
  public:
   using version = std::vector<middleware>;
@@ -34,7 +34,7 @@ class middleware_list {
 
  private:
   std::mutex mutex_;
-  std::vector<std::unique_ptr<const version>> versions_;  // lanes may still use an old one
+  std::vector<std::unique_ptr<const version>> versions_;  // Lanes may still use an old version.
   std::atomic<const version*> newest_{nullptr};
 };
 

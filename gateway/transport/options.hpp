@@ -1,4 +1,4 @@
-// All options of an Engine.IO server: those of the protocol, hooks of the application, and limits.
+// All options of an Engine.IO server: the protocol's options, the application's hooks, and limits.
 #pragma once
 
 #include "gateway/engineio/errc.hpp"
@@ -23,25 +23,26 @@
 
 namespace gossamer::transport {
 
-/// The application's answer to `allow_request`. A refused client gets code 4 with `refusal_text`,
-/// or `Forbidden` if that is empty. Only the first call counts.
+/// The application's answer to `allow_request`. A refused client gets Engine.IO's error code 4 with
+/// `refusal_text`, or with `Forbidden` if that text is empty. Only the first call counts.
 /// Runs on: any thread.
 using decision = std::function<void(bool allowed, std::string refusal_text)>;
 
 /// A request that the engine refused.
 struct refused_request {
   engineio::refusal refusal;
-  /// Null if the front had already passed it on, as for an unknown sid or a wrong transport.
+  /// Null if the request had already been passed on to its session's lane, as for an unknown sid or
+  /// a wrong transport.
   const http::request* request = nullptr;
-  std::string_view sid = {};  // empty if there is none
+  std::string_view sid = {};  // Empty if the request has no valid sid.
 };
 
 class session_nodes;
 
 struct engine_options : engineio::options {
-  /// Deflates WebSocket messages for clients that offer it. Empty: never.
+  /// If set, WebSocket messages are deflated for clients that offer permessage-deflate.
   std::optional<websocket::deflate_options> per_message_deflate;
-  /// Compresses the answers to polls. Empty: never.
+  /// If set, the answers to polls are compressed.
   std::optional<http::compression_options> http_compression = http::compression_options{};
   /// A cookie with the session id, sent only with the answer to a polling handshake.
   std::optional<http::cookie_options> cookie;
@@ -70,7 +71,8 @@ struct engine_options : engineio::options {
       initial_headers;
 
   /// Adds header fields to the answers to handshakes, polls and POSTs, and to the 101 of a
-  /// WebSocket, after those of `initial_headers`. Not called if the front refuses the request.
+  /// WebSocket, after the fields of `initial_headers`. It is not called for a request that is
+  /// refused before it reaches a session.
   /// Runs on: the connection's lane.
   std::function<void(const http::request&, http::header_fields& extra_fields)> headers;
 
@@ -78,7 +80,7 @@ struct engine_options : engineio::options {
   /// Runs on: the lane of the connection, or of the session.
   std::function<void(const refused_request&)> connection_error;
 
-  /// The byte budget of one client: see limits.hpp.
+  /// These options bound the bytes that may wait for one client; see limits.hpp.
   std::size_t send_soft_bytes = limits::send_soft_bytes;
   std::size_t send_hard_bytes = limits::send_hard_bytes;
   std::size_t send_cap_bytes = limits::send_cap_bytes;

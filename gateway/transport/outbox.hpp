@@ -1,4 +1,5 @@
-// Frames that wait for a poll. A session has an outbox only while it has such frames.
+// An outbox holds the frames that wait for the next poll of a client. A session has an outbox only
+// while it has such frames.
 #pragma once
 
 #include "gossamer/shared_frame.hpp"
@@ -13,10 +14,10 @@ namespace gossamer::transport {
 
 struct outbox {
   std::vector<shared_frame> frames;
-  std::size_t payload_bytes = 0;  // an upper bound for their size in a payload
-  time_point since{};             // when the first frame was added, or a poll last took some
-  bool compressible = false;      // at least one frame may be compressed
-  std::size_t taken_count = 0;    // So many of the first frames are empty.
+  std::size_t payload_bytes = 0;  // An upper bound for the size of the frames in a payload.
+  time_point since{};             // When the first frame was added, or a poll last took frames.
+  bool compressible = false;      // At least one frame may be compressed.
+  std::size_t taken_count = 0;    // The number of leading `frames` that `take` has emptied.
 
   [[nodiscard]] std::span<const shared_frame> waiting() const {
     return std::span(frames).subspan(taken_count);

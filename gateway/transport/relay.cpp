@@ -13,9 +13,11 @@ namespace gossamer::transport {
 
 namespace {
 
-constexpr seconds last_frames_take{2};  // until a client that has ended its side gets them
+// After a client has ended its side, its connection waits this long for the session's last frames.
+constexpr seconds last_frames_take{2};
 constexpr milliseconds congestion_pause{10};
-constexpr milliseconds report_interval{100};  // of a client that reads slowly
+// The front reports the progress of a client that reads slowly at this interval.
+constexpr milliseconds report_interval{100};
 
 }  // namespace
 
@@ -186,7 +188,8 @@ void relayed_websocket::flush() {
   if (queued_bytes() == 0) drained();
 }
 
-// The last frames need no credit: the front gives the client a limited time for them.
+// Passes the front as many frames as the window allows. After the end, the window is ignored,
+// because the front gives the client only a limited time for the last frames.
 void relayed_websocket::post_frames() {
   if (frames_.empty()) return;
   const bool is_short_goodbye = ended_ && waiting_bytes_ <= stream_step_bytes;
@@ -236,7 +239,8 @@ void relayed_websocket::process(std::string data) {
     held_data_.append(data, part.size());
     if (!is_held_) resume_later();
   }
-  to_session_.add(data.size() - held_data_.size());  // held data counts after its release
+  // Held data counts as consumed only after its release.
+  to_session_.add(data.size() - held_data_.size());
   if (const auto total = to_session_.report()) front_->consumed(*total);
 }
 
@@ -270,13 +274,13 @@ void relayed_websocket::closed() {
   is_closing_ = true;
   if (!ended_ && !held_data_.empty()) return;
   end();
-  post_end(false);  // also if the channel is too congested for the last frames
+  post_end(false);  // The front must end even if the channel is too congested for the last frames.
   lost();
   const auto destroy = std::move(front_->destroy_websocket);
   destroy();
 }
 
-// This runs in a delivery of its own, because the session may be using the WebSocket now.
+// Calls `closed` later, because that destroys this WebSocket, which the session may be using now.
 void relayed_websocket::close_later() {
   post_to_websocket(home_, front_, 0,
                     [](channel_to_front& channel) { channel.websocket->closed(); });

@@ -1,5 +1,6 @@
-// A WebSocket whose connection and session are apart: on two lanes, or on two nodes. The client's
-// bytes go to the session, and frames come back.
+// Relays a WebSocket whose connection and session are apart: on two lanes (threads), or on two
+// nodes. The *front* is the end that has the connection. The client's bytes go to the session, and
+// frames come back.
 //
 //     front's lane                         session's lane
 //     http::connection
@@ -41,7 +42,8 @@ namespace gossamer::transport {
 class relay_front;
 class relayed_websocket;
 
-inline constexpr std::size_t relay_message_cost = 128;  // in a lane's queue, besides the data
+/// The bytes that a relay's message counts for in a lane's queue, besides its data.
+inline constexpr std::size_t relay_message_cost = 128;
 
 /// The channel from a front to its session. Calls in either direction do nothing if the other end
 /// is gone.
@@ -56,7 +58,7 @@ class channel_to_session {
   /// True while too much data of all relays waits on this channel. Ask again later.
   [[nodiscard]] virtual bool is_congested() const { return false; }
 
-  relay_front* front = nullptr;  // null when it is gone
+  relay_front* front = nullptr;  // Null once the front is gone.
 };
 
 /// The channel from a session to the front. Runs on: the session's lane.
@@ -67,17 +69,18 @@ class channel_to_front {
   virtual void consumed(std::uint64_t total) = 0;
   virtual void send(std::vector<shared_frame> frames) = 0;
   virtual void end(bool at_once) = 0;
-  /// A front on another node keeps charging the client's address.
+  /// Charges the connection to the session's user or address. A front on another node ignores this,
+  /// and keeps charging the client's address.
   virtual void charge_to(account_id /*account*/) {}
   /// True while too much data of all relays waits on this channel. Ask again later.
   [[nodiscard]] virtual bool is_congested() const { return false; }
 
-  relayed_websocket* websocket = nullptr;     // null when it is gone
-  std::function<void()> destroy_websocket{};  // the WebSocket calls it after `closed`
+  relayed_websocket* websocket = nullptr;     // Null once the WebSocket is gone.
+  std::function<void()> destroy_websocket{};  // The WebSocket calls this after `closed`.
 };
 
-/// Calls `call(*channel)` on the lane of the front, unless that is gone by then. `size_bytes` is
-/// the size of the data in `call`.
+/// Calls `call(*channel)` on the lane of the front, unless the front is gone by then. `size_bytes`
+/// is the size of the data in `call`.
 template <class Channel, class Call>
 void post_to_front(lane& home, std::shared_ptr<Channel> channel, std::size_t size_bytes,
                    Call call) {
@@ -132,7 +135,8 @@ class relay_front final : public http::protocol {
   void on_timer(time_point now) override;
   void on_closed(error_code) override;
 
-  /// Takes the session's credit. Ignores a total that cannot be true, and then returns false.
+  /// Notes how many of the client's bytes the session has read in all. Ignores a total that cannot
+  /// be true, and then returns false.
   bool consumed(std::uint64_t total);
   [[nodiscard]] std::size_t queued_bytes() const;
   void send(const std::vector<shared_frame>& frames);
@@ -147,8 +151,8 @@ class relay_front final : public http::protocol {
 
   http::connection& connection_;
   std::shared_ptr<channel_to_session> session_;
-  credit_sender to_session_;   // bytes of the client
-  credit_receiver to_client_;  // bytes of frames
+  credit_sender to_session_;   // The flow control of the client's bytes.
+  credit_receiver to_client_;  // The flow control of the session's frames.
   time_point ends_at_;
   time_point wakes_at_ = time_point::max();
   bool has_reported_close_ = false;
@@ -163,15 +167,15 @@ class relayed_websocket final : public websocket_stream, private flushable, priv
   ~relayed_websocket() override;
 
   std::size_t send(const shared_frame& frame) override;
-  /// Leaves out `stream_step_bytes`, because the front may have sent that much without reporting
-  /// it.
+  /// Returns the bytes that wait here and at the front. It leaves out `stream_step_bytes`, because
+  /// the front may have sent that much without reporting it.
   [[nodiscard]] std::size_t queued_bytes() const override {
     return waiting_bytes_ + std::max<std::uint64_t>(to_client_.unreported(), stream_step_bytes) -
            stream_step_bytes;
   }
   [[nodiscard]] bool unsent_from_earlier_turn() const override {
-    return armed() ||
-           to_client_.unreported() >= 2 * stream_step_bytes;  // one report may be in flight
+    // The bound is two steps, because one report of the front may be on its way.
+    return armed() || to_client_.unreported() >= 2 * stream_step_bytes;
   }
   [[nodiscard]] time_point last_progress() const override { return last_progress_; }
   [[nodiscard]] bool relayed() const override { return true; }
@@ -185,10 +189,11 @@ class relayed_websocket final : public websocket_stream, private flushable, priv
   void end() override;
   void abort() override;
 
-  /// Takes bytes of the client. False if the front has sent more than it may, which ends the
-  /// WebSocket.
+  /// Takes bytes of the client. Returns false if the front has sent more than it may, which ends
+  /// the WebSocket.
   bool received(std::string data);
-  /// Takes the front's credit. Ignores a total that cannot be true, and then returns false.
+  /// Notes how many bytes of frames the front's kernel has taken in all. Ignores a total that
+  /// cannot be true, and then returns false.
   bool sent(std::uint64_t total);
   /// The client sends nothing more. The session still gets what the client has sent, and then this
   /// object is destroyed, perhaps in this call.
@@ -209,18 +214,18 @@ class relayed_websocket final : public websocket_stream, private flushable, priv
 
   lane& home_;
   std::shared_ptr<channel_to_front> front_;
-  std::vector<shared_frame> frames_;  // not yet passed to the front
-  std::string held_data_;             // received while held
-  std::size_t waiting_bytes_ = 0;     // of `frames_`
-  credit_receiver to_session_;        // bytes of the client
-  credit_sender to_client_;  // bytes of frames; credit is what the front's kernel has taken
+  std::vector<shared_frame> frames_;  // The frames that are not yet passed to the front.
+  std::string held_data_;             // The client's bytes that wait to be decoded.
+  std::size_t waiting_bytes_ = 0;     // The size of `frames_`.
+  credit_receiver to_session_;        // The flow control of the client's bytes.
+  credit_sender to_client_;           // The flow control of the session's frames.
   time_point last_progress_{};
   read_share share_;
   bool is_held_ = false;
-  bool resuming_ = false;  // released, but the held data is not consumed yet
-  bool ended_ = false;     // it takes no more frames
+  bool resuming_ = false;  // A call of `resume` is queued, to consume `held_data_`.
+  bool ended_ = false;     // The WebSocket takes no more frames.
   bool has_posted_end_ = false;
-  bool is_closing_ = false;  // the connection has closed, and its last data is still held
+  bool is_closing_ = false;  // The connection has closed, and its last data is still held.
 };
 
 }  // namespace gossamer::transport

@@ -1,7 +1,8 @@
-// Binary frames for WebSocket clients of revision 3, which expect the packet type before the data.
+// Converts binary frames for WebSocket clients of Engine.IO revision 3, which expect the packet
+// type before the data.
 //
-// Text frames are the same in both revisions, so all clients share them. Of an attachment, each
-// lane makes a second frame if it has a receiver of revision 3.
+// Text frames are the same in revisions 3 and 4, so all clients share them. Each lane converts a
+// binary frame once, if it has a receiver of revision 3.
 //
 // Runs on: its lane.
 // Owns: the frames made in this turn, so that all clients of the lane share them.
@@ -19,8 +20,8 @@ class revision_3_frames {
  public:
   static constexpr std::size_t kept_max = 16;
 
-  /// `binary` with the type byte 0x04 in front, or as the text `b4` and base64 if `base64` is set.
-  /// Valid until the next call.
+  /// Returns `binary` with the type byte 0x04 in front, or as the text `b4` and base64 if `base64`
+  /// is set. The result is valid until the next call.
   [[nodiscard]] const shared_frame& form_of(const shared_frame& binary, bool base64);
   void clear() { entries_.clear(); }
 
@@ -31,7 +32,7 @@ class revision_3_frames {
     bool base64 = false;
   };
   std::vector<entry> entries_;
-  std::size_t oldest_ = 0;  // the next to be replaced when `kept_` is full
+  std::size_t oldest_ = 0;  // Selects the entry to replace next when `entries_` is full.
 };
 
 }  // namespace gossamer::transport

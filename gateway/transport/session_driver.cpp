@@ -105,7 +105,7 @@ send_status session_driver::send(std::span<const shared_frame> frames) {
     queued = put(frame);
     added_bytes += frame.size_bytes();
   }
-  // Most queues are short and end with the turn, so they are not worth an audit.
+  // Most queues are short and end with the turn, so they are not reported to the buffer audit.
   constexpr std::size_t audited_bytes_min = 4096;
   if (queued >= audited_bytes_min && (!on_websocket() || websocket_->relayed())) {
     for (const shared_frame& frame : frames) note_buffered(frame.share_bytes());
@@ -163,10 +163,10 @@ void session_driver::check_budget() {
   if (session_.closed() || queued <= budget()) return;
   const std::size_t cap = std::max<std::size_t>(owner_.options().send_cap_bytes, oversize_bytes_);
   if (queued > cap) return cut_off(close_cause::slow_client);
-  rearm();  // the timer detects a stall even if nothing more is sent
+  rearm();  // The timer detects a stalled client even if nothing more is sent.
 }
 
-// When to close a client that is over its budget and takes no bytes.
+// Returns the time at which to close a client that is over its byte budget and takes no bytes.
 time_point session_driver::stalled_at() const {
   if (queued_bytes() <= budget()) return time_point::max();
   const time_point progress = on_websocket() ? websocket_->last_progress() : outbox_->since;
@@ -247,7 +247,7 @@ void session_driver::receive(channel origin, const packet& incoming, const reque
   owner_.pause_of(*this).add(source.charged(), home().now());
 }
 
-// False if the message cannot be decoded.
+// Passes a message to the Socket.IO side. Returns false if its base64 cannot be decoded.
 bool session_driver::deliver(const packet& incoming) {
   switch (incoming.encoding) {
     case packet::form::text: client_->on_text(incoming.data); return true;
@@ -274,7 +274,8 @@ void session_driver::websocket_text(std::string_view text) {
 
 void session_driver::websocket_packet(const packet& incoming) {
   if (incoming.type == engineio::packet_type::upgrade && !on_websocket()) {
-    // Requests that other lanes received before this packet may still be in this lane's queue.
+    // The upgrade waits, because requests that other lanes received before this packet may still be
+    // in this lane's queue.
     websocket_->hold();
     return owner_.call_later(id_, &session_driver::upgrade_now);
   }
@@ -332,7 +333,7 @@ void session_driver::websocket_destroyed(websocket_stream& stream) {
   if (websocket_ == &stream) websocket_ = nullptr;
 }
 
-// ---- what the session says ----
+// ---- the effects of the state machine ----
 
 void session_driver::execute(const effects& actions, const request_key& request) {
   for (const effect action : actions) execute(action, request);
@@ -342,7 +343,7 @@ void session_driver::execute(effect action, const request_key& request) {
   switch (action) {
     case effect::deliver:
     case effect::accept_probe:
-    case effect::refuse_websocket: return;  // handled by the callers
+    case effect::refuse_websocket: return;  // `receive` and `takes_probe` handle these three.
     case effect::send_ping:
       put(owner_.ping_frame());
       ++open_pings_;
@@ -459,8 +460,6 @@ disconnect_reason session_driver::reason() const {
 
 // -- polling --------------------------------------------------------------------------------------
 
-// The polling side of a session: requests, payloads and answers.
-
 using engineio::payload_form;
 
 // ---- requests ----
@@ -497,8 +496,9 @@ void session_driver::post_body(const request_key& key, std::string body, bool oc
   receive_post(std::move(post));
 }
 
-// Delivers a limited number of packets per turn, since the lane has other clients to serve. A
-// paused lane delivers none: a POST may have come through another lane or node.
+// Delivers a limited number of packets per turn, since the lane has other clients to serve. A lane
+// that backpressure has paused delivers no packets. It reads no connections, but a POST may still
+// come through another lane or node.
 void session_driver::receive_post(unread_post&& post) {
   engineio::payload_reader reader(std::string_view(post.body).substr(post.read_bytes), post.form);
   for (std::size_t count = 0;
@@ -535,18 +535,21 @@ bool session_driver::defers(session_request& request) {
   if (unread_ == nullptr || unread_->later_requests.size() == unread_post::later_max) return false;
   if (throttled_ && (is_about_poll(request) || request.type == session_request::kind::aborted))
     return false;
-  // Otherwise an abort of this POST is ignored: its body is complete and is still delivered.
+  // Unless the session is throttled, an abort of this POST is ignored: its body is complete and is
+  // still delivered.
   const bool is_abort = request.type == session_request::kind::aborted;
   if (!is_abort || request.key != unread_->key)
     unread_->later_requests.push_back(std::move(request));
   return true;
 }
 
-// The session may have ended during the POST. The answers to the later requests then say so.
+// Answers a POST, and handles the requests that have waited for it. If the session has ended during
+// the POST, those requests are refused.
 void session_driver::end_post(unread_post& post) {
   post_ = {};
   execute(session_.post_finished(), post.key);
-  owner_.answer(post.key, post_answer(), account_);  // does nothing if the POST was refused
+  // This answer is ignored if the POST has been refused already.
+  owner_.answer(post.key, post_answer(), account_);
   rearm();
   for (auto& request : post.later_requests) owner_.handle(std::move(request));
 }
@@ -579,7 +582,8 @@ payload_form session_driver::answer_form(effect action) const {
 void session_driver::answer_poll(effect action) {
   const bool is_late = action == effect::answer_late_close;
   const bool closes = is_late || action == effect::answer_poll_close;
-  // This client reconnects after a failed poll, as the others do after the close packet.
+  // python-engineio reconnects after a failed poll, but not after a close packet as other clients
+  // do. So it gets a 400.
   if (is_python_ && closes && close_as_ != disconnect_reason::forced_server_close)
     return owner_.answer(std::exchange(poll_, {}), empty_answer(400));
   const payload_form form = answer_form(action);
@@ -621,13 +625,13 @@ void session_driver::respond(std::string payload, payload_form form, bool compre
 
 // -- the rate limit -------------------------------------------------------------------------------
 
-// The rate of a session's packets: a client over it is read more slowly, and so is one that fills a
-// queue for other nodes. If a client over the rate resets its connection, its unread packets are
-// lost.
+// A client that exceeds the rate limit for packets is read more slowly, and so is a client that
+// fills a queue for other nodes. If a client over the rate resets its connection, its unread
+// packets are lost.
 //
-// A WebSocket is held after the packet that uses up its burst. A POST stops before the packet that
-// is over the rate, and its answer is late. Polls are served meanwhile, so the client still
-// receives.
+// A WebSocket is not read after the packet that uses up its burst. A POST stops before the packet
+// that is over the rate, and its answer is late. Polls are served meanwhile, so the client still
+// receives messages.
 
 void session_driver::count_packet() {
   const rate_limit& rate = owner_.packet_rate();
@@ -671,7 +675,7 @@ bool session_driver::is_about_poll(const session_request& request) {
 
 void session_driver::unthrottle_if_due(time_point now) {
   if (!throttled_) return;
-  // Without pongs, only its polls show that a polling client is still there.
+  // The pongs of a throttled client are not read, so only its polls show that it is still there.
   const auto& options = owner_.options();
   if (outbox_ != nullptr && now - outbox_->since > options.ping_interval + options.ping_timeout) {
     return cut_off(engineio::close_cause::ping_timeout);
@@ -710,13 +714,15 @@ void session_driver::on_timer(time_point now) {
   rearm();
 }
 
-// Time in which lanes did not read does not count against clients. Data sent in that time is read
-// first, then the client gets as much extra time as was lost.
+// Returns true if a missed deadline may end the session now. Time in which lanes did not read does
+// not count against clients. Data sent in that time is read first, then the client gets as much
+// extra time as was lost.
 bool session_driver::may_expire(time_point now) {
   expiring_ = true;
   if (!has_listened(home(), *this)) return false;
   const bool may_cross_lanes = !on_websocket() || (websocket_ != nullptr && websocket_->relayed());
-  // This wait is limited: a lane that hangs must not keep the dead sessions of all other lanes.
+  // The wait for other lanes is limited, because one lane that hangs must not keep the dead
+  // sessions of all other lanes alive.
   const bool may_wait = now - due_at() < owner_.options().ping_timeout;
   if (may_cross_lanes && may_wait && !owner_.all_listening()) {
     recheck_later(recheck_interval);
@@ -749,7 +755,7 @@ void session_driver::rearm() {
   const time_point deadline = std::min(due_at(), unthrottled_at());
   if (deadline == time_point::max()) return timer::cancel();
   if (expiring_ && timer::armed() && deadline <= home().now())
-    return;  // the recheck is armed already
+    return;  // The timer is armed already, to check the missed deadline again.
   expiring_ = extended_ = false;
   if (deadline == armed_for_ && timer::armed()) return;
   armed_for_ = deadline;

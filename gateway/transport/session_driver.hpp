@@ -1,4 +1,6 @@
-// One Engine.IO session with its transports: executes the effects of `engineio::session`.
+// Connects one Engine.IO session to its transports and its timer. The state machine
+// `engineio::session` decides, and this driver executes its effects. A *probe* is a WebSocket that
+// the client tests before it upgrades from polling.
 //
 // Runs on: its lane.
 // Owns: the client (the Socket.IO side), and the outbox while frames wait for a poll. The WebSocket
@@ -42,7 +44,7 @@ class session_driver final : public websocket_session, private timer, private fl
                  std::shared_ptr<const handshake_info> handshake);
   ~session_driver() override;
 
-  /// \name The port of the Socket.IO side
+  /// \name The interface `engine_session`, which the Socket.IO side calls
   [[nodiscard]] lane& home() const override;
   [[nodiscard]] const session_id& id() const override { return id_; }
   [[nodiscard]] int revision() const override { return session_.revision(); }
@@ -59,7 +61,7 @@ class session_driver final : public websocket_session, private timer, private fl
   void charge_to(account_id account) override;
   void note_buffered(std::size_t size_bytes) override;
 
-  /// \name For the audit. The queue of the session's connection counts with that connection.
+  /// \name For http::buffer_audit. The connection's send queue counts with the connection.
   [[nodiscard]] http::buffer_usage measure_buffers();
   void evict() { cut_off(engineio::close_cause::slow_client); }
 
@@ -70,14 +72,14 @@ class session_driver final : public websocket_session, private timer, private fl
 
   /// \name Requests
   /// Call this before any request. Ends the session if its client has been silent for too long,
-  /// even if the timer has not run yet. True if the session has ended.
+  /// even if the timer has not run yet. Returns true if the session has ended.
   [[nodiscard]] bool has_expired();
   [[nodiscard]] std::optional<engineio::errc> refuses(const engineio::request& parameters) const {
     return session_.refuses(parameters);
   }
   [[nodiscard]] bool poll_waiting() const { return session_.poll_waiting(); }
   void poll_arrived(const request_key& key);
-  /// False if the POST is refused; it is then already answered.
+  /// Registers a new POST. If the session refuses the POST, answers it and returns false.
   [[nodiscard]] bool post_begins(const request_key& key, bool octet_stream);
   void post_body(const request_key& key, std::string body, bool octet_stream);
   void request_aborted(const request_key& key);
@@ -88,7 +90,8 @@ class session_driver final : public websocket_session, private timer, private fl
   void continue_post();
 
   /// \name WebSocket
-  /// True if the WebSocket becomes the probe of an upgrade. If false, close it.
+  /// Makes the WebSocket the probe of an upgrade. Returns false if the session refuses it; the
+  /// caller must then call `close_probe`.
   [[nodiscard]] bool takes_probe(websocket_stream& probe, const engineio::request& parameters);
   void close_probe(websocket_stream& probe) const;
   /// Completes the upgrade. Called when everything that was queued on the lane before the upgrade
@@ -113,7 +116,8 @@ class session_driver final : public websocket_session, private timer, private fl
   void flush() override;
 
   void start_client();
-  std::size_t put(const shared_frame& frame);  // returns the number of queued bytes
+  /// Queues a frame on the current transport. Returns the number of queued bytes.
+  std::size_t put(const shared_frame& frame);
   void put_open_packets();
   void receive(engineio::channel origin, const engineio::packet& incoming,
                const request_key& request);
@@ -157,31 +161,32 @@ class session_driver final : public websocket_session, private timer, private fl
   lane_sessions& owner_;
   session_driver* next_in_bucket_ = nullptr;
   session_id id_;
-  std::uint32_t oversize_bytes_ = 0;  // a message over the hard limit, accepted on an empty queue
+  /// The size of a message over `send_hard_bytes` that an empty queue has accepted, or 0.
+  std::uint32_t oversize_bytes_ = 0;
   engineio::session session_;
   std::unique_ptr<client> client_;
   std::shared_ptr<const handshake_info> handshake_;
   account_id account_ = address_account(handshake_->address());
-  websocket_stream* websocket_ = nullptr;  // the probe, or the transport
+  websocket_stream* websocket_ = nullptr;  // The probe, or the transport.
   std::unique_ptr<outbox> outbox_;
-  std::unique_ptr<unread_post> unread_;  // the body of `post_` between two turns
+  std::unique_ptr<unread_post> unread_;  // The body of `post_`, while it is only partly delivered.
   time_point armed_for_{};
-  time_point rate_state_{};  // see rate_limit
-  request_key poll_;         // the waiting GET
+  time_point rate_state_{};  // This client's state for the `rate_limit` of packets.
+  request_key poll_;         // The GET that waits.
   // The POST being read. The following members fill its padding.
   [[no_unique_address]] request_key post_;
   disconnect_reason close_as_ = disconnect_reason::forced_close;
-  std::uint16_t open_pings_ = 0;       // more than one only while its packets are held back
-  bool drained_ = false;               // on_drain is due
-  bool started_ = false;               // on_session has returned
-  const bool jsonp_ : 1;               // polls are answered with scripts
-  const bool base64_ : 1;              // revision 3: polls take no binary data
-  bool websocket_base64_ : 1 = false;  // revision 3: the WebSocket takes no binary data
-  bool expiring_ : 1 = false;          // overdue, but the server itself may have caused it
-  bool extended_ : 1 = false;          // has got extra time for that
-  bool throttled_ : 1 = false;         // its packets wait for the rate, or for a queue
-  bool was_charged_ : 1 = false;       // it has a `source_pause`
-  bool is_audited_ : 1 = false;        // in the lane's buffer_audit
+  std::uint16_t open_pings_ = 0;       // Unanswered pings. There are several only while throttled.
+  bool drained_ = false;               // A call of the client's on_drain is due.
+  bool started_ = false;               // The acceptor's on_session has returned.
+  const bool jsonp_ : 1;               // Polls are answered with scripts.
+  const bool base64_ : 1;              // In revision 3, polls take no binary data.
+  bool websocket_base64_ : 1 = false;  // In revision 3, the WebSocket takes no binary data.
+  bool expiring_ : 1 = false;          // A deadline has passed, perhaps by the server's own delay.
+  bool extended_ : 1 = false;          // The client has got extra time for such a delay.
+  bool throttled_ : 1 = false;         // Incoming packets wait for the rate limit or a full queue.
+  bool was_charged_ : 1 = false;       // `owner_` has a `source_pause` for this session.
+  bool is_audited_ : 1 = false;        // The session is registered with the lane's buffer_audit.
   const bool is_python_ : 1 = engineio::is_python_client(*handshake_);
 };
 

@@ -21,7 +21,7 @@ class session_table {
   /// Does nothing if the session is not in the table.
   void erase(session_driver& session);
   [[nodiscard]] std::size_t size() const { return size_; }
-  /// A copy of the list of sessions: they may close during a loop over it.
+  /// Returns a copy of the list of sessions, so that sessions may close during a loop over it.
   [[nodiscard]] std::vector<session_driver*> all() const;
 
  private:

@@ -12,7 +12,7 @@
 namespace gossamer::transport {
 
 inline constexpr std::size_t stream_window_bytes = 256U << 10U;
-/// A receiver reports after so many bytes, so short messages cost no report.
+/// A receiver reports only after this many new bytes, so short messages cost no report.
 inline constexpr std::size_t stream_step_bytes = stream_window_bytes / 4;
 
 class credit_sender {
@@ -38,7 +38,8 @@ class credit_sender {
 class credit_receiver {
  public:
   void add(std::size_t size_bytes) { received_ += size_bytes; }
-  /// The total to report now, if it has grown by `step`. `held_bytes` bytes are not taken yet.
+  /// Returns the total to report now, if it has grown by at least `step`. Of the received bytes,
+  /// `held_bytes` still wait and do not count yet.
   [[nodiscard]] std::optional<std::uint64_t> report(std::size_t held_bytes = 0,
                                                     std::size_t step = stream_step_bytes) {
     if (received_ < reported_ + held_bytes + step) return std::nullopt;

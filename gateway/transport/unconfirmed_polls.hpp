@@ -1,9 +1,10 @@
-// Polls that came through another node, until that node confirms that it has passed the answer on.
+// Remembers each poll that came through another node, until that node confirms that it has passed
+// the answer on to the client.
 //
 // A node may die before it has passed an answer on. nginx then repeats the poll at the next node,
-// and the
-// client sees no error. If the session served that poll, the client would miss messages and never
-// know. So a session takes its next poll only after the confirmation, and ends if none can come.
+// and the client sees no error. If the session served that poll, the client would miss messages and
+// never know. So a session takes its next poll only after the confirmation, and ends if no
+// confirmation can come.
 //
 // Pure. Limits: `held_max` requests for each session.
 #pragma once
@@ -24,10 +25,10 @@ class unconfirmed_polls {
   static constexpr std::size_t held_max = 16;
 
   enum class verdict : std::uint8_t {
-    passes,     // the session handles the request
-    held,       // the request was moved here
-    confirmed,  // call `release`
-    lost,       // the answer has not reached the client
+    passes,     // The session handles the request now.
+    held,       // The request was moved into this table, to wait for the confirmation.
+    confirmed,  // The request is the confirmation, so call `release`.
+    lost,       // The answer to the last poll has not reached the client.
     too_many,
   };
 
@@ -64,7 +65,7 @@ class unconfirmed_polls {
  private:
   struct unconfirmed_poll {
     request_key poll;
-    std::vector<session_request> held_requests;  // later polls, and their aborts
+    std::vector<session_request> held_requests;  // Later polls, and the notices of their aborts.
   };
   std::unordered_map<session_id, unconfirmed_poll, short_id_hash> polls_;
 };

@@ -1,6 +1,6 @@
-// A POST with more packets than one turn delivers.
+// Holds a POST that has more packets than a lane delivers in one turn of its event loop.
 //
-// Its session owns it between turns. A delivery in the lane's queue accounts for its bytes and
+// The session owns the POST between turns. An entry in the lane's queue accounts for its bytes and
 // starts the next part. Later requests of the client wait until the whole body is delivered, so the
 // client sees no difference from a delivery in one turn.
 //
@@ -22,7 +22,7 @@ struct unread_post {
   request_key key;
   engineio::payload_form form = engineio::payload_form::separated;
   std::string body{};
-  std::size_t read_bytes = 0;  // of `body`
+  std::size_t read_bytes = 0;  // The bytes of `body` that are delivered already.
   std::vector<session_request> later_requests{};
 
   [[nodiscard]] std::size_t size_bytes() const { return sizeof *this + body.capacity(); }

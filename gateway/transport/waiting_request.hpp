@@ -1,4 +1,5 @@
-// A request that waits at its front for an answer.
+// The state of an Engine.IO request while it waits for its answer on the lane of its connection;
+// see front.hpp.
 #pragma once
 
 #include "gateway/engineio/request.hpp"
@@ -37,13 +38,13 @@ class address_slot {
 struct waiting_request {
   std::shared_ptr<http::exchange> exchange;
   engineio::request parameters;
-  http::header_fields extra_fields;                       // for the answer
-  std::shared_ptr<const handshake_info> handshake;        // while allow_request decides
-  const middleware_list::version* middlewares = nullptr;  // null if there are none
+  http::header_fields extra_fields;                       // The fields to add to the answer.
+  std::shared_ptr<const handshake_info> handshake;        // Set while allow_request decides.
+  const middleware_list::version* middlewares = nullptr;  // Null if there are no middlewares.
   std::uint32_t middlewares_asked = 0;
-  http::coding coding = http::coding::identity;  // of an answer that may be compressed
-  bool undecided = false;                        // the last middleware asked decides later
-  bool at_owner = false;
+  http::coding coding = http::coding::identity;  // The coding for a compressible answer.
+  bool undecided = false;                        // A middleware has yet to give its decision.
+  bool at_owner = false;                         // The request was sent to its session.
   address_slot slot;
 };
 

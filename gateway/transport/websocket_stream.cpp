@@ -12,8 +12,6 @@
 namespace gossamer::transport {
 namespace {
 
-// The client has this long to take the queued frames and the close frame.
-
 std::uint32_t bounded(std::size_t size) {
   return static_cast<std::uint32_t>(
       std::min<std::size_t>(size, std::numeric_limits<std::uint32_t>::max()));
@@ -55,7 +53,8 @@ void websocket_stream::consume(std::span<char> data) {
 
 void websocket_stream::detach() {
   session_ = nullptr;
-  if (!consuming_) free_unfinished();  // else consume() does, after the current message
+  // During `consume`, the current message is still in use, so that function frees it afterwards.
+  if (!consuming_) free_unfinished();
 }
 
 // The connection may take long to end. An unfinished message must not use memory until then.

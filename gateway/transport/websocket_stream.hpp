@@ -2,12 +2,12 @@
 //
 // Runs on: the session's lane.
 //
-// A WebSocket serves its session until either side ends that. Afterwards it only ends the
+// A WebSocket serves its session until it is detached or lost. Afterwards it only ends the
 // connection. The session knows whether the WebSocket is its transport or the probe of an upgrade.
 //
 //     websocket_stream   decoding, close handshake, ping and pong of RFC 6455
 //       plain_websocket       its connection lives on this lane
-//       relayed_websocket     its connection lives on another lane (TLS)
+//       relayed_websocket     its connection lives on another lane (TLS) or node
 #pragma once
 
 #include "gateway/engineio/close_cause.hpp"
@@ -31,7 +31,7 @@ namespace gossamer::transport {
 
 class websocket_stream;
 
-/// Port: a session as its WebSockets see it.
+/// The interface through which a WebSocket calls its session.
 class websocket_session : public engine_session {
  public:
   virtual void websocket_text(std::string_view text) = 0;
@@ -44,7 +44,7 @@ class websocket_session : public engine_session {
   virtual void websocket_drained() = 0;
   virtual void websocket_lost(websocket_stream& stream, engineio::close_cause cause) = 0;
   virtual void websocket_destroyed(websocket_stream& stream) = 0;
-  /// See `http::protocol::takes_rest`.
+  /// True if the session still wants the unread bytes of a client that has reset its connection.
   [[nodiscard]] virtual bool takes_rest() const { return false; }
 
  protected:
@@ -57,7 +57,7 @@ class websocket_stream {
   websocket_stream& operator=(const websocket_stream&) = delete;
 
   void attach(websocket_session& session) { session_ = &session; }
-  /// The session gets no more calls. Frees an unfinished message.
+  /// Stops all calls to the session, and frees an unfinished message.
   void detach();
 
   /// Queues the frame. Returns the number of queued bytes.
@@ -65,9 +65,10 @@ class websocket_stream {
   [[nodiscard]] virtual std::size_t queued_bytes() const = 0;
   [[nodiscard]] virtual bool unsent_from_earlier_turn() const = 0;
   [[nodiscard]] virtual time_point last_progress() const = 0;
-  /// True if the connection lives on another lane.
+  /// True if the connection lives on another lane or node.
   [[nodiscard]] virtual bool relayed() const { return false; }
-  /// Charges the connection, if it is on this node.
+  /// Charges the connection's fd and buffers to this user or address, if the connection is on this
+  /// node.
   virtual void charge_to(account_id /*account*/) {}
   /// The memory of what the client has sent and the session has not got yet.
   [[nodiscard]] virtual std::size_t input_bytes() const { return decoder_.buffered_bytes(); }
@@ -91,8 +92,8 @@ class websocket_stream {
 
   /// Decodes the client's bytes. After hold(), the rest goes to hold_back().
   void consume(std::span<char> data);
-  void lost();     // call it when the connection is gone
-  void drained();  // call it when the kernel has taken everything queued
+  void lost();     // A subclass calls this when the connection is gone.
+  void drained();  // A subclass calls this when the kernel has taken everything queued.
   [[nodiscard]] bool session_takes_rest() const {
     return session_ != nullptr && session_->takes_rest();
   }
@@ -105,7 +106,7 @@ class websocket_stream {
 
   websocket_session* session_ = nullptr;
   [[no_unique_address]] websocket::frame_decoder decoder_;
-  bool consuming_ = false;  // It fills the decoder's padding.
+  bool consuming_ = false;  // True during `consume`. The flag fills the decoder's padding.
 };
 
 /// A WebSocket whose connection lives on the session's lane.
@@ -127,7 +128,8 @@ class plain_websocket final : public http::protocol, public websocket_stream {
   void abort() override;
 
   void on_bytes(std::span<char> data) override { consume(data); }
-  /// The connection sends no new frames after this, so the session ends too.
+  /// The connection takes no new frames once the client has ended its side, so the session loses
+  /// this WebSocket.
   bool on_half_closed() override {
     lost();
     return false;
