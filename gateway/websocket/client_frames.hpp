@@ -18,9 +18,9 @@ struct client_frame {
   opcode code = opcode::text;
   std::string_view payload = {};
   bool final = true;
-  std::uint32_t mask = 0x5ac37d19;  // the key in wire order
+  std::uint32_t mask = 0x5ac37d19;  // The masking key, with its bytes in wire order.
   bool masked = true;
-  std::uint8_t reserved_bits = 0;  // RSV1 = 4, RSV2 = 2, RSV3 = 1
+  std::uint8_t reserved_bits = 0;  // RSV1 counts as 4, RSV2 as 2, and RSV3 as 1.
   length_form length = length_form::shortest;
 };
 
@@ -35,12 +35,12 @@ void append_to(std::string& output, const client_frame& frame);
 struct server_frame {
   opcode code = opcode::text;
   bool final = true;
-  bool deflated = false;  // RSV1
+  bool deflated = false;  // The bit RSV1 is set.
   std::string_view payload = {};
 };
 
-/// Removes the first frame from `input`. Empty if the frame is incomplete; `input` is then
-/// unchanged. Lengths and opcodes are not checked: the server is gossamer itself.
+/// Removes the first frame from `input`. Returns nothing if the frame is incomplete; `input` is
+/// then unchanged. Lengths and opcodes are not checked: the server is gossamer itself.
 [[nodiscard]] std::optional<server_frame> take_server_frame(std::string_view& input);
 
 }  // namespace gossamer::websocket

@@ -10,8 +10,8 @@ enum class close_code : std::uint16_t {
   going_away = 1001,
   protocol_error = 1002,
   unsupported_data = 1003,
-  no_status = 1005,  // never sent: stands for a close frame without a code
-  abnormal = 1006,   // never sent: stands for a connection that ended without a close frame
+  no_status = 1005,  // This code is never sent. It stands for a close frame without a code.
+  abnormal = 1006,   // This code is never sent. It stands for an end without a close frame.
   bad_payload = 1007,
   policy_violation = 1008,
   too_big = 1009,
@@ -22,8 +22,8 @@ enum class close_code : std::uint16_t {
   bad_gateway = 1014,
 };
 
-/// True if a close frame may carry the code: one assigned for that, one of 3000-3999 (registered by
-/// libraries) or one of 4000-4999 (private).
+/// True if a close frame may carry the code: the registry assigns it for that use, or it is in
+/// 3000-3999 (registered by libraries) or 4000-4999 (private).
 [[nodiscard]] constexpr bool allowed_on_wire(close_code code) {
   const auto value = static_cast<std::uint16_t>(code);
   if (value >= 3000 && value <= 4999) return true;

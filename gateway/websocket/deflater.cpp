@@ -70,7 +70,8 @@ shared_frame deflater::deflated(const shared_frame& plain) {
   return frame;
 }
 
-/// Deflates to `out_`. False if zlib has no memory, or the result is too long to be of use.
+/// Deflates into `output_`. Returns false if zlib has no memory, or the result is too long to be of
+/// use.
 bool deflater::compress(std::string_view message) {
   if (message.size() > std::numeric_limits<uInt>::max() - flush_tail.size()) return false;
   if (stream_ == nullptr) stream_ = std::make_unique<stream>(options_);

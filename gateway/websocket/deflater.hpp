@@ -19,14 +19,15 @@ class deflater {
  public:
   static constexpr std::size_t kept_bytes_max = 64U << 10U;
 
-  /// `options` must be valid.
+  /// The values of `options` must be in the ranges that deflate_options.hpp gives.
   explicit deflater(const deflate_options& options);
   deflater(const deflater&) = delete;
   deflater& operator=(const deflater&) = delete;
   ~deflater();
 
-  /// The form of `plain` for clients that negotiated permessage-deflate. All threads share it. It
-  /// is `plain` itself if that is short, not a data frame, `plain_only`, or not smaller deflated.
+  /// Returns the form of `plain` for clients that negotiated permessage-deflate. All threads share
+  /// that form. The result is `plain` itself if that frame is short, is no data frame, is marked
+  /// `plain_only`, or does not become smaller.
   [[nodiscard]] shared_frame form_of(const shared_frame& plain);
 
  private:

@@ -11,7 +11,7 @@ namespace gossamer::websocket {
 enum class errc {
   none = 0,
 
-  // The upgrade request (RFC 6455, 4.2.1): answered with an HTTP status.
+  // The errors of an upgrade request (RFC 6455, 4.2.1), each with the HTTP status of its answer.
   bad_method,      // 405
   no_upgrade,      // 400, `Connection` or `Upgrade` lacks its token
   bad_key,         // 400, `Sec-WebSocket-Key` is not the base64 of 16 bytes
@@ -19,13 +19,13 @@ enum class errc {
   bad_extensions,  // 400, `Sec-WebSocket-Extensions` breaks its grammar
   bad_protocols,   // 400, `Sec-WebSocket-Protocol` is not a list of distinct tokens
 
-  // Frames (RFC 6455, 5 and 7): answered with a close code.
+  // The errors of frames (RFC 6455, 5 and 7), each with the close code of its answer.
   reserved_bits,            // 1002; permessage-deflate allows RSV1 on a message's first frame
   bad_opcode,               // 1002
   unmasked_frame,           // 1002
   fragmented_control,       // 1002
   control_too_long,         // 1002
-  length_out_of_range,      // 1002, above 63 bits
+  length_out_of_range,      // 1002, a length of more than 63 bits
   unexpected_continuation,  // 1002, no message to continue
   expected_continuation,    // 1002, a new message inside an unfinished one
   bad_close_size,           // 1002, a close payload of one byte

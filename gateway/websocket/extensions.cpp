@@ -28,7 +28,7 @@ class field_reader {
     rest_.remove_prefix(1);
     return true;
   }
-  /// Empty if no token follows.
+  /// Reads the next token. The result is empty if no token follows.
   std::string_view token() {
     skip_space();
     const auto end = std::ranges::find_if_not(rest_, is_token_char);
@@ -36,8 +36,9 @@ class field_reader {
     rest_.remove_prefix(word.size());
     return word;
   }
-  /// A token, bare or quoted. Quoted text must be a token too (RFC 6455, 9.1), so a backslash in it
-  /// is always redundant. Empty if neither follows.
+  /// Reads a parameter's value, which is a bare or quoted token. Quoted text must be a token too
+  /// (RFC 6455, 9.1), so a backslash in it is always redundant. The result is empty if no valid
+  /// value follows.
   std::string value() {
     if (!take('"')) return std::string(token());
     std::string output;
@@ -60,7 +61,7 @@ class field_reader {
   std::string_view rest_;
 };
 
-/// A number from 8 to 15 without leading zeros.
+/// Parses a number from 8 to 15 without leading zeros.
 std::optional<int> window_bits(std::string_view text) {
   if (text.empty() || text.size() > 2 || text.front() == '0') return {};
   int value = 0;
@@ -74,7 +75,7 @@ std::optional<int> window_bits(std::string_view text) {
 
 /// One offered extension.
 struct offer {
-  bool usable = false;  // it is permessage-deflate, with valid parameters so far
+  bool usable = false;  // The offer is permessage-deflate, with valid parameters so far.
   bool server_no_takeover = false;
   bool client_no_takeover = false;
   bool names_client_window = false;
@@ -107,7 +108,7 @@ struct offer {
   }
 };
 
-/// False if the field breaks the grammar.
+/// Reads the parameters of one offer. Returns false if they break the grammar.
 bool read_parameters(field_reader& reader, offer& output) {
   while (reader.take(';')) {
     const auto name = reader.token();
@@ -141,7 +142,7 @@ result<std::string> accept_deflate(std::string_view offers, const deflate_option
   field_reader reader(offers);
   std::string answer;
   do {
-    if (reader.take(',')) continue;  // lists may have empty elements (RFC 9110, 5.6.1.2)
+    if (reader.take(',')) continue;  // Lists may have empty elements (RFC 9110, 5.6.1.2).
     if (reader.at_end()) break;
     const auto name = reader.token();
     if (name.empty()) return errc::bad_extensions;

@@ -39,17 +39,17 @@ std::uint64_t deflated_bytes_max(std::uint32_t message_bytes_max) {
 //     neither          between two fragments of a message (in_message)
 struct frame_decoder::partial_message {
   std::uint64_t frame_left = 0;
-  std::uint32_t mask = 0;       // key for the next byte of the payload
-  std::uint32_t fragments = 0;  // frames of the message so far
-  bool in_message = false;      // a message has begun and not ended
+  std::uint32_t mask = 0;       // The masking key for the next byte of the payload.
+  std::uint32_t fragments = 0;  // The number of frames of the message so far.
+  bool in_message = false;      // A message has begun and not ended.
   bool text = false;
   bool deflated = false;
-  bool final = false;      // the current frame ends the message
-  bool delivered = false;  // the last event points into this object
+  bool final = false;      // The current frame ends the message.
+  bool delivered = false;  // The last event points into this object.
   std::uint8_t raw_bytes = 0;
   std::array<char, frame_header_bytes_max + control_payload_bytes_max> raw;
   utf8_checker utf8;
-  std::vector<char> message;  // not std::string, whose reserve() may allocate twice the request
+  std::vector<char> message;  // A std::string could reserve twice the requested size.
 
   /// Appends `piece`. The capacity at most doubles, and never exceeds the end of the frame.
   void append(std::span<const char> piece) {
@@ -252,7 +252,8 @@ event frame_decoder::control(const frame_header& header, std::span<char> payload
   return event{.kind = kind, .payload = view_of(payload)};
 }
 
-/// The payload is empty, or a code and a reason in UTF-8 (RFC 6455, 5.5.1 and 7.4).
+/// Decodes a close frame, whose payload is empty, or a code and a reason in UTF-8 (RFC 6455, 5.5.1
+/// and 7.4).
 event frame_decoder::close(std::string_view payload) {
   if (payload.size() == 1) return fail(errc::bad_close_size);
   close_code code = close_code::no_status;
@@ -279,7 +280,7 @@ void frame_decoder::free_delivered() {
   auto& partial = *pending_;
   if (ended_ || (partial.delivered && !partial.in_message)) {
     pending_.reset();
-  } else if (partial.delivered) {  // a control frame inside a message
+  } else if (partial.delivered) {  // The event was a control frame between two fragments.
     partial.raw_bytes = 0;
     partial.delivered = false;
   }

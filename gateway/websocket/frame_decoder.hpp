@@ -36,26 +36,27 @@ namespace gossamer::websocket {
 struct frame_header;
 
 enum class event_kind : std::uint8_t {
-  text,    // a message; `payload` is valid UTF-8
-  binary,  // a message
-  ping,    // answer with pong_frame(payload)
+  text,    // A text message, whose `payload` is valid UTF-8.
+  binary,  // A binary message.
+  ping,    // The caller answers with pong_frame(payload).
   pong,
-  closed,  // the client sent a close: answer with close_frame(code), then close the connection
-  failed,  // the client broke a rule: send close_frame(code), then close the connection
+  closed,  // The client sent a close. Answer with close_frame(code), then close the connection.
+  failed,  // The client broke a rule. Send close_frame(code), then close the connection.
 };
 
 struct event {
   event_kind kind = event_kind::failed;
-  /// closed: the client's code, or `no_status` if it sent none. failed: the code to send.
+  /// For `closed`, this is the client's code, or `no_status` if the client sent no code. For
+  /// `failed`, it is the code to send.
   close_code code = close_code::no_status;
-  /// failed: the broken rule.
+  /// For `failed`, the rule that the client has broken.
   errc error = errc::none;
   /// The message, the content of the ping or pong, or the reason of the close. Valid until the next
   /// call of the decoder, while the input buffer exists.
   std::string_view payload = {};
 };
 
-/// One connection's decoder. One thread at a time.
+/// The decoder of one connection. Runs on: one thread at a time.
 class frame_decoder {
  public:
   /// `deflate` is true if permessage-deflate was negotiated.
@@ -65,9 +66,9 @@ class frame_decoder {
   frame_decoder& operator=(frame_decoder&& other) noexcept;
   ~frame_decoder();
 
-  /// The next event in `input`, which is moved past the bytes used; they may be changed. Empty if
-  /// all input is used and more is needed. Call it until it returns empty: that call also frees the
-  /// memory of the last event.
+  /// Returns the next event, and moves `input` past the used bytes, which it may change. Returns
+  /// nothing if all input is used and more is needed. Call it until it returns nothing: that call
+  /// also frees the memory of the last event.
   [[nodiscard]] std::optional<event> next(std::span<char>& input);
 
   /// True after `closed` or `failed`.
@@ -79,7 +80,7 @@ class frame_decoder {
  private:
   struct partial_message;
 
-  // Each consumes some input and sets `output` if an event is complete.
+  // The functions with an `output` consume some input, and set `output` if an event is complete.
   void step(std::span<char>& input, std::optional<event>& output);
   void start_frame(std::span<char>& input, std::optional<event>& output);
   void collect(std::span<char>& input, std::optional<event>& output);
@@ -96,7 +97,7 @@ class frame_decoder {
   void free_delivered();
   [[nodiscard]] errc check_message_rules(const frame_header& header) const;
 
-  std::unique_ptr<partial_message> pending_;  // null unless a message or frame is unfinished
+  std::unique_ptr<partial_message> pending_;  // Null unless a message or frame is unfinished.
   std::uint32_t message_bytes_max_;
   bool deflate_ = false;
   bool ended_ = false;

@@ -27,12 +27,12 @@ inline constexpr std::size_t control_payload_bytes_max = 125;
 
 struct frame_header {
   std::uint64_t payload_bytes = 0;
-  std::uint32_t mask = 0;  // the key in wire order
-  std::uint8_t bytes = 0;  // size of the header itself
+  std::uint32_t mask = 0;  // The masking key, with its bytes in wire order.
+  std::uint8_t bytes = 0;  // The size of the header itself.
   opcode code = opcode::continuation;
   bool final = false;
-  bool deflated = false;    // RSV1: the first frame of a deflated message
-  errc error = errc::none;  // set if the header is illegal
+  bool deflated = false;    // RSV1 is set: this is the first frame of a deflated message.
+  errc error = errc::none;  // The broken rule, if the header is illegal.
 
   [[nodiscard]] bool is_control() const { return static_cast<std::uint8_t>(code) >= 8; }
 };

@@ -65,7 +65,8 @@ std::string accept_key(std::string_view key) {
   std::string text(trimmed(key));
   text += "258EAFA5-E914-47DA-95CA-C5AB0DC85B11";
   std::array<unsigned char, SHA_DIGEST_LENGTH> digest{};
-  // SHA1() looks up a provider for each call, and its first one loads 2 MB of OpenSSL.
+  // This uses the low-level functions, because SHA1() looks up a provider for each call, and its
+  // first call loads 2 MB of OpenSSL.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
   SHA_CTX state;

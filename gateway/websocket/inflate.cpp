@@ -8,9 +8,10 @@
 namespace gossamer::websocket {
 namespace {
 
-// The end of an empty stored block. The sender removed it (RFC 7692, 7.2.1).
+// These bytes end an empty stored block. The sender removes them from each message (RFC 7692,
+// 7.2.1).
 constexpr std::string_view tail("\x00\x00\xff\xff", 4);
-// z_stream::data_type between two blocks, with no bits left of the last byte.
+// The value of z_stream::data_type between two blocks, with no bits left of the last byte.
 constexpr int between_blocks = 128;
 
 class inflater {
@@ -24,7 +25,8 @@ class inflater {
 
   errc inflate(std::string_view deflated, std::uint32_t bytes_max, std::vector<char>& output) {
     if (!ready_ || ::inflateReset(&zlib_) != Z_OK) return errc::bad_deflate;
-    const std::size_t limit = std::size_t{bytes_max} + 1;  // the extra byte detects an excess
+    // One extra byte of room shows whether the message exceeds `bytes_max`.
+    const std::size_t limit = std::size_t{bytes_max} + 1;
     output.resize(std::min(limit, std::max<std::size_t>(256, 2 * deflated.size())));
     std::size_t used_bytes = 0;
     if (const auto error = feed(deflated, limit, output, used_bytes); error != errc::none)
@@ -65,7 +67,7 @@ class inflater {
 
   z_stream zlib_{};
   bool ready_;
-  bool ended_ = false;  // the input ended with a final block
+  bool ended_ = false;  // The input has ended with a final block.
 };
 
 }  // namespace
