@@ -8,8 +8,9 @@
 namespace gossamer::bench {
 namespace {
 
-constexpr double saturated = 0.85;  // of a core
+constexpr double saturated = 0.85;  // A thread that uses this share of a core limits the server.
 
+/// Returns the settings for one step of the search. `load` is a rate, or a number of clients.
 settings step_of(settings config, bool raises_rate, double load) {
   if (raises_rate) {
     config.rate = load;
@@ -21,6 +22,7 @@ settings step_of(settings config, bool raises_rate, double load) {
   return config;
 }
 
+/// Returns the most likely cause of a step's failure, as a text for the report.
 std::string limit_of(const outcome& failed_step) {
   const std::string& symptom = failed_step.failures.front();
   const auto& server = failed_step.server;

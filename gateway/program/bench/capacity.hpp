@@ -1,4 +1,5 @@
-// Finds the highest load that a server carries within the thresholds. Each step is a whole test.
+// Finds the highest load that a server carries within the thresholds of a load test, for `gossamer
+// bench capacity`. Each step of the search is a whole test.
 //
 // Pure: the caller gives the function that runs a test.
 #pragma once
@@ -10,17 +11,17 @@
 namespace gossamer::bench {
 
 struct capacity_settings {
-  bool raises_rate = false;  // false: the clients, each at the same rate
+  bool raises_rate = false;  // If false, the search adds clients, and each client keeps its rate.
   double up_to = 0;
-  std::string end_reason;  // what limits it if `up_to` passes
+  std::string end_reason;  // The text for `limited_by` if even the highest load, `up_to`, passes.
 };
 
 struct capacity_outcome {
-  std::string raised;  // `clients` or `rate`
-  double ceiling = 0;  // 0 if no step has passed
+  std::string raised;  // The quantity that the search has raised: `clients` or `rate`.
+  double ceiling = 0;  // The highest load that has passed, or 0 if no step has passed.
   std::string limited_by;
   bool interrupted = false;
-  std::vector<outcome> steps;  // by ascending load
+  std::vector<outcome> steps;  // The tests, in ascending order of load.
 
   [[nodiscard]] double load_of(const outcome& step) const {
     return raised == "rate" ? step.rate : static_cast<double>(step.clients);
@@ -28,10 +29,11 @@ struct capacity_outcome {
 };
 BOOST_DESCRIBE_STRUCT(capacity_outcome, (), (raised, ceiling, limited_by, interrupted, steps))
 
-/// Doubles the load from that of `first` until a step fails, and then halves the interval up to
-/// `refinements` times.
-/// Errors: what `run` throws in the first step.
+/// The most steps that narrow the interval between a passing load and a failing load.
 inline constexpr int refinements = 3;
+/// Begins with the load of `first`, and doubles it until a step fails. Then halves the interval up
+/// to `refinements` times.
+/// Errors: passes on what `run` throws in the first step.
 [[nodiscard]] capacity_outcome find_capacity(const settings& first, const capacity_settings& search,
                                              const std::function<outcome(const settings&)>& run);
 

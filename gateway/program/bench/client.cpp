@@ -68,7 +68,8 @@ void client::on_packet(const packet& incoming) {
 
 const target& client::server(std::size_t connection_number) const {
   if (context_.config.is_sticky) return context_.net.server(number_);
-  // As digits of the client's number, so that all combinations are equally frequent.
+  // With N servers, each connection uses another base-N digit of the client's number, so that all
+  // combinations of servers are equally frequent.
   std::size_t shift = connection_number == 0 ? 0 : number_;
   for (std::size_t i = 0; i < connection_number; ++i) shift /= context_.config.urls.size();
   return context_.net.server(number_ + shift);

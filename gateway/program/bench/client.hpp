@@ -1,8 +1,9 @@
-// A Socket.IO client: gives a `client_session` its connections. It can be started again.
+// One Socket.IO client of a load test. It runs the protocol of a `client_session` over real
+// connections, and can be started again after it has stopped.
 //
-// It returns the cookies that it gets, for balancers whose affinity needs them.
+// The client sends back the cookies that it gets, for load balancers whose affinity needs them.
 //
-// Runs on: its loop.
+// Runs on: the thread of its `event_loop`.
 #pragma once
 
 #include "gateway/program/bench/client_session.hpp"
@@ -20,20 +21,21 @@ struct client_context {
   const network& net;
   event_loop& loop;
   tally& counts;
-  std::uint32_t run;  // the value of `${run}`
+  std::uint32_t run;  // The test's random id, which is the value of `${run}`.
 
-  /// The headers of the settings, with the variables of this client.
+  /// Returns the configured headers, with variables such as `${client}` filled in.
   [[nodiscard]] std::vector<std::string> headers_of(std::size_t client_number) const;
 };
 
 class client final : private client_session::driver, private connection::owner {
  public:
-  /// Its functions may emit, leave and stop, but not start.
+  /// Receives what happens to a client. Its functions may call the client's `emit`, `leave` and
+  /// `stop`, but not `start`.
   class listener {
    public:
     virtual void on_ready(client& participant) = 0;
     virtual void on_packet(client& participant, const packet& incoming) = 0;
-    /// After either, it has stopped.
+    /// The client has already stopped when `on_left` or `on_failed` is called.
     virtual void on_left(client&) {}
     virtual void on_failed(client& participant, std::string_view error) = 0;
 
@@ -41,7 +43,7 @@ class client final : private client_session::driver, private connection::owner {
     ~listener() = default;
   };
 
-  /// `number` is unique in the test, `slot` is for the listener.
+  /// `number` is unique in the test. `slot` is the client's index in its listener's own lists.
   client(const client_context& context, listener& handler, std::size_t number, std::size_t slot);
 
   void start(std::string auth);
@@ -69,6 +71,8 @@ class client final : private client_session::driver, private connection::owner {
   void on_closed(std::string_view error) override;
 
   [[nodiscard]] http_channel::handlers handlers_for(bool is_poll);
+  /// Chooses the server for a connection: 0 is the client's first connection, 1 is the WebSocket of
+  /// an upgrade, and 2 carries the POST requests.
   [[nodiscard]] const target& server(std::size_t connection_number) const;
   [[nodiscard]] std::string head(std::string_view method, const target& destination,
                                  bool is_websocket) const;
@@ -84,8 +88,8 @@ class client final : private client_session::driver, private connection::owner {
   connection websocket_;
   bool is_upgraded_ = false;
   std::string fragments_;
-  bool is_text_ = false;                        // the message in `fragments_`
-  std::map<std::string, std::string> cookies_;  // name -> `name=value`
+  bool is_text_ = false;  // True if the WebSocket message in `fragments_` is text.
+  std::map<std::string, std::string> cookies_;  // Maps a cookie's name to `name=value`.
 };
 
 }  // namespace gossamer::bench

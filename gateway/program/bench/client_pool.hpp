@@ -1,8 +1,9 @@
-// Clients that connect once, and stay. By itself it is the scenario `idle`.
+// Connects one thread's clients of a load test, and keeps them connected. By itself it is the
+// scenario `idle`, and other scenarios derive from it. A slot is a client's index in the pool.
 //
-// Runs on: its loop.
-// Limits: without a ramp-up time, `handshakes_max` connect at once.
-// Errors: a client that fails is counted, and does not return.
+// Runs on: the thread of its `event_loop`.
+// Limits: without a ramp-up time, at most `handshakes_max` clients connect at once.
+// Errors: a client that fails is counted, and does not reconnect.
 #pragma once
 
 #include "gateway/program/bench/scenario.hpp"
@@ -27,9 +28,10 @@ class client_pool : public scenario, private client::listener {
   [[nodiscard]] virtual std::string auth_of(std::size_t slot) {
     return auth_text(context_.config.auth, part_.clients[slot], part_.run);
   }
-  /// The client is in its namespace. Call `admit` when it can take part.
+  /// Is called when a client has joined its namespace. An override calls `admit` once the client
+  /// can take part in the load.
   virtual void prepare(client& participant) { admit(participant); }
-  /// A client that was admitted has failed.
+  /// Is called when an admitted client has failed.
   virtual void on_gone(client&) {}
   void on_packet(client&, const packet&) override {}
 
@@ -40,7 +42,7 @@ class client_pool : public scenario, private client::listener {
 
   const client_context& context_;
   const assignment part_;
-  std::deque<client> clients_;  // by slot
+  std::deque<client> clients_;  // The index is the slot.
   bool has_ended_ = false;
 
  private:
@@ -52,8 +54,8 @@ class client_pool : public scenario, private client::listener {
 
   const time_point made_at_;
   std::vector<phase> phases_;
-  std::vector<time_point> due_at_;  // of those that have started
-  std::size_t oldest_slot_ = 0;     // no earlier one is connecting
+  std::vector<time_point> due_at_;  // The scheduled start of each client that has started.
+  std::size_t oldest_slot_ = 0;     // No client in an earlier slot is still connecting.
   std::size_t connecting_count_ = 0;
   std::size_t admitted_count_ = 0;
 };

@@ -12,7 +12,7 @@ namespace {
 
 constexpr char separator = '\x1e';
 
-/// Removes the text up to the next separator, and that.
+/// Removes the first packet and its separator from the payload, and returns the packet.
 std::string_view take_packet(std::string_view& payload) {
   const auto text = payload.substr(0, payload.find(separator));
   payload.remove_prefix(std::min(payload.size(), text.size() + 1));
@@ -175,7 +175,8 @@ void client_session::receive_message(std::string_view text) {
   const char type = text.empty() ? '?' : text[0];
   if (type < '0' || type > '6') return fail("the server has sent no Socket.IO packet");
   text.remove_prefix(1);
-  if (type >= '5' && take_number(text) && !text.empty()) text.remove_prefix(1);  // attachments
+  // A binary packet begins with its number of attachments and a dash, which are skipped.
+  if (type >= '5' && take_number(text) && !text.empty()) text.remove_prefix(1);
   const bool is_ours = prefix_.empty() ? !text.starts_with('/') : text.starts_with(prefix_);
   if (!is_ours) return;
   text.remove_prefix(prefix_.size());

@@ -2,8 +2,9 @@
 // heartbeat and packets. It makes the requests that socket.io-client makes.
 //
 // Pure: the driver executes requests, and reports what comes back.
-// Limits: `waiting_bytes_max` may wait for a POST, beyond one message. Attachments are ignored.
-// Errors: `driver::on_failed`, after which it ignores all input.
+// Limits: at most `waiting_bytes_max` and one more message wait for a POST. Attachments are
+// ignored.
+// Errors: the session calls `driver::on_failed`, and then ignores all input.
 #pragma once
 
 #include "gateway/program/bench/settings.hpp"
@@ -15,18 +16,19 @@
 
 namespace gossamer::bench {
 
-/// An event, or an ack.
+/// An event or an ack from the server.
 struct packet {
   bool is_ack = false;
   std::optional<std::uint64_t> id;
-  std::string_view json;  // an array, if the server is right
+  std::string_view json;  // A JSON array, unless the server is faulty.
 };
 
 class client_session {
  public:
   static constexpr std::size_t waiting_bytes_max = std::size_t{4} << 20U;
 
-  /// Its functions may call `emit`, `acknowledge`, `leave` and `stop`.
+  /// Does the session's I/O, and receives its events. Its functions may call the session's `emit`,
+  /// `acknowledge`, `leave` and `stop`.
   class driver {
    public:
     virtual void poll() = 0;
@@ -34,9 +36,9 @@ class client_session {
     virtual void open_websocket() = 0;
     virtual void send_frame(std::string_view text) = 0;
     virtual void close_polling() = 0;
-    /// It has joined the namespace, and is on its final transport.
+    /// The client has joined the namespace, and is on its final transport.
     virtual void on_ready() = 0;
-    /// May come before `on_ready`.
+    /// A packet may arrive before `on_ready`.
     virtual void on_packet(const packet& incoming) = 0;
     virtual void on_left() = 0;
     virtual void on_failed(std::string_view error) = 0;
@@ -48,12 +50,12 @@ class client_session {
   /// `auth` is a JSON object, or empty.
   client_session(driver& owner, transport transport_mode, std::string_view nsp, std::string auth);
   void start();
-  /// Says goodbye, and then calls `on_left`. Only when it is ready.
+  /// Sends a disconnect packet, and then calls `on_left`. Call it only after `on_ready`.
   void leave();
-  /// Says goodbye if that takes no request, and ignores all further input.
+  /// Sends a disconnect packet if the client is on a WebSocket, and ignores all further input.
   void stop();
 
-  /// `json` is an array with the name and the arguments.
+  /// Sends an event. `json` is an array with the event's name and arguments.
   void emit(std::string_view json, std::optional<std::uint64_t> ack_id = {});
   void acknowledge(std::uint64_t id);
 
@@ -62,7 +64,7 @@ class client_session {
   void on_websocket_open();
   void on_frame(std::string_view text);
 
-  /// Of Engine.IO. Empty before the handshake.
+  /// Returns the Engine.IO session id, which is empty before the handshake.
   [[nodiscard]] const std::string& sid() const { return sid_; }
   [[nodiscard]] bool is_stopped() const { return state_ == state::stopped; }
 
@@ -79,7 +81,7 @@ class client_session {
   void fail(std::string_view error);
 
   driver& driver_;
-  const std::string prefix_;  // `/name,` or empty
+  const std::string prefix_;  // The namespace in packets: `/name,`, or empty for `/`.
   const std::string auth_;
   const transport transport_mode_;
   state state_;
@@ -89,7 +91,7 @@ class client_session {
   bool is_ready_ = false;
   std::string sid_;
   std::size_t post_bytes_max_ = 1'000'000;
-  std::string waiting_;  // packets for the next POST, each followed by the separator
+  std::string waiting_;  // The packets for the next POST, each followed by the separator.
   std::string scratch_;
 };
 

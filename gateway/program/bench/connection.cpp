@@ -47,7 +47,7 @@ void connection::open(const target& destination, const socket_address* source) {
     const char* const host = destination.location.host.c_str();
     if (X509_VERIFY_PARAM_set1_ip_asc(SSL_get0_param(tls_.get()), host) != 1) {
       SSL_set1_host(tls_.get(), host);
-      // SSL_set_tlsext_host_name, without its cast.
+      // This call is the macro SSL_set_tlsext_host_name, without its C-style cast.
       SSL_ctrl(tls_.get(), SSL_CTRL_SET_TLSEXT_HOSTNAME, TLSEXT_NAMETYPE_host_name,
                const_cast<char*>(host));
     }
@@ -106,11 +106,12 @@ void connection::flush() {
   if (!failure_) return;
   const auto error = failure_->empty() ? "" : fmt::format("{}: {}", server_->authority, *failure_);
   close();
-  loop_.wake();  // it is about to wait, but the owner may now have work
+  loop_.wake();  // The loop is about to wait, but the owner may now have work.
   owner_.on_closed(error);
 }
 
-/// Returns the bytes, or 0 if there are none now or `failure_` is set.
+/// Reads or writes once. Returns the number of bytes, or 0 if the call would block or has set
+/// `failure_`.
 long connection::transfer(bool reads, char* data, std::size_t size) {
   if (!tls_) {
     const long done_bytes =
@@ -158,7 +159,8 @@ void connection::read(bool to_the_end) {
 
 void connection::deliver(std::string_view data) {
   const auto close_count = close_count_;
-  std::string unread_input = std::exchange(input_, {});  // `close` must not free it
+  // The owner may call `close`, which must not free the bytes that the owner is reading.
+  std::string unread_input = std::exchange(input_, {});
   if (!unread_input.empty()) data = unread_input.append(data);
   owner_.on_data(data);
   if (close_count != close_count_ || data.empty()) return;

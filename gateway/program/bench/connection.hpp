@@ -1,8 +1,11 @@
-// A client's TCP connection, with or without TLS. It can be opened again.
+// A non-blocking TCP connection from the load generator to a server, with or without TLS. It can be
+// opened again after it has closed.
 //
-// Runs on: its loop.
-// Limits: `unsent_bytes_max` beyond one message; `unread_bytes_max` of an incomplete one.
-// Errors: `owner::on_closed`, never from inside `open`, `output` or `close`.
+// Runs on: the thread of its `event_loop`.
+// Limits: `unsent_bytes_max` and one more message wait to be sent. An incomplete message of the
+// server may have `unread_bytes_max`.
+// Errors: the connection calls `owner::on_closed`, but never from inside `open`, `output` or
+// `close`.
 #pragma once
 
 #include "gateway/program/bench/event_loop.hpp"
@@ -22,12 +25,12 @@ class connection final : private event_loop::watcher {
   static constexpr std::size_t unsent_bytes_max = std::size_t{16} << 20U;
   static constexpr std::size_t unread_bytes_max = std::size_t{128} << 20U;
 
-  /// Its functions may close and open the connection.
+  /// Receives the connection's input. Its functions may close and open the connection.
   class owner {
    public:
-    /// Removes from `data` what it has used. The rest comes again.
+    /// Removes the bytes that the owner has used from `data`. The next call begins with the rest.
     virtual void on_data(std::string_view& data) = 0;
-    /// `error` is empty if the server has closed it in good order.
+    /// `error` is empty if the server has closed the connection in good order.
     virtual void on_closed(std::string_view error) = 0;
 
    protected:
@@ -39,10 +42,10 @@ class connection final : private event_loop::watcher {
   connection& operator=(const connection&) = delete;
 
   void open(const target& destination, const socket_address* source);
-  /// Tries once to send the rest.
+  /// Tries once to send the remaining output, and then closes the connection.
   void close();
   [[nodiscard]] bool is_open() const { return server_ != nullptr; }
-  /// Append to it. It leaves when the turn ends.
+  /// Returns the buffer to append output to. It is sent before the event loop waits again.
   [[nodiscard]] std::string& output();
 
  private:
@@ -62,7 +65,8 @@ class connection final : private event_loop::watcher {
   std::unique_ptr<ssl_st, void (*)(ssl_st*)> tls_;
   std::string input_;
   std::string output_;
-  std::optional<std::string> failure_;  // to be reported
+  std::optional<std::string> failure_;  // The error that the next `flush` reports to the owner.
+  /// Lets a read notice that the owner has closed, and perhaps reopened, the connection meanwhile.
   std::uint32_t close_count_ = 0;
   bool is_dirty_ = false;
 };

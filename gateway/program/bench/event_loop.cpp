@@ -13,7 +13,8 @@ event_loop::event_loop()
       timer_(::timerfd_create(CLOCK_MONOTONIC, TFD_NONBLOCK | TFD_CLOEXEC)),
       waker_(::eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC)) {
   for (const int fd : {timer_.get(), waker_.get()}) {
-    epoll_event event{EPOLLIN | EPOLLET, {nullptr}};  // each expiry and each write is an edge
+    // Each expiry of the timer and each write to the waker is an edge, so neither is ever read.
+    epoll_event event{EPOLLIN | EPOLLET, {nullptr}};
     if (::epoll_ctl(epoll_.get(), EPOLL_CTL_ADD, fd, &event) != 0) {
       throw std::system_error(errno, std::system_category(), "cannot make an event loop");
     }

@@ -1,5 +1,5 @@
-// The epoll loop of a generator thread. It is no lane, because it must wake within microseconds of
-// a scheduled time.
+// The epoll loop of one thread of the load generator. The generator does not use the server's loops
+// (lanes), because it must wake within microseconds of a scheduled time.
 //
 // Runs on: one thread, except `wake`.
 #pragma once
@@ -14,7 +14,8 @@ namespace gossamer::bench {
 
 class event_loop {
  public:
-  /// Must live until the last turn. Either function may be called needlessly.
+  /// Handles a descriptor. A watcher must live until the loop's last turn, and must tolerate
+  /// needless calls of both functions.
   class watcher {
    public:
     virtual void on_ready(bool is_readable, bool is_closed) = 0;
@@ -27,18 +28,18 @@ class event_loop {
   /// Errors: throws std::system_error.
   event_loop();
 
-  /// Edge-triggered, until the fd is closed.
+  /// Watches `fd`, edge-triggered, until it is closed. Returns false if epoll refuses it.
   [[nodiscard]] bool watch(int fd, watcher& handler);
-  /// It is flushed before the loop waits again, so that what it sends in a turn is one write.
+  /// Calls the handler's `flush` before the loop waits again, so that a turn's output is one write.
   void flush_later(watcher& handler) { dirty_.push_back(&handler); }
-  /// Flushes, waits until something happens or for `until`, and calls the watchers.
+  /// Flushes the watchers, waits for an event or for the time `until`, and calls the watchers.
   void turn(time_point until);
-  /// Ends the wait. Any thread.
+  /// Ends the loop's wait. Runs on: any thread.
   void wake();
 
-  /// The time spent waiting so far.
+  /// Returns the time that the loop has spent waiting so far.
   [[nodiscard]] duration idle_time() const { return idle_; }
-  /// For reading, shared by all watchers.
+  /// Returns the read buffer that all watchers share.
   [[nodiscard]] std::span<char> buffer() { return buffer_; }
 
  private:

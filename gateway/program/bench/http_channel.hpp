@@ -1,9 +1,9 @@
-// One HTTP request at a time, on a connection that is kept alive.
+// Sends the load generator's HTTP requests, one at a time, on a connection that is kept alive.
 //
-// As in a browser, a request is sent again if a used connection closes before any answer.
+// As in a browser, a request is sent again if a reused connection closes before any answer.
 //
-// Runs on: its loop.
-// Limits: `connection::unread_bytes_max` in a body.
+// Runs on: the thread of its `event_loop`.
+// Limits: a response's body has at most `connection::unread_bytes_max`.
 #pragma once
 
 #include "gateway/program/bench/connection.hpp"
@@ -19,17 +19,18 @@ namespace gossamer::bench {
 struct http_response {
   unsigned status = 0;
   std::string body;
-  std::vector<std::string> cookies;  // `name=value`
+  std::vector<std::string> cookies;  // Each cookie is `name=value`.
 };
 
-/// The request line and the headers, without the empty line. `headers` are as `Name: value`.
+/// Returns the request line and the headers, without the final empty line. Each of `headers` has
+/// the form `Name: value`.
 [[nodiscard]] std::string request_head(std::string_view method, std::string_view resource,
                                        const target& destination,
                                        const std::vector<std::string>& headers);
 
 class http_channel final : private connection::owner {
  public:
-  /// Both may send the next request, or close the channel.
+  /// Both handlers may send the next request, or close the channel.
   struct handlers {
     std::function<void(const http_response&)> on_response;
     std::function<void(std::string_view error)> on_failed;
@@ -38,7 +39,7 @@ class http_channel final : private connection::owner {
   http_channel(event_loop& loop, tally& counts, handlers callbacks);
   ~http_channel();
 
-  /// `destination` and `source` count only if it is not open.
+  /// Sends a complete request. `destination` and `source` are ignored if the connection is open.
   void send(const target& destination, const socket_address* source, std::string request);
   void close();
 
@@ -55,7 +56,7 @@ class http_channel final : private connection::owner {
   const socket_address* source_ = nullptr;
   std::string request_;
   bool may_repeat_ = false;
-  std::unique_ptr<parser> parser_;  // while a request is open
+  std::unique_ptr<parser> parser_;  // Exists only while a request awaits its response.
 };
 
 }  // namespace gossamer::bench

@@ -60,7 +60,8 @@ void http_channel::close() {
 void http_channel::on_data(std::string_view& data) {
   may_repeat_ = false;
   while (!data.empty()) {
-    if (!parser_) return close();  // nobody has asked, as for a 408 before a close
+    // A server may respond without a request, as with a 408 before it closes the connection.
+    if (!parser_) return close();
     beast::error_code error;
     data.remove_prefix(parser_->put(boost::asio::const_buffer(data.data(), data.size()), error));
     if (error == beast::http::error::need_more) return;

@@ -1,4 +1,4 @@
-// A distribution of times from 1 us to 1,000 s, in steps of 1 %.
+// Collects the latencies of a load test in a histogram from 1 us to 1,000 s, in steps of 1 %.
 //
 // Pure.
 #pragma once
@@ -10,7 +10,7 @@
 
 namespace gossamer::bench {
 
-/// In milliseconds. A percentile is never below the true one, and at most 1.1 % above it.
+/// The summary of a histogram. A percentile is never below its true value, and at most 1.1 % above.
 struct percentiles {
   std::uint64_t count = 0;
   double p50_ms = 0;
@@ -29,13 +29,14 @@ class latencies {
 
   void add(duration time);
   latencies& operator+=(const latencies& other);
-  /// The time that this share of all, from 0 to 1, did not exceed. 0 if there are none.
+  /// Returns the latency that this share of the samples, from 0 to 1, did not exceed. Returns 0 if
+  /// there are no samples.
   [[nodiscard]] double ms_at(double share) const;
   [[nodiscard]] percentiles summary() const;
 
  private:
   struct bins;
-  std::unique_ptr<bins> bins_;  // null while empty
+  std::unique_ptr<bins> bins_;  // Null until the first sample is added.
 };
 
 }  // namespace gossamer::bench

@@ -1,6 +1,6 @@
-// The addresses and the TLS context that all connections of a test share.
+// Resolves the addresses and makes the TLS context that all connections of a load test share.
 //
-// Any thread, once it is made.
+// Runs on: any thread, after its construction.
 #pragma once
 
 #include "gateway/program/bench/settings.hpp"
@@ -19,6 +19,7 @@ struct socket_address {
   [[nodiscard]] const sockaddr* get() const { return reinterpret_cast<const sockaddr*>(&bytes); }
 };
 
+/// A server's URL with its resolved address. `tls` is null for plain TCP.
 struct target {
   url location;
   std::string authority;
@@ -28,15 +29,16 @@ struct target {
 
 class network {
  public:
-  /// Resolves each name once. If it has an IPv4 address, that is used.
+  /// Resolves each host name once, and prefers an IPv4 address.
   /// Errors: throws std::invalid_argument for an unknown host, a source address that this machine
   /// lacks, an unreadable `ca_file`, or unknown `tls_groups`.
   explicit network(const settings& config);
 
   [[nodiscard]] target resolve(const url& location) const;
-  /// Both go round.
+  /// Returns a server under test. The index wraps around, so that clients take the servers in turn.
   [[nodiscard]] const target& server(std::size_t i) const { return servers_[i % servers_.size()]; }
-  /// Null if the kernel chooses.
+  /// Returns the local address of a client, or null if the kernel chooses it. The clients take the
+  /// configured addresses in turn.
   [[nodiscard]] const socket_address* source(std::size_t client) const;
 
  private:

@@ -73,7 +73,7 @@ bool numbered_events::is_intact(const packet& incoming, std::string_view after_s
     return false;
   }
   const auto name = sent.substr(1, (room_offset_ != 0 ? room_offset_ : stamp_offset_) - 3);
-  // Another server may write a name that is not ASCII with escapes.
+  // A server may escape an event name that is not ASCII, so a name with escapes is accepted.
   return incoming.is_ack || stripped(incoming.json.substr(1)).starts_with(name) ||
          incoming.json.find("\\u") != std::string_view::npos;
 }
@@ -87,7 +87,7 @@ void numbered_events::on_packet(client& participant, const packet& incoming) {
   std::string_view rest = incoming.json;
   const auto event_stamp = stamp::take(rest);
   if (!event_stamp || event_stamp->stream - part_.run >= part_.streams.size())
-    return;  // not of this test
+    return;  // The event does not belong to this test.
   if (event_stamp->stream != own_group.id)
     return context_.counts.fail("a client got an event that was for others");
   if (event_stamp->number >= own_group.shared->sent || !is_intact(incoming, rest)) {
@@ -117,7 +117,8 @@ void numbered_events::send(group& own_group, time_point scheduled) {
 void numbered_events::fill_window(group& own_group, time_point now) {
   if (!is_looping_ || own_group.sender == nullptr) return;
   const auto others_max = static_cast<std::int64_t>(context_.config.in_flight - 1);
-  if (own_group.shared->owed < 0) own_group.shared->owed = 0;  // what was given up has come
+  // The count is negative if deliveries have arrived after `forgive_stalled` gave them up.
+  if (own_group.shared->owed < 0) own_group.shared->owed = 0;
   for (std::size_t i = 0; i < context_.config.in_flight && is_admitted(own_group.sender->slot()) &&
                           own_group.shared->owed <= others_max * own_group.shared->receivers;
        ++i) {

@@ -1,9 +1,11 @@
-// The scenarios `echo`, `broadcast` and `rooms`. In each group of clients one sends numbered
-// events, and all must get each of them once, in order. For `echo`, a group is one client.
+// The load test scenarios `echo`, `broadcast` and `rooms`. In each group of clients, one client
+// sends numbered events, and all must get each event once, in order. For `echo`, a group is one
+// client.
 //
-// In a closed loop, a group with no progress for `stall_time` counts as having nothing in flight.
+// Without a fixed rate (a closed loop), a sender keeps `settings::in_flight` events under way. A
+// group that makes no progress for `stall_time` then counts as having no event under way.
 //
-// Runs on: its loop.
+// Runs on: the thread of its `event_loop`.
 #pragma once
 
 #include "gateway/program/bench/client_pool.hpp"
@@ -25,12 +27,12 @@ class numbered_events final : public client_pool {
   [[nodiscard]] state current_state() const override;
 
  private:
-  /// As far as it is on this thread.
+  /// The part of a group that is on this thread. `sender` is null if another thread has the sender.
   struct group {
     stream* shared = nullptr;
     std::uint32_t id = 0;
     client* sender = nullptr;
-    std::int64_t progress = 0;  // not yet taken from `stream::owed`
+    std::int64_t progress = 0;  // The deliveries that are not yet subtracted from `stream::owed`.
     std::uint64_t sent_at_sweep = 0;
     std::int64_t owed_at_sweep = 0;
   };
@@ -47,16 +49,18 @@ class numbered_events final : public client_pool {
   [[nodiscard]] bool is_intact(const packet& incoming, std::string_view after_stamp) const;
   void enter(client& participant);
   void send(group& own_group, time_point scheduled);
+  /// In a closed loop, sends until the group has `settings::in_flight` events under way.
   void fill_window(group& own_group, time_point now);
+  /// Stops waiting for the deliveries of groups that made no progress since the last call.
   void forgive_stalled(time_point now);
   [[nodiscard]] time_point send_due(time_point now);
   [[nodiscard]] std::uint64_t missing() const;
 
   std::vector<group> groups_;
-  std::vector<receiver> receivers_;  // by slot
+  std::vector<receiver> receivers_;  // The index is the client's slot.
   std::vector<group*> senders_;
-  std::vector<group*> advanced_;  // in this turn
-  std::string event_;             // as JSON
+  std::vector<group*> advanced_;  // The groups that have made progress in this turn.
+  std::string event_;             // The event's JSON. Each send overwrites its room and its stamp.
   std::size_t room_offset_ = 0;
   std::size_t stamp_offset_ = 0;
   schedule schedule_;

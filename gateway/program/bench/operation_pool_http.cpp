@@ -51,7 +51,7 @@ class http_requests final : public operation_pool {
   }
 
   std::set<std::string> distinct_requests_;
-  std::vector<const std::string*> requests_;  // by slot
+  std::vector<const std::string*> requests_;  // Each client's request, indexed by its slot.
   std::deque<http_channel> channels_;
 };
 

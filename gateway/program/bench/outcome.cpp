@@ -9,6 +9,7 @@ constexpr double judged_seconds_min = 0.5;
 constexpr double busy_max = 0.9;
 constexpr double noticeable_delay_ms = 5;
 
+/// Returns what the server must do for a scenario with numbered events, or else an empty text.
 std::string_view contract_of(const settings& config) {
   switch (config.kind) {
     case scenario_kind::echo:

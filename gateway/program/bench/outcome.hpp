@@ -17,7 +17,7 @@ namespace gossamer::bench {
 
 BOOST_DESCRIBE_STRUCT(percentiles, (), (count, p50_ms, p90_ms, p99_ms, p999_ms, max_ms))
 
-/// About one second of the test.
+/// The measurements of about one second of the test.
 struct sample {
   double at_seconds = 0;
   std::string phase;
@@ -27,7 +27,7 @@ struct sample {
   double p99_ms = 0;
   double bytes_in_per_second = 0;
   double bytes_out_per_second = 0;
-  std::uint64_t errors = 0;  // so far
+  std::uint64_t errors = 0;  // The errors since the test began.
   double generator_busy = 0;
   std::optional<double> server_cores;
   std::optional<double> server_resident_bytes;
@@ -39,10 +39,10 @@ BOOST_DESCRIBE_STRUCT(sample, (),
 
 struct server_figures {
   double cores = 0;
-  std::optional<double> busiest_thread;  // 1 is a whole core
+  std::optional<double> busiest_thread;  // The CPU use of the busiest thread; 1 is a whole core.
   std::optional<double> cpu_us_per_unit;
   std::optional<double> cpu_us_per_connect;
-  double resident_bytes = 0;  // at the end of the load
+  double resident_bytes = 0;  // The server's memory at the end of the load.
   std::optional<double> bytes_per_client;
 };
 BOOST_DESCRIBE_STRUCT(server_figures, (),
@@ -51,7 +51,7 @@ BOOST_DESCRIBE_STRUCT(server_figures, (),
 
 struct generator_figures {
   std::size_t threads = 0;
-  double busy = 0;  // the share of its time in which the busiest thread did not wait
+  double busy = 0;  // The share of its time in which the busiest thread did not wait.
   double send_delay_p99_ms = 0;
   bool is_bottleneck = false;
 };
@@ -65,15 +65,15 @@ BOOST_DESCRIBE_STRUCT(step_figures, (), (step, latency))
 
 struct outcome {
   std::string scenario;
-  std::string started;  // UTC
+  std::string started;  // The start time in UTC.
   std::vector<std::string> urls;
-  std::string setup;  // for people; without secrets
-  std::string unit;   // what is counted, in the singular
+  std::string setup;  // A summary of the settings for people, without secrets.
+  std::string unit;   // What the test counts, in the singular, such as `delivery`.
   std::size_t clients = 0;
   double rate = 0;
   bool interrupted = false;
 
-  // While it was measured.
+  // These figures cover only the measured time.
   double measured_seconds = 0;
   double per_second = 0;
   double bytes_in_per_second = 0;
@@ -82,7 +82,7 @@ struct outcome {
   generator_figures generator;
   std::optional<server_figures> server;
 
-  // Of the whole test.
+  // These figures cover the whole test.
   percentiles connect_time;
   std::vector<step_figures> steps;
   std::uint64_t sent = 0;
@@ -95,7 +95,7 @@ struct outcome {
   std::vector<sample> samples;
 
   std::vector<std::string> notes;
-  std::vector<std::string> failures;  // the thresholds that it has passed
+  std::vector<std::string> failures;  // Why the test has failed, such as a violated threshold.
 
   [[nodiscard]] double loss_percent() const {
     return lost == 0 ? 0
@@ -108,7 +108,8 @@ BOOST_DESCRIBE_STRUCT(outcome, (),
                        latency, steps, generator, server, connect_time, sent, completed, lost,
                        doubled, reordered, errors, causes, samples, notes, failures))
 
-/// Sets `setup`, `failures` and `generator.is_bottleneck`, and adds notes.
+/// Compares the results with the thresholds. Sets `setup`, `failures` and
+/// `generator.is_bottleneck`, and adds notes.
 void judge(outcome& results, const settings& config);
 
 }  // namespace gossamer::bench

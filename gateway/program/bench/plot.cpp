@@ -15,7 +15,7 @@ constexpr double top_edge = 44;
 constexpr double bottom_edge = 224;
 constexpr std::size_t dots_max = 60;
 
-/// Round ticks that cover the values.
+/// An axis whose ticks are round numbers that cover the values.
 class plot_axis {
  public:
   plot_axis(double minimum, double maximum, bool is_logarithmic) : is_logarithmic_(is_logarithmic) {
@@ -36,6 +36,7 @@ class plot_axis {
   }
 
   [[nodiscard]] const std::vector<double>& ticks() const { return ticks_; }
+  /// Returns the pixel position of a value, on an axis that is drawn between `from` and `to`.
   [[nodiscard]] double place(double value, double from, double to) const {
     const double bounded = std::max(value, ticks_.front());
     const double share = is_logarithmic_ ? std::log(bounded / ticks_.front()) /

@@ -1,4 +1,5 @@
-// A line plot as SVG, for a page that has `plot_style`.
+// Draws a line plot as SVG, for the HTML report of a load test. The page needs the CSS of
+// `plot_style`.
 //
 // Pure.
 #pragma once
@@ -14,17 +15,18 @@ namespace gossamer::bench {
 struct plot {
   struct line {
     std::string name;
-    std::vector<std::pair<double, double>> points;  // by ascending x; none is negative
+    /// The points in ascending order of x. No coordinate is negative.
+    std::vector<std::pair<double, double>> points;
   };
-  std::string title;  // with the unit
+  std::string title;  // The title includes the unit of the y axis.
   std::string x_title;
-  std::vector<line> lines;  // up to three
+  std::vector<line> lines;  // The style has colours for three lines.
   bool is_logarithmic = false;
-  /// A vertical line, and its name.
+  /// The x and the label of a vertical line.
   std::optional<std::pair<double, std::string>> mark;
 };
 
-/// Empty if it has no points.
+/// Returns the `svg` element, or an empty text if the plot has no points.
 [[nodiscard]] std::string svg_of(const plot& chart);
 [[nodiscard]] std::string_view plot_style();
 

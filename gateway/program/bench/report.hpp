@@ -1,4 +1,5 @@
-// Results for people: text for the terminal, and a page with plots that needs no other file.
+// Formats the results of load tests for people: as text for the terminal, or as an HTML page with
+// plots that needs no other file.
 //
 // Pure.
 #pragma once
@@ -10,17 +11,18 @@
 
 namespace gossamer::bench {
 
-/// Three significant digits, and all of a whole number: `0.0123`, `12,345`.
+/// Formats a number with about three digits, but keeps all digits before the point: `0.123`,
+/// `12.3`, `12,345`.
 [[nodiscard]] std::string number_text(double value);
-/// `12.3 MB`, in powers of 1,000.
+/// Formats a size in powers of 1,000, as `12.3 MB`.
 [[nodiscard]] std::string bytes_text(double bytes);
 
 using text_rows = std::vector<std::vector<std::string>>;
 [[nodiscard]] std::string title_of(const outcome& results);
 [[nodiscard]] std::string verdict_of(const outcome& results);
-/// Each a name and a value.
+/// Returns a table of the results, in which each row has a name and a value.
 [[nodiscard]] text_rows figures_of(const outcome& results);
-/// The first row has the headings.
+/// Returns a row of headings, and then one row for each step of the capacity search.
 [[nodiscard]] text_rows steps_of(const capacity_outcome& capacity);
 [[nodiscard]] std::string verdict_of(const capacity_outcome& capacity);
 

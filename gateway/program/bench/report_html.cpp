@@ -53,7 +53,8 @@ std::string html_of(const page& content) {
   return html + "</div>\n</html>\n";
 }
 
-/// `points` have their x in `at_seconds`.
+/// Returns one plot for each quantity. The x of a point is its `at_seconds`, which holds the load
+/// in a capacity report. `layout` gives the title of the x axis, and the mark.
 std::vector<plot> plots_of(const std::vector<sample>& points, const std::string& unit,
                            const plot& layout) {
   const auto line = [&points](std::string name, auto value, double scale = 1) {

@@ -1,8 +1,8 @@
-// One thread's part of a load test.
+// The interface through which a thread of the load generator drives its share of a test's clients.
 //
 //     made --> clients connect --> begin --> load --> end --> answers arrive --> finish
 //
-// Runs on: its loop.
+// Runs on: the thread of its `event_loop`.
 #pragma once
 
 #include "gateway/program/bench/client.hpp"
@@ -13,18 +13,20 @@
 
 namespace gossamer::bench {
 
-/// The events of one sender, whose receivers may be on several threads.
+/// The counters of one sender's events. They are atomic, because its receivers may be on several
+/// threads.
 struct stream {
   std::atomic<std::uint64_t> sent = 0;
   std::atomic<std::int64_t> receivers = 0;
-  std::atomic<std::int64_t> owed = 0;  // deliveries
+  std::atomic<std::int64_t> owed = 0;  // The deliveries that the receivers still await.
 };
 
+/// The part of a test that one thread runs.
 struct assignment {
   std::size_t thread = 0;
-  std::vector<std::size_t> clients;  // their numbers, ascending
-  std::uint32_t run = 0;             // random: tells this test's events from others
-  std::span<stream> streams;         // one for each of `settings::groups`
+  std::vector<std::size_t> clients;  // The numbers of the thread's clients, in ascending order.
+  std::uint32_t run = 0;      // A random id, which tells this test's events from all other events.
+  std::span<stream> streams;  // One stream for each group of clients; see `settings::groups`.
 };
 
 class scenario {
@@ -34,17 +36,17 @@ class scenario {
 
   struct state {
     std::size_t connected = 0;
-    std::size_t unsettled = 0;  // clients that have neither connected nor failed
-    bool is_done = false;       // it has nothing to send and expects nothing
+    std::size_t unsettled = 0;  // The clients that have neither connected nor failed.
+    bool is_done = false;       // True if the scenario has nothing to send and expects nothing.
   };
 
   virtual ~scenario() = default;
 
-  /// Does what is due. Returns when to call it again, at the latest.
+  /// Does the work that is due. Returns the latest time for the next call.
   [[nodiscard]] virtual time_point advance(time_point now) = 0;
   virtual void begin(time_point now) = 0;
   virtual void end(time_point now) = 0;
-  /// Counts what is missing as lost, and closes the clients.
+  /// Counts the answers that are still missing as lost, and closes the clients.
   virtual void finish() = 0;
   [[nodiscard]] virtual state current_state() const = 0;
 };

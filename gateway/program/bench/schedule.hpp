@@ -1,5 +1,5 @@
-// When the operations of a fixed rate are due. It does not wait for the server, so that the time
-// which an operation waits for its turn counts as latency.
+// Computes when the operations of a load test with a fixed rate are due. The schedule does not wait
+// for the server, so the time that an operation waits for its turn counts as latency.
 //
 // Pure.
 #pragma once
@@ -14,21 +14,21 @@ namespace gossamer::bench {
 class schedule {
  public:
   schedule() = default;
-  /// `per_second` is above 0.
+  /// `per_second` must be above 0.
   schedule(time_point first, double per_second) : first_(first), per_second_(per_second) {}
 
-  /// `time_point::max()` if there is none.
+  /// Returns when the next operation is due, or `time_point::max()` if no operation is left.
   [[nodiscard]] time_point next() const {
     return taken_count_ < count_ ? time_of(taken_count_) : time_point::max();
   }
   time_point take() { return time_of(taken_count_++); }
-  /// Those that were due before `now` remain.
+  /// Ends the schedule. The operations that were due before `now` can still be taken.
   void end(time_point now) {
     if (per_second_ == 0) return;
     const double due = std::chrono::duration<double>(now - first_).count() * per_second_;
     count_ = std::max(taken_count_, static_cast<std::uint64_t>(std::ceil(std::max(due, 0.0))));
   }
-  /// After `end`.
+  /// Returns the number of operations that were due but not taken. Call it only after `end`.
   [[nodiscard]] std::uint64_t remaining() const { return count_ - taken_count_; }
 
  private:

@@ -49,6 +49,7 @@ class script_reader {
         fmt::format("{}:{}: {}", file_name_, node.source().begin.line, problem));
   }
 
+  /// Refuses a table that has any other key than these.
   void allow(const toml::table& table, std::initializer_list<std::string_view> keys) const {
     for (const auto& [key, value] : table) {
       if (std::ranges::count(keys, key.str()) != 0) continue;
@@ -78,7 +79,7 @@ class script_reader {
     return real->get();
   }
 
-  /// As JSON, if all its variables are known.
+  /// Converts the node to JSON, and refuses it if it refers to an unknown variable.
   [[nodiscard]] json::value checked(const toml::node& node) const {
     json::value form = to_json(node);
     try {
@@ -203,7 +204,8 @@ class script_reader {
 
   const std::string& file_name_;
   script script_;
-  json::object known_variables_ = built_in(0, 0);  // the variables so far
+  // The variables that the script has defined so far.
+  json::object known_variables_ = built_in(0, 0);
 };
 
 }  // namespace

@@ -40,7 +40,7 @@ void script_player::run(time_point now) {
     if (scheduled_ > now || step_count == steps_per_turn_max) return;
     try {
       take_step(now);
-    } catch (const std::invalid_argument& error) {  // a saved value of the wrong type
+    } catch (const std::invalid_argument& error) {  // A saved variable has the wrong type.
       fail(error.what());
     }
   }

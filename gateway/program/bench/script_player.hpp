@@ -1,12 +1,13 @@
-// Plays a script for one client.
+// Executes the steps of a load test's script (script.hpp) for one client.
 //
-// An `expect` also takes an event that came before its turn, since the last `emit`. Its latency
-// counts from that emit; without one, it is no part of the total.
+// A step `expect` also takes an early event, which came after the last `emit` but before the step
+// began. The step's latency counts from that emit. Without any emit, the latency is left out of the
+// test's total.
 //
 // Pure.
-// Limits: `early_events_max` such events; beyond that the oldest is forgotten.
-// Errors: a step without an answer is lost, and one with a wrong answer is an error. Either ends
-// this client's script, since later steps depend on it.
+// Limits: `early_events_max` early events are kept; a further event replaces the oldest.
+// Errors: a step without an answer counts as lost, and a wrong answer as an error. Both end this
+// client's script, since later steps depend on the answer.
 #pragma once
 
 #include "gateway/program/bench/client_session.hpp"
@@ -38,14 +39,14 @@ class script_player {
   [[nodiscard]] std::string auth() const;
   void begin(time_point now);
   void receive(const packet& incoming, time_point now);
-  /// Call it at `wake`.
+  /// Runs the steps that are due, or reports a timeout. Call it at the time that `wake` returns.
   void tick(time_point now);
-  /// It begins no further step.
+  /// Ends the script after the step that awaits its answer, if there is such a step.
   void end();
-  /// An open step is lost.
+  /// Ends the script at once. A step that awaits its answer counts as lost.
   void abandon();
 
-  /// `time_point::max()` before `begin`, and when it is done.
+  /// Returns when to call `tick`, or `time_point::max()` before `begin` and after the script's end.
   [[nodiscard]] time_point wake() const { return wake_; }
 
  private:
@@ -69,11 +70,12 @@ class script_player {
   bool has_ended_ = false;
   bool has_emitted_ = false;
   std::size_t step_index_ = 0;
+  /// The current round of each running loop, with the innermost loop last.
   std::vector<std::int64_t> rounds_;
-  boost::json::value pattern_;  // of the open step
+  boost::json::value pattern_;  // The pattern that the awaited answer must match.
   std::vector<event> early_events_;
   std::uint64_t ack_id_ = 0;
-  time_point scheduled_{};  // of the next step
+  time_point scheduled_{};  // When the next step is due.
   time_point emitted_at_{};
   time_point wake_ = time_point::max();
 };

@@ -1,4 +1,5 @@
-// The values of a script: `${name}` in its strings, and patterns for what the server sends.
+// Fills in the variables `${name}` in the values of a load test's script, and matches the server's
+// answers against the script's patterns.
 //
 // Pure.
 #pragma once
@@ -9,17 +10,17 @@
 
 namespace gossamer::bench {
 
-/// Replaces `${name}` and `${name % N}` in all strings. If that is the whole string, the value
-/// keeps its type. `$${` stands for `${`. Errors: throws std::invalid_argument for an unknown
-/// variable or a malformed reference.
+/// Replaces `${name}` and `${name % N}` in all strings. If the reference is the whole string, the
+/// variable's value keeps its type. `$${` stands for `${`.
+/// Errors: throws std::invalid_argument for an unknown variable or a malformed reference.
 [[nodiscard]] boost::json::value filled(const boost::json::value& form,
                                         const boost::json::object& variables);
 
-/// True if `form` has `${name}` or `${name % N}`, escaped or not.
+/// Returns true if `form` has `${name}` or `${name % N}`, escaped or not.
 [[nodiscard]] bool refers_to(std::string_view form, std::string_view name);
 
-/// `actual` may have more members and further elements than `pattern`. The string `*` matches
-/// anything.
+/// Returns true if `actual` has all that `pattern` has. It may have more members and further
+/// elements. The string `*` in a pattern matches anything.
 [[nodiscard]] bool matches(const boost::json::value& pattern, const boost::json::value& actual);
 
 }  // namespace gossamer::bench

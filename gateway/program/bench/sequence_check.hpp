@@ -1,7 +1,8 @@
 // Tells whether the events 0, 1, 2... of one sender reach one receiver once, and in order.
 //
 // Pure.
-// Limits: `gaps_max` gaps. Events of an older gap stay lost, and count as doubled if they come.
+// Limits: it remembers `gaps_max` gaps, which are ranges of missing numbers. The events of an older
+// gap stay lost, and count as doubled if they come.
 #pragma once
 
 #include <cstdint>
@@ -14,11 +15,11 @@ class sequence_check {
   static constexpr std::size_t gaps_max = 256;
   enum class verdict : std::uint8_t { in_order, reordered, doubled };
 
-  /// An event is reordered if a later one came before it.
+  /// Records an event's arrival. The event is `reordered` if a higher number came before it.
   [[nodiscard]] verdict receive(std::uint64_t number);
-  /// One more than the highest number so far.
+  /// Returns one more than the highest number so far.
   [[nodiscard]] std::uint64_t next() const { return next_; }
-  /// How many of the first `sent` events have not come.
+  /// Returns how many of the first `sent` events have not come.
   [[nodiscard]] std::uint64_t missing(std::uint64_t sent) const { return sent - received_; }
 
  private:
@@ -26,7 +27,7 @@ class sequence_check {
     std::uint64_t first;
     std::uint64_t end;
   };
-  std::vector<gap> gaps_;  // ascending
+  std::vector<gap> gaps_;  // The gaps are in ascending order.
   std::uint64_t next_ = 0;
   std::uint64_t received_ = 0;
 };

@@ -63,7 +63,7 @@ bool server_probe::add_process(int pid, server_usage& sum) {
   const std::filesystem::path folder = fmt::format("/proc/{}", pid);
   const auto stat = stat_in(folder);
   clockid_t cpu_clock{};
-  timespec cpu_time{};  // finer than the ticks of /proc
+  timespec cpu_time{};  // The CPU clock is finer than the ticks of /proc.
   if (!stat || stat->resident_pages == 0 || ::clock_getcpuclockid(pid, &cpu_clock) != 0 ||
       ::clock_gettime(cpu_clock, &cpu_time) != 0) {
     failure_ = fmt::format("--pid {}: no such process runs on this machine", pid);
@@ -71,7 +71,7 @@ bool server_probe::add_process(int pid, server_usage& sum) {
   }
   sum.cpu_seconds +=
       static_cast<double>(cpu_time.tv_sec) + static_cast<double>(cpu_time.tv_nsec) / 1e9;
-  // `stat` has only an estimate.
+  // The resident pages are the second number of `statm`. The file `stat` has only an estimate.
   double pages = 0;
   std::ifstream(folder / "statm") >> pages >> pages;
   sum.resident_bytes += pages * static_cast<double>(::sysconf(_SC_PAGESIZE));

@@ -11,15 +11,15 @@
 
 namespace gossamer::bench {
 
-/// Of all processes together.
+/// The resources that all server processes together have used.
 struct server_usage {
   double cpu_seconds = 0;
   double resident_bytes = 0;
-  std::map<int, double> thread_seconds;  // by thread id; only with pids
+  std::map<int, double> thread_seconds;  // The CPU time by thread id. Empty without `--pid`.
 };
 
-/// Adds up the samples of `process_cpu_seconds_total` and `process_resident_memory_bytes`. Empty if
-/// one of them is missing. Pure.
+/// Adds up the samples of `process_cpu_seconds_total` and `process_resident_memory_bytes`. Returns
+/// nothing if either metric is missing. Pure.
 [[nodiscard]] std::optional<server_usage> usage_in(std::string_view metrics);
 
 class server_probe {
@@ -27,9 +27,10 @@ class server_probe {
   /// Errors: throws std::invalid_argument if the first reading fails.
   server_probe(const settings& config, const network& net, std::function<bool()> is_interrupted);
 
-  /// Empty if there is nothing to read, and from the first failure on.
+  /// Returns the servers' usage. Returns nothing if no process or URL is configured, or once any
+  /// reading has failed.
   [[nodiscard]] std::optional<server_usage> read();
-  /// Why a reading has failed.
+  /// Returns why a reading has failed, or an empty text.
   [[nodiscard]] const std::string& failure() const { return failure_; }
 
  private:

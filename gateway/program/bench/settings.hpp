@@ -20,35 +20,37 @@ enum class transport : std::uint8_t { upgrade, websocket, polling };
 struct thresholds {
   std::optional<double> p99_ms;
   double loss_percent = 0;
-  std::uint64_t errors = 0;  // doubled and reordered events count too
+  std::uint64_t errors = 0;  // Doubled and reordered events count as errors too.
   std::optional<double> per_second;
 };
 
 struct settings {
   scenario_kind kind = scenario_kind::echo;
-  std::string name = "echo";  // for people
+  std::string name = "echo";  // The scenario's name in reports.
   std::shared_ptr<const script> steps;
   std::vector<url> urls;
 
-  // The clients.
+  // These settings say how the clients connect.
   std::size_t clients = 100;
   std::size_t threads = 1;
   transport transport_mode = transport::upgrade;
-  bool is_sticky = true;  // false: each connection of a client goes to the next URL
+  bool is_sticky = true;  // If false, the connections of one client are spread over the URLs.
   std::string engine_path = "/socket.io/";
-  std::optional<boost::json::value> auth;  // an object, with the built-in variables of scripts
+  /// The handshake's `auth` object, which may use the built-in variables of scripts.
+  std::optional<boost::json::value> auth;
   std::vector<std::string> headers;
   std::vector<std::string> sources;
   bool verifies_tls = true;
   std::string ca_file;
-  std::string tls_groups;  // as OpenSSL lists them; empty: those of the system
+  std::string tls_groups;  // Key exchanges in OpenSSL's syntax. Empty means the system's list.
 
-  // The load.
-  double rate = 0;  // a second, of all clients together; 0: a closed loop
+  // These settings say what the clients send.
+  /// Sends per second of all clients together. With 0, each answer causes the next send.
+  double rate = 0;
   std::size_t in_flight = 1;
   std::size_t payload_bytes = 64;
   std::size_t room_size = 10;
-  std::string event;  // empty: that of the scenario
+  std::string event;  // The event's name. Empty means the scenario's usual name.
   bool asks_ack = false;
   std::string method = "GET";
   std::string body;
@@ -58,16 +60,16 @@ struct settings {
   duration measured = seconds(10);
   duration timeout = seconds(10);
 
-  // The server.
+  // These settings say how the server is measured and judged.
   std::vector<int> pids;
   std::vector<url> metrics;
   thresholds bounds;
 
-  /// False if clients come and go all the time.
+  /// Returns true if the clients connect once and stay, and false if they come and go.
   [[nodiscard]] bool keeps_clients() const {
     return kind != scenario_kind::churn && kind != scenario_kind::http;
   }
-  /// So many consecutive clients get the same events. The first one sends them.
+  /// Returns how many consecutive clients get the same events. A group's first client sends them.
   [[nodiscard]] std::size_t group_size() const {
     if (kind == scenario_kind::broadcast) return clients;
     return kind == scenario_kind::rooms ? room_size : 1;

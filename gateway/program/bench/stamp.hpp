@@ -1,5 +1,6 @@
-// What the payload of a numbered event begins with: its stream, its number and its time, as hex
-// digits. It is found without parsing the JSON, and a server may add arguments.
+// Marks an event of a load test, so that a receiver can check its order and measure its latency.
+// The payload begins with `~` and, in hex digits, the sender's stream, the event's number and its
+// scheduled time. The stamp is found without parsing the JSON, so a server may add arguments.
 //
 // Pure.
 #pragma once
@@ -16,12 +17,12 @@ struct stamp {
   static constexpr std::size_t size_bytes = 34;
 
   std::uint32_t stream = 0;
-  std::uint64_t number = 0;  // 40 bits
-  time_point scheduled{};    // 60 bits
+  std::uint64_t number = 0;  // The text holds 40 bits of the number.
+  time_point scheduled{};    // The text holds 60 bits of the time.
 
-  /// Overwrites `size_bytes`.
+  /// Writes the stamp over `size_bytes` bytes at `output`.
   void write(char* output) const;
-  /// The first one in the text, which is removed up to its end.
+  /// Returns the first stamp in `json`, if there is one, and removes the text up to its end.
   [[nodiscard]] static std::optional<stamp> take(std::string_view& json);
   bool operator==(const stamp&) const = default;
 };

@@ -34,16 +34,17 @@ std::string_view unit_of(scenario_kind kind) {
   }
 }
 
-/// What is known at one moment. Rates are the differences of two.
+/// The test's counters at one moment. A rate is computed from the difference of two snapshots.
 struct counter_snapshot {
   time_point time{};
   double completed = 0;
   double bytes_in = 0;
   double bytes_out = 0;
-  std::vector<duration> idle;  // by worker
+  std::vector<duration> idle;  // The time that each worker has spent waiting.
   std::optional<server_usage> server;
 };
 
+/// Returns the share of the time in which the busiest worker did not wait.
 double busy_between(const counter_snapshot& from, const counter_snapshot& to) {
   duration idle_min = to.time - from.time;
   for (std::size_t i = 0; i < to.idle.size(); ++i)
@@ -83,7 +84,7 @@ class test_run {
     counter_snapshot to = read_workers();
     ends_at_ = to.time;
     to.server = probe_.read();
-    if (state_.is_done) {  // a script that ends by itself is measured as a whole
+    if (state_.is_done) {  // A script that ends by itself is measured as a whole.
       from = connected;
       measured_ = {};
       measured_ += total_;
@@ -171,6 +172,7 @@ class test_run {
     callbacks_.on_sample(point);
   }
 
+  /// Throws the most frequent error if many clients have failed and none has succeeded.
   void refuse_if_hopeless() const {
     const auto enough = std::min<std::uint64_t>(config_.clients, client_pool::handshakes_max);
     if (total_.connects + total_.completed != 0 || total_.errors < enough) return;
@@ -199,7 +201,8 @@ class test_run {
   }
 
   void drain() {
-    // One thread may still send after another has found that it misses nothing.
+    // One thread may still send after another thread has found that it misses nothing. So all
+    // workers must be done in two checks in a row.
     int quiet_count = 0;
     const duration timeout = is_interrupted_ ? drain_after_interrupt : config_.timeout;
     run_phase("draining", clock::now() + timeout, [this, &quiet_count] {
@@ -280,8 +283,8 @@ class test_run {
   scenario::state state_;
   std::vector<duration> idle_;
   tally total_;
-  tally measured_;  // with the drain, which has the slowest answers
-  tally recent_;    // since the last sample
+  tally measured_;  // The measured time and the drain, which has the slowest answers.
+  tally recent_;    // The counts since the last sample.
   counter_snapshot began_;
   counter_snapshot last_;
   std::vector<sample> samples_;

@@ -1,4 +1,5 @@
-// Runs one load test: starts the workers, leads them through the phases, and takes the samples.
+// Runs one load test. It starts the worker threads, leads them through connecting, warm-up,
+// measuring and draining, and takes a sample each second.
 //
 // Runs on: the caller's thread, which it blocks.
 #pragma once
@@ -11,11 +12,11 @@ namespace gossamer::bench {
 
 struct observer {
   std::function<void(const sample&)> on_sample;
-  /// If true, the load ends, and the test reports what it has.
+  /// Once this function returns true, the load ends, and the test reports its results so far.
   std::function<bool()> is_interrupted;
 };
 
-/// Raises the limit of open files as far as it may. Returns how many clients fit into it.
+/// Raises the limit of open files as far as allowed. Returns how many clients fit into the limit.
 [[nodiscard]] std::size_t clients_max(const settings& config);
 
 /// Errors: throws std::invalid_argument if the test cannot begin, or if no client gets through.

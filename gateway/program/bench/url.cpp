@@ -9,7 +9,7 @@
 namespace gossamer::bench {
 namespace {
 
-/// Removes what follows the first `mark`, and returns it with the mark.
+/// Cuts `text` at the first `mark`, and returns the removed tail, which begins with the mark.
 std::string_view cut_tail(std::string_view& text, char mark) {
   const auto position = std::min(text.find(mark), text.size());
   const auto tail = text.substr(position);
@@ -17,7 +17,7 @@ std::string_view cut_tail(std::string_view& text, char mark) {
   return tail;
 }
 
-/// What is wrong, or nothing.
+/// Reads the host and the port into `location`. Returns the problem, or else an empty text.
 std::string_view read_authority(std::string_view text, url& location) {
   std::string_view port;
   if (text.starts_with('[')) {

@@ -1,4 +1,7 @@
-// The URL of a server under test.
+// Splits the URL of a server under test into its parts, and keeps them as they are written.
+//
+// libcurl's parser would change the requests: it rewrites numeric hosts such as `127.1`, reads the
+// IPv6 zone `%251` as `%1`, and refuses `[127.0.0.1]`.
 //
 // Pure.
 #pragma once
@@ -11,19 +14,19 @@ namespace gossamer::bench {
 
 struct url {
   bool is_secure = false;
-  std::string host;  // an IPv6 address has no brackets
+  std::string host;  // An IPv6 address is stored without its brackets.
   std::uint16_t port = 0;
-  std::string path = "/";  // for Socket.IO, the namespace
-  std::string query;       // without `?`
+  std::string path = "/";  // For Socket.IO, the path is the namespace.
+  std::string query;       // The query is stored without its `?`.
 
-  /// The value of the header `Host`.
+  /// Returns the value of the header `Host`.
   [[nodiscard]] std::string authority() const;
-  /// Without the query, which may hold a token.
+  /// Returns the URL for reports. It leaves out the query, which may hold a token.
   [[nodiscard]] std::string text() const;
   bool operator==(const url&) const = default;
 };
 
-/// Takes the schemes http, https, ws and wss.
+/// Parses a URL with the scheme http, https, ws or wss.
 /// Errors: throws std::invalid_argument, which says what is wrong.
 [[nodiscard]] url read_url(std::string_view text);
 

@@ -1,7 +1,7 @@
-// A thread of the generator, with its part of the scenario.
+// Runs one thread of the load generator, with its event loop and its share of the test's clients.
 //
-// Runs on: the thread that made it. Each function waits for the worker's thread.
-// Errors: an exception of that thread is thrown by the next call.
+// Runs on: the thread that made the worker. Each function waits for the worker's own thread.
+// Errors: an exception of the worker's thread is thrown by the next call.
 #pragma once
 
 #include "gateway/program/bench/scenario.hpp"
@@ -19,11 +19,11 @@ class worker {
  public:
   struct progress {
     scenario::state state;
-    duration idle{};  // so far
+    duration idle{};  // The time that the thread has spent waiting so far.
   };
 
-  /// Its clients begin to connect. The load ends once `ends_at` is not `time_point::max()`, so one
-  /// store ends it for all workers.
+  /// Starts the thread, whose clients begin to connect. The load ends once `ends_at` is not
+  /// `time_point::max()`, so one assignment ends the load of all workers.
   worker(const settings& config, const network& net, assignment part,
          const std::atomic<time_point>& ends_at);
   ~worker();
@@ -33,9 +33,10 @@ class worker {
   void begin(time_point now);
   /// Waits until the worker has noticed `ends_at`.
   void await_end();
-  /// Afterwards only `collect` is useful.
+  /// Counts the missing answers as lost, and closes the clients. Afterwards only `collect` is
+  /// useful.
   void finish();
-  /// Adds what has been counted since the last call.
+  /// Adds the counts since the last call to `sum`, and returns the worker's progress.
   progress collect(tally& sum);
 
  private:
@@ -51,7 +52,7 @@ class worker {
   bool has_ended_ = false;
   bool has_finished_ = false;
 
-  std::mutex mutex_;  // for the next three
+  std::mutex mutex_;  // Guards `is_stopping_`, `request_` and `failure_`.
   bool is_stopping_ = false;
   std::function<void()> request_;
   std::exception_ptr failure_;
