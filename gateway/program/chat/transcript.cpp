@@ -8,14 +8,15 @@ namespace chat {
 namespace {
 
 constexpr gossamer::event<message> message_event{"message"};
-/// The room of the sockets that need no plain broadcast.
+/// The room of the sockets that read the history, and so need no plain broadcast.
 const std::string with_history = "with history";
 
 std::string readers_of(const std::string& room) {
   return "said:" + room;
 }
 
-/// Older nodes also report the messages of newer ones, so all have a key.
+/// Returns the key by which the history recognises a duplicate. Every message needs a key, because
+/// nodes without a history also report the messages of newer nodes.
 std::string key_of(const message& post) {
   return post.from.id + std::to_string(post.time) + post.text;
 }
@@ -28,7 +29,8 @@ std::optional<message> message_in(const gossamer::history_entry& entry) {
   return *post;
 }
 
-/// Of the new messages, only that of an older node is stored with an id.
+/// Returns the arguments that clients get for an entry. A new message that is stored with an id
+/// comes from a node without a history. That node has broadcast it, so clients get nothing.
 std::optional<gossamer::args> for_clients(const gossamer::history_entry& entry) {
   const auto stored = entry.arguments.get<message>(0);
   if (!stored || (stored->id != 0 && !entry.replaces)) return std::nullopt;
@@ -82,7 +84,7 @@ void transcript::copy_past(const gossamer::broadcast_answers& answers) const {
   }
 }
 
-// Each node copies it, and the key makes one entry of that.
+// Every node with a history copies the message, and the key merges the copies into one entry.
 void transcript::copy_from_older_node(const message& post) const {
   (void)past_.of(readers_of(post.room))
       .key(key_of(post))
@@ -164,7 +166,7 @@ gossamer::task<gossamer::outcome<message>> transcript::say(gossamer::socket clie
   if (!stored) co_return stored.error();
   post.id = static_cast<std::int64_t>(stored->number);
   if (io_.has_store()) post.position = stored->position;
-  // The second argument tells nodes with a history that they have it.
+  // The second argument tells nodes with a history that the message is stored already.
   if (past_.members_without() != 0) io_.server_side_emit("said", post, true);
   io_.to(members_of(post.room)).except(with_history).except(post.from.id).emit(message_event, post);
   co_return post;

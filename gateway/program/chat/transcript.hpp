@@ -1,13 +1,15 @@
-// The messages of the chat's rooms, in a gossamer::history. A message's id is its entry's number.
+// Stores and delivers the messages of the demo chat's rooms, in a gossamer::history. A message's id
+// is the number of its entry.
 //
-// Releases up to 0.3 have no history. So a message also goes out as a plain broadcast, for their
-// clients and for sessions that have moved here from them. What is said on such a node reaches all
-// clients by its own broadcast, and is copied into the history.
+// Nodes of releases up to 0.3 (older nodes) have no history. So a message also goes out as a plain
+// broadcast, for their clients and for sessions that have moved here from them. A message that is
+// sent on an older node reaches all clients by that node's broadcast, and is copied into the
+// history.
 //
-// With a store, an entry also has the digest of its author's key, which no client gets. A changed
-// message is a new entry that replaces the old one.
+// With a store (a database), an entry also has the digest of its author's key, which no client
+// gets. A changed message is a new entry that replaces the old entry.
 //
-// Any thread, but a function that takes a socket runs on its lane.
+// Runs on: any thread, but a function that takes a socket runs on the socket's lane.
 #pragma once
 
 #include "words.hpp"
@@ -23,20 +25,21 @@ class transcript {
   transcript(const transcript&) = delete;
   transcript& operator=(const transcript&) = delete;
 
-  /// Returns the last messages. If the socket is still a member then, it gets all later ones.
+  /// Returns the room's last messages. If the client is still in the room once they are read, it
+  /// also gets all later messages.
   gossamer::task<gossamer::outcome<page_answer>> follow(gossamer::socket client,
                                                         std::string room) const;
   static void unfollow(const gossamer::socket& client, const std::string& room);
-  /// Sends the message to the others in its room, and returns it with its id.
+  /// Sends the message to the other members of its room, and returns the message with its id.
   gossamer::task<gossamer::outcome<message>> say(gossamer::socket client, message post,
                                                  std::string key) const;
   gossamer::task<gossamer::outcome<page_answer>> earlier(std::string room,
                                                          std::string position) const;
-  /// Gives the message at the position this text. An empty one deletes it.
+  /// Replaces the text of the message at `position`. An empty text deletes the message.
   gossamer::task<gossamer::outcome<message>> change(gossamer::socket client, std::string room,
                                                     std::string position, std::string text,
                                                     std::string key) const;
-  /// It does nothing with a store.
+  /// Drops the room's messages from memory. With a store, the messages stay.
   void forget(const std::string& room) const;
 
  private:
