@@ -20,7 +20,7 @@ namespace {
 constexpr int test_failed = 1;
 constexpr int test_interrupted = 130;
 
-/// On a terminal, each passing line replaces the last one.
+/// Prints progress to stderr. On a terminal, the next line replaces a line unless that `stays`.
 class progress_display {
  public:
   explicit progress_display(bool is_quiet) : is_quiet_(is_quiet) {}
@@ -46,7 +46,8 @@ std::invalid_argument cannot_write(const std::string& file) {
       fmt::format("{}: cannot be written: {}", file, std::system_category().message(errno)));
 }
 
-/// Before the test, so that its result is not lost. An earlier report stays as it is.
+/// Throws if the report cannot be written. This is checked before the test, so that the test's
+/// result is not lost. An earlier report stays as it is.
 void check_writable(const std::string& file) {
   std::error_code ignored;
   const bool existed = std::filesystem::exists(file, ignored);
@@ -90,7 +91,7 @@ std::optional<int> run_bench_command(int argc, char** argv) {
   const auto& options = std::get<bench_options>(arguments);
   if (!options.report_file.empty()) check_writable(options.report_file);
   const stop_signals signals;
-  (void)std::signal(SIGPIPE, SIG_IGN);  // OpenSSL writes without MSG_NOSIGNAL
+  (void)std::signal(SIGPIPE, SIG_IGN);  // OpenSSL writes without MSG_NOSIGNAL.
   const auto run = [&options, &signals](const bench::settings& config) {
     return run_with_progress(options, config, signals);
   };

@@ -5,7 +5,7 @@
 
 namespace gossamer::cli {
 
-/// The exit code, or nothing if the arguments are for another command.
+/// Runs the command. Returns its exit code, or nothing if the arguments are for another command.
 /// Errors: throws std::invalid_argument if no test can run.
 [[nodiscard]] std::optional<int> run_bench_command(int argc, char** argv);
 

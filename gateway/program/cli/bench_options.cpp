@@ -41,7 +41,7 @@ constexpr std::pair<std::string_view, scenario_kind> built_in_scenarios[] = {
     {"churn", scenario_kind::churn},         {"http", scenario_kind::http},
 };
 
-/// As CLI11's range, which lets NaN pass and prints many zeros.
+/// Checks that a number is in a range. CLI::Range would let NaN pass, and prints many zeros.
 CLI::Validator between(double minimum, double maximum) {
   const auto check = [minimum, maximum](const std::string& text) {
     double value = 0;
@@ -199,7 +199,8 @@ class bench_arguments {
     config_.steps = std::make_shared<bench::script>(bench::read_script(content_of(name), name));
   }
 
-  /// An option without effect would make the result mean something else than its user thinks.
+  /// Throws for an option that has no effect in this scenario. Its user would otherwise misread the
+  /// result.
   void refuse_unused() const {
     using enum scenario_kind;
     const auto allow_if = [this](bool applies, std::initializer_list<const char*> flags,
@@ -265,7 +266,7 @@ class bench_arguments {
     config_.verifies_tls = !is_insecure_;
   }
 
-  /// Throws for a wrong reference, before any client starts.
+  /// Throws if a part of the requests has a wrong `${variable}`, before any client starts.
   void check_variables() const {
     std::vector<std::string> forms = config_.headers;
     forms.insert(forms.end(), {config_.engine_path, config_.body});
@@ -274,6 +275,7 @@ class bench_arguments {
     for (auto& form : forms) (void)bench::request_text(std::move(form), 0, 0);
   }
 
+  /// Adds a `Content-Type` for a body that is JSON, unless the user has given that header.
   void name_json_body() {
     const auto is_type = [](std::string_view header) {
       return equal_ignoring_case(header.substr(0, 13), "Content-Type:");

@@ -1,4 +1,4 @@
-// The arguments of `gossamer bench`.
+// Reads and checks the arguments of `gossamer bench`.
 #pragma once
 
 #include "gateway/program/bench/capacity.hpp"
@@ -17,7 +17,8 @@ struct bench_options {
   std::string report_file;
 };
 
-/// `argv[0]` is `bench`. Returns an exit code after it has printed the help, or what is wrong.
+/// Returns the options, or an exit code after it has printed the help or an error. `argv[0]` is
+/// `bench`.
 /// Errors: throws std::invalid_argument for a wrong URL, script or combination of options.
 [[nodiscard]] std::variant<bench_options, int> read_bench_options(int argc, char** argv);
 

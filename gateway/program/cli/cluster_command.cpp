@@ -38,11 +38,12 @@ using supervisor::launch_options;
 constexpr int backlog = 4096;
 constexpr std::uint16_t first_cluster_port = 7946;
 constexpr std::uint16_t first_ops_port = 9464;
-constexpr std::uint16_t default_name = 0;  // no port, so it can be reserved like one
+// A cluster claims the default name `node` by reserving this number, which is no real port.
+constexpr std::uint16_t default_name = 0;
 
-/// The path that starts this program. It stays valid if the file is replaced by a new version.
-/// In the relocatable archive it is that of the launcher, because this process may be running
-/// glibc's loader, and a new version may need another glibc.
+/// Returns the path that starts this program. The path stays valid if the file is replaced by a new
+/// version. In the relocatable archive it leads to the archive's launcher, because this process may
+/// be running glibc's loader, and a new version may need another glibc.
 std::string own_path() {
   std::error_code ignored;
   const auto running = std::filesystem::read_symlink("/proc/self/exe", ignored);
@@ -87,7 +88,8 @@ unique_fd open_port(const std::string& host, std::uint16_t port) {
   return fd;
 }
 
-/// If one of them is closed, a socket would get its number, and the nodes something else.
+/// Opens /dev/null for a closed stdin, stdout or stderr. A socket would otherwise get that
+/// descriptor's number, and the nodes would inherit the wrong file.
 void open_standard_streams() {
   int fd = 0;
   while (fd >= 0 && fd <= STDERR_FILENO) fd = ::open("/dev/null", O_RDWR);
@@ -99,7 +101,8 @@ bool is_gossamer(const std::string& program) {
   return program == "gossamer" || std::filesystem::equivalent(program, own_path(), ignored);
 }
 
-/// Another program reads only variables, by gossamer::launched.
+/// Returns the configuration that the nodes will read. A program other than gossamer reads only
+/// environment variables, through gossamer::launched.
 command_line configuration_of(const std::vector<std::string>& program) {
   if (is_gossamer(program.front())) return read_command_line(std::span(program).subspan(1), true);
   auto values = config::read_environment(detail::environment_value);
@@ -126,7 +129,7 @@ void make_folders(const launch_options& options, const std::string& control) {
                     *problem));
   }
   for (std::size_t i = 1; i < options.nodes && !options.state_dir.empty(); ++i) {
-    std::error_code ignored;  // the node says so when it cannot write there
+    std::error_code ignored;  // A node reports by itself that it cannot write its folder.
     std::filesystem::create_directories(supervisor::state_dir_of(options, i), ignored);
   }
 }
@@ -149,7 +152,8 @@ supervisor::node_ports choose_ports(const launch_options& options,
   return ports;
 }
 
-/// The address that nodes on all addresses tell others; it makes their names unique.
+/// Returns the address that nodes advertise if they listen on all addresses. It also makes their
+/// names unique.
 std::string advertised_host(const launch_options& options) {
   const auto listen = net::parse_host_and_port(options.cluster_host);
   const auto address = net::advertised(*listen->endpoint, "auto", net::route_addresses());
@@ -157,7 +161,7 @@ std::string advertised_host(const launch_options& options) {
   return config::read_address(address->text())->host;
 }
 
-// The supervisor must stay without threads, so warnings that the reader cannot take now are lost.
+// The supervisor must stay without threads, so a warning is lost if stderr cannot take it now.
 void print_warnings(const launch_options& options) {
   for (const auto& warning : options.warnings) {
     const std::string line = options.logs_json ? supervisor::json_line(log_level::warn, warning)
@@ -188,9 +192,9 @@ int launch(launch_options options, bool has_tls) {
   const auto ports = choose_ports(options, reserved_ports);
   if (options.is_on_all_addresses() && options.advertise.empty())
     options.advertise = advertised_host(options);
-  // Nobody else is told of these ports. If another cluster gets one later, it stays another
-  // cluster.
-  // Running clusters whose seeds came after -- have this label too.
+  // No outside node is told of ports that were chosen here. The label keeps this cluster apart from
+  // another cluster that gets one of these ports later. Running clusters whose seeds came after --
+  // have this label too.
   const bool is_unknown =
       options.has_only_seeds_of_nodes || (options.is_local() && options.join.empty());
   if (is_unknown && options.cluster_port == 0 && !options.has_label) {
@@ -210,7 +214,7 @@ int launch(launch_options options, bool has_tls) {
   } else if (!options.has_secret) {
     options.secret_file = value_of(supervisor::own_secret_file(folder));
   }
-  // The nodes inherit it, so that revocations outlast a moment in which none of them runs.
+  // The nodes inherit this folder, so that revocations outlast a moment in which no node runs.
   if (is_gossamer(options.program.front())) {
     // NOLINTNEXTLINE(concurrency-mt-unsafe): The supervisor has one thread.
     (void)::setenv("STATE_DIRECTORY", fmt::format("{}/state-{}", folder, address.port).c_str(), 0);
@@ -306,7 +310,8 @@ std::optional<int> run_cluster_command(int argc, char** argv) {
   if (!log_format.empty() && is_gossamer(options.program.front()))
     options.program.push_back("--log-format=" + log_format);
   const auto node_line = configuration_of(options.program);
-  if (node_line.exit_code) return *node_line.exit_code == 0 ? 0 : 1;  // as if a node had refused it
+  // A wrong configuration gives exit code 1, as if a node had refused it.
+  if (node_line.exit_code) return *node_line.exit_code == 0 ? 0 : 1;
   options.logs_json = log_format == "json" || node_line.config.values().log_format == "json";
   const auto has_flag = [&app](const std::string& flag) { return app.count(flag) != 0; };
   if (const auto problem = supervisor::adopt_settings(options, node_line.config, has_flag)) {
@@ -314,7 +319,7 @@ std::optional<int> run_cluster_command(int argc, char** argv) {
   }
   try {
     return launch(std::move(options), !node_line.config.values().tls_cert.empty());
-  } catch (const std::invalid_argument& error) {  // exit code 1, as for all that cannot start
+  } catch (const std::invalid_argument& error) {  // Every failure to start gives exit code 1.
     throw std::runtime_error(error.what());
   }
 }

@@ -20,13 +20,13 @@
 namespace gossamer::cli {
 namespace {
 
-// In the order that CLI11 wants: the last one first. It would take the argument after `--name=` as
-// the value, so an empty value becomes an argument of its own.
+// Returns the arguments in reverse order, as CLI11 wants them. CLI11 would take the argument after
+// `--name=` as the value, so an empty value becomes an argument of its own.
 std::vector<std::string> arguments_of(std::span<const std::string> input) {
   std::vector<std::string> arguments;
   for (std::size_t i = 0; i < input.size(); ++i) {
     std::string argument = input[i];
-    // A flag that may also be followed by the cookie's name.
+    // `--cookie` is a flag, but the cookie's name may follow it.
     if (argument == "--cookie" && i + 1 < input.size() && !input[i + 1].starts_with('-'))
       argument.append("=").append(input[++i]);
     if (argument == "--cookie=") argument += "false";
@@ -82,7 +82,8 @@ std::vector<config::given_value> values_of(const CLI::App& app) {
   return values;
 }
 
-// The first unknown flag with the nearest known one, as a sentence.
+// Returns "Did you mean ...?" for the first unknown flag that resembles a known flag, or an empty
+// text.
 std::string hint_for(const std::vector<std::string>& arguments) {
   for (const auto& argument : arguments) {
     if (!argument.starts_with("--")) continue;
@@ -125,8 +126,9 @@ config::checked<std::vector<config::given_value>> load(const std::string& file) 
                                      is_folder ? "it is a folder" : text.error().message())};
 }
 
-// The relocatable archive's own web files, for the options that nobody has set. Only the archive
-// has the file `relocatable`, so an installed program serves no files unless it is told to.
+// Returns the relocatable archive's own web folders as values for the options that nobody has set.
+// Only the archive has the file `relocatable`, so an installed program serves no files unless it is
+// told to.
 std::vector<config::given_value> archive_defaults(const config::effective_settings& config) {
   std::error_code error;
   const auto program = std::filesystem::read_symlink("/proc/self/exe", error);
@@ -182,7 +184,7 @@ command_line read_command_line(std::span<const std::string> arguments, bool for_
     line.exit_code = 2;
     return line;
   }
-  // The build runs this, so it must not depend on the environment or on a configuration file.
+  // The build prints the man page, so that must not depend on the environment or on a file.
   if (print_man_page) {
     fmt::print("{}", man_page(GOSSAMER_VERSION));
     line.exit_code = std::fflush(stdout) == 0 ? 0 : 1;

@@ -12,13 +12,14 @@ namespace gossamer::cli {
 struct command_line {
   config::effective_settings config;
   bool print_config = false;
-  /// Set if the program must end at once: 0 after --help, 2 after an error that is already on
-  /// stderr.
+  /// Has a value if the program must end at once: 0 after --help, or 2 after an error that is
+  /// already on stderr.
   std::optional<int> exit_code;
 };
 
 /// Reads the arguments after the program's name, GOSSAMER_* and the file of --config or
-/// GOSSAMER_CONFIG. If they are `for_nodes`, these will add to them and check the whole.
+/// GOSSAMER_CONFIG. With `for_nodes`, the configuration is not checked as a whole, because the
+/// nodes of `gossamer cluster` will complete it and check it themselves.
 [[nodiscard]] command_line read_command_line(std::span<const std::string> arguments,
                                              bool for_nodes = false);
 

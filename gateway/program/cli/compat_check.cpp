@@ -101,7 +101,8 @@ std::optional<comparison> compare_redis_parser(const boost::json::object& option
   const auto name = parser == nullptr     ? "msgpack"
                     : parser->is_string() ? lower_case(parser->get_string())
                                           : "";
-  const bool is_msgpack = name.find("pack") != std::string::npos;  // msgpack, notepack.io
+  // The names msgpack and notepack.io mean the same format.
+  const bool is_msgpack = name.find("pack") != std::string::npos;
   if (!is_msgpack && name != "json") {
     return comparison{"adapter.parser", "unknown",
                       "gossamer reads and writes only msgpack and JSON"};

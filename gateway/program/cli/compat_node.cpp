@@ -16,7 +16,7 @@
 namespace gossamer::cli {
 namespace {
 
-// gateway/npm_package/lib/releases.cjs enforces these releases.
+// The supported releases of socket.io, which gateway/npm_package/lib/releases.cjs enforces.
 constexpr int supported_major = 4;
 constexpr int supported_minor_min = 6;
 
@@ -24,7 +24,7 @@ constexpr int supported_minor_min = 6;
 constexpr std::array frameworks{"@nestjs/platform-socket.io", "@feathersjs/socketio",
                                 "boardgame.io", "y-socket.io", "sails-hook-sockets"};
 
-/// The values are ordered from best to worst.
+/// Whether a project runs unchanged. The values are an ordered scale from best to worst.
 enum class fit { yes, perhaps, no };
 
 struct remark {
@@ -120,7 +120,8 @@ std::optional<int> take_number(std::string_view& text) {
   return number;
 }
 
-/// Judges a version, or a range such as `^4.7.0`, `~4.5` or `4.x`. Any other range perhaps fits.
+/// Judges a version of socket.io, or a range such as `^4.7.0`, `~4.5` or `4.x`. Any other form of
+/// range gives `perhaps`.
 fit fit_of(std::string_view range) {
   if (range.find_first_of(" |/") != std::string_view::npos) return fit::perhaps;
   const bool allows_later_minor = range.starts_with('^');
@@ -154,7 +155,7 @@ std::vector<remark> judge_releases(const node_project& project) {
   for (const auto* const name : frameworks) {
     if (!declared_range(project, name)) continue;
     auto folder = find_installed(project.folder, name);
-    // boardgame.io has a recent socket.io, but its server uses that of another package.
+    // boardgame.io has a recent socket.io, but its server uses the copy in koa-socket-2.
     if (folder && std::string_view(name) == "boardgame.io")
       folder = find_installed(*folder, "koa-socket-2").value_or(*folder);
     const auto version = folder ? installed_socket_io(*folder) : std::nullopt;

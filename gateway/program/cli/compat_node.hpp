@@ -1,4 +1,4 @@
-// Whether a Node project runs unchanged on the npm package socket.io-gossamer.
+// Judges whether a Node project runs unchanged on the npm package socket.io-gossamer.
 //
 // It reads manifests, and never the project's code.
 #pragma once
@@ -11,12 +11,13 @@
 namespace gossamer::cli {
 
 struct node_project {
-  boost::json::object package;   // package.json
-  boost::json::object options;   // of `new Server(...)`
-  std::filesystem::path folder;  // where the search for installed packages begins
+  boost::json::object package;   // The content of package.json.
+  boost::json::object options;   // The options of `new Server(...)`.
+  std::filesystem::path folder;  // Where the search for installed packages begins.
 };
 
-/// Returns the verdict, the command and notes, as lines. Empty without a Socket.IO server.
+/// Returns lines with the verdict, the command that starts the project, and notes. Returns an empty
+/// text if the project has no Socket.IO server.
 [[nodiscard]] std::string advise_on_node_package(const node_project& project);
 
 }  // namespace gossamer::cli

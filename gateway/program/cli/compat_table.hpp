@@ -12,9 +12,9 @@ namespace gossamer::cli {
 
 struct compat_row {
   std::vector<std::string_view> names;
-  std::string_view state;        // same, differs or missing
-  std::string_view explanation;  // what takes its place, or why nothing does
-  int major_version_min = 0;     // an older release of the package counts as missing
+  std::string_view state;        // `same`, `differs` or `missing`.
+  std::string_view explanation;  // What gossamer offers instead, or why it offers nothing.
+  int major_version_min = 0;     // An older release of the package counts as missing.
 };
 
 [[nodiscard]] std::span<const compat_row> package_rows();

@@ -19,25 +19,27 @@ namespace {
 
 namespace fs = std::filesystem;
 
+/// Returns true for the socket of a single server, which is a server without a cluster.
 bool is_single(const fs::path& socket) {
   return socket.extension() == ".single";
 }
 
-/// Only root can have made the folder, for a service of another user.
+/// Returns true if only root can have made the folder, as it does for a service of another user.
 bool is_made_by_root(const fs::path& folder) {
   struct stat parent {};
   return ::stat(folder.parent_path().c_str(), &parent) == 0 && parent.st_uid == 0 &&
          (parent.st_mode & (S_IWGRP | S_IWOTH)) == 0;
 }
 
-/// Somebody else may have made the socket first. He must not get a secret.
+/// Returns true if the user behind the socket may get our request. Another user may have made the
+/// socket first, and must not get a secret.
 bool is_trusted(uid_t peer, const fs::path& socket) {
   return peer == ::geteuid() || peer == 0 ||
          (::geteuid() == 0 && is_made_by_root(socket.parent_path()));
 }
 
-/// Sends one HTTP request, and reads until the node closes the connection. Empty if no node
-/// answers.
+/// Sends one HTTP request, and reads until the node closes the connection. Returns nothing if no
+/// node answers.
 std::optional<node_answer> ask_at(const fs::path& socket, const node_request& request) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
@@ -53,7 +55,7 @@ std::optional<node_answer> ask_at(const fs::path& socket, const node_request& re
   socklen_t peer_size = sizeof peer;
   const bool is_connected =
       ::connect(fd, reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0;
-  // No later process takes the name of a single server that was killed.
+  // The socket of a killed server without a cluster is removed, as no later process takes its name.
   if (!is_connected && errno == ECONNREFUSED && is_single(socket)) (void)::unlink(socket.c_str());
   if (is_connected && ::getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &peer_size) == 0 &&
       is_trusted(peer.uid, socket)) {
@@ -77,6 +79,7 @@ std::optional<node_answer> ask_at(const fs::path& socket, const node_request& re
                      peer.pid, socket};
 }
 
+/// Throws if several servers are running, and at least one of them has no cluster.
 void refuse_ambiguity(std::vector<fs::path> sockets) {
   if (sockets.size() < 2 || std::ranges::none_of(sockets, is_single)) return;
   const node_request probe{.node = "", .target = "/", .is_repeatable = false, .timeout_seconds = 1};
@@ -98,8 +101,9 @@ std::optional<std::string> application_at(const fs::path& socket) {
   return answer->status == 200 ? answer->body : "";
 }
 
-/// Up to release 0.5, a single Node process has no control socket. A command that reaches another
-/// server there must still reach it, so it passes over these processes, and says so.
+/// Removes the sockets of Node applications without a cluster if another server runs, and tells the
+/// user. Up to release 0.5 such an application has no control socket, and a command that reaches
+/// the other server with that release must still reach it.
 void skip_single_applications(std::vector<fs::path>& sockets, bool needs_native_server) {
   if (sockets.size() < 2 || std::ranges::none_of(sockets, is_single)) return;
   std::vector<fs::path> singles;
@@ -121,7 +125,8 @@ void skip_single_applications(std::vector<fs::path>& sockets, bool needs_native_
   }
 }
 
-/// An event must not reach the clients of whichever Node application has the first name.
+/// Throws if the sockets belong to several applications. An event must not reach the clients of
+/// whichever Node application has the first name.
 void refuse_several_applications(const std::vector<fs::path>& sockets) {
   if (sockets.size() < 2) return;
   std::set<std::string> identities;
@@ -155,7 +160,7 @@ std::optional<node_answer> ask(const node_request& request) {
   if (request.preferred.empty()) skip_single_applications(sockets, request.target == "/emit");
   if (request.target == "/emit") refuse_several_applications(sockets);
   if (request.preferred.empty()) refuse_ambiguity(sockets);
-  // A trace continues only within its cluster.
+  // A trace that has begun at the preferred socket continues only within that node's cluster.
   if (!request.preferred.empty())
     std::erase_if(sockets, [&request](const fs::path& socket) {
       return socket != request.preferred && (is_single(socket) || is_single(request.preferred));

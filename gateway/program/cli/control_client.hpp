@@ -1,4 +1,5 @@
-// Sends a request to the control socket of a node of this machine.
+// Lets commands ask a running node of this machine, by an HTTP request to the node's Unix control
+// socket (gateway/control/control_socket.hpp). A single server is a server without a cluster.
 #pragma once
 
 #include <optional>
@@ -6,33 +7,35 @@
 
 namespace gossamer::cli {
 
-/// Where nodes have their control sockets: RUNTIME_DIRECTORY, which systemd sets, or
-/// `gossamer-UID` in XDG_RUNTIME_DIR or in /tmp.
+/// Returns the folder of the control sockets: GOSSAMER_CLUSTER_CONTROL_DIR, or RUNTIME_DIRECTORY,
+/// which systemd sets, or `gossamer-UID` in XDG_RUNTIME_DIR or in /tmp.
 [[nodiscard]] std::string control_folder();
 
 struct node_request {
-  std::string node;  // empty: any
+  std::string node;  // The name of the node to ask. If it is empty, any node may answer.
   std::string folder = control_folder();
   std::string method = "GET";
   std::string target;
   std::string body{};
-  bool allows_single = false;  // A server without a cluster may answer too. Its name is its pid.
-  bool is_repeatable = true;   // If a node takes it but does not answer, the next one gets it.
-  int timeout_seconds = 5;     // for each node
-  std::string preferred{};     // This socket is asked first.
+  bool allows_single = false;  // If true, a single server may answer too. Its name is its pid.
+  /// If true, the next node gets a request that a node has taken but not answered.
+  bool is_repeatable = true;
+  int timeout_seconds = 5;  // Each node has this time to answer.
+  std::string preferred{};  // The path of the socket that is asked first.
 };
 
 struct node_answer {
   int status = 0;
   std::string body;
-  int pid = 0;  // of the node
+  int pid = 0;  // The process id of the node.
   std::string socket{};
 };
 
-/// Empty if no node answers. Errors: throws std::invalid_argument if a single server runs beside
-/// other servers, and the request names none.
+/// Returns the first answer, or nothing if no node answers.
+/// Errors: throws std::invalid_argument if a single server runs beside other servers, and the
+/// request names no node.
 [[nodiscard]] std::optional<node_answer> ask(const node_request& request);
-/// Prints the answer, or that there is none, and returns the exit code.
+/// Prints the answer, or that no node has answered, and returns the exit code.
 int print(const node_request& request, const std::optional<node_answer>& answer);
 
 }  // namespace gossamer::cli

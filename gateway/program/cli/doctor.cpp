@@ -32,7 +32,7 @@ constexpr std::uint64_t backlog_wanted = 4096;
 constexpr std::uint64_t outgoing_ports_min = 28'000;
 constexpr double secret_bits_min = 100;
 
-/// An estimate from above: as if the characters were independent.
+/// Returns an upper estimate of the secret's entropy, as if its characters were independent.
 double bits_in(std::string_view secret) {
   std::array<double, 256> counts{};
   for (const char character : secret) ++counts.at(static_cast<unsigned char>(character));
@@ -89,13 +89,13 @@ void examine_peers(const host_facts& facts, std::vector<finding>& findings) {
   }
 }
 
-/// Empty if the file cannot be read.
+/// Returns the file's content, or an empty text if the file cannot be read.
 std::string text_in(const std::string& path) {
   auto text = read_whole_file(path);
   return text ? std::move(*text) : std::string();
 }
 
-/// The numbers in the line that begins with `name`.
+/// Returns the numbers in the first line that begins with `name`.
 std::vector<std::uint64_t> numbers_after(const std::string& text, std::string_view name) {
   std::istringstream lines(text);
   for (std::string line; std::getline(lines, line);) {
@@ -134,7 +134,7 @@ void read_limits(const std::string& pid, host_facts& facts) {
 }
 
 void read_peers(const std::string& members, host_facts& facts) {
-  constexpr std::chrono::seconds probe_time{15};  // each peer is probed in this time
+  constexpr std::chrono::seconds probe_time{15};  // A node probes each peer within this time.
   const auto document = boost::json::parse(members);
   const auto& self = document.at("self").at("name").as_string();
   for (const auto& member : document.at("members").as_array()) {
@@ -274,7 +274,7 @@ std::optional<int> run_doctor(int argc, char** argv) {
     fmt::print(stderr, "gossamer: there is no process {}\n", pid);
     return 1;
   }
-  // A server raises its soft limit when it starts, so that of the shell does not count.
+  // A server raises its soft limit when it starts, so the shell's soft limit does not count.
   if (pid == 0) facts.fds_soft.reset();
   fmt::print("{}\n", pid == 0 ? "no node runs here: these are the limits of this shell; "
                                 "for a single server, give --pid"

@@ -19,43 +19,43 @@
 
 namespace gossamer::cli {
 
-/// How the node reaches another one.
+/// How the examined node reaches another node.
 struct peer_facts {
   std::string name;
   std::string address;
   bool is_up = false;
   bool by_tcp = false;
   bool by_udp = false;
-  bool is_new = false;  // UDP has not been tried yet
+  bool is_new = false;  // True if the peer is so new that UDP may not have been tried yet.
 };
 
-/// What was found. Facts that could not be read are empty.
+/// The facts about a process and its machine. Facts that could not be read are empty.
 struct host_facts {
   std::optional<std::uint64_t> fds_soft;
   std::optional<std::uint64_t> fds_hard;
   std::optional<std::uint64_t> somaxconn;
-  std::optional<std::uint64_t> first_port;  // of outgoing connections
+  std::optional<std::uint64_t> first_port;  // The range of ports for outgoing connections.
   std::optional<std::uint64_t> last_port;
-  std::optional<std::uint64_t> memory_bytes;  // available
+  std::optional<std::uint64_t> memory_bytes;  // The memory that is available.
   cgroup_limits group;
   std::size_t cores = 1;
-  std::optional<bool> clock_is_set;  // by NTP or another source
+  std::optional<bool> clock_is_set;  // True if NTP or another source synchronises the clock.
   std::optional<std::string> secret;
-  std::uint64_t connections = 100'000;  // that are wanted
+  std::uint64_t connections = 100'000;  // The number of connections that the operator wants.
   std::vector<peer_facts> peers;
 };
 
 struct finding {
   bool good = true;
   std::string text;
-  std::string cure;  // empty if it is good
+  std::string cure;  // What the operator should change. Empty if the finding is good.
 };
 
-/// Pure.
+/// Judges each fact that is known. Pure.
 [[nodiscard]] std::vector<finding> examine(const host_facts& facts);
 
-/// Runs the command: 0 if all is good, 1 if something should change, 2 for wrong arguments. Empty
-/// if the arguments are for something else.
+/// Runs the command and returns the exit code: 0 if all is good, 1 if something should change, 2
+/// for wrong arguments. Returns nothing if the arguments are for another command.
 [[nodiscard]] std::optional<int> run_doctor(int argc, char** argv);
 
 }  // namespace gossamer::cli

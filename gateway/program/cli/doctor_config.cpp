@@ -23,7 +23,8 @@
 namespace gossamer::cli {
 namespace {
 
-// This covers the packet's type, its ack id and the name of the event.
+// The bytes that a packet adds to a whisper (an event from client to client): the packet's type,
+// its ack id and the name of the event.
 constexpr std::size_t whisper_framing_bytes = 64;
 
 using file_loader = std::function<void(const std::string& path)>;
@@ -132,7 +133,7 @@ void load_store_files(const config::settings& config, file_checks& files) {
     namespace fs = std::filesystem;
     const auto connector = storage::connector_for([url] { return url; });
     const fs::path folder = fs::absolute(path).parent_path() / "";
-    // The server creates its state folder.
+    // The server creates its state folder, so a database in that folder needs no existing folder.
     const std::string& state = config.server.cluster.state_dir;
     if (state.empty() || folder.lexically_normal() != (fs::absolute(state) / "").lexically_normal())
       require_access(folder, W_OK);

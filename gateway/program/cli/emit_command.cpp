@@ -25,7 +25,7 @@
 namespace gossamer::cli {
 namespace {
 
-/// The options that the server has too, from the same variables.
+/// The options for Redis. The server has the same options, and reads the same variables.
 struct redis_settings {
   std::string url = "redis://127.0.0.1:6379";
   std::string key = "socket.io";
@@ -65,7 +65,8 @@ int report(const redis_emitter& emitter, const result<std::size_t>& server_count
   return 1;
 }
 
-// Earlier releases know only Redis, so without any option its default address comes first.
+// Earlier releases send only through Redis. So without any option, Redis's default address is tried
+// before the nodes of this machine.
 int send_event(const control::emit_request& event, std::size_t value_count,
                const redis_settings& settings, node_request request, bool names_node) {
   request.body = to_json(event);

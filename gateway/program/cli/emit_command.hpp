@@ -8,8 +8,8 @@
 
 namespace gossamer::cli {
 
-/// Runs the command: 0 if a server has heard the event, 1 if not, 2 for wrong arguments. Empty if
-/// the arguments are for something else.
+/// Runs the command and returns the exit code: 0 if a server has received the event, 1 if not, 2
+/// for wrong arguments. Returns nothing if the arguments are for another command.
 [[nodiscard]] std::optional<int> run_emit_command(int argc, char** argv);
 
 }  // namespace gossamer::cli

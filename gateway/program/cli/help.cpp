@@ -175,7 +175,7 @@ std::string roff_escaped(std::string_view text) {
       case '^': output += "\\(ha"; break;
       case '~': output += "\\(ti"; break;
       case '\n': output += ' '; break;
-      // A line that begins with a dot would be a request.
+      // roff would read a line that begins with a dot as a command.
       case '.': output += output.empty() ? "\\&." : "."; break;
       default: output += character;
     }

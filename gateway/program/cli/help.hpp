@@ -16,11 +16,11 @@ inline constexpr std::string_view print_man_page_flag_help =
     "print the man page as roff, then exit";
 inline constexpr std::string_view version_flag_help = "print the version, then exit";
 
-/// What `gossamer --help` prints above the options: how to give them, and the commands.
+/// Returns what `gossamer --help` prints above the options: how to give them, and the commands.
 [[nodiscard]] std::string help_introduction();
 
-/// The roff source of gossamer(1). It has no date and nothing of this machine, so that builds are
-/// reproducible.
+/// Returns the roff source of gossamer(1). It has no date and nothing of this machine, so that
+/// builds are reproducible.
 [[nodiscard]] std::string man_page(std::string_view version);
 
 /// Makes roff print `text` literally, also at the start of a line or inside a quoted argument.

@@ -38,7 +38,7 @@ int rebalance(node_request request, const rebalance_options& options) {
   });
 }
 
-/// Prints again each second, over the text before, until the node has ended.
+/// Clears the screen and prints the node's answer each second, until the node has ended.
 int watch(const node_request& request) {
   constexpr const char* clear_screen = "\x1b[H\x1b[2J";
   for (;;) {
@@ -83,7 +83,7 @@ std::optional<node_answer> ask_node(const std::string& name, const std::string& 
 
 namespace {
 
-/// The commands and what their arguments are read into.
+/// The parsers of the commands, and the variables that receive their arguments.
 struct command_set {
   command_set();
   [[nodiscard]] bool contains(std::string_view name) const;
@@ -196,7 +196,7 @@ int command_set::run() {
 std::optional<int> run_node_command(int argc, char** argv) {
   command_set commands;
   if (argc < 2 || !commands.contains(argv[1])) return std::nullopt;
-  // An id may begin with `-`, which would make it a flag.
+  // A session id may begin with `-`, and would be read as a flag. So such an id moves behind `--`.
   std::vector<std::string> arguments(argv + 1, argv + argc);
   std::stable_partition(arguments.begin(), arguments.end(), [](const std::string& argument) {
     return !argument.starts_with('-') || !short_id::looks_like(argument);
@@ -204,7 +204,7 @@ std::optional<int> run_node_command(int argc, char** argv) {
   const bool has_such_id =
       arguments.back().starts_with('-') && short_id::looks_like(arguments.back());
   if (has_such_id) arguments.insert(arguments.end() - 1, "--");
-  std::reverse(arguments.begin(), arguments.end());  // as CLI11 wants them
+  std::reverse(arguments.begin(), arguments.end());  // CLI11 wants the last argument first.
   ignore_leading_zeros(commands.app);
   try {
     commands.app.parse(std::move(arguments));

@@ -10,7 +10,7 @@
 //     gossamer keyring                                the names of the node's keys
 //     gossamer keyring install|use|remove [--file F]  changes them; the secret is in F or on stdin
 //
-// `--node NAME` chooses the node. Without it, the first one that answers is asked.
+// `--node NAME` chooses the node. Without that flag, the first node that answers is used.
 #pragma once
 
 #include "gateway/program/cli/control_client.hpp"
@@ -20,11 +20,12 @@
 
 namespace gossamer::cli {
 
-/// Runs such a command and returns the exit code: 0, 1 if no node answers or the node refuses, 2
-/// for wrong arguments. Empty if the arguments are for the server.
+/// Runs one of these commands and returns the exit code: 0, 1 if no node answers or the node
+/// refuses, 2 for wrong arguments. Returns nothing if the arguments name no such command.
 [[nodiscard]] std::optional<int> run_node_command(int argc, char** argv);
 
-/// Asks a node of this machine: with an empty name the first one that answers. Empty if none does.
+/// Sends `GET target` to the named node, or to any node if the name is empty. Returns nothing if no
+/// node answers.
 [[nodiscard]] std::optional<node_answer> ask_node(const std::string& name,
                                                   const std::string& folder,
                                                   const std::string& target);

@@ -11,7 +11,8 @@
 namespace gossamer::cli {
 namespace {
 
-/// Empty after it has said why.
+/// Reads each node's number of clients from the answer. Returns nothing if there is no answer, or
+/// after printing why the cluster cannot be rebalanced.
 std::optional<control::clients_by_node> clients_in(const std::optional<std::string>& answer) {
   if (!answer) return std::nullopt;
   const auto nodes = from_json<std::vector<control::node_clients>>(*answer);

@@ -9,12 +9,13 @@
 namespace gossamer::cli {
 
 struct rebalance_options {
-  std::size_t rate = 100;  // clients a second, in the whole cluster
+  std::size_t rate = 100;  // The clients to close each second, in the whole cluster.
   std::size_t tolerance_percent = 10;
 };
 
-/// `post(body)` sends `POST /rebalance` to a node, and returns its answer, or nothing after it has
-/// said why. Prints a line each second. Returns the exit code: 0 when the nodes are even.
+/// Rebalances the cluster, and prints a line each second. Returns the exit code, which is 0 once
+/// the nodes are even. `post(body)` must send `POST /rebalance` to a node and return the answer, or
+/// print an error and return nothing.
 [[nodiscard]] int run_rebalance(
     const rebalance_options& options,
     const std::function<std::optional<std::string>(const std::string& body)>& post);

@@ -5,7 +5,8 @@
 namespace gossamer::cli {
 namespace {
 
-// Behind round robin, one of N closed clients reaches a given node.
+// The plan is stuck after this many closes for each node without progress. The limit grows with the
+// cluster, because round robin over N nodes sends only one of N clients to a given node.
 constexpr std::size_t vain_closes_per_node = 10;
 
 std::size_t distance(std::size_t a, std::size_t b) {

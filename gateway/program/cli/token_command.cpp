@@ -24,7 +24,8 @@ struct wanted_token {
   std::int64_t ttl_ms = 3'600'000;
 };
 
-/// Checks it as backend mode does, up to the revocations and the hook.
+/// Checks the token as backend mode does, except for revocations and the connect hook. Returns what
+/// the token grants.
 outcome<backend::grant> grant_in(const std::string& text, const backend::settings& settings) {
   const token_checker checker(settings.token_rules(backend::load_secrets(settings).tokens,
                                                    logger(log_level::warn, stderr_sink())));
@@ -44,7 +45,8 @@ int make_token(const wanted_token& request, backend::settings settings) {
   if (secrets.empty())
     throw std::invalid_argument(
         "only auth_secret or auth_secret_file can sign a token; give one, or --config FILE");
-  // With whole seconds, a token that is made just after a revocation would fall under it.
+  // `iat` has milliseconds. With whole seconds, a revocation would also hit a token that is made
+  // just after it.
   const double now = std::floor(wall_seconds() * 1000) / 1000;
   boost::json::object claims{
       {"iat", now}, {"exp", static_cast<std::int64_t>(std::ceil(now)) + request.ttl_ms / 1000}};

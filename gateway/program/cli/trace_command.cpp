@@ -38,12 +38,14 @@ std::string shown_line(std::uint64_t time_us, const boost::json::object& fields)
   return text;
 }
 
-/// Each line waits for one more poll, so that an earlier one of another node can come before it.
+/// Prints the lines of a trace in the order of their times. Each line waits for one more poll, so
+/// that an earlier line of another node can come before it.
 class line_printer {
  public:
   explicit line_printer(bool as_json) : as_json_(as_json) {}
 
-  /// False if the output has been closed.
+  /// Takes the lines of a poll, and prints the lines that have waited. Returns false if stdout has
+  /// been closed.
   bool print(const std::string& new_lines) {
     const std::uint64_t until = waiting_.empty() ? 0 : waiting_.rbegin()->first;
     std::istringstream input(new_lines);
@@ -63,7 +65,7 @@ class line_printer {
   std::multimap<std::uint64_t, std::string> waiting_;
 };
 
-// In a roll, the next node of this machine continues the trace.
+// In a rolling restart, the next node of this machine continues the trace.
 int follow_trace(node_request request, bool as_json, time_point until) {
   constexpr milliseconds poll_interval{100};
   constexpr seconds patience{10};

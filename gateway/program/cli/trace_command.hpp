@@ -5,8 +5,8 @@
 
 namespace gossamer::cli {
 
-/// Returns the exit code: 0, 1 for a failure, or 2 for wrong arguments. Empty if the arguments are
-/// for another command.
+/// Runs the command and returns the exit code: 0, 1 for a failure, or 2 for wrong arguments.
+/// Returns nothing if the arguments are for another command.
 [[nodiscard]] std::optional<int> run_trace_command(int argc, char** argv);
 
 }  // namespace gossamer::cli
