@@ -28,7 +28,7 @@ std::vector<message> chunked_bodies::send(const node_id& target, message outgoin
 }
 
 void chunked_bodies::add(const node_id& target, message outgoing, messages& ready) {
-  direction key{target};
+  body_key key{target};
   outgoing_body transfer;
   const auto take_body = [&](auto& content) {
     key.stream = content.stream;
@@ -42,13 +42,13 @@ void chunked_bodies::add(const node_id& target, message outgoing, messages& read
   }
   transfer.last_message = std::move(outgoing);
   remove(key, ready);  // A faulty node may use a stream number twice.
-  if (leaving_.emplace(key, std::move(transfer)).second) turns_[target].waiting.push_back(key);
+  if (leaving_.emplace(key, std::move(transfer)).second) queues_[target].waiting.push_back(key);
 }
 
 void chunked_bodies::begin_bodies(const node_id& target, messages& ready) {
-  turns& queue = turns_[target];
+  body_queue& queue = queues_[target];
   while (!queue.waiting.empty()) {
-    const direction next = queue.waiting.front();
+    const body_key next = queue.waiting.front();
     outgoing_body& transfer = leaving_.at(next);
     if (queue.begun_bytes != 0 && queue.begun_bytes + transfer.body.size() > begun_max) return;
     queue.waiting.pop_front();
@@ -56,10 +56,10 @@ void chunked_bodies::begin_bodies(const node_id& target, messages& ready) {
     transfer.has_begun = true;
     next_parts(next, ready);
   }
-  if (queue.begun_bytes == 0) turns_.erase(target);
+  if (queue.begun_bytes == 0) queues_.erase(target);
 }
 
-void chunked_bodies::next_parts(const direction& key, messages& ready) {
+void chunked_bodies::next_parts(const body_key& key, messages& ready) {
   outgoing_body& transfer = leaving_.at(key);
   const auto add_parts = [&](auto& last) {
     while (transfer.body.size() - transfer.window.sent() > part_max) {
@@ -91,13 +91,13 @@ bool chunked_bodies::queue_behind_body(const node_id& target, forward_request& r
   return false;
 }
 
-void chunked_bodies::remove(const direction& key, messages& ready) {
+void chunked_bodies::remove(const body_key& key, messages& ready) {
   auto entry = leaving_.extract(key);
   if (entry.empty()) return;
   if (entry.mapped().has_begun) {
-    turns_[key.peer].begun_bytes -= entry.mapped().body.size();
+    queues_[key.peer].begun_bytes -= entry.mapped().body.size();
   } else {
-    std::erase(turns_[key.peer].waiting, key);
+    std::erase(queues_[key.peer].waiting, key);
   }
   for (auto& request : entry.mapped().later_requests) {
     if (queue_behind_body(key.peer, request)) continue;
@@ -114,7 +114,7 @@ std::vector<message> chunked_bodies::on_credit(const node_id& sender,
   const auto owed_entry = credits_owed_.find(sender);
   if (owed_entry != credits_owed_.end() && --owed_entry->second == 0)
     credits_owed_.erase(owed_entry);
-  const direction key{sender, credit.stream, !credit.to_session};
+  const body_key key{sender, credit.stream, !credit.to_session};
   const auto entry = leaving_.find(key);
   if (entry == leaving_.end() || !entry->second.has_begun) return {};
   // A peer cannot have got more than was sent.
@@ -160,7 +160,7 @@ std::optional<std::string> chunked_bodies::complete(const node_id& sender,
   return take({sender, last.stream, false}, last.body);
 }
 
-std::optional<std::string> chunked_bodies::take(const direction& key, const bytes& last) {
+std::optional<std::string> chunked_bodies::take(const body_key& key, const bytes& last) {
   auto entry = arriving_.extract(key);
   if (entry.empty()) return std::string(last.view());
   incoming_body& transfer = entry.mapped();
@@ -203,7 +203,7 @@ void chunked_bodies::lose(const node_id& peer) {
   std::erase_if(leaving_, is_lost);
   std::erase_if(arriving_, is_lost);
   held_bytes_.erase(peer);
-  turns_.erase(peer);
+  queues_.erase(peer);
   credits_owed_.erase(peer);
 }
 

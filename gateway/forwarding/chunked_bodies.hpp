@@ -78,11 +78,11 @@ class chunked_bodies {
  private:
   /// Identifies a body by its peer, its stream, and whether it goes to the session or to the
   /// client.
-  struct direction {
+  struct body_key {
     node_id peer;
     std::uint64_t stream = 0;
     bool to_session = false;
-    auto operator<=>(const direction&) const = default;
+    auto operator<=>(const body_key&) const = default;
   };
   struct outgoing_body {
     cluster::message last_message;  // The request or answer, which will carry the last part.
@@ -93,9 +93,9 @@ class chunked_bodies {
     bool has_begun = false;
   };
   /// The bodies that wait for their turn to go to one node.
-  struct turns {
+  struct body_queue {
     std::size_t begun_bytes = 0;
-    std::deque<direction> waiting;
+    std::deque<body_key> waiting;
   };
   struct incoming_body {
     std::string body;
@@ -106,16 +106,16 @@ class chunked_bodies {
   using messages = std::vector<cluster::message>;
   void add(const node_id& target, cluster::message outgoing, messages& ready);
   void begin_bodies(const node_id& target, messages& ready);
-  void next_parts(const direction& key, messages& ready);
-  void remove(const direction& key, messages& ready);
+  void next_parts(const body_key& key, messages& ready);
+  void remove(const body_key& key, messages& ready);
 
-  [[nodiscard]] std::optional<std::string> take(const direction& key, const bytes& last);
+  [[nodiscard]] std::optional<std::string> take(const body_key& key, const bytes& last);
   void release(const node_id& sender, std::size_t size);
 
-  std::map<direction, outgoing_body> leaving_;
-  std::map<node_id, turns> turns_;
+  std::map<body_key, outgoing_body> leaving_;
+  std::map<node_id, body_queue> queues_;
   std::map<node_id, std::size_t> credits_owed_;
-  std::map<direction, incoming_body> arriving_;
+  std::map<body_key, incoming_body> arriving_;
   std::map<node_id, std::size_t> held_bytes_;  // The bytes in `arriving_`, by sender.
 };
 

@@ -47,7 +47,7 @@ void channel_to_other_node::closed() {
 // -- at the session -------------------------------------------------------------------------------
 
 void frames_for_node::add(const relay_end& source, std::vector<shared_frame> frames) {
-  of_lane& lane_state = lanes_[static_cast<std::size_t>(source.home.index())];
+  lane_batch& lane_state = lanes_[static_cast<std::size_t>(source.home.index())];
   lane_state.batch.add(source.stream, std::move(frames));
   if (lane_state.batch.is_full()) return flush(source);
   if (std::exchange(lane_state.will_flush, true)) return;

@@ -50,11 +50,11 @@ class frames_for_node final : public std::enable_shared_from_this<frames_for_nod
   void flush(const relay_end& source);
 
  private:
-  struct alignas(64) of_lane {
+  struct alignas(64) lane_batch {
     relay_batch batch;
     bool will_flush = false;
   };
-  std::vector<of_lane> lanes_;
+  std::vector<lane_batch> lanes_;
   /// Ensures that messages are sent in the order in which they have used `sent_frames_`.
   std::mutex mutex_;
   sent_frames sent_frames_;

@@ -74,12 +74,12 @@ std::vector<session_lookup::outcome> session_lookup::expire(time_point now) {
   return outcomes;
 }
 
-session_lookup::outcome session_lookup::retry_or_end(place entry) {
+session_lookup::outcome session_lookup::retry_or_end(lookup_iterator entry) {
   if (--entry->second.attempts_left > 0) return {.ask_again = entry->first};
   return end(entry, std::nullopt);
 }
 
-session_lookup::outcome session_lookup::end(place entry, std::optional<node_id> owner) {
+session_lookup::outcome session_lookup::end(lookup_iterator entry, std::optional<node_id> owner) {
   const session_id id = entry->second.id;
   if (owner && owners_.insert_or_assign(id, *owner).second) {
     owners_order_.push_back(id);

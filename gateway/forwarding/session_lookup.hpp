@@ -70,9 +70,9 @@ class session_lookup {
   [[nodiscard]] bool empty() const { return lookups_.empty(); }
 
  private:
-  using place = std::map<std::uint64_t, open_lookup>::iterator;
-  [[nodiscard]] outcome end(place entry, std::optional<node_id> owner);
-  [[nodiscard]] outcome retry_or_end(place entry);
+  using lookup_iterator = std::map<std::uint64_t, open_lookup>::iterator;
+  [[nodiscard]] outcome end(lookup_iterator entry, std::optional<node_id> owner);
+  [[nodiscard]] outcome retry_or_end(lookup_iterator entry);
 
   /// The lookups by request number, so the oldest comes first.
   std::map<std::uint64_t, open_lookup> lookups_;

@@ -23,7 +23,7 @@ constexpr std::size_t vectors_max = 64;  // The frames in one system call.
 // After these writes, other connections get their turn.
 constexpr std::size_t writes_per_turn = 16;
 // This much plaintext is encrypted before the result is sent.
-constexpr std::size_t sealed_at_once = 128U << 10U;
+constexpr std::size_t encrypted_bytes_max = 128U << 10U;
 // A closing connection discards the input of this many reads, each of at most 64 KiB.
 constexpr std::uint8_t linger_reads_max = 200;
 constexpr milliseconds linger_time{2'000};
@@ -335,9 +335,9 @@ bool connection::write_tls() {
     if (!push_backlog()) return false;
     if (blocked_ || tls_->handshaking() || queue_.empty()) return true;
     std::size_t encrypted_bytes = 0;
-    while (!queue_.empty() && encrypted_bytes < sealed_at_once) {
+    while (!queue_.empty() && encrypted_bytes < encrypted_bytes_max) {
       const std::span frames(vectors.data(), queue_.gather(vectors.data(), vectors.size()));
-      const auto plaintext = joined_front(frames).substr(0, sealed_at_once);
+      const auto plaintext = joined_front(frames).substr(0, encrypted_bytes_max);
       if (!tls_->write(plaintext)) {
         finish(errc::tls_failed);
         return false;

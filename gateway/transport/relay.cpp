@@ -14,7 +14,7 @@ namespace gossamer::transport {
 namespace {
 
 // After a client has ended its side, its connection waits this long for the session's last frames.
-constexpr seconds last_frames_take{2};
+constexpr seconds last_frames_timeout{2};
 constexpr milliseconds congestion_pause{10};
 // The front reports the progress of a client that reads slowly at this interval.
 constexpr milliseconds report_interval{100};
@@ -148,7 +148,7 @@ void relay_front::report_closed() {
 
 bool relay_front::on_half_closed() {
   report_closed();
-  ends_at_ = connection_.home().now() + last_frames_take;
+  ends_at_ = connection_.home().now() + last_frames_timeout;
   wake_by(ends_at_);
   return true;
 }
