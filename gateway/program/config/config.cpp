@@ -74,9 +74,10 @@ std::string in_quotes(std::string_view text) {
   return output + '"';
 }
 
-// `cookie` also takes the cookie's name, or an empty text for none.
+// The option `cookie` also takes the cookie's name, which this function moves to `cookie_name`. An
+// empty text turns the cookie off.
 std::vector<given_value> with_cookie_name(const std::vector<given_value>& values) {
-  // Never names, so that `off` cannot turn the cookie on.
+  // These words are never taken as names, so that `off` cannot turn the cookie on.
   constexpr std::array switches{"true", "false", "1", "0", "on", "off", "yes", "no"};
   std::vector<given_value> entries;
   for (auto entry : values) {
@@ -184,7 +185,8 @@ std::optional<problem> effective_settings::check() const {
     return problem{"store and store_file: give only one"};
   if (values_.store_file.find("://") != std::string::npos)
     return problem{"store_file: must be a file; give a URL as store"};
-  // --print-config prints all three, and what it prints must be a valid file.
+  // `host` and `port` may stand beside `listen` if they have their defaults, because --print-config
+  // prints all three options, and its output must be a valid file.
   const settings defaults;
   const bool has_host = values_.host != defaults.host;
   if (!values_.listen.empty() && (has_host || values_.port != defaults.port)) {

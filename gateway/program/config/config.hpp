@@ -43,7 +43,7 @@ struct settings {
   std::string host = "::";
   int port = 3000;
   std::vector<std::string> listen;
-  std::string unix_mode;  // octal digits
+  std::string unix_mode;  // The permissions of Unix sockets, in octal digits.
   std::string tls_cert;
   std::string tls_key;
   std::string web_dir;
@@ -63,25 +63,25 @@ struct settings {
   [[nodiscard]] bool has_store() const { return !store.empty() || !store_file.empty(); }
 };
 
-/// The table of all options, sorted by name, for these settings. An option of a group, such as
-/// `cookie.name` in the server's table, is called `cookie_name` here.
+/// Returns the table of all options, sorted by name. Its rows point into `config`. An option of a
+/// group, such as `cookie.name` in the server's table, is called `cookie_name` here.
 [[nodiscard]] std::vector<option> all_options(settings& config);
-/// The part of it that only the application `backend` has.
+/// Returns the options that only `--app backend` has.
 [[nodiscard]] std::vector<option> backend_options(backend::settings& config);
-/// The whole table with the defaults.
+/// Returns the table of all options, with their default values.
 [[nodiscard]] std::span<const option> known_options();
-/// The name that an option had in an earlier release, which still works; or empty.
+/// Returns the name that an option had in an earlier release and that still works, or an empty
+/// text.
 [[nodiscard]] std::string_view alias_of(std::string_view name);
-/// `--ping-interval` for `ping_interval`.
+/// Returns an option's flag, such as `--ping-interval` for `ping_interval`.
 [[nodiscard]] std::string flag_of(std::string_view name);
-/// The value as TOML.
 [[nodiscard]] std::string toml_text(const option_value& value);
 
 /// A value from the file, the environment or a flag.
 struct given_value {
   std::string key;
   std::vector<std::string> values;
-  std::string place;  // `gossamer.toml:7`, `GOSSAMER_PORT` or `--port`
+  std::string place;  // The value's source, such as `gossamer.toml:7`, `GOSSAMER_PORT` or `--port`.
 };
 
 /// An error, as a sentence for the operator.
@@ -92,48 +92,51 @@ struct problem {
 template <class T>
 using checked = std::variant<T, problem>;
 
-/// The values of a TOML file in UTF-8 or UTF-16. Errors: it is not TOML, a key is unknown, a value
-/// has the wrong type.
+/// Reads the values of a TOML file in UTF-8 or UTF-16.
+/// Errors: the text is not TOML, a key is unknown, or a value has the wrong type.
 [[nodiscard]] checked<std::vector<given_value>> read_file(std::string_view text,
                                                           std::string_view file_name);
-/// The values of an environment. Commas separate the items of a list.
+/// Returns the value of an environment variable, or nothing if the variable is not set.
 using lookup = std::optional<std::string> (*)(const std::string& variable);
+/// Reads the values of all options from an environment. Commas separate the items of a list.
 [[nodiscard]] std::vector<given_value> read_environment(lookup find);
 /// Checks the variables that start with GOSSAMER_ and belong to no option. A near miss of an option
-/// is an error that suggests the option. The others, which may belong to other programs, are
-/// returned.
+/// is an error that suggests the option. Returns the other unknown variables, which may belong to
+/// other programs.
 [[nodiscard]] checked<std::vector<std::string>> check_unknown_variables(
     std::span<const std::string> variables);
-/// The options whose names differ from `name` in few letters, nearest first.
+/// Returns the options whose names differ from `name` in few letters, nearest first.
 [[nodiscard]] std::vector<std::string_view> near_options(std::string_view name);
 
 using detail::address;
 using detail::read_address;
-/// The addresses in `listen`, or else `host` and `port`.
+/// Returns where the server listens: the addresses in `listen`, or else `host` and `port`.
 [[nodiscard]] std::vector<address> addresses(const settings& config);
 
 /// The values in effect, and the source of each.
 class effective_settings {
  public:
-  /// Takes over the values of one source, or none of them if one is wrong. Call it for the weakest
-  /// source first.
+  /// Takes over all values of one source, or no value if any is wrong. Apply the weakest source
+  /// first.
   [[nodiscard]] std::optional<problem> apply(const std::vector<given_value>& values);
-  /// Checks the rules that concern several values. Call it last.
+  /// Checks the rules that concern several values. Call it after the last `apply`.
   [[nodiscard]] std::optional<problem> check() const;
 
   [[nodiscard]] const settings& values() const { return values_; }
-  /// False if the option has its default.
+  /// Returns true if a source has set the option, and false if the option has its default.
   [[nodiscard]] bool is_given(std::string_view name) const { return places_.contains(name); }
-  /// Where its value is from, as in `given`; empty for the default.
+  /// Returns the source of an option's value, as in `given_value::place`. It is empty for a
+  /// default.
   [[nodiscard]] std::string_view place_of(std::string_view name) const;
-  /// A TOML file with all options, and the source of each value in a comment.
+  /// Returns a TOML file with all options, and the source of each value in a comment.
   [[nodiscard]] std::string print() const;
 
  private:
   [[nodiscard]] std::optional<problem> check_app() const;
 
   settings values_;
-  std::map<std::string, std::string, std::less<>> places_;  // name -> place
+  /// Maps an option's name to the source of its value.
+  std::map<std::string, std::string, std::less<>> places_;
 };
 
 }  // namespace gossamer::config

@@ -50,7 +50,7 @@ constexpr allowed_values header_lines{.words = "Name: value, of fields that goss
                                       .is_secret = true};
 constexpr allowed_values limit_or_none{0, 100'000'000};
 
-/// The option that asks for more history than the memory of nodes may keep, or null.
+/// Returns the name of an option that asks for more history than nodes may keep in memory, or null.
 const char* needs_store(const history_options& options) {
   const auto is_size = [](std::size_t size) { return size != 0 && size <= 10'000; };
   const auto is_age = [](milliseconds age) {
@@ -184,7 +184,8 @@ std::optional<problem> effective_settings::check_app() const {
     auto error = backend::contradiction_in(values_.backend, values_.server.connect_timeout);
     return error ? std::optional(problem{std::move(*error)}) : std::nullopt;
   }
-  // Or the chat would be open to everybody, while its operator believes that it needs a token.
+  // The chat refuses the backend's options. It would otherwise be open to everybody, while its
+  // operator believes that clients need a token.
   backend::settings actual_config = values_.backend;
   backend::settings default_config;
   const auto options = backend_options(actual_config);

@@ -12,10 +12,11 @@ namespace gossamer::config {
 namespace {
 
 constexpr std::string_view prefix = "GOSSAMER_";
-constexpr std::size_t name_length_max = 100;  // longer names are not compared with options
+constexpr std::size_t name_length_max = 100;  // Longer names are not compared with options.
 constexpr std::size_t near_count_max = 3;
 
-// How many letters to insert, drop, replace or swap with a neighbour, to turn one into the other.
+// Returns how many letters must be inserted, dropped, replaced or swapped with a neighbour to turn
+// `from` into `to`.
 std::size_t distance(std::string_view from, std::string_view to) {
   std::vector<std::size_t> before;
   std::vector<std::size_t> last;

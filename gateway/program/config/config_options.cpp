@@ -1,4 +1,4 @@
-// The options of the program: the server's and its own.
+// The table of the program's options, which adds the program's own options to the server's.
 #include "gateway/program/config/config.hpp"
 #include "gateway/program/config/program_log.hpp"
 #include "gateway/store/postgresql_url.hpp"
@@ -18,7 +18,7 @@ bool is_host(std::string_view text) {
   return !text.empty() && text[0] != '-' && (!has_port || text.starts_with("unix:"));
 }
 
-/// As browsers write it in `Origin`: no path, and no port if it is the usual one.
+/// Accepts `*`, or an origin as browsers write it in `Origin`: without a path or a default port.
 bool is_origin(std::string_view text) {
   const auto scheme = text.find("://");
   if (scheme == std::string_view::npos) return text == "*";

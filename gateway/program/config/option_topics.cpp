@@ -10,7 +10,7 @@ namespace {
 
 struct topic_rule {
   std::string_view title;
-  std::vector<std::string_view> patterns;  // names, or prefixes that end with `*`
+  std::vector<std::string_view> patterns;  // Option names, or prefixes that end with `*`.
 };
 
 // An option belongs to the first pattern that matches it.

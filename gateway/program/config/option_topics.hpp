@@ -1,4 +1,4 @@
-// The options of the program by topic, in the order of `gossamer --help` and the man page.
+// Groups the program's options by topic, in the order of `gossamer --help` and the man page.
 //
 // Pure.
 #pragma once
@@ -12,14 +12,14 @@ namespace gossamer::config {
 
 struct option_topic {
   std::string_view title;
-  std::vector<const option*> options;  // they point into `known_options()`
+  std::vector<const option*> options;  // The pointers refer to `known_options()`.
 };
 
 /// Options without a topic come last under this title, so that they still work. A test fails if
-/// there is one.
+/// there is such an option.
 inline constexpr std::string_view missing_topic_title = "Other options";
 
-/// Every known option, exactly once. The first topic has the most common ones.
+/// Returns every known option exactly once. The first topic has the most common options.
 [[nodiscard]] std::vector<option_topic> options_by_topic();
 
 }  // namespace gossamer::config

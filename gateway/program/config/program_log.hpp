@@ -16,15 +16,15 @@ namespace gossamer::config {
 
 enum class log_format : std::uint8_t { text, json };
 
-/// The level with this name, such as `warn` or `off`; empty if there is none.
+/// Returns the level with this name, such as `warn` or `off`, or nothing for an unknown name.
 [[nodiscard]] std::optional<log_level> read_level(std::string_view name);
 
-/// One complete line, without the line feed. Control characters are escaped. Pure.
+/// Formats one complete line, without the line feed. Control characters are escaped. Pure.
 [[nodiscard]] std::string log_line(log_format format, std::chrono::system_clock::time_point time,
                                    log_level level, std::string_view message);
 
-/// A sink that passes lines to a thread, which writes them to stderr. It never blocks; see
-/// line_output.hpp. Call `flush_log` at the end of the program.
+/// Returns a sink that passes lines to a thread, which writes them to stderr. The sink never
+/// blocks; see line_output.hpp. Call `flush_log` at the end of the program.
 [[nodiscard]] log_sink stderr_log(log_format format);
 /// Waits about a second at most until the lines for stderr and stdout are written.
 void flush_log();
