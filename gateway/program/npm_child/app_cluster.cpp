@@ -65,14 +65,16 @@ app_cluster::app_cluster(app_link& link, server& io, app_sockets& sockets, event
       [this](const args& message, const answer_function&) { receive_broadcast(message); });
 }
 
-// The link is not read while a queue is full, so only a huge batch can cause this.
+// Reports a message that a full queue has refused as lost (a gap). The application's messages are
+// not read while a queue is full, so only a huge batch can cause a refusal.
 void app_cluster::note_refusal(const error_code& error) const {
   if (error) server_.on_gap({gap_cause::refused, {}, true}, 1);
 }
 
 // -- large events ---------------------------------------------------------------------------------
 
-// A node of release 0.5 would lose the parts silently. If the event is too large, it reports a gap.
+// A node of release 0.5 would lose the parts silently. While such a node is a member, events are
+// sent whole, so that an event that is too large is at least reported as a gap.
 bool app_cluster::do_peers_take_parts() const {
   return !is_alone() && std::ranges::none_of(io_.cluster().members(), [](const member& peer) {
     const bool is_alive = peer.state == member_state::up || peer.state == member_state::suspect;
@@ -243,6 +245,8 @@ void app_cluster::tell_peers(const from_app::tell_peers& message, std::uint64_t 
   if (error) link_.send(to_app::outcome{message.number});
 }
 
+// Handles a `tell_peers` of another node. A second attachment marks a request that only counts the
+// servers with that name, which is answered here without the application.
 void app_cluster::receive(const args& message, const answer_function& answer) {
   const std::string_view items = message.items();
   const auto payload =
@@ -258,7 +262,8 @@ void app_cluster::receive(const args& message, const answer_function& answer) {
   if (unanswered_.size() == unanswered_max)
     unanswered_.extract(unanswered_.begin()).mapped()(errc::lane_full);
   if (wants_answer) unanswered_.emplace(++last_number_, answer);
-  sockets_.reports().send_all();  // The sender's earlier commands come first.
+  // The application must first learn what the sender's earlier commands have changed.
+  sockets_.reports().send_all();
   link_.send(to_app::peer_message{wants_answer ? last_number_ : 0, payload.front().view()});
 }
 

@@ -1,10 +1,14 @@
-// The application's operations on many sockets, and its messages to and from the applications of
-// other nodes.
+// Executes the application's broadcasts and commands, and carries its messages to and from the
+// applications of other nodes.
 //
-// Runs on: its lane.
+// The application is the Node process that has started this program as its child, and the link is
+// the Unix socket between the two; see child.hpp.
+//
+// Runs on: the child's only lane.
 // Limits: `unanswered_max` requests of other nodes wait for the application; beyond that the oldest
-// fails. While the link is full, their messages are dropped, which is a gap. An event over
-// `whole_bytes_max` goes to all nodes in parts, and the application's later messages wait for it.
+// request fails. While the link is full, the messages of other nodes are dropped, which is reported
+// as a gap. An event over `whole_bytes_max` goes to all nodes in parts (event_parts.hpp), and the
+// application's later messages wait for that event.
 #pragma once
 
 #include "gateway/program/npm_child/app_sockets.hpp"
@@ -21,7 +25,7 @@ class app_cluster {
   static constexpr std::size_t unanswered_max = 65'536;
   static constexpr std::size_t whole_bytes_max = 8U << 20U;
 
-  /// Call it before the node joins its cluster. Runs on: any thread.
+  /// Must be constructed before the node joins its cluster. Runs on: any thread.
   app_cluster(app_link& link, server& io, app_sockets& sockets, event_parts& parts,
               std::string server_name);
 
@@ -30,9 +34,10 @@ class app_cluster {
   void execute(from_app::ask_clients& message);
   void execute(const from_app::tell_peers& message);
   void execute(const from_app::answer_peer& message);
-  /// Sends more parts of a large event. False if some must wait for space.
+  /// Sends more parts of the unfinished large event. Returns false if parts must wait for space.
   [[nodiscard]] bool finish_event();
-  /// The application has gone or has no clients, so it gets no more messages of other nodes.
+  /// Stops passing on other nodes' messages, and gives their waiting requests empty answers. It is
+  /// called when the application has gone or serves no clients.
   void end_all();
 
  private:
@@ -43,14 +48,16 @@ class app_cluster {
   }
   [[nodiscard]] bool do_peers_take_parts() const;
   [[nodiscard]] bool needs_parts(const text_list& frames) const;
-  /// Calls `send(key)` when the frames have gone ahead in parts.
+  /// Prepares to send the frames in parts. `finish_event` sends the parts, and then calls `send`
+  /// with the key that identifies them.
   void begin_event(const text_list& frames, std::function<void(std::uint64_t)> send);
   void send_part(std::uint32_t index);
   void receive_part(const args& message);
-  /// For a broadcast that names more rooms than a message can. Each node then sends it by itself.
+  /// Sends a broadcast that names more rooms than a cluster message may. The whole broadcast
+  /// travels in parts, and each node executes it for its own sockets.
   void broadcast_as_local(from_app::broadcast message);
   void receive_broadcast(const args& message);
-  /// In these three, `key` is 0 unless the frames have gone ahead.
+  /// In the next three functions, `key` identifies frames that have gone ahead in parts, or is 0.
   void broadcast(from_app::broadcast& message, std::uint64_t key);
   void ask_clients(from_app::ask_clients& message, std::uint64_t key);
   void tell_peers(const from_app::tell_peers& message, std::uint64_t key);

@@ -114,7 +114,7 @@ void app_driver::answer(const from_app::query& message) {
     const auto view = membership_.view();
     to_app::outcome list{message.number, true};
     if (view == nullptr) return link_.send(std::move(list));
-    std::vector<member> members;  // The items refer to these.
+    std::vector<member> members;  // `list.items` has views into these members.
     for (const node::member_view& candidate : view->members) {
       if (members.empty() || !node::only_emits(candidate.record))
         members.push_back(control::public_member(candidate));
@@ -130,7 +130,8 @@ void app_driver::answer(const from_app::query& message) {
   });
 }
 
-// The groups come first, because the new user may not change them.
+// Switches to the application's new user and groups. The groups come first, because the new user
+// may not change them.
 void app_driver::take_credentials(const from_app::credentials& message) const {
   const bool has_followed =
       (::geteuid() != 0 || ::setgroups(message.groups.size(), message.groups.data()) == 0) &&
@@ -154,7 +155,8 @@ void app_driver::on_writable() {
     link_.send(to_app::gap_found{text(cause), node, affects_clients});
 }
 
-// It counts its calls and not the time, so that a pause of the whole machine closes no client.
+// Runs each second. The application's silence is counted in calls and not by the clock, so that a
+// pause of the whole machine closes no client.
 void app_driver::on_timer(time_point) {
   home_.arm(*this, seconds(1));
   if (!link_.is_blocked()) {

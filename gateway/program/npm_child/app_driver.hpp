@@ -1,6 +1,10 @@
-// Connects the link with the parts of the child, and watches that the application answers.
+// Owns the parts of the child, gives each of the application's messages to the part that executes
+// it, and watches that the application still answers.
 //
-// Runs on: the server's only lane, except where marked. It must outlive that lane.
+// The application is the Node process that has started this program as its child, and the link is
+// the Unix socket between the two; see child.hpp.
+//
+// Runs on: the server's only lane, except where marked. The driver must outlive that lane.
 #pragma once
 
 #include "gateway/program/npm_child/app_cluster.hpp"
@@ -19,26 +23,28 @@
 
 namespace gossamer::npm_child {
 
-/// The descriptors that the application gives its child.
+/// The descriptors that the child inherits: the link, and the socket on which WebSockets arrive.
 inline constexpr int link_fd = 3;
 inline constexpr int upgrades_fd = 4;
 
 class app_driver final : private app_link::receiver, private timer {
  public:
-  /// The clients are closed if the application answers nothing for `silence_max`. Runs on: the main
-  /// thread, before the node joins its cluster.
+  /// The clients are closed if the application answers nothing for `silence_max`.
+  /// Runs on: the main thread, before the node joins its cluster.
   app_driver(server& io, const detail::server_inside& inside, const child_arguments& arguments,
              event_parts& parts, seconds silence_max);
 
-  /// Begins to execute the application's messages. The result is ready after the last one. Runs on:
-  /// the main thread.
+  /// Begins to execute the application's messages. The future is ready after the last message.
+  /// Runs on: the main thread.
   [[nodiscard]] std::future<void> start(bool is_first_worker);
-  /// Becomes readable when the application's server has closed. Runs on: any thread.
+  /// Returns a descriptor that becomes readable when the application's server has closed.
+  /// Runs on: any thread.
   [[nodiscard]] int retired_fd() const { return retired_.get(); }
-  /// Tells the application that its sessions have been handed over. Runs on: any thread.
+  /// Tells the application that its sessions have moved to other nodes. Runs on: any thread.
   void confirm_retirement();
 
-  /// Why new clients should go elsewhere; empty if the worker is ready. Runs on: any thread.
+  /// Returns why new clients should go elsewhere, or an empty text if this worker is ready.
+  /// Runs on: any thread.
   [[nodiscard]] std::string obstacle() const;
 
  private:

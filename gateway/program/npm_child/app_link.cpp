@@ -15,7 +15,8 @@ void app_link::send(const to_app::message& message) {
 }
 
 void app_link::send_input(const to_app::message& message) {
-  // This charge pauses a client for hours, that is, until the queue is empty.
+  // A client is paused in proportion to the bytes that it is charged. This charge would last for
+  // hours, so in effect the client waits until the link's queue is empty.
   constexpr std::size_t until_relief_bytes = std::size_t{1} << 30U;
   const std::size_t old_bytes = writer_.size_bytes();
   send(message);
@@ -88,7 +89,7 @@ void app_link::flush() {
   update_interest();
 }
 
-// What the application can no longer read is dropped.
+// Writes until the socket is full. If the application has closed its end, the output is dropped.
 void app_link::write_some() {
   for (auto rest = writer_.front(); !rest.empty(); rest = writer_.front()) {
     const auto size = ::send(fd_, rest.data(), rest.size(), MSG_DONTWAIT | MSG_NOSIGNAL);
@@ -99,7 +100,8 @@ void app_link::write_some() {
   if (unconfirmed_count_ < unconfirmed_max) ++*reliefs_;
 }
 
-// Without any interest the fd is not watched, because epoll always reports a hang-up.
+// If the link neither reads nor writes, the fd is not watched, because epoll always reports a
+// hang-up.
 void app_link::update_interest() {
   const std::uint32_t new_interest = (is_reading_ ? EPOLLIN : 0U) | (is_blocked_ ? EPOLLOUT : 0U);
   const std::uint32_t old_interest = std::exchange(interest_, new_interest);

@@ -1,8 +1,13 @@
-// The child's end of the link: reads the application's messages, and writes once in a turn.
+// The child's end of the link. It reads the application's messages, writes the child's messages
+// once in each turn of the lane, and slows clients while the application is behind.
 //
-// Runs on: its lane.
-// Limits: while the application reads too slowly, clients that send much are paused, and beyond
-// `input_bytes_max` all that send. The other sources of messages ask `is_blocked` or `is_full`.
+// The application is the Node process that has started this program as its child, and the link is
+// the Unix socket between the two; see child.hpp.
+//
+// Runs on: the child's only lane.
+// Limits: while the application reads too slowly, clients that send much are paused. Once
+// `input_bytes_max` wait, every client that sends is paused. The other sources of messages must
+// check `is_blocked` or `is_full`.
 #pragma once
 
 #include "gateway/program/npm_child/link_codec.hpp"
@@ -16,21 +21,24 @@ namespace gossamer::npm_child {
 class app_link final : private pollable, private flushable, private timer {
  public:
   static constexpr std::size_t input_bytes_max = 16U << 20U;
-  /// After so many messages of clients the application is asked to confirm them. Until it does,
-  /// each client may add about as many, so that no flood waits in front of the others.
+  /// After this many messages of clients, the application is asked to confirm them. Until it does,
+  /// each client may add about as many again, so that one client's flood cannot delay other
+  /// clients.
   static constexpr std::size_t unconfirmed_max = 512;
   static constexpr std::size_t queue_bytes_max = 64U << 20U;
 
   class receiver {
    public:
     virtual void on_message(from_app::message& message) = 0;
-    /// Continues the last message. False if it needs more time; its views then stay valid.
+    /// Continues the work on the last message. Returns false if that needs more time; the message's
+    /// views then stay valid.
     [[nodiscard]] virtual bool finish_message() = 0;
-    /// False while the application's messages must wait.
+    /// Returns false while the server's queues are full, so the application's messages must wait.
     [[nodiscard]] virtual bool has_space() const = 0;
-    /// Sends what has been put off. Called at the end of a turn, unless the link is blocked.
+    /// Lets the receiver send the messages that it has put off. It is called at the end of a turn,
+    /// unless the link is blocked.
     virtual void on_writable() = 0;
-    /// The application sends no more. It may still read.
+    /// Is called when the application sends no more messages. The application may still read.
     virtual void on_end(bool is_malformed) = 0;
 
    protected:
@@ -44,15 +52,16 @@ class app_link final : private pollable, private flushable, private timer {
   void send(const to_app::message& message);
   /// Sends a client's message, and pauses that client if necessary.
   void send_input(const to_app::message& message);
-  /// The application has answered an `alive`, so it has dispatched the input before that.
+  /// Lets paused clients send again. It is called when the application answers an `alive`, which
+  /// shows that it has dispatched all earlier input.
   void confirm_input();
   /// Causes a call of `on_writable`.
   void request_turn() { home_.mark_dirty(*this); }
-  /// True if the kernel has not taken all messages of earlier turns.
+  /// Returns true if the kernel has not taken all messages of earlier turns.
   [[nodiscard]] bool is_blocked() const { return is_blocked_; }
   [[nodiscard]] bool is_full() const { return writer_.size_bytes() > queue_bytes_max; }
   [[nodiscard]] bool is_reading() const { return is_reading_; }
-  /// True while the application's own messages are being executed.
+  /// Returns true while the application's own messages are being executed.
   [[nodiscard]] bool is_executing() const { return is_executing_; }
 
  private:
@@ -61,7 +70,7 @@ class app_link final : private pollable, private flushable, private timer {
   void flush() override;
   void on_timer(time_point now) override;
   void read_some();
-  /// False if a message is unfinished.
+  /// Executes the messages that have arrived. Returns false if a message needs more time.
   [[nodiscard]] bool execute_messages();
   void write_some();
   void update_interest();
@@ -71,6 +80,7 @@ class app_link final : private pollable, private flushable, private timer {
   receiver& receiver_;
   batch_reader reader_;
   batch_writer writer_;
+  /// Each increase of this counter ends the pauses of the clients that this link has slowed.
   const std::shared_ptr<relief_count> reliefs_ = std::make_shared<relief_count>(0);
   std::size_t unconfirmed_count_ = 0;
   std::uint32_t interest_ = 0;

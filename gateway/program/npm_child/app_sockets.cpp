@@ -18,7 +18,8 @@ namespace {
 constexpr lane_index only_lane{};
 constexpr std::string_view data_key = "data";
 constexpr std::string_view stays_key = "stays";
-/// Workers that relay the same feed are assumed to be less far apart than this.
+/// Workers that broadcast the same events with `io.local` are assumed to lag behind each other by
+/// less than this time.
 constexpr seconds feed_lag_max{60};
 
 void accept_any_name(std::string_view, const handshake&, const std::function<void(bool)>& answer) {
@@ -27,7 +28,7 @@ void accept_any_name(std::string_view, const handshake&, const std::function<voi
 
 void set_user(detail::socket_core& socket, std::string_view user) {
   socket.session->charge_to(user_account(user));
-  socket.extra().data["user"] = user;  // Traces show it.
+  socket.extra().data["user"] = user;  // Traces read the user from the socket's data.
 }
 
 void trace_delivery(const detail::socket_core& socket, const socketio::frame_set& frames) {
@@ -44,7 +45,8 @@ struct app_sockets::mirror final : detail::socket_owner {
         session(session_number),
         gate(owner.sessions_.find(session)->gate) {}
 
-  // The socket gets no more events of other nodes. It ends when the application detaches it.
+  // Handles another node's command to disconnect. The socket gets no more events of other nodes,
+  // but ends only when the application detaches it.
   void disconnect(detail::socket_core& socket, bool close) override {
     socket.ending = std::max(socket.ending, detail::socket_ending::disconnect);
     owner.reports_.add(number, socket,
@@ -58,7 +60,8 @@ struct app_sockets::mirror final : detail::socket_owner {
   const std::shared_ptr<session_gate> gate;
   detail::socket_core* core = nullptr;
   bool is_saved = false;
-  std::unique_ptr<detail::return_ticket> ticket;  // from its claim until it is attached
+  // The ticket of a returning client, from its `claim` until its `attach`.
+  std::unique_ptr<detail::return_ticket> ticket;
 };
 
 app_sockets::app_sockets(app_link& link, detail::server_core& server, tracing::recorder& traces,
@@ -88,7 +91,8 @@ app_sockets::~app_sockets() = default;
 
 detail::nsp_core& app_sockets::enter(std::string_view name) {
   detail::nsp_core* const nsp = server_.enter_child(parent_, name, {}).child;
-  GOSSAMER_CHECK(nsp != nullptr);  // There is one lane, and no limit that memory could reach.
+  // This cannot fail: there is one lane, and memory would end before the limit of namespaces.
+  GOSSAMER_CHECK(nsp != nullptr);
   return *nsp;
 }
 
@@ -120,7 +124,7 @@ void app_sockets::execute(const from_app::attach& message) {
   std::optional<detail::recovery::resumed_session> resumed_state;
   if (claimed != nullptr) {
     resumed_state = server_.recovering->resume(socket, *std::exchange(claimed->ticket, nullptr));
-    // The session has ended while middleware decided. The client's next attempt begins anew.
+    // The saved session has ended while middleware decided. The client's next attempt begins anew.
     if (!resumed_state) return socket.session->close(disconnect_reason::forced_close);
   } else if (socket.session->revision() != 3) {
     socket.id = socket_id::parse(message.id).value_or(socket.id);
@@ -128,7 +132,8 @@ void app_sockets::execute(const from_app::attach& message) {
     if (pid && server_.recovering != nullptr)
       server_.recovering->begin(socket, detail::ticket_of(message.ticket).offset, *pid);
   }
-  socket.has_left_own_room = message.id != socket.id.text();  // Any other id is an ordinary room.
+  // If the application has another id than the mirror, the room of that id is an ordinary room.
+  socket.has_left_own_room = message.id != socket.id.text();
   socket.state = detail::socket_state::connected;
   socket.nsp.add(socket);
   detail::counts_of(socket).sockets_admitted.add();
@@ -152,6 +157,7 @@ void app_sockets::execute(const from_app::claim& message) {
   if (!presented.pid || server_.recovering == nullptr || session_state == nullptr)
     return link_.send(to_app::claimed{message.socket});
   // A first CONNECT may have lain unread in a blocked application, while its client went elsewhere.
+  // So its ticket has the time at which the session opened.
   const detail::return_ticket ticket{
       *presented.pid, presented.offset,
       session_state->sockets.empty() ? session_state->opened_at : home_.now()};
@@ -187,7 +193,8 @@ void app_sockets::offer(mirror& returning) {
 // -- the end --------------------------------------------------------------------------------------
 
 void app_sockets::on_heartbeat(const app_session& session, bool is_pong) {
-  // A ping overtakes the packets that are held or diverted, so its pong does not confirm them.
+  // Recovery takes a pong as proof that the packets before its ping have arrived. A ping overtakes
+  // the packets that the gate holds or diverts, so such a ping is not reported.
   if (server_.recovering == nullptr || (!is_pong && !session.gate->is_direct())) return;
   for (const std::uint64_t number : session.sockets) {
     const detail::socket_core& socket = *find(number)->core;
@@ -218,7 +225,7 @@ void app_sockets::execute(const from_app::save& message) {
 }
 
 void app_sockets::execute(const from_app::detach& message) {
-  // The decoder accepts any number as a reason, so this limits it to the known ones.
+  // The decoder accepts any number as a reason, so the reason is capped at the highest known value.
   if (mirror* const target = find(message.socket))
     end(*target, std::min(message.reason, disconnect_reason::server_namespace_disconnect));
 }
@@ -276,7 +283,8 @@ void app_sockets::hold(const mirror& joiner) {
   held_in_round_.push_back(joiner.gate);
 }
 
-// The confirmation ends within `timeouts::publication`. A node that it lacks reports a later loss.
+// Releases the held sessions once the other nodes know this turn's joins, or at the latest after
+// `timeouts::publication`. A node that has not confirmed by then reports any later loss.
 void app_sockets::confirm_joins() {
   server_.nodes->when_published(
       [round = round_++, gates = std::exchange(held_in_round_, {})](const name_list&) {
@@ -286,7 +294,8 @@ void app_sockets::confirm_joins() {
 
 // -- events ---------------------------------------------------------------------------------------
 
-// A socket that another node has disconnected still gets the event, as the application has not yet.
+// A socket that another node has disconnected still gets the event, because the application has not
+// disconnected it yet.
 void app_sockets::execute(const from_app::deliver& message) {
   const socketio::frame_set frames = frames_of(message.packet);
   std::optional<detail::lane_event> event;
@@ -330,7 +339,8 @@ void app_sockets::execute(const from_app::client_ack& message) {
 
 // -- users and traces -----------------------------------------------------------------------------
 
-// A trace of this user has not followed the socket at its connect, so it gets that line now.
+// A trace of this user could not recognise the socket at its connect, so the trace gets the
+// socket's first line now.
 void app_sockets::execute(const from_app::name_user& message) {
   const mirror* const target = find(message.socket);
   if (target == nullptr) return;
@@ -362,7 +372,8 @@ bool app_sockets::is_traced(const app_session& session) const {
          });
 }
 
-// The broadcasts for a diverted session come here a second time, and have their lines already.
+// A diverted session (session_gate.hpp) is skipped. Its broadcasts return from the application
+// through this function, and have been traced already.
 void app_sockets::trace_sent(const app_session& session, const socketio::frame_set& frames,
                              bool is_dropped) const {
   detail::socket_tracer& tracer = traces_;

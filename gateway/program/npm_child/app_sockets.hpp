@@ -1,12 +1,14 @@
-// Mirrors the application's sockets as sockets of the server, so that rooms, commands and recovery
-// work without the application.
+// Keeps a socket of this server, a mirror, for each of the application's Socket.IO sockets. So
+// rooms, commands and recovery work without waiting for the application.
+//
+// The application is the Node process that has started this program as its child; see child.hpp.
 //
 //     claim ──> connecting ── attach ──> connected ── its session closes ──> ending ── detach
 //
 // A socket outlives its session until the application has run its handlers and saved its data. A
 // command of another node takes effect here at once, and the application follows.
 //
-// Runs on: its lane.
+// Runs on: the child's only lane.
 #pragma once
 
 #include "actors/table/member_observer.hpp"
@@ -22,7 +24,7 @@ namespace gossamer::npm_child {
 
 class app_sockets final : public app_sessions::listener, private detail::member_observer {
  public:
-  /// Call it before the node joins its cluster. Runs on: any thread.
+  /// Must be constructed before the node joins its cluster. Runs on: any thread.
   app_sockets(app_link& link, detail::server_core& server, tracing::recorder& traces,
               bool has_default_parser);
   ~app_sockets();
@@ -40,12 +42,13 @@ class app_sockets final : public app_sessions::listener, private detail::member_
   void execute(const from_app::declare& message) { (void)server_.of(message.nsp); }
 
   [[nodiscard]] app_sessions& sessions() { return sessions_; }
-  /// The namespace of this name, which lasts until `server_core::leave`.
+  /// Finds or makes the namespace with this name. The caller releases it with `server_core::leave`.
   [[nodiscard]] detail::nsp_core& enter(std::string_view name);
   [[nodiscard]] room_reports& reports() { return reports_; }
-  /// Keeps the selected sessions on this node for a while, and those of other nodes away.
+  /// Records a broadcast that has stayed on this node. For a while, sessions in its rooms can move
+  /// neither from nor to this node; local_events.hpp says why.
   void note_local_event(const socket_selection& receivers);
-  /// The application has gone, and detaches no socket any more.
+  /// Closes all sessions and ends all mirrors, when the application will detach no more sockets.
   void end_all();
 
  private:
@@ -64,6 +67,7 @@ class app_sockets final : public app_sessions::listener, private detail::member_
 
   [[nodiscard]] mirror* find(std::uint64_t number) const;
   mirror& add(std::uint64_t number, std::uint64_t session, detail::nsp_core& nsp);
+  /// Answers a `claim` with the id, the rooms and the data that the returning client had.
   void offer(mirror& returning);
   void end(mirror& target, disconnect_reason reason);
   /// Holds the session's later packets until the other nodes know the joins of this turn.
@@ -75,14 +79,16 @@ class app_sockets final : public app_sessions::listener, private detail::member_
   app_link& link_;
   detail::server_core& server_;
   tracing::recorder& traces_;
-  detail::nsp_core& parent_;  // of the namespaces that are not declared
+  detail::nsp_core& parent_;  // The parent of all namespaces that the application has not declared.
   lane& home_;
   room_reports reports_;
   app_sessions sessions_;
   std::unordered_map<std::uint64_t, std::unique_ptr<mirror>> mirrors_;
-  bool is_own_change_ = false;  // The application knows the change that is being made.
+  /// True while a room changes at the application's own request, which needs no report.
+  bool is_own_change_ = false;
   local_events local_events_;
-  std::uint64_t round_ = 1;  // of the joins whose confirmation has not been asked for
+  /// Numbers the batch of joins that the other nodes will be asked to confirm next.
+  std::uint64_t round_ = 1;
   std::vector<std::shared_ptr<session_gate>> held_in_round_;
 };
 

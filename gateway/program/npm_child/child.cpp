@@ -30,6 +30,7 @@ class child_server final : public server {
   using server::server;
 };
 
+/// Overrides the options that are fixed in the child of a Node application.
 void adjust(options& settings) {
   if (settings.proxy_protocol)
     throw std::invalid_argument("proxy_protocol: the Node application accepts the connections");
@@ -41,10 +42,11 @@ void adjust(options& settings) {
   settings.child_namespaces_max = 100'000'000;
   settings.drain_delay = settings.drain_time = {};
   settings.cluster.exit_when_unwell = true;
-  settings.cluster.scope.insert(0, "node:");  // Other servers could not read its events.
+  // A separate scope keeps this server's events from native servers, which could not read them.
+  settings.cluster.scope.insert(0, "node:");
 }
 
-// A job has the variables of the workers, but none of their duties.
+// A process that only emits has the workers' environment variables, but none of their duties.
 void adjust_for_emitter(options& settings) {
   settings.connection_state_recovery.reset();
   settings.redis.clear();
@@ -53,7 +55,8 @@ void adjust_for_emitter(options& settings) {
   settings.cluster.state_dir.clear();
 }
 
-/// The first clients would otherwise miss the events of emitters, without a gap.
+/// Waits for the first attempt to connect to Redis. The first clients would otherwise miss the
+/// events of emitters, and no loss would be reported.
 void await_redis(const redis::bridged_adapter& adapter) {
   constexpr seconds wait_max{10};
   const time_point deadline = clock::now() + wait_max;
@@ -101,7 +104,8 @@ std::optional<child_arguments> take_arguments(std::vector<std::string>& words) {
   if (words[1] != link_version || words.size() < argument_count)
     throw std::invalid_argument(
         "this program and the package socket.io-gossamer are of different releases");
-  // Process managers signal all processes of an application, which must be able to end first.
+  // Process managers signal all processes of an application. The child ignores these signals,
+  // because the application must be able to end first.
   for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGUSR2, SIGPIPE})
     (void)std::signal(signal, SIG_IGN);
   child_arguments arguments{words[2], words[3], words[4],           words[5],

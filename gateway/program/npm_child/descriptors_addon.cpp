@@ -5,14 +5,14 @@
 //     connect(path)             returns a packet socket; the path is a Buffer
 //     send(socket, fd, data)    sends a packet with a descriptor
 //     unread(socket)            returns 0 if the peer of a Unix socket has read all that was sent
-//     guard(signal, seconds)    ends the process so long after the signal; 0 seconds withdraw that
+//     guard(signal, seconds)    ends the process this long after the signal; 0 removes the guard
 //     reap(pid)                 removes a child process that has ended; returns 0 if it still runs
 //
 // The declarations are those of version 1 of Node-API, whose ABI is stable. So the build needs no
 // headers of Node.
 //
-// It runs on Node's C library, which may be musl or an old glibc. So it avoids the functions that
-// got new versions in later ones, such as timer_create and pthread_sigmask.
+// The addon runs on Node's C library, which may be musl or an old glibc. So it avoids the functions
+// that got new symbol versions in later glibc releases, such as timer_create and pthread_sigmask.
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -113,7 +113,7 @@ int reap_child(const arguments& input) {
 }
 
 /// Node handles a signal in its event loop, which may be stuck. A timer therefore repeats the
-/// signal.
+/// signal, and the repeated signal ends the process.
 struct signal_guard {
   struct sigaction node_action {};
   int timer = 0;

@@ -18,11 +18,12 @@ namespace {
 constexpr int backlog = 128;
 constexpr std::size_t report_bytes_max = 16U << 20U;
 
-/// Its text is a line with the obstacle, then the metrics, and then a NUL character.
+/// One worker's answer. Its text is a line that says why the worker is not ready (empty if it is
+/// ready), then the metrics, and then a NUL character.
 struct worker_report {
   unsigned worker = 0;
   std::string text{};
-  unique_fd connection{};  // It is closed once the worker has closed its end.
+  unique_fd connection{};  // The connection is closed once the worker has closed its end.
 
   [[nodiscard]] bool is_complete() const { return text.ends_with('\0'); }
   [[nodiscard]] std::string obstacle() const {
@@ -59,7 +60,8 @@ socket_address report_address(const std::string& shared_address, unsigned worker
   return address;
 }
 
-/// Any user can take an abstract name. A worker may have listened as root, and given that up.
+/// Returns true if the peer is this user or root. The check is needed because any user can take an
+/// abstract name. Root counts because a worker may have listened before it gave up root.
 bool has_trusted_peer(const unique_fd& connection) {
   ucred peer{};
   socklen_t size = sizeof peer;
@@ -75,7 +77,7 @@ std::vector<worker_report> connect_to_workers(const std::string& shared_address)
       socket = unique_fd(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC | SOCK_NONBLOCK, 0));
     const socket_address address = report_address(shared_address, worker);
     const bool is_connected = ::connect(socket.get(), address.get(), address.size) == 0;
-    if (!is_connected && errno != EAGAIN) continue;  // EAGAIN says that its backlog is full.
+    if (!is_connected && errno != EAGAIN) continue;  // With EAGAIN, a worker's backlog is full.
     unique_fd connection = std::exchange(socket, {});
     if (!is_connected || has_trusted_peer(connection))
       reports.push_back({worker, {}, std::move(connection)});
@@ -83,7 +85,8 @@ std::vector<worker_report> connect_to_workers(const std::string& shared_address)
   return reports;
 }
 
-/// Leaves out the workers that end meanwhile.
+/// Reads the reports of all workers, for at most `report_time`. Leaves out workers that end
+/// meanwhile.
 std::vector<worker_report> collect_reports(const std::string& shared_address) {
   std::vector<worker_report> reports = connect_to_workers(shared_address);
   std::vector<pollfd> watched(reports.size());

@@ -1,13 +1,15 @@
-// Serves /metrics, /readyz and /healthz for all workers of a host, at one address.
+// Serves /metrics, /readyz and /healthz at one address for all workers of a host. A worker is a
+// process of a Node application, and its child is its gossamer process; see child.hpp.
 //
-// All children listen there with SO_REUSEPORT, so the address stays open while workers come and go.
-// The child that gets a request collects a report from each child. For that, each listens on an
-// abstract Unix socket, whose name has the address and the lowest free number. Such names belong to
-// a network namespace as the address does, and end with their process. The number is the label
+// All children listen on the address with SO_REUSEPORT, so it stays open while workers come and go.
+// The child that gets a request collects a report from each child. For that, each child listens on
+// an abstract Unix socket, whose name has the address and the lowest free number. Such names belong
+// to a network namespace as the address does, and end with their process. The number is the label
 // `worker`, so reloads make no new time series.
 //
-// Runs on: the main thread. It must exist until the process ends.
-// Limits: `workers_max` workers. One that has not reported within `report_time` counts as down.
+// Runs on: the main thread. The object must exist until the process ends.
+// Limits: `workers_max` workers. A worker that has not reported within `report_time` counts as
+// down.
 #pragma once
 
 #include "actors/handlers/blocking_pool.hpp"
@@ -28,10 +30,12 @@ class host_ops {
   static constexpr milliseconds report_time{800};
 
   /// Binds the address, but does not listen yet.
-  /// Errors: throws std::invalid_argument for a bad address, and std::runtime_error for one in use.
+  /// Errors: throws std::invalid_argument for a bad address, and std::runtime_error for an address
+  /// that is in use.
   host_ops(lane_group& lanes, std::string address, const ops::metrics& metrics);
 
-  /// `obstacle` says why this worker is not ready, on any thread. A failure is logged.
+  /// Begins to listen, and only logs a failure. `obstacle` is called on any thread, and returns why
+  /// this worker is not ready, or an empty text.
   void start(std::function<std::string()> obstacle);
   /// Leaves the address to the other workers. Further calls do nothing.
   void withdraw();

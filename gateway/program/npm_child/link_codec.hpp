@@ -1,7 +1,9 @@
-// The batches of the link: a length of four bytes, big-endian, and then messages in the format of
-// field_codec.hpp. A receiver executes a batch without other work in between.
+// Encodes and decodes the bytes on the link, the Unix socket between a Node application and its
+// child (child.hpp). Messages travel in batches: a length of four bytes, big-endian, and then
+// messages in the format of field_codec.hpp. A receiver executes a batch without other work in
+// between.
 //
-// Pure. Limits: `batch_bytes_max`.
+// Pure. Limits: a batch has at most `batch_bytes_max`.
 #pragma once
 
 #include "gateway/program/npm_child/link_messages.hpp"
@@ -18,9 +20,10 @@ inline constexpr std::size_t batch_bytes_max = std::size_t{1} << 31U;
 /// Finds the application's messages in the bytes of the link.
 class batch_reader {
  public:
-  /// Makes the views of earlier messages invalid. Call it only after `next` has returned nothing.
+  /// Appends received bytes, which makes the views of earlier messages invalid. Call it only after
+  /// `next` has returned nothing.
   void add(std::string_view received);
-  /// Empty if no complete batch is left, or if the input is malformed.
+  /// Returns the next message, or nothing if no complete batch is left or the input is malformed.
   [[nodiscard]] std::optional<from_app::message> next();
   [[nodiscard]] bool has_failed() const { return has_failed_; }
 
@@ -37,7 +40,7 @@ class batch_reader {
 class batch_writer {
  public:
   void add(const to_app::message& message);
-  /// The next bytes to write; empty if there are none.
+  /// Returns the next bytes to write, or an empty text if no message waits.
   [[nodiscard]] std::string_view front();
   void consume(std::size_t size_bytes);
   [[nodiscard]] std::size_t size_bytes() const { return closed_bytes_ + open_batch_.text.size(); }
@@ -48,7 +51,7 @@ class batch_writer {
   wire::field_writer open_batch_;
   std::deque<std::string> closed_batches_;
   std::size_t closed_bytes_ = 0;
-  std::size_t written_bytes_ = 0;  // of the first batch
+  std::size_t written_bytes_ = 0;  // The bytes of the first closed batch that are written already.
 };
 
 }  // namespace gossamer::npm_child

@@ -1,8 +1,10 @@
-// The messages between a Node application and its child. gateway/npm_package/lib/messages.cjs has
-// the same lists, and docs/internals/wire/node.md the format.
+// The messages between a Node application and its child, the gossamer process that it has started
+// (child.hpp). They travel on a Unix socket, the link. gateway/npm_package/lib/messages.cjs has the
+// same lists, and docs/internals/wire/node.md the format. The positions in the enumerations and
+// variants of this file are their numbers on the wire.
 //
-// The application numbers its sessions, sockets and requests. A message for one that has ended is
-// ignored.
+// The application numbers its sessions, sockets and requests. A message with the number of a
+// session, socket or request that has ended is ignored.
 //
 // Pure. Views refer to the batch from which a message was read.
 #pragma once
@@ -18,7 +20,7 @@
 
 namespace gossamer::npm_child {
 
-/// The package refuses a program with another version.
+/// The version of these messages. The npm package and the program must have the same version.
 inline constexpr std::string_view link_version = "3";
 
 using text_list = std::vector<std::string_view>;
@@ -44,23 +46,26 @@ struct socket_selection {
   }
 };
 
-/// Comes with the descriptor of a WebSocket, beside the link.
+/// Describes a WebSocket whose descriptor the application passes to the child. It travels with the
+/// descriptor, on another socket than the link.
 struct passed_upgrade {
-  std::uint64_t session = 0;  // 0 if it joins an existing one
+  std::uint64_t session = 0;  // The new session's number, or 0 if the WebSocket joins a session.
   std::string_view address{};
-  std::string_view request{};  // If it is empty, the request comes over the descriptor.
-  /// Names the Socket.IO server that has accepted it. It is empty if the worker runs release 0.5.
+  /// The HTTP request. If it is empty, the child reads it from the descriptor.
+  std::string_view request{};
+  /// The Socket.IO server that has accepted the WebSocket. Empty if the sender runs release 0.5.
   std::string_view server{};
-  std::string_view session_id{};  // of the session that it joins
+  std::string_view session_id{};  // The id of the existing session that the WebSocket joins.
   friend void fields(auto& io, passed_upgrade& self) {
     io(self.session, self.address, self.request);
     wire::later_fields(io, self.server, self.session_id);
   }
 };
 
-/// The header of a handshake that has the number of its session.
+/// The application adds this HTTP header to a handshake, with the number of the new session.
 inline constexpr std::string_view session_header = "x-gossamer-session";
-/// Each such header of an upgrade has one line for the response.
+/// The application adds this HTTP header to an upgrade, once for each header line that it wants in
+/// the response.
 inline constexpr std::string_view response_header = "x-gossamer-header";
 
 enum class command_kind : std::uint8_t { join, leave, disconnect, disconnect_and_close };
@@ -81,7 +86,7 @@ enum class emitter_kind : std::uint8_t {
 struct emitter_message {
   emitter_kind kind = emitter_kind::none;
   socket_selection selection{};
-  name_list rooms{};  // that the sockets join or leave
+  name_list rooms{};  // The rooms that the sockets join or leave.
   encoded_packet packet{};
   friend void fields(auto& io, emitter_message& self) {
     io(self.kind, self.selection, self.rooms, self.packet);
@@ -90,7 +95,7 @@ struct emitter_message {
 
 namespace from_app {
 
-/// A packet without frames repeats those of the last `send`.
+/// Sends a packet to a session's client. A packet without frames repeats the last `send`'s frames.
 struct send {
   std::uint64_t session = 0;
   encoded_packet packet{};
@@ -103,14 +108,14 @@ struct close {
   friend void fields(auto& io, close& self) { io(self.session, self.reason); }
 };
 
-/// The middleware has admitted a socket.
+/// Tells the child to connect a socket that the application's middleware has admitted.
 struct attach {
   std::uint64_t socket = 0;
   std::uint64_t session = 0;
   std::string_view nsp{};
-  std::string_view ticket{};  // the JSON of the pid and offset that the client has presented
+  std::string_view ticket{};  // The JSON of the pid and offset that the client has presented.
   std::string_view id{};
-  std::string_view pid{};  // empty without recovery
+  std::string_view pid{};  // The private id for connection state recovery. Empty without recovery.
   name_list rooms{};
   std::string_view user{};
   friend void fields(auto& io, attach& self) {
@@ -118,7 +123,7 @@ struct attach {
   }
 };
 
-/// Asks for the session of a client that returns. `claimed` answers.
+/// Asks for the saved state of a client that wants to recover. The child answers with `claimed`.
 struct claim {
   std::uint64_t socket = 0;
   std::uint64_t session = 0;
@@ -129,21 +134,23 @@ struct claim {
   }
 };
 
-/// Only a socket whose data is saved can recover.
+/// Saves `socket.data` before `detach`. Only a socket whose data is saved can recover.
 struct save {
   std::uint64_t socket = 0;
   std::string_view data{};
-  bool may_move = true;  // It is false if the data stays in the application's process.
+  /// False if the data stays in the application's process, so the session cannot change its node.
+  bool may_move = true;
   friend void fields(auto& io, save& self) { io(self.socket, self.data, self.may_move); }
 };
 
+/// Tells the child that a socket has ended.
 struct detach {
   std::uint64_t socket = 0;
   disconnect_reason reason{};
   friend void fields(auto& io, detach& self) { io(self.socket, self.reason); }
 };
 
-/// Both sides count these messages; see `to_app::command`.
+/// A socket joins or leaves a room. Both sides count these messages; see `to_app::command`.
 struct change_room {
   std::uint64_t socket = 0;
   bool joins = false;
@@ -157,13 +164,13 @@ struct divert {
   friend void fields(auto& io, divert& self) { io(self.session); }
 };
 
-/// Asks for one `drained`.
+/// Asks for one `drained`, as soon as no packet waits for the session's client.
 struct await_drain {
   std::uint64_t session = 0;
   friend void fields(auto& io, await_drain& self) { io(self.session); }
 };
 
-/// Asks for one `bytes_sent`.
+/// Asks how many bytes the session has been sent. The child answers with `bytes_sent`.
 struct count_bytes {
   std::uint64_t session = 0;
   friend void fields(auto& io, count_bytes& self) { io(self.session); }
@@ -171,7 +178,7 @@ struct count_bytes {
 
 /// A call of the application on the `net.Socket` of a WebSocket.
 struct set_tcp_option {
-  /// The number of a session that has begun with this WebSocket, in digits; otherwise its id.
+  /// The session's number in digits if the session began with this WebSocket, or else its id.
   std::string_view session{};
   tcp_option option{};
   std::uint16_t value = 0;
@@ -186,7 +193,7 @@ struct client_ack {
   friend void fields(auto& io, client_ack& self) { io(self.socket, self.ack_id, self.payload); }
 };
 
-/// Makes a namespace that lasts. The others end with their last socket.
+/// Makes a permanent namespace. A namespace that is not declared ends with its last socket.
 struct declare {
   std::string_view nsp{};
   friend void fields(auto& io, declare& self) { io(self.nsp); }
@@ -194,8 +201,9 @@ struct declare {
 
 struct broadcast {
   socket_selection selection{};
-  bool skips_own_sockets = false;  // The application has chosen its own receivers.
-  bool reports_gap = false;        // It is no part of a feed that all workers relay.
+  bool skips_own_sockets = false;  // True if the application serves this node's receivers itself.
+  /// True if the application is handling a `gap_found`. local_events.hpp then ignores the event.
+  bool reports_gap = false;
   encoded_packet packet{};
   friend void fields(auto& io, broadcast& self) {
     io(self.selection, self.skips_own_sockets, self.reports_gap, self.packet);
@@ -209,8 +217,8 @@ struct deliver {
   friend void fields(auto& io, deliver& self) { io(self.sockets, self.packet); }
 };
 
-/// A command for other nodes and for sessions that are away. The application changes its own
-/// sockets one by one.
+/// Makes the selected sockets join, leave or disconnect, on other nodes and in saved sessions whose
+/// clients are away. The application changes its own sockets one by one.
 struct command {
   socket_selection selection{};
   command_kind kind{};
@@ -232,34 +240,38 @@ struct ask_clients {
 
 /// A message for the applications of all other nodes.
 struct tell_peers {
-  std::uint64_t number = 0;  // 0 if it wants no answers
+  std::uint64_t number = 0;  // The request's number, or 0 if the sender wants no answers.
   std::uint32_t timeout_ms = 0;
   std::string_view payload{};
-  bool only_counts = false;  // The other children answer by themselves, with the same payload.
+  /// If true, the other children return the payload without asking their applications.
+  bool only_counts = false;
   friend void fields(auto& io, tell_peers& self) {
     io(self.number, self.timeout_ms, self.payload, self.only_counts);
   }
 };
 
+/// Answers the `peer_message` with this number.
 struct answer_peer {
   std::uint64_t number = 0;
   std::string_view payload{};
   friend void fields(auto& io, answer_peer& self) { io(self.number, self.payload); }
 };
 
+/// Asks the child about its own state. The child answers with an `outcome`.
 struct query {
   std::uint64_t number = 0;
   query_kind kind{};
   friend void fields(auto& io, query& self) { io(self.number, self.kind); }
 };
 
+/// A polling request of a client. The child answers with a `response`.
 struct request {
   std::uint64_t number = 0;
   std::string_view method{};
   std::string_view target{};
-  text_list headers{};  // names and values in turn
+  text_list headers{};  // Names and values alternate.
   std::string_view address{};
-  bool is_complete = false;  // If it is false, `request_body` follows.
+  bool is_complete = false;  // If false, the body follows in a `request_body`.
   std::string_view body{};
   friend void fields(auto& io, request& self) {
     io(self.number, self.method, self.target, self.headers, self.address, self.is_complete,
@@ -283,9 +295,10 @@ struct alive {
   friend void fields(auto& /*io*/, alive& /*m*/) {}
 };
 
-/// The server has closed. The child ends its sessions and hands them over, but still sends events.
+/// The application's server has closed. The child ends its sessions and hands them over to other
+/// nodes, but still sends events.
 struct retire {
-  std::uint64_t number = 0;  // Unless it is 0, an `outcome` follows the handover.
+  std::uint64_t number = 0;  // Unless the number is 0, an `outcome` follows the handover.
   friend void fields(auto& io, retire& self) { io(self.number); }
 };
 
@@ -297,8 +310,9 @@ struct credentials {
   friend void fields(auto& io, credentials& self) { io(self.user, self.group, self.groups); }
 };
 
-/// Answers the oldest `translate`, with the child's names and the frames of the application's
-/// parser. The only frame of a `server_event` is the payload of a `peer_message`.
+/// Answers the oldest `translate`. It names namespaces and rooms as the child knows them, and has
+/// the frames that the application's parser has encoded. The only frame of a `server_event` is the
+/// payload of a `peer_message`.
 struct translation {
   emitter_message content{};
   friend void fields(auto& io, translation& self) { io(self.content); }
@@ -309,7 +323,8 @@ struct operator_result {
   std::uint64_t number = 0;
   std::string_view failure{};
   std::uint64_t socket_count = 0;
-  socket_selection selection{};  // If it has a namespace, the child counts these sockets instead.
+  /// If the selection has a namespace, the child counts its sockets and ignores `socket_count`.
+  socket_selection selection{};
   friend void fields(auto& io, operator_result& self) {
     io(self.number, self.failure, self.socket_count, self.selection);
   }
@@ -319,22 +334,22 @@ struct operator_result {
 struct name_user {
   std::uint64_t socket = 0;
   std::string_view user{};
-  bool is_connecting = false;  // The handlers of `connection` still run.
+  bool is_connecting = false;  // True while the application's `connection` handlers still run.
   friend void fields(auto& io, name_user& self) { io(self.socket, self.user, self.is_connecting); }
 };
 
-/// A client's event, while its session is `traced`.
+/// Reports a client's event for `gossamer trace`, while the session is `traced`.
 struct received {
   std::uint64_t socket = 0;
   std::string_view name{};
-  std::string_view items{};  // the beginning of the arguments' JSON
+  std::string_view items{};  // The beginning of the arguments' JSON.
   std::uint64_t size_bytes = 0;
   friend void fields(auto& io, received& self) {
     io(self.socket, self.name, self.items, self.size_bytes);
   }
 };
 
-/// A middleware has refused a connect or an event.
+/// Reports for `gossamer trace` that a middleware has refused a connect or an event.
 struct refusal {
   std::uint64_t session = 0;
   std::string_view nsp{};
@@ -375,7 +390,7 @@ struct opened {
   friend void fields(auto& io, opened& self) { io(self.session, self.id); }
 };
 
-/// The upgrade has been handled. If no `opened` came before, it was refused.
+/// The child has handled a `passed_upgrade`. If no `opened` came before, the upgrade was refused.
 struct settled {
   std::uint64_t session = 0;
   friend void fields(auto& io, settled& self) { io(self.session); }
@@ -395,7 +410,7 @@ struct heartbeat {
 struct closed {
   std::uint64_t session = 0;
   disconnect_reason reason{};
-  std::string_view fault;  // the cause of a transport error, if it is known
+  std::string_view fault;  // The cause of a transport error, if it is known.
   friend void fields(auto& io, closed& self) { io(self.session, self.reason, self.fault); }
 };
 
@@ -416,8 +431,8 @@ struct socket_change {
   friend void fields(auto& io, socket_change& self) { io(self.socket, self.kind, self.room); }
 };
 
-/// What a command of another node has changed. The application's own change of a room wins if it is
-/// not among the first `change_count`.
+/// Reports what a command of another node has changed. The child had executed `change_count`
+/// messages `change_room` before the command. A later `change_room` wins over the command.
 struct command {
   std::uint64_t change_count = 0;
   name_list selected_rooms{};
@@ -427,7 +442,8 @@ struct command {
   }
 };
 
-/// All rooms of a socket that commands have changed while the link was blocked.
+/// Lists all rooms of a socket. It replaces the reports of the commands that have changed the
+/// socket's rooms while the link was blocked.
 struct socket_rooms {
   std::uint64_t socket = 0;
   std::uint64_t change_count = 0;
@@ -443,11 +459,11 @@ struct outgoing_frame {
   friend void fields(auto& io, outgoing_frame& self) { io(self.is_binary, self.data); }
 };
 
-/// A packet for a diverted session, which the application must send itself. Without frames, it is
-/// the last one again.
+/// A packet that the application must send itself, to a session for which it has sent `divert`.
+/// Without frames, it repeats the frames of the last `outgoing`.
 struct outgoing {
   std::uint64_t session = 0;
-  bool is_foreign = false;  // It comes from another node, and is no replay.
+  bool is_foreign = false;  // True if the packet comes from another node, and is no replay.
   bool compress = true;
   std::vector<outgoing_frame> frames{};
   friend void fields(auto& io, outgoing& self) {
@@ -455,7 +471,7 @@ struct outgoing {
   }
 };
 
-/// The kernel or a poll has taken all that was sent before `await_drain`.
+/// Answers `await_drain`: the kernel or a poll has taken all earlier packets of the session.
 struct drained {
   std::uint64_t session = 0;
   friend void fields(auto& io, drained& self) { io(self.session); }
@@ -467,31 +483,34 @@ struct bytes_sent {
   friend void fields(auto& io, bytes_sent& self) { io(self.session, self.size_bytes); }
 };
 
+/// Answers a `claim` with the socket's saved state.
 struct claimed {
   std::uint64_t socket = 0;
-  std::string_view id{};  // empty if the session does not recover
+  std::string_view id{};  // The socket's earlier id. Empty if the session does not recover.
   text_list rooms{};
   std::string_view data{};
   friend void fields(auto& io, claimed& self) { io(self.socket, self.id, self.rooms, self.data); }
 };
 
+/// Delivers the `tell_peers` of another node's application.
 struct peer_message {
-  std::uint64_t number = 0;  // 0 if it wants no answer
+  std::uint64_t number = 0;  // The number for `answer_peer`, or 0 if no answer is wanted.
   std::string_view payload{};
   friend void fields(auto& io, peer_message& self) { io(self.number, self.payload); }
 };
 
-/// Ends an `ask_clients`, `tell_peers`, `query` or `retire`.
+/// Answers the `ask_clients`, `tell_peers`, `query` or `retire` with this number.
 struct outcome {
   std::uint64_t number = 0;
   bool is_complete = false;
   text_list items{};
-  name_list missing{};  // the nodes that have not answered
+  name_list missing{};  // The nodes that have not answered.
   friend void fields(auto& io, outcome& self) {
     io(self.number, self.is_complete, self.items, self.missing);
   }
 };
 
+/// Reports that messages of another node or of Redis may be lost.
 struct gap_found {
   std::string_view cause{};
   std::string_view node{};
@@ -505,18 +524,20 @@ struct ready {
   friend void fields(auto& io, ready& self) { io(self.is_first_worker, self.has_redis); }
 };
 
-/// Comes each second, and after many messages of clients. Only the former has the two counts.
+/// Asks the application to answer with its own `alive`. The child sends it each second, and after
+/// many messages of clients. Only the periodic message has the two counts.
 struct alive {
   bool is_periodic = false;
-  std::uint64_t change_count = 0;   // No later `command` has a lower one.
-  std::uint64_t relayed_count = 0;  // of the WebSockets whose sessions are on other hosts
+  std::uint64_t change_count = 0;   // No later `command` has a lower `change_count`.
+  std::uint64_t relayed_count = 0;  // The WebSockets here whose sessions are on other hosts.
   friend void fields(auto& io, alive& self) {
     io(self.is_periodic, self.change_count, self.relayed_count);
   }
 };
 
-/// Has the emitter's own names. The frames of an event are its JSON, with the marks of
-/// gossamer/json_marks.hpp, and then its attachments.
+/// Asks for the `translation` of a Redis emitter's message. Namespaces and rooms have the emitter's
+/// names. The frames of an event are its JSON, with the marks of gossamer/json_marks.hpp, and then
+/// its attachments.
 struct translate {
   emitter_message content{};
   friend void fields(auto& io, translate& self) { io(self.content); }
@@ -529,7 +550,7 @@ struct operator_event {
   friend void fields(auto& io, operator_event& self) { io(self.number, self.request); }
 };
 
-/// Says whether a trace wants the session's following events.
+/// Says whether the application must report the session's following events as `received`.
 struct traced {
   std::uint64_t session = 0;
   bool is_traced = false;

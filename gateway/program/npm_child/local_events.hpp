@@ -1,7 +1,8 @@
 // Remembers which rooms have lately had a broadcast that stayed on this node.
 //
-// Each worker of an application may relay the same feed with `io.local`. The workers are not in
-// step, so a session that changes its node would lack some events of the feed, or get them twice.
+// Each worker process of a Node application may broadcast the same feed of events with `io.local`.
+// The workers are not in step, so a session that changes its node would lack some events of the
+// feed, or get them twice. The sessions in such rooms therefore must not move.
 //
 // Pure. Limits: rooms share `slot_count` slots, so a room may seem to have had another room's
 // event.
@@ -25,7 +26,7 @@ class local_events {
   /// An event is remembered for `memory`.
   explicit local_events(duration memory) : memory_(memory) {}
 
-  /// Without a room, the event is for the whole namespace.
+  /// Records a local broadcast to a room. Without a room, the broadcast is for the whole namespace.
   void add(std::string_view nsp, std::optional<std::string_view> room, time_point now) {
     forget_at_.resize(slot_count);
     forget_at_[slot_of(nsp, room)] = now + memory_;

@@ -12,12 +12,13 @@ namespace gossamer::npm_child {
 
 class merged_metrics {
  public:
-  /// Gives each sample the label `worker`. Each family of `text` must begin with its comments.
+  /// Adds a worker's metrics, and gives each sample the label `worker`. Each family in `text` must
+  /// begin with its HELP or TYPE line.
   void add(unsigned worker, std::string_view text);
   [[nodiscard]] std::string text() const;
 
  private:
-  std::map<std::string, std::string> families_;  // the lines, by the name of their family
+  std::map<std::string, std::string> families_;  // The lines of each family, by its name.
 };
 
 }  // namespace gossamer::npm_child

@@ -8,6 +8,7 @@ namespace {
 
 constexpr std::string_view before_argument = R"(["frames",)";
 
+/// Returns a frame without its first byte, which is `4` for text and `b` for binary data.
 std::string_view content_of(std::string_view frame) {
   return frame.substr(std::min<std::size_t>(1, frame.size()));
 }
@@ -17,7 +18,8 @@ shared_frame frame_of(std::string_view frame) {
                                 : shared_frame::make(frame_kind::binary, {content_of(frame)});
 }
 
-/// The offset that recovery has appended, as long as the marker; or an empty text.
+/// Returns the offset that recovery has appended to the event, padded to the length of
+/// `offset_marker`. Returns an empty text if the event has no offset.
 std::string offset_in(std::string_view json) {
   if (!json.starts_with(before_argument)) return {};
   json.remove_prefix(before_argument.size());
@@ -71,7 +73,8 @@ class frame_parser final : public parser {
     return std::string(content).replace(place, offset.size(), offset);
   }
 
-  /// Returns nothing if the packet of the default parser is right as it is.
+  /// Makes the offset the last argument of a JSON packet, or removes the marker if this node has no
+  /// recovery. Returns nothing if the packet needs no change.
   [[nodiscard]] std::optional<std::string> set_last_argument(std::string_view content,
                                                              std::string_view offset) const {
     static const std::string marked_end = ",\"" + std::string(offset_marker) + "\"]";
@@ -84,7 +87,8 @@ class frame_parser final : public parser {
     return changed += ']';
   }
 
-  // Any frame may be the last one. Only `read_back` decodes, and it takes the last result.
+  // Returns a packet with all frames so far, because any frame may be the last. Only
+  // `socketio::read_back` decodes with this parser, and it takes the last result.
   static std::optional<incoming_packet> with_frame(char kind, std::string_view content,
                                                    parser_memory_ptr& memory) {
     if (memory == nullptr) memory = std::make_unique<earlier_frames>();

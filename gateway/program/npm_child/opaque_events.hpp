@@ -1,12 +1,12 @@
-// Lets rooms, other nodes and recovery carry packets that the application has encoded, in any
-// format.
+// Lets rooms, other nodes and recovery carry packets that a Node application has encoded, in any
+// format, without decoding them.
 //
-// To them, a packet is the event `["frames"]` with one attachment for each frame. An event that is
-// stored for recovery has `offset_marker` as its last argument. The offset replaces it, with
-// leading zeros, because binary formats state the lengths of their texts.
+// To the server, such a packet is the event `["frames"]` with one attachment for each frame. An
+// event that is stored for recovery has `offset_marker` as its last argument. The offset replaces
+// the marker, padded with leading zeros, because binary formats state the lengths of their texts.
 //
-// An event that is too large for one message has no attachments, and is `["frames",ID,KEY]`. Its
-// frames have arrived in parts under that key.
+// An event that is too large for one message has no attachments, and is `["frames",ID,KEY]`, where
+// ID is its ack id. Its frames have arrived in parts under that key; see event_parts.hpp.
 //
 // Pure.
 #pragma once
@@ -33,15 +33,16 @@ struct parser_settings {
 
 [[nodiscard]] std::shared_ptr<const parser> opaque_parser(parser_settings settings = {});
 [[nodiscard]] socketio::frame_set frames_of(const encoded_packet& packet);
-/// The event for other nodes, with the ack id that its frames contain.
+/// Returns the request's event in the form for other nodes, with the ack id that its frames
+/// contain.
 [[nodiscard]] cluster::event_image image_of(const from_app::ask_clients& request);
-/// The event for other nodes whose frames have been sent in parts.
+/// Returns the form for other nodes of an event whose frames have been sent in parts.
 [[nodiscard]] cluster::event_image image_of_parts(std::string_view nsp,
                                                   const encoded_packet& packet,
                                                   std::uint32_t ack_id, std::uint64_t key);
-/// The number after the last comma of a JSON text, such as the key of those parts; or 0.
+/// Returns the number after the last comma of a JSON text, such as the KEY of a large event, or 0.
 [[nodiscard]] std::uint64_t last_number_in(std::string_view json);
-/// The ack id of an event for other nodes; 0 if the image has none.
+/// Returns the ack id that `image_of` or `image_of_parts` has put into an event, or 0.
 [[nodiscard]] std::uint32_t ack_id_in(const cluster::event_image& image);
 
 }  // namespace gossamer::npm_child

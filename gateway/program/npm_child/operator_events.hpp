@@ -1,7 +1,9 @@
 // Lets the application send the events of `gossamer emit`, with its own parser and adapter.
 //
-// Runs on: its lane.
-// Limits: `unanswered_max` events wait for the application. Further ones are refused.
+// The application is the Node process that has started this program as its child; see child.hpp.
+//
+// Runs on: the child's only lane.
+// Limits: `unanswered_max` events wait for the application. Further events are refused.
 #pragma once
 
 #include "gateway/control/inventory.hpp"
@@ -19,10 +21,10 @@ class operator_events {
   operator_events(app_link& link, detail::server_core& server, app_sockets& sockets)
       : link_(link), server_(server), sockets_(sockets) {}
 
-  /// This function and its result run on any thread.
+  /// Returns the function through which the control socket sends events. Any thread may call both.
   [[nodiscard]] control::emit_function emit_function();
   void execute(from_app::operator_result& message);
-  /// The application has gone, so the waiting events and all further ones fail.
+  /// Fails the waiting events and all further events, when the application has gone.
   void end();
 
  private:

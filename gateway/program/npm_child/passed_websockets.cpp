@@ -62,7 +62,8 @@ void passed_websockets::stop_listening() {
   ::unlink(path_.c_str());
 }
 
-// Without free descriptors the listener would stay readable, so it ends until the next `listen`.
+// Without free descriptors the listener would stay readable, so it is closed until the next
+// `listen`.
 void passed_websockets::on_ready(std::uint32_t) {
   unique_fd accepted(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
   if (accepted) return add_source(std::move(accepted));
@@ -98,7 +99,8 @@ void passed_websockets::receive(source& origin) {
 }
 
 void passed_websockets::adopt(const passed_upgrade& upgrade, unique_fd fd) {
-  // The connection reads its request at the end of this turn.
+  // The connection reads its request at the end of this turn, so `settled` is posted to follow
+  // that.
   if (upgrade.session != 0 && (!upgrade.request.empty() || !fd))
     (void)server_.home().post(
         [this, number = upgrade.session] { link_.send(to_app::settled{number}); });

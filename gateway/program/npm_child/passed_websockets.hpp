@@ -1,9 +1,12 @@
-// Adopts the WebSockets whose descriptors the application passes, or another worker of this host.
+// Takes over the WebSocket connections that Node has accepted. Their descriptors come from the
+// application, or from another of its worker processes on this host.
 //
-// The other workers find this node at a Unix socket in the group's folder. Its name is the end that
-// all session ids of this node share.
+// The application is the Node process that has started this program as its child; see child.hpp.
 //
-// Runs on: its lane.
+// The other workers reach this node at a Unix socket in their shared folder (worker_group.hpp). The
+// socket's name is the suffix that all session ids of this node share.
+//
+// Runs on: the child's only lane.
 #pragma once
 
 #include "gateway/http/lane_server.hpp"
@@ -18,7 +21,8 @@ namespace gossamer::npm_child {
 
 class passed_websockets final : private pollable {
  public:
-  /// `folder` is empty if there are no other workers. Those must have the same `server_name`.
+  /// `folder` is empty if there are no other workers. A WebSocket is refused if a server with
+  /// another name than `server_name` has accepted it.
   passed_websockets(app_link& link, http::lane_server& server, std::string folder,
                     std::string server_name)
       : link_(link),
@@ -26,9 +30,10 @@ class passed_websockets final : private pollable {
         folder_(std::move(folder)),
         server_name_(std::move(server_name)) {}
 
-  /// Receives from a socket of the type SOCK_SEQPACKET until it closes.
+  /// Receives descriptors from a SOCK_SEQPACKET socket until that socket closes.
   void add_source(unique_fd fd);
-  /// Listens for the sessions with this tag. Does nothing if its socket is still in the folder.
+  /// Listens for the WebSockets of the sessions whose ids have this tag. Does nothing if the socket
+  /// for this tag is still in the folder.
   void listen(node_tag tag);
   void stop_listening();
   void execute(const from_app::set_tcp_option& message) const;
@@ -42,7 +47,8 @@ class passed_websockets final : private pollable {
     unique_fd fd;
   };
 
-  /// The inode tells a connection from a later file with the same descriptor.
+  /// A connection that was taken over. The inode tells it from a later file with the same
+  /// descriptor.
   struct adopted_socket {
     int fd = -1;
     ino_t inode = 0;
@@ -61,8 +67,10 @@ class passed_websockets final : private pollable {
   unique_fd listener_;
   std::optional<node_tag> tag_;
   std::string path_;
-  std::unordered_map<std::string, adopted_socket> adopted_;  // by the name in `set_tcp_option`
-  std::unordered_map<int, std::string> sessions_by_fd_;      // It bounds `adopted_`.
+  /// The connections by their session, as `set_tcp_option` names it.
+  std::unordered_map<std::string, adopted_socket> adopted_;
+  /// Finds the old entry of `adopted_` when a descriptor is reused, which bounds that map.
+  std::unordered_map<int, std::string> sessions_by_fd_;
 };
 
 /// Adds the headers that the application wants in the response to an upgrade.

@@ -11,7 +11,8 @@ encoded_packet untranslated_packet(const cluster::event_image& image) {
   return packet;
 }
 
-/// The result refers to the message. Its kind is `none` for a barrier.
+/// Converts a message from Redis for the application. The result has views into the message. Its
+/// kind is `none` for a barrier, which needs no translation.
 emitter_message link_form_of(const cluster::message& message) {
   const auto select = [](const std::string& nsp, const cluster::selection& sockets) {
     return socket_selection{nsp, sockets.rooms, sockets.except};
@@ -45,7 +46,8 @@ std::size_t estimate_bytes(const emitter_message& content) {
   return size_bytes;
 }
 
-/// Makes the message that the child of another worker would have sent.
+/// Converts the application's translation into the message that the child of another worker would
+/// have sent.
 std::optional<cluster::message> cluster_form_of(emitter_message& content) {
   const std::string nsp(content.selection.nsp);
   cluster::selection sockets{std::move(content.selection.rooms),

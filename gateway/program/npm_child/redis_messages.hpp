@@ -1,13 +1,17 @@
-// Passes the events and commands of Redis emitters through the application, because only that can
-// encode a packet or name a room.
+// Passes the events and commands of Redis emitters through the application, because only the
+// application can encode a packet or name a room.
+//
+// The application is the Node process that has started this program as its child, and the link is
+// the Unix socket between the two; see child.hpp.
 //
 //     Redis ──> queue ── translate ──> application ── translation ──> the server
 //
-// The server then takes them as it does without an application, so each node serves its own
-// clients. The barriers of sessions that move wait in the same queue, which keeps Redis's order. A
-// message also follows all joins that the application has made before it got that message.
+// The server then takes the messages as it does without an application, so each node serves its own
+// clients. A barrier marks the point among Redis's messages at which a session moves to another
+// node. Barriers wait in the same queue, which keeps Redis's order. A message also follows all
+// joins that the application has made before it got that message.
 //
-// Runs on: its lane.
+// Runs on: the child's only lane.
 // Limits: `redis::bridge::held_max` bounds the queue, and about `window_bytes` of it are on the
 // link.
 #pragma once
@@ -29,14 +33,15 @@ class redis_messages {
 
   [[nodiscard]] bool is_used() const { return adapter_ != nullptr; }
   void execute(from_app::translation& message);
-  /// The application has gone. Further messages are dropped, and no session recovers after one.
+  /// Is called when the application has gone. Further messages are dropped, and no session recovers
+  /// after a dropped message.
   void end();
 
  private:
   struct entry {
     cluster::receipt receipt;
     cluster::message message;
-    std::size_t size_bytes = 0;  // on the link
+    std::size_t size_bytes = 0;  // The message's estimated size on the link, or 0 for a barrier.
   };
 
   void advance();
@@ -46,7 +51,8 @@ class redis_messages {
   detail::server_core& server_;
   redis::bridged_adapter* const adapter_;
   std::deque<entry> unsent_;
-  std::deque<entry> unanswered_;  // A barrier is never the first.
+  /// The messages that await their translation. The first entry is never a barrier.
+  std::deque<entry> unanswered_;
   std::size_t unanswered_bytes_ = 0;
   bool has_ended_ = false;
 };

@@ -29,7 +29,8 @@ void relayed_requests::execute(const from_app::request& message) {
 void relayed_requests::execute(const from_app::request_body& message) {
   const auto found = open_.find(static_cast<std::uint32_t>(message.number));
   if (found == open_.end() || found->second.exchange->complete()) return;
-  const open_request request = found->second;  // The answer may come at once, and erases the entry.
+  // The entry is copied, because the answer may come at once and erase it.
+  const open_request request = found->second;
   request.exchange->req().body = message.body;
   mark_complete(*request.exchange);
   request.handler->on_body(request.exchange);

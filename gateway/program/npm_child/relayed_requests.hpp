@@ -1,6 +1,9 @@
-// Gives the application's polling requests to the engine, and returns the responses.
+// Gives the polling requests that the application's HTTP server has received to this program's
+// Engine.IO engine, and sends the responses back.
 //
-// Runs on: its lane.
+// The application is the Node process that has started this program as its child; see child.hpp.
+//
+// Runs on: the child's only lane.
 // Limits: the application limits the bodies, and has a connection for each open request.
 #pragma once
 
@@ -29,11 +32,13 @@ class relayed_requests final : private http::exchange_owner {
   };
 
   void answer(std::uint32_t place, http::response&& response) override;
-  void dropped(std::uint32_t /*place*/) override {}  // `open_` keeps each one until its answer.
+  /// There is nothing to do, because `open_` keeps each exchange until its answer.
+  void dropped(std::uint32_t /*place*/) override {}
 
   app_link& link_;
   http::lane_server& server_;
-  std::unordered_map<std::uint32_t, open_request> open_;  // by the low bits of the number
+  /// The unanswered requests, by the low 32 bits of their numbers.
+  std::unordered_map<std::uint32_t, open_request> open_;
 };
 
 }  // namespace gossamer::npm_child

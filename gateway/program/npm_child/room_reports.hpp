@@ -1,7 +1,11 @@
 // Tells the application what the commands of other nodes have done to its sockets, in their order.
 //
-// Runs on: its lane.
-// Limits: while the link is blocked, all changes of a socket's rooms wait as one mark.
+// The application is the Node process that has started this program as its child, and the link is
+// the Unix socket between the two; see child.hpp.
+//
+// Runs on: the child's only lane.
+// Limits: while the link is blocked, a socket whose rooms change is only marked. The application
+// later gets the socket's whole list of rooms.
 #pragma once
 
 #include "actors/table/socket_core.hpp"
@@ -15,16 +19,19 @@ class room_reports {
  public:
   explicit room_reports(app_link& link) : link_(link) {}
 
-  /// The next changes are those of a command that selects these rooms.
+  /// Begins the report of a command that selects these rooms. The next changes belong to it.
   void begin_command(const name_list& selected_rooms);
-  /// `socket` must live until `forget` or `send_all`.
+  /// Records one change of the socket with this number. `socket` must live until `forget` or
+  /// `send_all`.
   void add(std::uint64_t number, const detail::socket_core& socket, command_kind kind,
            std::string_view room = {});
   void forget(std::uint64_t number) { marked_.erase(number); }
-  /// Call it before each `change_room` of the application is executed.
+  /// Sends the pending report, and counts a `change_room` of the application. It must be called
+  /// before that message is executed.
   void count_own_change();
   void send_all();
-  /// The application's changes so far. All reports with a lower count have been sent.
+  /// Returns the number of the application's own changes so far. All reports with a lower count
+  /// have been sent.
   [[nodiscard]] std::uint64_t change_count() const { return change_count_; }
 
  private:

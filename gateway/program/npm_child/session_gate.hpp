@@ -1,6 +1,9 @@
 // Stands between the server's sockets and one Engine.IO session, and decides when and how their
 // packets reach the client.
 //
+// The application is the Node process that has started this program as its child, and the link is
+// the Unix socket between the two; see child.hpp.
+//
 //     broadcast ── send ──┬───────────────────────────────┬── write ── held? ──> session
 //                         └─ diverted ──> the application ┘
 //
@@ -8,7 +11,7 @@
 // cannot make another node emit too early. A session is diverted if the application must see its
 // packets. The gate outlives the session, because the application ends its sockets later.
 //
-// Runs on: its lane.
+// Runs on: the child's only lane.
 // Limits: beyond `held_bytes_max`, the held packets leave at once. A diverted session is closed if
 // a packet finds the link full.
 #pragma once
@@ -27,8 +30,10 @@ struct gate_context {
   app_link& link;
   lane& home;
   room_reports& reports;
-  /// True if the application's own broadcasts are diverted too, because they need their offsets.
+  /// True if the application's own broadcasts are diverted too, because they need the offsets that
+  /// connection state recovery adds here.
   const bool diverts_own_events;
+  /// The latest diverted packet. Its frames cross the link only once for consecutive receivers.
   std::vector<shared_frame> last_diverted{};
 };
 
@@ -38,22 +43,23 @@ class session_gate final : public engine_session {
 
   session_gate(gate_context& context, std::uint64_t number, engine_session& session);
 
-  /// Sends a packet that the application has seen.
+  /// Sends a packet to the client without diverting it. The packet waits if the session is held.
   send_status write(std::span<const shared_frame> frames);
   void divert() { is_diverted_ = true; }
   [[nodiscard]] bool is_diverted() const { return is_diverted_; }
-  /// Later packets wait for the `release` of this round. False if they already do.
+  /// Makes later packets wait for the `release` of this round, which numbers a batch of joins.
+  /// Returns false if they wait for this round already.
   [[nodiscard]] bool hold(std::uint64_t round);
-  /// Ends this round and all earlier ones.
+  /// Sends the packets that wait for this round or an earlier round.
   void release(std::uint64_t round);
-  /// True if all packets so far are in the session's queue, or have left it.
+  /// Returns true if all packets so far are in the session's queue, or have left that queue.
   [[nodiscard]] bool is_direct() const { return !is_diverted_ && held_frames_.empty(); }
-  /// Tells the application once, when no packet waits any more, and a WebSocket or a poll could
-  /// take the next one.
+  /// Sends the application one `drained`, as soon as no packet waits and a WebSocket or a poll
+  /// could take the next packet.
   void await_drain();
   void on_drain();
   [[nodiscard]] std::uint64_t sent_bytes() const { return sent_bytes_; }
-  /// The session has ended.
+  /// Forgets the session, which has ended, and drops the held packets.
   void on_close();
 
   [[nodiscard]] lane& home() const override { return context_.home; }
@@ -78,11 +84,11 @@ class session_gate final : public engine_session {
     shared_frame frame;
   };
 
-  /// Queues the frames of these rounds, and never closes the session.
+  /// Passes the held frames up to this round to the session. It never closes the session.
   send_status send_held(std::uint64_t round);
 
-  engine_session* session_;  // It is null after the end.
-  std::uint64_t round_ = 0;  // It is 0 unless the session is held.
+  engine_session* session_;  // Null after the session has ended.
+  std::uint64_t round_ = 0;  // The round that new packets wait for, or 0 if they are not held.
   std::uint64_t sent_bytes_ = 0;
   bool is_diverted_ = false;
   bool has_lost_packet_ = false;

@@ -19,7 +19,7 @@ namespace {
 
 namespace fs = std::filesystem;
 
-/// A process that only emits gives this as its application.
+/// A process that only emits gives this name as its application, and so may join any group.
 constexpr std::string_view any_application = "*";
 
 template <class T>
@@ -50,7 +50,8 @@ bool remove_if_unused(const fs::path& path) {
   return true;
 }
 
-/// Other processes see the file with its whole content, or not at all. It is locked while open.
+/// Writes a file so that other processes see its whole content, or no file. The file stays locked
+/// while the returned descriptor is open.
 unique_fd publish_file(const fs::path& path, std::string_view content) {
   const fs::path draft = path.parent_path() / fmt::format("draft-{}", ::getpid());
   unique_fd file = open_locked(draft, O_WRONLY | O_CREAT | O_TRUNC, LOCK_EX);
@@ -66,7 +67,8 @@ bool is_missing(const fs::path& path) {
   return ::access(path.c_str(), F_OK) != 0 && errno == ENOENT;
 }
 
-/// Another user may have made the folder since it was removed.
+/// Makes the folder, and throws unless it is private to this user. Another user may have made the
+/// folder since it was removed.
 void make_private_folder(const fs::path& path) {
   fs::create_directories(path.parent_path());
   (void)::mkdir(path.c_str(), S_IRWXU);
@@ -76,7 +78,8 @@ void make_private_folder(const fs::path& path) {
     throw std::runtime_error(path.string() + " is not private to this user");
 }
 
-/// True if a worker listens in the folder. The kernel lists a socket even after its file has gone.
+/// Returns true if a worker listens in the folder. The kernel lists a socket even after its file
+/// has gone.
 bool has_listener(const fs::path& folder) {
   std::ifstream table("/proc/net/unix");
   const std::string prefix = " " + folder.string() + "/";
@@ -91,7 +94,7 @@ std::string with_suffix(std::string name, std::string_view mark, long number) {
   std::array<char, 256> machine{};
   if (name.empty())
     name = ::gethostname(machine.data(), machine.size() - 1) == 0 ? machine.data() : "worker";
-  // The end of a long name, such as a pod's, is what tells it from others.
+  // A long name loses its beginning, because the end is what tells the names of pods apart.
   return fmt::format("{}{}{}", name.substr(name.size() - std::min(name.size(), kept_bytes)), mark,
                      number);
 }
@@ -167,7 +170,7 @@ void worker_group::configure(cluster_options& options, bool only_emits) {
     options.state_dir.clear();
     return;
   }
-  // A worker with a higher port also listens on the configured one once that is free, so the seeds
+  // A worker with a higher port also listens on the configured port once that is free, so the seeds
   // of other hosts stay valid while workers come and go.
   const std::uint16_t shared_port = own_address.port;
   own_address.port = first_free_port(net::parse_host_and_port(options.listen)->host, shared_port);
@@ -187,7 +190,7 @@ void worker_group::announce(const std::string& address) {
   start_lock_ = {};
 }
 
-// The member comes last, because a new worker that finds it reads the secret.
+// The member's file is written last, because a new worker that finds it then reads the secret.
 void worker_group::write_files() {
   if (!secret_.empty() && lacks_secret()) publish_file(folder_ / "secret", secret_);
   if (!description_.empty()) publish_file(folder_ / "about", description_);

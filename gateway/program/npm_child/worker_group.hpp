@@ -1,14 +1,16 @@
-// Lets the workers of an application on one host find each other, through a private folder.
+// Lets the worker processes of a Node application on one host form a cluster, through a private
+// folder. Each worker has a gossamer process, its child (child.hpp), which is a member of the
+// group.
 //
 //     PARENT/lock           is locked by the one child that is starting
-//     PARENT/KEY/           has a shared lock of each member; a start removes it without one
+//     PARENT/KEY/           has a shared lock of each member; a start removes it if it is unlocked
 //     PARENT/KEY/secret     is the cluster's secret, unless the operator has configured one
 //     PARENT/KEY/about      describes the group for processes that only emit
 //     PARENT/KEY/member-N   has a member's address and application, and is locked while it runs
 //
-// The kernel drops the locks of a process that dies. They also keep systemd-tmpfiles from removing
-// the files. If something else removes them, the members write them again, and a new worker waits
-// for that.
+// The kernel drops the locks of a process that dies. The locks also keep systemd-tmpfiles from
+// removing the files. If something else removes the files, the members write them again, and a new
+// worker waits until they are back.
 //
 // Runs on: the main thread.
 // Errors: throws std::runtime_error with a sentence for the operator.
@@ -25,13 +27,14 @@ namespace gossamer::npm_child {
 
 class worker_group {
  public:
-  /// Waits until no other child is starting. `application` is pm2's name for it, or empty.
-  /// `description` is empty if the operator has configured the cluster.
+  /// Waits until no other child is starting. `application` is pm2's name for the application, or
+  /// empty. `description` is the content of `about`, or empty if the operator has configured the
+  /// cluster.
   worker_group(std::filesystem::path folder, std::string application, std::string description);
 
-  /// Adds this worker's own name and port, and the other workers as seeds.
+  /// Sets this worker's own name and port in `options`, and adds the other workers as seeds.
   void configure(cluster_options& options, bool only_emits);
-  /// Makes the node a seed for later workers, and lets the next one start.
+  /// Makes the node a seed for later workers, and lets the next worker start.
   void announce(const std::string& address);
   /// Writes the files again that have been removed. It logs the first failure, and does not throw.
   void repair(const logger& log);
@@ -48,7 +51,7 @@ class worker_group {
   std::string application_;
   const std::string description_;
   std::string address_;
-  std::string secret_;  // It is empty if the operator has configured one.
+  std::string secret_;  // The group's own secret. Empty if the operator has configured a secret.
   bool has_failed_to_repair_ = false;
   unique_fd start_lock_;
   unique_fd folder_lock_;
@@ -56,7 +59,7 @@ class worker_group {
   std::vector<std::string> seeds_;
 };
 
-/// The first port from `first` on that is free on this address.
+/// Returns the first port from `first` on that is free on this address.
 [[nodiscard]] std::uint16_t first_free_port(const std::string& host, std::uint16_t first);
 
 }  // namespace gossamer::npm_child
