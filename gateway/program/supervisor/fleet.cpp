@@ -24,7 +24,7 @@ std::string why_unready(const std::string& obstacle) {
   return obstacle.empty() ? std::string(hint) : "It says: " + obstacle;
 }
 
-/// Reads numbers with blanks between them. What is missing stays as it is.
+/// Reads numbers that are separated by blanks. A variable without a number keeps its value.
 void read_numbers(std::string_view text, std::initializer_list<std::size_t*> numbers) {
   const char* position = text.data();
   const char* const end = position + text.size();
@@ -106,12 +106,12 @@ command_list supervision::on_notice(std::size_t number, std::string_view notice,
       extend_start(sender, entry.substr(extension.size()), now);
     } else if (entry == "X_GOSSAMER_LOST=1") {
       sender.has_lost_copies = true;
-    } else if (entry == "WATCHDOG=1") {  // a node with a hanging lane still sends the rest
+    } else if (entry == "WATCHDOG=1") {  // A node with a hanging lane omits only this line.
       sender.heard_at = now;
     } else if (entry == "READY=1" && sender.state == phase::starting) {
       on_ready(sender, now);
     } else if (entry == "STOPPING=1" && sender.state == phase::up) {
-      set_phase(sender, phase::leaving, now);  // somebody else has told it to
+      set_phase(sender, phase::leaving, now);  // Somebody else has told the node to stop.
       sender.act_at = now + settings_.leave_time;
     }
   }
@@ -157,7 +157,7 @@ command_list supervision::roll(time_point now) {
 
 command_list supervision::stop(time_point now) {
   if (is_stopping_) {
-    // `timeout` and others send one signal to the process and one to its group.
+    // Programs such as `timeout` signal both the process and its group, which counts as one signal.
     if (now - stop_began_ < same_signal) return finish(now);
     log(log_level::warn, "the nodes that are left are killed, after a second signal");
     for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) {
@@ -176,7 +176,8 @@ command_list supervision::tick(time_point now) {
     for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) process(i).heard_at = now;
   }
   last_tick_ = now;
-  if (surge_ != surge::none) continue_surge(now);  // its deadline comes before those of its nodes
+  // The surge's deadline is checked before the deadlines of its nodes.
+  if (surge_ != surge::none) continue_surge(now);
   for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) check_deadlines(process(i), now);
   return finish(now);
 }
@@ -281,7 +282,7 @@ void supervision::check_deadlines(supervised_node& child, time_point now) {
              now - silent_since >= watchdog()) {
     log(log_level::error, fmt::format("{} hangs: it has sent no heartbeat for {}. It is killed",
                                       child.name, rough_text(now - child.heard_at)));
-    child.heard_at = now;  // said once
+    child.heard_at = now;  // This keeps the next tick from reporting the hang again.
     child.has_hung = true;
     kill(child);
   }
@@ -302,7 +303,7 @@ void supervision::end_all(time_point now) {
   surge_ = surge::none;
   for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) {
     supervised_node& child = process(i);
-    if (child.state == phase::leaving) continue;  // a second SIGTERM would end it at once
+    if (child.state == phase::leaving) continue;  // A second SIGTERM would end the node at once.
     if (child.runs()) {
       terminate(child, now);
     } else {
@@ -339,8 +340,6 @@ command_list supervision::finish(time_point now) {
 
 // -- rolls ----------------------------------------------------------------------------------------
 
-// How a supervision replaces its nodes.
-
 duration supervision::watchdog() const {
   return checks_health_ ? std::min(settings_.watchdog, watchdog_before_roll) : settings_.watchdog;
 }
@@ -365,7 +364,8 @@ void supervision::check_health(time_point now) {
 
 void supervision::begin_roll(time_point now) {
   roll_began_ = now;
-  // No other member has to reach such a trial, so it needs no port that a firewall passes.
+  // A trial runs the new program beside the only node. No other member has to reach that process,
+  // so it needs no port that a firewall passes.
   const bool is_trial = settings_.may_run_beside && has_only_node_up() && nodes_[0].members <= 1;
   if (!settings_.has_spare_ports && !is_trial) return begin_in_place(now);
   log(log_level::info, settings_.has_spare_ports ? "replacements start beside the nodes"
@@ -494,9 +494,9 @@ std::optional<std::size_t> supervision::next_to_replace() const {
 void supervision::continue_roll(time_point now) {
   while (rolling_index_) {
     if (!nodes_[*rolling_index_].is_replaced)
-      rolling_index_ = next_to_replace();  // one may have been given up
+      rolling_index_ = next_to_replace();  // A node may have been given up meanwhile.
     supervised_node& next = nodes_[*rolling_index_];
-    // A node that does not run needs nobody's consent to be started.
+    // A node that does not run cannot agree with the cluster, so the check leaves it out.
     const auto reason =
         find_disagreement(nodes_, !next.is_replaced && !next.runs() ? &next : nullptr);
     if (!reason.empty()) {

@@ -26,14 +26,14 @@ std::string address_text(const std::string& host, std::uint16_t port) {
   return (is_v6 ? "[" + host + "]" : host) + ":" + std::to_string(port);
 }
 
-/// The error of a bind, or 0.
+/// Tries to bind the port. Returns the errno of a failure, or 0.
 int bind_error(const std::string& host, std::uint16_t port, int type) {
   const auto address = http::parse_address(host, port);
   if (!address) return EINVAL;
   const unique_fd fd(::socket(address->family(), type | SOCK_CLOEXEC, 0));
   if (!fd) return errno;
   const int enabled = 1;
-  // As the node does: connections of an earlier process may still be closing.
+  // The node sets SO_REUSEADDR too, because connections of an earlier process may still be closing.
   if (type == SOCK_STREAM) {
     (void)::setsockopt(fd.get(), SOL_SOCKET, SO_REUSEADDR, &enabled, sizeof enabled);
   }
@@ -59,7 +59,7 @@ std::string cluster_name_of(const launch_options& options, const node_ports& por
   const bool has_port = config::read_address(options.advertise).has_value();
   auto unique =
       name + "@" + (has_port ? options.advertise : address_text(host, ports.cluster[node]));
-  // Only a configured name is that long.
+  // Only a name that the operator has configured can be too long to take the address.
   return unique.size() <= membership::name_bytes_max ? unique : name;
 }
 
@@ -70,7 +70,7 @@ std::string state_dir_of(const launch_options& options, std::size_t node) {
 
 std::vector<variable> environment_of(const launch_options& options, const node_ports& ports,
                                      std::size_t node, const std::string& control_folder) {
-  // Every node knows all others, so that any of them may be the first.
+  // Every node has all other nodes as seeds, so that the nodes may start in any order.
   auto seeds = options.join;
   const auto own_host = options.is_on_all_addresses() ? "127.0.0.1" : options.cluster_host;
   for (std::size_t i = 0; i < ports.cluster.size(); ++i) {
@@ -105,7 +105,8 @@ variable spare_address_of(const launch_options& options, std::size_t process) {
 reservations::reservations(const std::string& folder)
     : file_(::open((folder + "/reserved").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, only_owner)) {}
 
-// A lock on a byte that need not exist. The kernel drops it when the process ends.
+// A reservation is a lock on one byte of the file, which need not exist. The kernel drops the lock
+// when the process ends.
 bool reservations::take(std::uint16_t number, const std::string& host) const {
   const std::size_t range = host == "127.0.0.1" ? 0 : std::hash<std::string>()(host) % INT32_MAX;
   struct flock lock {};

@@ -18,12 +18,13 @@ problem refusal(const effective_settings& node_config, std::string_view option,
   return {fmt::format("{} ({}): {}", option, node_config.place_of(option), reason)};
 }
 
-/// The nodes get such a flag themselves, and it wins over what the launcher sets.
+/// Returns true if the option is a flag after `--`. The nodes get such a flag themselves, and it
+/// wins over the variables that the launcher sets.
 bool is_flag_of_nodes(const effective_settings& node_config, std::string_view option) {
   return node_config.place_of(option).starts_with("--");
 }
 
-/// Only one process can listen there.
+/// Returns true for a Unix path or an address with a port, where only one process can listen.
 bool is_fixed(const std::string& text) {
   const auto address = config::read_address(text);
   return address && (address->port != 0 || address->host.starts_with("unix:"));
@@ -46,7 +47,7 @@ void warn_of_overridden_flags(launch_options& options, const effective_settings&
   }
 }
 
-/// The nodes then take all their seeds from the launcher.
+/// Removes `--cluster-join` from the nodes' arguments, so they take all seeds from the launcher.
 void remove_join_flags(std::vector<std::string>& program) {
   constexpr std::string_view flag = "--cluster-join";
   for (auto argument = program.begin(); argument != program.end();) {
@@ -59,6 +60,7 @@ void remove_join_flags(std::vector<std::string>& program) {
   }
 }
 
+/// Refuses the settings that several nodes cannot share.
 std::optional<problem> check_for_several(const launch_options& options,
                                          const effective_settings& node_config) {
   if (options.nodes == 1) return std::nullopt;
@@ -143,7 +145,8 @@ std::optional<problem> adopt_settings(launch_options& options,
   }
   warn_of_overridden_flags(options, node_config, has_flag);
   adopt_cluster(options, node_config, has_flag);
-  // Other nodes would look for a replacement at the advertised port.
+  // With an advertised port, a rolling restart must be in place. Other nodes would look for a
+  // replacement at that port, and not at its spare port.
   const auto advertised = net::parse_host_and_port(server.cluster.advertise, 0);
   options.rolls_in_place = options.rolls_in_place || (advertised && advertised->port != 0);
   if (node_config.is_given("cluster_spare_listen")) {

@@ -1,5 +1,6 @@
-// `gossamer cluster` sets some options for each node. What the operator's environment or file says
-// about these must not get lost, so it fills in the launcher's flags that were not given.
+// Merges the operator's configuration into the flags of `gossamer cluster`, the launcher. The
+// launcher sets some options for each node, which would override the operator's environment or
+// file. So the values from there fill in the launcher's flags that were not given.
 //
 // Pure.
 #pragma once
@@ -14,12 +15,13 @@
 
 namespace gossamer::supervisor {
 
-/// True for the options that `adopt_settings` reads and `gossamer::launched` does too.
+/// Returns true for the options that both `adopt_settings` and `gossamer::launched` read.
 [[nodiscard]] bool concerns_launcher(std::string_view option);
 
-/// `node_config` is what a node would read by itself. `has_flag("--ops-port")` is true if the
-/// launcher has that flag, which then wins. Seeds of both count. Errors: a value cannot apply to
-/// several nodes.
+/// Fills in `options` from `node_config`, which is what a node would read by itself.
+/// `has_flag("--ops-port")` is true if the launcher has that flag, which then wins. The seeds of
+/// both sources are combined.
+/// Errors: a value cannot apply to several nodes.
 [[nodiscard]] std::optional<config::problem> adopt_settings(
     launch_options& options, const config::effective_settings& node_config,
     const std::function<bool(const std::string& flag)>& has_flag);

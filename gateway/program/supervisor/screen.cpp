@@ -87,16 +87,17 @@ void screen::show(const std::vector<std::string>& status) {
   if (new_lines_.empty() && (status == shown_status_ || has_unwritten())) return write();
   winsize size{};
   if (::ioctl(STDOUT_FILENO, TIOCGWINSZ, &size) == 0 && size.ws_col != 0) width_ = size.ws_col;
-  // Up to the first line of the old status, and clear all below.
+  // The escape codes move the cursor up to the old status lines, and clear the screen from there.
   if (!shown_status_.empty()) unwritten_ += fmt::format("\x1b[{}F\x1b[J", shown_status_.size());
   unwritten_ += std::exchange(new_lines_, {});
-  // A line that wraps would need two.
+  // Status lines are cut, because a line that wraps would take two rows.
   for (const auto& line : status) unwritten_ += line.substr(0, width_ - 1) + "\n";
   shown_status_ = status;
   write();
 }
 
-// If the disk is full, or the reader has gone, the nodes matter more than their log.
+// Output is dropped if the disk is full or the reader has gone: the nodes matter more than their
+// log.
 void screen::write() {
   if (has_unwritten())
     unwritten_.erase(0,

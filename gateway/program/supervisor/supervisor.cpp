@@ -26,12 +26,12 @@
 namespace gossamer::supervisor {
 namespace {
 
-constexpr int passed_fd = 3;  // sd_listen_fds(3)
+constexpr int passed_fd = 3;  // sd_listen_fds(3) expects the listening socket here.
 constexpr duration redraw_interval = seconds(1);
-// The last node first says itself where it listens.
+// The line "all nodes are up" waits, so that the last node can first print where it listens.
 constexpr duration pause_before_whole = milliseconds(100);
 constexpr duration seeds_answer_in = seconds(10);
-constexpr std::size_t line_max = std::size_t{16} << 10U;  // a longer one is printed in parts
+constexpr std::size_t line_max = std::size_t{16} << 10U;  // A longer line is printed in parts.
 
 unique_fd checked(int fd, const std::string& subject) {
   if (fd < 0) throw std::system_error(errno, std::system_category(), subject);
@@ -60,8 +60,8 @@ unique_fd notice_socket(const std::string& path) {
   return fd;
 }
 
-/// The environment of this process with other values for these variables. What systemd has said to
-/// this process is not for the nodes.
+/// Returns the environment of this process with these changes. It leaves out the variables that
+/// systemd has set for this process, because they are not meant for the nodes.
 std::vector<std::string> environment_with(const std::vector<variable>& changes) {
   const auto is_replaced = [&](std::string_view line) {
     const auto name = line.substr(0, line.find('='));
@@ -131,7 +131,7 @@ supervisor::supervisor(const launch_options& options, const node_ports& ports, u
   if (const char* manager = std::getenv("NOTIFY_SOCKET")) manager_ = manager;
   const auto set = watched_signals();
   sigprocmask(SIG_BLOCK, &set, nullptr);
-  // A parent may have had them ignored, which exec keeps.
+  // The parent process may have ignored these signals, and exec keeps that setting.
   for (const int number : {SIGCHLD, SIGTERM, SIGINT, SIGHUP}) (void)std::signal(number, SIG_DFL);
   (void)std::signal(SIGPIPE, SIG_IGN);
   signals_ = checked(::signalfd(-1, &set, SFD_CLOEXEC | SFD_NONBLOCK), "signals");
@@ -149,7 +149,7 @@ int supervisor::run() {
     std::vector<pollfd> fds{{signals_.get(), POLLIN, 0}};
     for (const process& child : processes_) {
       fds.push_back({child.notify.get(), POLLIN, 0});
-      fds.push_back({child.output.get(), POLLIN, 0});  // ignored if negative
+      fds.push_back({child.output.get(), POLLIN, 0});  // `poll` ignores a negative descriptor.
     }
     if (screen_.has_unwritten()) fds.push_back({STDOUT_FILENO, POLLOUT, 0});
     const auto next = std::min(wake_, say_whole_at_);
@@ -199,7 +199,7 @@ void supervisor::execute(const command_list& decisions) {
   if (was_rolling_ != core_.is_rolling() && !core_.is_stopping()) {
     was_rolling_ = core_.is_rolling();
     const auto now = std::chrono::duration_cast<std::chrono::microseconds>(
-        clock::now().time_since_epoch());  // the monotonic clock, as systemd wants it
+        clock::now().time_since_epoch());  // systemd wants the time of the monotonic clock.
     notify_state(was_rolling_ ? fmt::format("RELOADING=1\nMONOTONIC_USEC={}\n", now.count())
                               : "READY=1\n");
   }
@@ -211,13 +211,13 @@ void supervisor::start(std::size_t number) {
   if (start_process(number)) return;
   screen_.print(log_level::error, fmt::format("cannot start a process: {}", std::strerror(errno)));
   execute(core_.on_exit(number, {exit_status::cannot_run, 0},
-                        clock::now()));  // it is tried again later
+                        clock::now()));  // The start is tried again later.
 }
 
 bool supervisor::start_process(std::size_t number) {
   process& child = processes_[number];
   std::array<int, 2> pipe{};
-  read_output(number);  // the last lines of the process before
+  read_output(number);  // This prints the last lines of the previous process.
   child.output = unique_fd();
   if (::pipe2(pipe.data(), O_CLOEXEC) != 0) return false;
   child.output = unique_fd(pipe[0]);
@@ -232,7 +232,7 @@ bool supervisor::start_process(std::size_t number) {
   return true;
 }
 
-// In the new process. There is no other thread, so it may allocate.
+// Runs in the forked process. The supervisor has no other thread, so this code may allocate.
 void supervisor::exec_node(const process& child, int output, pid_t parent) const {
   const auto give_up = [](const char* subject) {
     std::fprintf(stderr, "cannot start %s: %s\n", subject, std::strerror(errno));
@@ -243,17 +243,17 @@ void supervisor::exec_node(const process& child, int output, pid_t parent) const
   (void)::setpgid(0, 0);
   (void)::prctl(PR_SET_PDEATHSIG, SIGKILL);
   if (::getppid() != parent)
-    std::_Exit(exit_status::cannot_run);  // it has ended before the line above
+    std::_Exit(exit_status::cannot_run);  // The supervisor ended before `prctl` took effect.
   const auto set = watched_signals();
   sigprocmask(SIG_UNBLOCK, &set, nullptr);
   (void)std::signal(SIGPIPE, SIG_DFL);
-  (void)std::signal(SIGHUP, SIG_IGN);  // it means the supervisor, also after `killall -HUP`
+  (void)std::signal(SIGHUP, SIG_IGN);  // SIGHUP is for the supervisor, even from `killall -HUP`.
   const int null_fd = ::open("/dev/null", O_RDONLY | O_CLOEXEC);
   if (::dup2(null_fd, STDIN_FILENO) < 0 || ::dup2(output, STDOUT_FILENO) < 0 ||
       ::dup2(output, STDERR_FILENO) < 0) {
     give_up("a node");
   }
-  // dup2 leaves the flag for exec as it is if both are equal.
+  // dup2 does not clear FD_CLOEXEC if both descriptors are equal.
   const bool is_in_place = listener_.get() == passed_fd;
   if ((is_in_place ? ::fcntl(passed_fd, F_SETFD, 0) : ::dup2(listener_.get(), passed_fd)) < 0) {
     give_up("a node");
@@ -284,7 +284,7 @@ void supervisor::reap() {
     read_notices(number);
     read_output(number);
     entry->pid = 0;
-    (void)::kill(-pid, SIGKILL);  // what it has left behind, which may hold the port
+    (void)::kill(-pid, SIGKILL);  // Processes that the node has left behind may hold the port.
     const exit_status status{WIFEXITED(wait_status) ? WEXITSTATUS(wait_status) : 0,
                              WIFSIGNALED(wait_status) ? WTERMSIG(wait_status) : 0};
     execute(core_.on_exit(number, status, clock::now()));
@@ -317,12 +317,12 @@ void supervisor::read_output(std::size_t number) {
   if (!child.output) return;
   const auto nodes = core_.nodes();
   const auto& current = nodes[number % nodes.size()];
-  // In a roll, two processes have the name.
+  // In a rolling restart, two processes have the node's name, so the second one shows its pid too.
   const auto name =
       current.process == number ? current.name : fmt::format("{}[{}]", current.name, child.pid);
   std::array<char, line_max> data{};
   ssize_t size = -1;
-  // Others want to be heard as well.
+  // The reads are limited, so that one node's output cannot hold up the other nodes.
   for (int parts = 0;
        parts < 8 && (size = ::read(child.output.get(), data.data(), data.size())) > 0; ++parts) {
     child.unfinished_line.append(data.data(), static_cast<std::size_t>(size));
@@ -336,7 +336,7 @@ void supervisor::read_output(std::size_t number) {
       screen_.relay(name, std::exchange(child.unfinished_line, {}));
     }
   }
-  if (size == 0) {  // all of its processes have closed it
+  if (size == 0) {  // All processes of the node have closed the pipe.
     if (!child.unfinished_line.empty()) {
       screen_.relay(name, std::exchange(child.unfinished_line, {}));
     }
@@ -353,8 +353,8 @@ void supervisor::notify_state(std::string notice) {
 void supervisor::notify_manager() {
   if (manager_.empty()) return;
   if (!unsent_state_.empty()) notify_state(unsent_state_);
-  // This process watches the deadlines of starting nodes, which the progress of their copies
-  // extends.
+  // The service manager must not time out the start. The supervisor watches the deadlines of
+  // starting nodes itself, and extends them while replicated state arrives.
   if (!core_.has_been_whole() && !core_.is_stopping())
     (void)ops::send_notice(manager_, ops::start_extension_notice());
   const auto nodes = core_.nodes();

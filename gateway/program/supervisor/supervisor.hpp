@@ -1,11 +1,11 @@
-// Executes what `supervisor::supervision` decides: starts processes, passes their output on, and
-// reads their notices.
+// Runs the node processes of `gossamer cluster`. It executes what `supervision` (fleet.hpp)
+// decides: it starts processes, passes their output on, and reads their sd_notify(3) notices.
 //
 //     listening socket ----> fd 3 of each node
 //     node1/notify <-------- NOTIFY_SOCKET
 //     stdout, stderr <------ pipes; each line is printed with the name of its node
 //
-// Runs on: one thread, the only one of the process. The kernel kills the nodes if it ends.
+// Runs on: the only thread of the process. The kernel kills the nodes if that thread ends.
 #pragma once
 
 #include "gateway/program/supervisor/fleet.hpp"
@@ -40,14 +40,14 @@ class supervisor {
     bool is_beside = false;
     std::string notify_path;
     unique_fd notify;
-    pid_t pid = 0;  // 0: does not run
+    pid_t pid = 0;  // The pid is 0 while the process does not run.
     unique_fd output;
     std::string unfinished_line;
   };
 
   void execute(const command_list& decisions);
   void start(std::size_t number);
-  /// False if the system has no process or pipe for it; errno says why.
+  /// Forks a node's process. Returns false if the fork or its pipe fails; errno then says why.
   [[nodiscard]] bool start_process(std::size_t number);
   [[noreturn]] void exec_node(const process& child, int output, pid_t parent) const;
   void read_notices(std::size_t number);
@@ -66,14 +66,16 @@ class supervisor {
   const bool has_seeds_;
   const bool has_join_time_;
   std::string folder_;
-  std::vector<process> processes_;  // two for each node
+  std::vector<process> processes_;  // Each node has two processes, which take turns.
   unique_fd signals_;
   screen screen_;
   time_point wake_{};
   std::optional<int> exit_code_;
-  std::string manager_;       // NOTIFY_SOCKET of this process
-  std::string unsent_state_;  // the latest change of state, until the manager has had room for it
+  /// The NOTIFY_SOCKET of this process's own service manager, such as systemd.
+  std::string manager_;
+  std::string unsent_state_;  // The latest change of state, while the manager's socket is full.
   bool was_whole_ = false;
+  /// When to print that all nodes are up.
   time_point say_whole_at_ = time_point::max();
   time_point check_seeds_at_ = time_point::max();
   bool was_rolling_ = false;
