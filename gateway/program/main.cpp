@@ -1,5 +1,5 @@
-// The gossamer program: a Socket.IO server with the chat of examples/chat, or
-// gateway/program/backend.
+// The gossamer program: a Socket.IO server that runs the demo chat (chat/) or serves an HTTP
+// backend (backend/), and the commands that operate it.
 //
 //     gossamer [options]                  serves
 //     gossamer cluster [options]          serves with several nodes, see cluster_command.hpp
@@ -10,8 +10,9 @@
 //     gossamer doctor                     looks at the limits of the machine, see doctor.hpp
 //     gossamer bridge ...                 is the child of a Node application, see child.hpp
 //
-// Exit codes: 0 after SIGTERM or SIGINT, 1 if it cannot start, 2 if its configuration is wrong, 70
-// as the option cluster_exit_when_unwell says.
+// Exit codes: 0 after SIGTERM or SIGINT, 1 if the server cannot start, 2 if its configuration is
+// wrong, 3 if its stop has lost the last copy of some state, and 70 as the option
+// cluster_exit_when_unwell says.
 #include "gateway/http/socket_address.hpp"
 #include "gateway/program/backend/application.hpp"
 #include "gateway/program/chat/chat_app.hpp"
@@ -54,7 +55,7 @@
 
 namespace {
 
-/// systemd separates several folders by colons.
+/// Returns the first folder of STATE_DIRECTORY, in which systemd separates folders by colons.
 std::string state_folder() {
   const std::string folders = gossamer::detail::environment_value("STATE_DIRECTORY").value_or("");
   return folders.substr(0, folders.find(':'));
@@ -99,7 +100,7 @@ gossamer::listen_options listen_options(const config::settings& settings,
   return listener;
 }
 
-// The URL for a browser on this machine.
+// Returns the URL at which a browser on this machine reaches the server.
 std::string url_of(const config::settings& settings, const config::address& address,
                    const gossamer::bound_address& bound) {
   if (address.host.starts_with("unix:")) return address.host;
@@ -115,7 +116,8 @@ int fail(int code, const std::string& message) {
   return code;
 }
 
-// Another program may already use the default address. Only a configured address must be free.
+// Opens the operators' port, and returns a problem if that must stop the program. Another program
+// may already use the default address, so only a configured address must be free.
 std::optional<std::string> listen_ops(const config::effective_settings& effective,
                                       gossamer::server& io, const gossamer::logger& log) {
   const auto& settings = effective.values();
@@ -178,7 +180,8 @@ void warn_of_ignored_address(const config::effective_settings& effective, int pa
       bound.address, bound.port);
 }
 
-// A handler that still runs may use what the end of `main` would destroy.
+// Exits without destructors. A handler that still runs may use what the end of `main` would
+// destroy.
 [[noreturn]] void leave_at_once(int exit_code) {
   config::flush_log();
   std::fflush(nullptr);
@@ -190,11 +193,11 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
   const auto& settings = effective.values();
   gossamer::detail::raise_fd_limit(log);
   auto options = server_options(settings, log);
-  // Whatever cannot be saved there is logged later.
+  // A failure is ignored here, because the server logs each file that it cannot save in the folder.
   if (std::error_code ignored; !options.cluster.state_dir.empty())
     std::filesystem::create_directories(options.cluster.state_dir, ignored);
   options.store = store_of(settings);
-  std::optional<int> passed_fd;  // a socket from systemd or `gossamer cluster`
+  std::optional<int> passed_fd;  // A listening socket from systemd or `gossamer cluster`.
   gossamer::detail::take_over(options.notify, passed_fd);
   gossamer::server io(options);
   std::optional<chat::chat_app> chat;
@@ -217,12 +220,12 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
   }
   serve_admin_ui(settings, io, backend, log);
   if (const auto error = listen_ops(effective, io, log)) return fail(cannot_start, *error);
-  if (const auto joined = io.cluster().join(); !joined) {  // the log has the details
+  if (const auto joined = io.cluster().join(); !joined) {  // The log has the details.
     return fail(cannot_start, "cannot take part in the cluster: " + joined.error().message());
   }
   std::string listening;
   auto addresses = config::addresses(settings);
-  // It takes the place of host and port. What `listen` names is served as well.
+  // A passed socket takes the place of `host` and `port`. The addresses of `listen` are served too.
   if (passed_fd) warn_of_ignored_address(effective, *passed_fd, log);
   if (passed_fd) addresses.resize(settings.listen.size());
   if (passed_fd) addresses.insert(addresses.begin(), {"the socket that was passed", 0});
@@ -267,13 +270,15 @@ int run(int argc, char** argv) {
   const auto& settings = line.config.values();
   std::optional<gossamer::stop_signals> signals;
   if (!child) signals.emplace();
-  (void)std::signal(SIGHUP, SIG_IGN);   // a terminal has closed, or `gossamer cluster` is meant
+  // SIGHUP comes from a terminal that has closed, or is meant for `gossamer cluster`.
+  (void)std::signal(SIGHUP, SIG_IGN);
   (void)std::signal(SIGPIPE, SIG_IGN);  // Libraries write to stderr by themselves.
   const gossamer::logger log(
       *config::read_level(settings.log_level),
       config::stderr_log(settings.log_format == "json" ? config::log_format::json
                                                        : config::log_format::text));
-  std::at_quick_exit(config::flush_log);  // so that the log says why a node exits when unwell
+  // The log must say why a node exits when one of its lanes is stalled.
+  std::at_quick_exit(config::flush_log);
   if (child) gossamer::npm_child::serve(*child, server_options(settings, log), settings.ops_listen);
   const int code = serve(line.config, log, *signals);
   config::flush_log();
