@@ -18,13 +18,14 @@ namespace {
 
 constexpr unsigned only_owner = 0600;
 
+/// Returns true if the session id carries the member's present tag, or one of its former tags.
 bool has_made(const membership::member_record& record, const session_id& id) {
   const auto& former_tags = record.former_tags;
   return record.tag == id.tag() ||
          std::find(former_tags.begin(), former_tags.end(), id.tag()) != former_tags.end();
 }
 
-/// Whose session has this id, as a sentence.
+/// Returns a sentence that says which member and lane have made this session id.
 std::string owner_text(std::string_view sid, const node::cluster_view& view) {
   const auto id = session_id::parse(sid);
   if (!id) return "this is no id of a session: it must have 20 characters of A-Z a-z 0-9 - _\n";
@@ -45,7 +46,8 @@ std::string owner_text(std::string_view sid, const node::cluster_view& view) {
 
 using change = result<void> (*)(node::socket_network&, const membership::aead_key&);
 
-/// With `with_all_line_ends`, the change is applied first to the other spellings of the secret.
+/// Applies a change of the keyring to the secret in the request's body. With `with_all_line_ends`,
+/// it is first applied to the variants of the secret that have other line ends.
 void change_keys(node::socket_network& network, change apply, bool with_all_line_ends,
                  const http::routed_request& request, http::responder& response) {
   constexpr unsigned bad_request = 400;
@@ -200,7 +202,8 @@ void control_socket::add_explanations(const view_source& latest_view,
     const auto all_servers = servers();
     const auto self = latest_view()->members.front().record;
     auto local_rooms = target->rooms.empty() ? std::vector<room_entry>() : rooms_in(all_servers);
-    for (const auto& name : target->rooms) {  // a socket is alone in the room of its id
+    // A socket is alone in the room of its id.
+    for (const auto& name : target->rooms) {
       const auto id = session_id::parse(name);
       if (!id || !has_made(self, *id)) continue;
       local_rooms.push_back({target->nsp, name, 1, {static_cast<std::size_t>(id->lane())}});
@@ -225,7 +228,7 @@ void control_socket::add_explanations(const view_source& latest_view,
 void control_socket::listen(const std::string& folder, const std::string& name,
                             bool is_replacement) {
   const auto& log = lanes_.options().log;
-  // A single server needs no folder that it can write, so it does not warn.
+  // A server without a cluster needs no writable folder, so a failure is no warning there.
   const log_level level = is_single_ ? log_level::info : log_level::warn;
   if (const auto problem = make_private_folder(folder)) {
     return log.write(level, "cluster: no control socket: {}; set cluster_control_dir", *problem);

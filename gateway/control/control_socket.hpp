@@ -1,21 +1,24 @@
-// The socket through which commands such as `gossamer members` ask a node.
+// The Unix socket through which commands such as `gossamer members` inspect and control a node.
 //
 // It speaks HTTP:
 //
-//     GET /members            a table for people; with ?json=1 as JSON
-//     GET /keys               the names of the keys, the one that seals first
-//     POST /keys/install      the body is a secret; so for /keys/use and /keys/remove
-//     GET /counts, /rooms     what is on this node; with ?json=1 as JSON
-//     POST /explain/emit      the body is as read_emitted says
-//     GET /explain/sid/SID    whose session that is
-//     POST /rebalance         the body is as `inventory::shed` says, and so is the answer
-//     POST /leave             the process gets SIGTERM, and leaves the cluster when it stops
-//     POST /trace             the body is a `trace_filter`, and the answer has its new lines
-//     POST /emit              the body is an `emit_request`
+//     GET /members            lists the members in a table, or with ?json=1 as JSON
+//     GET /keys               names the cluster keys, beginning with the key that encrypts
+//     POST /keys/install      takes a secret as its body, as do /keys/use and /keys/remove
+//     GET /counts, /rooms     list this node's namespaces or rooms; with ?json=1 as JSON
+//     POST /explain/emit      says which nodes get a broadcast; see `read_broadcast_target`
+//     GET /explain/sid/SID    says which node has made a session
+//     POST /rebalance         closes clients; `inventory::shed` defines the body and the answer
+//     POST /leave             sends SIGTERM to the process, which then leaves the cluster
+//     POST /trace             takes a `trace_filter`, and returns the trace's new lines
+//     POST /emit              sends the event of an `emit_request`
+//     GET /application        returns the identity of a Node application, or an empty text
 //
-// A server without a cluster has only the last two, at a socket whose name ends with `.single`.
+// A server without a cluster has only the last three routes, at a socket whose name ends with
+// `.single`.
 //
-// Only the user of the process may open it. Answers are text. Errors have status 400 or 409.
+// Only the user of the process may open the socket. Answers are text. Errors have status 400 or
+// 409.
 //
 // Runs on: any thread that is not a lane, except where marked.
 #pragma once
@@ -32,31 +35,34 @@
 
 namespace gossamer::control {
 
-/// Makes the folder if there is none. Returns why it is unusable: it cannot be written, or others
-/// could put their own files in the place of ours.
+/// Makes the folder if it does not exist. Returns a problem if the folder cannot be written, or if
+/// other users could replace our files in it.
 [[nodiscard]] std::optional<std::string> make_private_folder(const std::string& folder);
 
 class control_socket {
  public:
   using view_source = std::function<std::shared_ptr<const node::cluster_view>()>;
-  /// The servers of the node, with their ports. Called on the service lane.
+  /// One server of the node, with its connection to the cluster.
   struct server {
     inventory contents;
     std::shared_ptr<const node::node_port> port;
   };
+  /// Returns the node's servers. It is called on the service lane.
   using server_source = std::function<std::vector<server>()>;
-  /// For a server without a cluster.
+  /// Makes the socket of a server without a cluster.
   control_socket(lane_group& lanes, const server_source& servers,
                  const logger& log = logger::none());
-  /// `network` must outlive the connections, which `close` ends.
+  /// Makes the socket of a cluster node. `network` must outlive the connections, which `close`
+  /// ends.
   control_socket(lane_group& lanes, node::socket_network& network, const view_source& latest_view,
                  const server_source& servers);
 
-  /// Makes `folder/NAME.sock`, and the folder if there is none. What fails is logged: the node
-  /// works without it. A replacement waits for the socket of its predecessor.
+  /// Listens at `folder/NAME.sock`, and makes the folder if necessary. A failure is only logged,
+  /// because the node works without the socket. A node that replaces another process waits until
+  /// that process has released the socket.
   void listen(const std::string& folder, const std::string& name, bool is_replacement);
   void close();
-  /// After `close`. Runs on: the service lane.
+  /// Frees the HTTP server's state on the lane, after `close`. Runs on: the service lane.
   void clear_lane(const lane& current_lane) { server_.clear_lane(current_lane); }
 
  private:

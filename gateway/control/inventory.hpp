@@ -1,5 +1,5 @@
-// What is on a node, for `gossamer counts`, `gossamer rooms` and `gossamer explain`: tables for
-// people, and JSON for programs.
+// What the control socket (control_socket.hpp) can ask of a server, and the answers of `gossamer
+// counts`, `gossamer rooms` and `gossamer explain`: tables for people, and JSON for programs.
 //
 // Pure.
 #pragma once
@@ -22,22 +22,22 @@ namespace gossamer::control {
 
 struct nsp_entry {
   std::string name;
-  std::size_t sockets = 0;    // on this node
-  std::size_t elsewhere = 0;  // on the other nodes
-  std::size_t rooms = 0;      // on this node
+  std::size_t sockets = 0;    // The sockets on this node.
+  std::size_t elsewhere = 0;  // The sockets on the other nodes.
+  std::size_t rooms = 0;      // The rooms on this node.
 };
 struct room_entry {
   std::string nsp;
   std::string name;
-  std::size_t sockets = 0;         // on this node
-  std::vector<std::size_t> lanes;  // that have some
+  std::size_t sockets = 0;         // The room's sockets on this node.
+  std::vector<std::size_t> lanes;  // The lanes that have members of the room.
 };
 
 using clients_by_node = std::map<std::string, std::size_t>;
 struct node_clients {
   std::string name;
   std::size_t clients = 0;
-  std::string problem{};  // why it can take no part in rebalancing; empty if it can
+  std::string problem{};  // Why the node cannot take part in rebalancing. Empty if it can.
 };
 BOOST_DESCRIBE_STRUCT(node_clients, (), (name, clients, problem))
 
@@ -47,29 +47,32 @@ struct emit_request {
   std::vector<std::string> to;
   std::vector<std::string> except;
   std::string event;
-  std::string values = "[]";  // a JSON array
+  std::string values = "[]";  // The event's arguments as a JSON array.
 };
 BOOST_DESCRIBE_STRUCT(emit_request, (), (nsp, to, except, event, values))
 
-/// `done` gets the number of selected sockets in the cluster, or why the event is not sent.
+/// Sends an event. `done` gets the number of selected sockets in the cluster, or the reason why the
+/// event is not sent.
 using emit_function =
     std::function<void(const emit_request&, std::function<void(outcome<std::size_t>)> done)>;
 
-/// They are empty unless the server is the child of a Node application.
+/// What a Node application adds to the server that runs as its child. Empty for all other servers.
 struct application_hooks {
-  std::string identity;  // It is the same for the workers of a host that act as one server.
-  emit_function emit;    // It takes the place of the server's own.
+  /// Names the application. The workers of a host that act as one server share the name.
+  std::string identity;
+  emit_function emit;  // Takes the place of `inventory::emit`.
 };
 
-/// One server of a node. Any thread.
+/// The functions through which commands reach one server of a node. Runs on: any thread.
 struct inventory {
   std::function<std::vector<nsp_entry>()> namespaces;
   std::function<std::vector<room_entry>()> rooms;
-  /// Lets each named node close so many of its clients within `shed_time`. `done` gets all nodes,
-  /// with their clients before that.
+  /// Makes each named node close the given number of its clients within `shed_time`. The callback
+  /// gets all nodes, with the numbers of clients that they had before.
   std::function<void(const clients_by_node&, std::function<void(const std::vector<node_clients>&)>)>
       shed{};
-  /// See `trace_service::poll`. Runs on: the service lane.
+  /// Starts or renews a trace, and returns its new lines, as `trace_service::poll` does.
+  /// Runs on: the service lane.
   std::function<std::optional<std::string>(const tracing::trace_filter&)> trace{};
   emit_function emit{};
   const application_hooks* application = nullptr;
@@ -78,10 +81,10 @@ inline constexpr milliseconds shed_time{1000};
 
 inline constexpr std::size_t rooms_shown_max = 1000;
 
-/// `self` is the name of this node.
+/// Formats the socket and room counts of each namespace. `self` is the name of this node.
 [[nodiscard]] std::string counts_text(std::span<const nsp_entry> namespaces,
                                       const std::string& self, bool as_json);
-/// The rooms with the most sockets first, at most `rooms_shown_max`.
+/// Formats at most `rooms_shown_max` rooms, beginning with the room that has the most sockets.
 [[nodiscard]] std::string rooms_text(std::vector<room_entry> rooms, const std::string& self,
                                      bool as_json);
 
@@ -91,9 +94,10 @@ struct broadcast_target {
   std::vector<std::string> rooms;
   std::vector<std::string> except;
 };
-/// Reads `{"nsp":"/","to":["a"],"except":[]}`. Empty if it is something else.
+/// Reads `{"nsp":"/","to":["a"],"except":[]}`. Returns nothing if the text is no JSON object.
 [[nodiscard]] std::optional<broadcast_target> read_broadcast_target(std::string_view json);
-/// Which nodes get it, and why. `local_rooms` are the rooms of this node; a namespace has no name.
+/// Says which nodes would get the broadcast, and why. `local_rooms` are the rooms of this node. An
+/// entry with an empty name stands for a whole namespace.
 [[nodiscard]] std::string explain_emit(
     const broadcast_target& target, const std::string& self,
     std::span<const room_entry> local_rooms,

@@ -1,4 +1,4 @@
-// The members of a cluster as a table for people, and as JSON for programs.
+// Formats the members of a cluster as a table for people, and as JSON for programs.
 //
 // Pure.
 #pragma once
@@ -15,13 +15,14 @@ struct member_view;
 
 namespace gossamer::control {
 
-/// The member as programs see it.
+/// Converts the node's internal view of a member to the public type.
 [[nodiscard]] member public_member(const node::member_view& view);
 
-/// `{"self":{...},"members":[{"name":"a","state":"up",...}]}`. The first member is this node.
+/// Returns `{"self":{...},"members":[{"name":"a","state":"up",...}]}`. The first member must be
+/// this node.
 [[nodiscard]] std::string members_json(std::span<const member> members);
 
-/// One line for each member, with a head.
+/// Returns a line of headings, and then one line for each member.
 [[nodiscard]] std::string members_table(std::span<const member> members,
                                         std::chrono::system_clock::time_point now);
 

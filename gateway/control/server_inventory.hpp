@@ -1,4 +1,4 @@
-// Counts the namespaces and rooms of a server.
+// Lets the commands of the control socket count a server's namespaces and rooms, and emit events.
 #pragma once
 
 #include "actors/table/server_core.hpp"
@@ -8,7 +8,7 @@
 
 namespace gossamer::control {
 
-/// `server` must outlive the calls of the result, which any thread may make.
+/// Returns an inventory whose functions any thread may call, as long as `server` lives.
 [[nodiscard]] inventory inventory_of(const detail::server_core& server, std::size_t lane_count);
 
 }  // namespace gossamer::control

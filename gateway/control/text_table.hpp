@@ -1,4 +1,4 @@
-// Tables for people on a terminal. Pure.
+// Aligns rows of texts in columns, for the output of commands on a terminal. Pure.
 #pragma once
 
 #include <string>
@@ -6,10 +6,10 @@
 
 namespace gossamer::control {
 
-/// One line for each row, with two blanks between the columns. All rows have as many texts as the
-/// first.
+/// Returns one line for each row, with two blanks between the columns. All rows must have as many
+/// texts as the first row.
 [[nodiscard]] std::vector<std::string> lines_of(const std::vector<std::vector<std::string>>& rows);
-/// The same as one text.
+/// Returns the lines of `lines_of` as one text.
 [[nodiscard]] std::string table_of(const std::vector<std::vector<std::string>>& rows);
 
 }  // namespace gossamer::control
