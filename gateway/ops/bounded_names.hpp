@@ -1,7 +1,9 @@
-// Turns names into label values: valid UTF-8, and a limited number of them.
+// Turns names, such as those of namespaces, into label values for metrics. It repairs their UTF-8,
+// and limits their number, because each value makes a new time series.
 //
 // Runs on: any thread.
-// Limits: `most` names. A later name always becomes `(other)`, so that no counter ever decreases.
+// Limits: the first `count_max` names keep their own values. Every later name always becomes
+// `(other)`, so that no counter ever decreases.
 #pragma once
 
 #include <cstddef>
@@ -17,7 +19,7 @@ inline constexpr std::string_view other_names = "(other)";
 class bounded_names {
  public:
   explicit bounded_names(std::size_t count_max) : count_max_(count_max) {}
-  /// The label value for `name`.
+  /// Returns the label value for `name`.
   [[nodiscard]] std::string admit(std::string_view name);
 
  private:

@@ -1,4 +1,4 @@
-// The metrics of a server's histories, summed over its namespaces.
+// Provides the Prometheus metrics of a server's room histories, summed over its namespaces.
 #pragma once
 
 #include "actors/history/history_driver.hpp"

@@ -1,12 +1,12 @@
-// All metrics of a server in Prometheus' text format 0.0.4.
+// Gathers all metrics of a server, and writes them in Prometheus' text format 0.0.4.
 //
 // A scrape reads the lanes' counters without stopping the lanes. So its numbers may be microseconds
 // apart.
 //
 // Runs on: any thread.
-// Limits: `namespaces_max` and `handlers_max` values of those labels; the rest is `(other)`. Of the
-// members of a cluster, only `members_max` have numbers of their own. All other labels have values
-// from fixed lists, or one for each lane.
+// Limits: the label `namespace` has `namespaces_max` values, and `handler` has `handlers_max`;
+// further names become `(other)`. Only `members_max` members of a cluster have their own series.
+// All other labels have values from fixed lists, or one value for each lane.
 #pragma once
 
 #include "gateway/ops/sources.hpp"

@@ -16,7 +16,7 @@
 #include <utility>
 #include <vector>
 
-#ifndef GOSSAMER_VERSION  // for tools that do not use the build
+#ifndef GOSSAMER_VERSION  // Tools that do not use the build lack this macro.
 #define GOSSAMER_VERSION "unknown"
 #endif
 
@@ -25,7 +25,7 @@ namespace {
 
 using prometheus::MetricFamily;
 
-// Engine.IO's error codes 0 to 5.
+// The label values for Engine.IO's error codes 0 to 5.
 constexpr std::array<std::string_view, transport::refusal_codes> refusals{
     "unknown_transport", "unknown_sid", "bad_method", "bad_request", "forbidden", "bad_version"};
 

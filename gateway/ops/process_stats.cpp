@@ -15,7 +15,7 @@
 namespace gossamer::ops {
 namespace {
 
-// Seconds since 1970 at which the machine started.
+// Returns when the machine started, in seconds since 1970.
 double boot_time() {
   std::ifstream file("/proc/stat");
   for (std::string word; file >> word;) {
@@ -25,7 +25,7 @@ double boot_time() {
   return 0;
 }
 
-// Newer kernels give the count as the size of the folder. Older ones need a look at each entry.
+// Newer kernels give the count as the size of the folder. On older kernels the entries are counted.
 std::uint64_t count_open_fds() {
   struct stat status {};
   if (::stat("/proc/self/fd", &status) == 0 && status.st_size > 0) {
@@ -37,7 +37,7 @@ std::uint64_t count_open_fds() {
   while (const auto* entry = ::readdir(folder.get())) {
     if (entry->d_name[0] != '.') ++count;
   }
-  return count - 1;  // without the fd of opendir()
+  return count - 1;  // The descriptor of opendir() does not count.
 }
 
 }  // namespace
@@ -45,7 +45,7 @@ std::uint64_t count_open_fds() {
 std::optional<proc_stat> parse_proc_stat(std::string_view line) {
   const auto name_end = line.rfind(')');
   if (name_end == std::string_view::npos) return std::nullopt;
-  std::vector<std::string_view> fields;  // from the third one on
+  std::vector<std::string_view> fields;  // The list begins with the line's third field.
   for (auto rest = line.substr(name_end + 1); !rest.empty();) {
     const auto begin = rest.find_first_not_of(" \n");
     if (begin == std::string_view::npos) break;
@@ -56,7 +56,7 @@ std::optional<proc_stat> parse_proc_stat(std::string_view line) {
   constexpr std::size_t last = 24;
   if (fields.size() <= last - 3) return std::nullopt;
   bool is_valid = true;
-  const auto number = [&](std::size_t field) {  // counted from 1, as proc(5) does
+  const auto number = [&](std::size_t field) {  // `field` counts from 1, as in proc(5).
     const auto text = fields[field - 3];
     std::uint64_t value = 0;
     is_valid = is_valid &&

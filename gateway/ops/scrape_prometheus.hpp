@@ -1,6 +1,7 @@
-// The metric families of one scrape.
+// Builds the answer to one scrape, which is one request for `/metrics`. A family is a metric's name
+// and help text, with one value for each combination of labels.
 //
-// Only the files `*_prometheus*` use prometheus-cpp.
+// In this folder, only the files `*_prometheus*` and `*_metrics` use prometheus-cpp.
 #pragma once
 
 #include "gateway/ops/bounded_names.hpp"
@@ -73,14 +74,16 @@ class scrape {
   }
 
  private:
-  std::deque<family> families_;  // a deque, so that references to its elements stay valid
+  std::deque<family> families_;  // A deque keeps the returned references valid.
 };
 
-/// Nothing without the option `redis`.
+/// Adds the metrics of Redis, if the server has the option `redis`.
 void collect_redis(scrape& output, const sources& inputs);
-/// Socket.IO: events, acks, sockets, recovery, namespaces. `names` limits the values of the label.
+/// Adds the metrics of Socket.IO: events, acks, sockets, recovery, entities and namespaces. `names`
+/// limits the values of the label `namespace`.
 void collect_sockets(scrape& output, const sources& inputs, bounded_names& names);
-/// Nothing without a cluster.
+/// Adds the metrics of members and links, if the server has a cluster. Adds the counts of lost
+/// messages (gaps) if it has a cluster or Redis.
 void collect_cluster(scrape& output, const sources& inputs);
 
 }  // namespace gossamer::ops

@@ -9,7 +9,8 @@
 namespace gossamer::ops {
 namespace {
 
-/// A node and its replacement share a name for a while, and a series must not appear twice.
+/// Admits each member's name once, up to `members_max` names. A node and its replacement share a
+/// name for a while, and a series must not appear twice.
 class shown_names {
  public:
   [[nodiscard]] bool admits(std::string_view name) {

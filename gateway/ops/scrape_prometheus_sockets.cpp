@@ -7,7 +7,7 @@
 namespace gossamer::ops {
 namespace {
 
-// The actors' counters of all lanes together.
+// The counters of sockets, events and acks, summed over all lanes.
 struct socket_sums {
   explicit socket_sums(const sources& inputs) {
     for (std::size_t i = 0; i < inputs.lanes.size(); ++i) {
@@ -23,7 +23,7 @@ struct socket_sums {
       late += lane.late_packets.get();
       sockets_admitted += lane.sockets_admitted.get();
       sockets_refused += lane.sockets_refused.get();
-      // Ended acks are read before expected ones, so that there are never more of them.
+      // The ended acks are read before `acks_expected`, so that their sum never exceeds it.
       answered += lane.acks_answered.get();
       expired += lane.acks_expired.get();
       abandoned += lane.acks_abandoned.get();
@@ -89,7 +89,7 @@ void collect_joins(scrape& output, const socket_sums& sums) {
   }
 }
 
-// All are 0 if recovery is off.
+// All metrics of connection state recovery are 0 if it is off.
 void collect_recovery(scrape& output, const detail::server_core& server) {
   const auto totals =
       server.recovering == nullptr ? detail::recovery_totals() : server.recovering->totals();

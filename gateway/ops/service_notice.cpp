@@ -36,7 +36,7 @@ bool send_notice(const std::string& socket, const std::string& text) {
   address.sun_family = AF_UNIX;
   if (socket.empty() || socket.size() >= sizeof address.sun_path) return false;
   socket.copy(address.sun_path, socket.size());
-  // An abstract name begins with a null byte, and its length counts.
+  // The name of an abstract socket begins with a null byte, and must not get a terminating one.
   const bool is_abstract = socket.front() == '@';
   if (is_abstract) address.sun_path[0] = '\0';
   const auto size = offsetof(sockaddr_un, sun_path) + socket.size() + (is_abstract ? 0 : 1);

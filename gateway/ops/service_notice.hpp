@@ -1,13 +1,13 @@
-// What a server tells the process that watches over it, by the protocol of sd_notify(3): systemd,
-// or `gossamer cluster`.
+// Tells systemd or `gossamer cluster` the state of the server that it watches, by the protocol of
+// sd_notify(3). A notice has some of these lines:
 //
-//     READY=1                    new clients may come, or only members are lacking; once
-//     STOPPING=1                 the server has begun to stop; once
-//     WATCHDOG=1                 the lanes turn
-//     STATUS=12 clients, ...     for people: `systemctl status` shows it
-//     X_GOSSAMER=12 4 3          the same for programs: clients, rooms, members of the cluster
-//     EXTEND_TIMEOUT_USEC=...    copies are arriving, so the start needs more time
-//     X_GOSSAMER_LOST=1          the stop has lost last copies
+//     READY=1                    new clients may come, or only members are lacking; sent once
+//     STOPPING=1                 the server has begun to stop; sent once
+//     WATCHDOG=1                 no lane is blocked
+//     STATUS=12 clients, ...     the state for people, which `systemctl status` shows
+//     X_GOSSAMER=12 4 3          the numbers of clients, rooms and cluster members, for programs
+//     EXTEND_TIMEOUT_USEC=...    replicated state is still arriving, so the start needs more time
+//     X_GOSSAMER_LOST=1          the stop has lost state of which no other node had a copy
 #pragma once
 
 #include <cstddef>
@@ -16,19 +16,19 @@
 namespace gossamer::ops {
 
 struct process_state {
-  std::string not_ready;  // the reason; empty if new clients may come
+  std::string not_ready;  // Why the server is not ready. Empty if new clients may come.
   bool stopping = false;
-  bool hangs = false;  // a lane does not turn
+  bool hangs = false;  // True if a lane is blocked.
   std::size_t clients = 0;
   std::size_t rooms = 0;
-  std::size_t members = 0;  // of the cluster, with this node; 0 without one
-  /// It is unready only until other nodes start, which may in turn wait for this one.
+  std::size_t members = 0;  // The cluster's members, including this node. 0 without a cluster.
+  /// True if the server is unready only until other nodes start, which may in turn wait for it.
   bool awaits_members = false;
   bool awaits_copies = false;
   bool has_lost_copies = false;
 };
 
-/// The next notice. Pure.
+/// Composes each notice from the server's state, and says READY and STOPPING only once. Pure.
 class service_notices {
  public:
   [[nodiscard]] std::string next(const process_state& state);
@@ -40,8 +40,9 @@ class service_notices {
 
 [[nodiscard]] std::string start_extension_notice();
 
-/// Sends a datagram to that socket. False if that does not exist or has no room; what is said only
-/// once must then be sent again. Never blocks. Any thread.
+/// Sends the text as a datagram to a Unix socket, without blocking. Returns false if the socket
+/// does not exist or is full. A notice with READY or STOPPING must then be sent again.
+/// Runs on: any thread.
 [[nodiscard]] bool send_notice(const std::string& socket, const std::string& text);
 
 }  // namespace gossamer::ops

@@ -1,4 +1,4 @@
-// The sources of the numbers for operators.
+// The parts of a server from which the metrics and the health checks read their numbers.
 //
 // Runs on: any thread.
 #pragma once
@@ -37,17 +37,21 @@ struct sources {
   lane_group& lanes;
   const detail::server_core& sockets;
   std::function<http::server_stats()> http;
-  std::function<transport::engine_stats()> engines;  // the sum of all engines
+  std::function<transport::engine_stats()> engines;  // Returns the sum over all Engine.IO engines.
   std::function<bool()> draining;
-  std::function<std::string()> not_ready;  // why no new clients should come; empty if they may
-  std::function<std::shared_ptr<const node::cluster_view>()> cluster;  // null without one
+  /// Returns why no new clients should come, or an empty text if they may.
+  std::function<std::string()> not_ready;
+  /// Returns null without a cluster.
+  std::function<std::shared_ptr<const node::cluster_view>()> cluster;
   std::function<std::map<node_id, std::shared_ptr<const transport::forward_counters>>()>
       forwarded_to;
-  std::function<const redis::bridge_counters*()> bridge;  // to Redis; null without it
+  std::function<const redis::bridge_counters*()> bridge;  // Returns null without Redis.
   std::function<detail::gap_reporter::counts()> gaps;
   milliseconds lane_hangs_after{5'000};
-  std::function<std::map<std::string, entity_counts>()> entities{};  // by type; may be empty
-  std::function<duration()> clock_skew{};  // of the member that differs most; may be empty
+  /// Returns the counts by entity type. The function may be unset.
+  std::function<std::map<std::string, entity_counts>()> entities{};
+  /// Returns the offset of the member whose clock differs most. The function may be unset.
+  std::function<duration()> clock_skew{};
 };
 
 }  // namespace gossamer::ops

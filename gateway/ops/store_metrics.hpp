@@ -1,4 +1,4 @@
-// The metrics of a server's store.
+// Provides the Prometheus metrics of a server's store, which is the database of its cluster.
 #pragma once
 
 #include "actors/store/store_service.hpp"
