@@ -28,7 +28,8 @@ args args_of(const ui_event& event) {
   return {std::string_view(text).substr(1, text.size() - 2), event.arguments.size()};
 }
 
-/// The arguments are the namespace, a room or whether to close, and perhaps the target.
+/// Reads an admin's command, or returns nothing if its arguments are wrong. They are the namespace,
+/// then a room or whether to close the connection, and optionally the target.
 std::optional<admin_command> command_in(admin_action action, const args& arguments) {
   const auto nsp = arguments.get<std::string>(0);
   const auto target = arguments.get<std::string>(2);
@@ -151,7 +152,7 @@ void endpoint::on_report(const node_id& sender, const bytes& encoded) {
   emit(overview_->on_report(sender, std::get<node_report>(std::move(*incoming)),
                             wall_microseconds() / 1000));
   if (std::exchange(will_send_changes_, true)) return;
-  // The reports of a round come together, and one comparison serves them all.
+  // The nodes' reports arrive close together, so one delayed comparison serves them all.
   io_.after(milliseconds(200), [this] {
     will_send_changes_ = false;
     if (overview_) emit(overview_->changes(wall_microseconds() / 1000));

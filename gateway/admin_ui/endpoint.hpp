@@ -1,6 +1,8 @@
-// The namespace `/admin` on the admins' own server.
+// Serves the browsers that show Socket.IO's Admin UI, in the namespace `/admin` of a separate
+// server for admins. While an admin is connected, it asks all nodes for a report each second (a
+// round), and sends the changes to the browsers.
 //
-// Runs on: the one lane of that server, whose handlers own it.
+// Runs on: the only lane of the admins' server. The handlers that `serve` adds own the endpoint.
 #pragma once
 
 #include "gateway/admin_ui/login.hpp"
@@ -15,7 +17,7 @@ namespace gossamer::admin_ui {
 
 class endpoint final : public std::enable_shared_from_this<endpoint> {
  public:
-  /// Any thread, as is `serve`.
+  /// The constructor and `serve` may run on any thread.
   endpoint(server& io, std::shared_ptr<reporter> service, const admin_ui_options& options,
            logger log);
   void serve();
@@ -38,7 +40,7 @@ class endpoint final : public std::enable_shared_from_this<endpoint> {
   log_limiter limiter_;
   login login_;
   std::size_t admin_count_ = 0;
-  std::optional<overview> overview_;  // while an admin is connected
+  std::optional<overview> overview_;  // Exists only while an admin is connected.
   pending_call round_timer_;
   bool will_send_changes_ = false;
 };

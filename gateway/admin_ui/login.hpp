@@ -1,10 +1,12 @@
-// Admits admins by password or by session.
+// Decides who may use the Admin UI. An admin presents the password, or the session text that an
+// earlier login has returned.
 //
-// A session is its expiry, signed with a key that is derived from the password. So each node
-// accepts it, and a new password ends it.
+// A session text is an expiry time, signed with a key that is derived from the password. So every
+// node accepts the session, and a new password ends it.
 //
-// Pure. Limits: an address has `burst` wrong attempts, and then one in each `interval`. Addresses
-// share 256 such budgets, which bounds the attempts of all together.
+// Pure. `wall_time` is the time since 1970.
+// Limits: an address may make `burst` wrong attempts, and then one in each `interval`. Addresses
+// share 256 such budgets, which bounds the attempts of all addresses together.
 #pragma once
 
 #include "runtime/base/time.hpp"
@@ -26,20 +28,19 @@ class login {
 
   explicit login(std::string_view password);
 
-  // `wall` is the time since 1970.
   [[nodiscard]] verdict check_password(std::string_view user, std::string_view password,
                                        std::string_view address, time_point now);
   [[nodiscard]] verdict check_session(std::string_view session, std::string_view address,
                                       time_point now, seconds wall_time);
-  /// 0 if it is malformed.
+  /// Returns when the session expires, in seconds since 1970, or 0 if its text is malformed.
   [[nodiscard]] static seconds expiry_of(std::string_view session);
   [[nodiscard]] std::string make_session(seconds wall_time) const;
-  /// Exempts the session of an admitted admin from the throttle, so that nobody locks it out. It
-  /// keeps the last 256.
+  /// Exempts the session of an admitted admin from the throttle, so that the wrong attempts of
+  /// strangers cannot lock the admin out. Only the last 256 sessions stay exempt.
   void remember(std::string_view session);
 
  private:
-  /// For each group of addresses, the time at which it has its whole burst again.
+  /// For each group of addresses, the time at which the group may make `burst` attempts again.
   using budgets = std::array<time_point, 256>;
   [[nodiscard]] verdict decide(budgets& address_budgets, std::string_view attempt,
                                std::string_view expected, std::string_view address,
@@ -49,8 +50,9 @@ class login {
   std::array<unsigned char, 32> key_{};
   std::string credentials_;
   budgets password_budgets_{};
-  budgets session_budgets_{};  // Wrong passwords do not lock out an admin who has a session.
-  std::deque<std::string> remembered_;  // their signatures
+  /// Sessions have separate budgets, so that wrong passwords do not lock out a session.
+  budgets session_budgets_{};
+  std::deque<std::string> remembered_;  // The signatures of the exempt sessions.
 };
 
 }  // namespace gossamer::admin_ui

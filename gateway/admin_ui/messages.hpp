@@ -1,4 +1,6 @@
-// The messages of the service `admin ui`, with their fields for runtime/base/field_codec.hpp.
+// The messages with which the node of an admin gathers the state of the cluster for the Admin UI,
+// and passes on the admin's commands. They belong to the service `admin ui` (reporter.hpp). The
+// functions `fields` define their encoding for runtime/base/field_codec.hpp.
 #pragma once
 
 #include "gossamer/admin_ui.hpp"
@@ -10,19 +12,19 @@
 
 namespace gossamer::admin_ui {
 
-/// Namespaces and rooms with longer names are left out.
+/// Reports leave out namespaces and rooms with longer names.
 inline constexpr std::size_t name_bytes_max = 256;
 
 struct report_request {
   std::uint64_t sockets_max = 0;
-  std::uint64_t traced_after = 0;  // the `last_trace` of the previous report
+  std::uint64_t traced_after = 0;  // The `last_trace` of the previous report.
 };
 
 struct listed_socket {
   std::string nsp;
   std::string id;
   std::vector<std::string> rooms{};
-  std::string details{};  // a JSON object with the other members that the UI knows
+  std::string details{};  // A JSON object with the socket's other properties that the UI shows.
   bool operator==(const listed_socket&) const = default;
 };
 
@@ -32,13 +34,14 @@ enum class trace_kind : std::uint8_t { received, sent, disconnect };
   return kind == trace_kind::received || kind == trace_kind::sent;
 }
 
+/// One recorded event or disconnect of a socket. Each node numbers its traces from 1.
 struct trace {
   std::uint64_t number = 0;
   trace_kind kind = trace_kind::received;
-  std::uint64_t time_ms = 0;  // since 1970
+  std::uint64_t time_ms = 0;  // The time since 1970.
   std::string nsp;
   std::string id;
-  std::string text;  // the event as a JSON array, or the reason
+  std::string text;  // The event as a JSON array, or the reason of the disconnect.
 };
 
 struct named_count {
@@ -46,7 +49,8 @@ struct named_count {
   std::uint64_t count = 0;
 };
 
-/// Ids and rooms are the real ones, and all else is redacted.
+/// A node's answer to a `report_request`. Ids and room names are unchanged, and all other data of
+/// clients is redacted (redaction.hpp).
 struct node_report {
   std::string name;
   std::string hostname;
@@ -55,17 +59,20 @@ struct node_report {
   std::uint64_t clients = 0;
   std::uint64_t polling_clients = 0;
   std::vector<named_count> namespaces;
-  std::vector<named_count> totals;  // since the start, by `type` or `type:subType`
-  bool has_secret_ids = false;      // A socket of Engine.IO 3 has the id of its session.
+  /// Counters since the node's start, named `type` or `type:subType`.
+  std::vector<named_count> totals;
+  /// True if socket ids must be hidden: a socket of Engine.IO 3 has the id of its session.
+  bool has_secret_ids = false;
   std::vector<listed_socket> sockets;
   std::uint64_t last_trace = 0;
   std::vector<trace> traces;
 };
 
-/// Goes to one node that has the namespace, which runs it for the whole cluster.
+/// An admin's command. One node that has the namespace gets it, and runs it for the whole cluster.
 struct command_request {
   admin_command command;
-  std::uint64_t until_ms = 0;  // since 1970; a node that was paused must not run it later
+  /// The deadline, as a time since 1970. A node that was paused must not run the command later.
+  std::uint64_t until_ms = 0;
 };
 
 using message = std::variant<report_request, node_report, command_request>;

@@ -13,7 +13,7 @@ namespace {
 
 namespace json = boost::json;
 
-/// Null if another node has sent no JSON.
+/// Parses JSON that another node has sent. Returns null if the text is malformed.
 json::value parse_or_null(std::string_view text) {
   json::parse_options options;
   options.max_depth = 2 * redaction::values_max;
@@ -28,6 +28,7 @@ ui_event ui_event_of(std::string_view name, Ts&&... values) {
   return event;
 }
 
+/// Returns how much each counter of a node has grown between two reports, in the UI's format.
 json::array increases(const node_report& before, const node_report& after, std::uint64_t now) {
   json::array entries;
   for (const auto& [name, count] : after.totals) {
@@ -92,7 +93,7 @@ std::vector<ui_event> overview::on_report(const node_id& sender, node_report rep
   json::array namespaces;
   for (const auto& [name, count] : report.namespaces)
     namespaces.push_back(json::object{{"name", display_name(name)}, {"socketsCount", count}});
-  // The UI merges this list into the earlier one, so a shorter one would leave old items.
+  // The UI merges this list into the previous list, so a shorter list would leave old items.
   while (namespaces.size() < node->second.most_namespaces)
     namespaces.push_back(json::object{{"name", "/"}, {"socketsCount", 0}});
   std::vector<ui_event> events;
@@ -121,8 +122,8 @@ std::vector<ui_event> overview::on_report(const node_id& sender, node_report rep
   return events;
 }
 
-// In a roll, two processes have one name. The UI keeps a row for each id, so the row of the name
-// goes on with the newer process.
+// In a rolling restart, two processes have one name. The UI keeps a row for each id. The newer
+// process continues the row of the name, and the older process gets an id with its pid.
 std::string overview::server_id(const node_id& owner, const node_report& report) const {
   const bool is_replaced = std::ranges::any_of(nodes_, [&](const auto& other) {
     const auto& last = other.second.last_report;
@@ -166,7 +167,7 @@ void overview::add_changes(const listed_socket& before, const listed_socket& aft
   add_rooms("room_joined", after, before);
   if (before.details == after.details || after.details.empty()) return;
   json::object update = json_of(after);
-  // The UI has indexed the socket by these.
+  // The UI has indexed the socket by these two properties, so an update leaves them out.
   update.erase("rooms");
   update.erase("clientId");
   events.push_back(ui_event_of("socket_updated", std::move(update)));

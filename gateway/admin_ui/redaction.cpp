@@ -126,7 +126,7 @@ json::value redaction::of_event(std::string_view name, std::string_view argument
   if (!values.is_array())
     return json::array{shortened(name), fmt::format("[{} bytes]", arguments.size())};
   std::size_t values_left = values_max;
-  // The arguments of an event count as a field with its name.
+  // The arguments count as a field that has the name of the event.
   json::array event = redacted(values, lower_case(name), values_left).as_array();
   event.emplace(event.begin(), shortened(name));
   return event;

@@ -1,7 +1,7 @@
-// What an admin may see. A token can be any text under any name, so a text is hidden unless its
-// field is on a list.
+// Hides secrets in the handshakes, socket data and events that the Admin UI shows. A token can be
+// any text under any name, so a text is hidden unless its field is on a list of shown fields.
 //
-// Pure. Limits: a result has at most `values_max` values, and texts of `text_bytes_max`.
+// Pure. Limits: a result has at most `values_max` values, and no text over `text_bytes_max`.
 #pragma once
 
 #include <boost/json/value.hpp>
@@ -14,24 +14,26 @@
 
 namespace gossamer::admin_ui {
 
-/// Stands for a secret, always in the same way, and does not reveal it.
+/// Returns a short hash that stands for the secret without revealing it. It never varies.
 [[nodiscard]] std::string alias_of(std::string_view secret);
-/// An id or a name, or its alias if it may contain a JWT or, with `has_secret_ids`, an id.
+/// Returns an id or a name as an admin may see it. A name that may contain a JWT becomes its alias.
+/// With `has_secret_ids`, so does a name that may contain a socket's id.
 [[nodiscard]] std::string shown_name(std::string_view name, bool has_secret_ids);
 
 class redaction {
  public:
   static constexpr std::size_t values_max = 40;
   static constexpr std::size_t text_bytes_max = 160;
-  /// Of larger arguments only the size is shown.
+  /// If an event's arguments exceed this limit, only their size is shown.
   static constexpr std::size_t parsed_bytes_max = 4096;
 
   /// Errors: throws std::invalid_argument for a field whose name says that it is secret.
   redaction(const std::vector<std::string>& shown_fields, bool has_secret_ids);
 
   [[nodiscard]] bool has_secret_ids() const { return has_secret_ids_; }
+  /// Returns a redacted copy of the object.
   [[nodiscard]] boost::json::value of(const boost::json::object& members) const;
-  /// `[name, arguments...]`, from the arguments' JSON without its brackets.
+  /// Returns the redacted `[name, arguments...]`. `arguments` is a JSON array without its brackets.
   [[nodiscard]] boost::json::value of_event(std::string_view name,
                                             std::string_view arguments) const;
 

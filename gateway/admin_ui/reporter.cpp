@@ -55,7 +55,8 @@ listed_socket listing_of(const detail::socket_core& socket, const redaction& rul
        socket.extras == nullptr ? json::value(json::object()) : rules.of(socket.extras->data)},
       {"handshake", handshake_json(*session.handshake(), rules)}};
   listing.details = to_json(details);
-  // A client chooses how large these are.
+  // A client controls the size of its query, headers and data. The largest of these parts is
+  // replaced until the details fit.
   json::value& handshake = details["handshake"];
   const std::array parts{&handshake.at("query"), &handshake.at("headers"), &details.at("data")};
   for (std::size_t i = 0; i < parts.size() && listing.details.size() > reporter::socket_bytes_max;
@@ -70,9 +71,10 @@ listed_socket listing_of(const detail::socket_core& socket, const redaction& rul
 
 }  // namespace
 
-/// A report on its way through the lanes. It takes the first sockets of each list, because those
-/// keep their places when others come and go.
+/// An unfinished report on its way through the lanes. It takes the first sockets of each list,
+/// because the first sockets keep their places when other sockets come and go.
 struct reporter::collection {
+  /// The sockets of one namespace on one lane.
   struct socket_list {
     std::size_t lane = 0;
     detail::nsp_ref nsp;
@@ -81,7 +83,8 @@ struct reporter::collection {
   node_id requester;
   report_request request;
   node_report report;
-  std::vector<socket_list> lists;  // The last one is next.
+  std::vector<socket_list> lists;  // The lists that remain to be visited, from the back.
+  /// The most sockets to take from each list.
   std::size_t share = 0;
   std::size_t size_bytes = 0;
 };

@@ -1,10 +1,13 @@
-// The service `admin ui` of one node: answers requests for reports, and runs commands.
+// Reports a node's counters, sockets and recent events to the nodes that show the Admin UI, and
+// runs the admins' commands. It is this node's end of the cluster service `admin ui`.
 //
 //     request ──> service lane: counters ──> each lane in turn: its sockets ──> report
 //
-// It does nothing unless it is asked, and traces only for some seconds after a request.
+// The reporter does nothing unless it is asked, and records events only for some seconds after a
+// request.
 //
-// Runs on: any thread. Limits: one report at a time for each node that asks, and the constants.
+// Runs on: any thread.
+// Limits: one report at a time for each node that asks. The constants below bound a report.
 #pragma once
 
 #include "actors/table/server_core.hpp"
@@ -21,29 +24,33 @@ namespace gossamer::admin_ui {
 
 class reporter final : public node::service_driver {
  public:
-  static constexpr std::size_t namespaces_max = 100;     // those with the most sockets
-  static constexpr std::size_t rooms_max = 32;           // of a socket
-  static constexpr std::size_t socket_bytes_max = 2048;  // for its rooms, and again for the rest
+  /// A report keeps the namespaces with the most sockets.
+  static constexpr std::size_t namespaces_max = 100;
+  /// The most rooms that are listed for one socket.
+  static constexpr std::size_t rooms_max = 32;
+  /// Limits a socket's room names, and separately its other details.
+  static constexpr std::size_t socket_bytes_max = 2048;
   static constexpr std::size_t listed_bytes_max = std::size_t{8} << 20U;
 
-  /// Runs on: the service lane.
+  /// The functions that the reporter needs from its owner. Runs on: the service lane.
   struct host {
     std::function<std::string()> node_name;
     std::function<void(const admin_command&)> execute;
-    /// Gets an encoded `node_report`.
+    /// Receives an encoded `node_report` that this node has asked for.
     std::function<void(const node_id& sender, const bytes& report)> on_report;
   };
 
-  /// `server`, `events` and `counters` must live until `close`. Errors: as `redaction`.
+  /// `server`, `events` and `counters` must live until `close`.
+  /// Errors: throws std::invalid_argument if `options` asks to show a secret field.
   reporter(detail::server_core& server, tracing::recorder& events, const ops::sources& counters,
            const admin_ui_options& options, bool has_secret_ids);
 
   void open(host owner);
-  /// The nodes with the service, beginning with this one.
+  /// Returns the nodes that have this service, beginning with this node.
   [[nodiscard]] std::vector<node_id> nodes() const;
-  /// `target` may be this node.
+  /// Sends the message to the reporter of `target`, which may be this node.
   void post(const node_id& target, const message& outgoing);
-  /// Call it while the lanes run.
+  /// Stops the service. The lanes must still be running.
   void close();
 
  private:
@@ -68,7 +75,7 @@ class reporter final : public node::service_driver {
   std::atomic<bool> is_closed_{false};
   mutable std::mutex mutex_;
   std::vector<node_id> nodes_;
-  // Only on the service lane.
+  // Only the service lane uses the following members.
   node_id self_;
   std::set<node_id> collecting_for_;
   time_point traces_until_;

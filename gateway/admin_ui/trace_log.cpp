@@ -32,7 +32,7 @@ bool trace_log::on_sent(const detail::socket_core& socket, const socketio::frame
   const auto packet = socketio::read_back(event, socket.nsp.address().parser);
   if (!packet || packet->type != socketio::packet_type::event) return false;
   add(socket, trace_kind::sent, to_json(rules_.of_event(packet->name(), packet->args.items())));
-  // A large event is not decoded again for each receiver.
+  // Returning false skips the further receivers, so a large event is not decoded for each of them.
   return packet->args.items().size() <= redaction::parsed_bytes_max;
 }
 

@@ -1,8 +1,9 @@
-// The recent events and disconnects of a node, already redacted.
+// Keeps a node's recent events and disconnects, with secrets hidden, until a report takes them to
+// the Admin UI.
 //
 // Runs on: any thread.
-// Limits: `events_max` events and `disconnects_max` disconnects in a second, for two seconds. What
-// exceeds the rate takes no lock.
+// Limits: `events_max` events and `disconnects_max` disconnects in a second, with space for two
+// seconds. An entry that exceeds its rate is dropped without taking the lock.
 #pragma once
 
 #include "actors/table/socket_tracer.hpp"
@@ -21,13 +22,13 @@ class trace_log final : public detail::event_tracer {
  public:
   static constexpr std::size_t disconnects_max = 200;
 
-  /// `rules` must outlive this.
+  /// `rules` must outlive the log.
   trace_log(const redaction& rules, std::size_t events_max)
       : rules_(rules),
         events_{rate_limit(events_max)},
         recent_(2 * (events_max + disconnects_max)) {}
 
-  /// Adds the traces after that number.
+  /// Adds the traces whose numbers exceed `last_number` to the report, and sets its `last_trace`.
   void add_to(node_report& report, std::uint64_t last_number) const;
 
   void on_received(const detail::socket_core& socket, const socketio::packet& event) override;
