@@ -11,7 +11,8 @@ namespace {
 using detail::nsp_core;
 using detail::socket_core;
 
-/// Backend mode and the child of a Node application keep the user there.
+/// Returns the member `user` of the socket's data, or an empty text. Backend mode and the child of
+/// a Node application keep the user's id there.
 std::string_view user_in_data(const socket_core& socket) {
   const auto* const user =
       socket.extras == nullptr ? nullptr : socket.extras->data.if_contains("user");
@@ -76,6 +77,7 @@ const char* line_kind_of(detail::socket_step step) {
   return "leave";
 }
 
+/// Sums up what the lanes did with one broadcast. Its destructor writes one line for each trace.
 class broadcast_trace final : public detail::emit_trace {
  public:
   broadcast_trace(watch_list watches, const nsp_core& nsp, const detail::recipients& receivers)
@@ -315,7 +317,7 @@ void recorder::on_step(const socket_core& socket, detail::socket_step step, std:
   using detail::socket_step;
   const char* const kind = line_kind_of(step);
   const bool is_about_room = step == socket_step::join || step == socket_step::leave;
-  // The line of the connect has the rooms that the socket has got before it.
+  // Joins during a connect need no lines, because the line `connect` lists the socket's rooms.
   if (is_about_room && socket.state == detail::socket_state::connecting) return;
   each_watch([&](const auto& trace) {
     const std::string& room = trace->filter.room;

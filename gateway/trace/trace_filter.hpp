@@ -1,4 +1,4 @@
-// What one `gossamer trace` follows, and the form of its lines.
+// Decides which lines one run of `gossamer trace` shows, and gives them their JSON form.
 //
 // Pure.
 #pragma once
@@ -15,20 +15,22 @@
 
 namespace gossamer::tracing {
 
-/// A line is shown if any of the three names matches it. An empty one matches nothing.
+/// A line is shown if `user`, `room` or `socket` matches it. An empty name matches nothing.
 struct trace_filter {
   static constexpr std::size_t name_bytes_max = 1024;
 
-  std::string id;  // The command chooses it at random.
+  std::string id;  // Names the trace. The command chooses the id at random.
   std::string user;
   std::string room;
   std::string socket;
   bool shows_payloads = false;
 
   [[nodiscard]] bool is_valid() const;
-  /// The filter may also have the alias that logs and traces show for the id.
+  /// Returns true if `socket` is this socket id, or the alias that logs and traces show for the id.
   [[nodiscard]] bool matches_socket(std::string_view candidate) const;
-  /// A room counts as the user's if its name ends with the id, which also finds a wrong prefix.
+  /// Returns true if a room is the filter's room, or belongs to its socket or user. Any room whose
+  /// name ends with the user's id counts as the user's, so a trace also shows an emit that has a
+  /// wrong prefix.
   [[nodiscard]] bool matches_rooms(std::span<const std::string> rooms) const;
   [[nodiscard]] bool matches(const trace_note& note) const;
 };
@@ -39,7 +41,8 @@ void fields(Io& io, trace_filter& filter) {
   io(filter.id, filter.user, filter.room, filter.socket, filter.shows_payloads);
 }
 
-/// Cuts long texts and lists, and repairs their UTF-8. The result takes a few KiB at most.
+/// Returns the note as the JSON fields of a line. It cuts long texts and lists, and repairs their
+/// UTF-8, so the result takes a few KiB at most.
 [[nodiscard]] boost::json::object fields_of(const trace_note& note);
 
 }  // namespace gossamer::tracing

@@ -119,7 +119,7 @@ std::string trace_service::missing_line(const node_id& peer_id, const char* reas
        {{"kind", "missing"}, {"member", server_.nodes->name_of(peer_id)}, {"reason", reason}}});
 }
 
-// Only this lane knows the rooms of other nodes.
+// The other nodes with receivers are counted here, because only the service lane knows their rooms.
 std::string trace_service::text_of(trace_line line) const {
   std::set<node_id> other_nodes;
   for (const std::string& room : line.rooms) {

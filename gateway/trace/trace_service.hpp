@@ -1,8 +1,9 @@
-// The service `trace`. The command polls one node, which renews the trace on all nodes and keeps
-// their lines until the next poll. So a trace ends by itself, however its command ends.
+// Runs `gossamer trace` on the whole cluster, as the service `trace`. The command polls one node,
+// which renews the trace on all nodes and keeps their lines until the next poll. A trace that is
+// not renewed within `lease_time` ends by itself, however its command has ended.
 //
 // Runs on: the service lane, except for the constructor, `close` and `events`.
-// Limits: `traces_max` traces at a time, and `kept_bytes_max` of lines for each.
+// Limits: `traces_max` traces at a time, and `kept_bytes_max` of lines for each trace.
 #pragma once
 
 #include "gateway/trace/recorder.hpp"
@@ -30,16 +31,19 @@ class trace_service final : public node::service_driver {
 
   recorder events;
 
-  /// Starts or renews a trace, and returns its new lines of JSON. No value at the limit.
+  /// Starts or renews a trace, and returns its new lines of JSON. Returns nothing if the service is
+  /// closed, or if `traces_max` other traces run.
   [[nodiscard]] std::optional<std::string> poll(const trace_filter& filter);
   void close() override;
 
  private:
+  /// A trace that this node records. Its lines go to `poller`, the node that the command polls.
   struct local_trace {
     std::shared_ptr<watch> lines;
     node_id poller;
     time_point until;
   };
+  /// A trace whose command polls this node, with the lines of all nodes since the last poll.
   struct polled_trace {
     std::string lines;
     std::uint64_t skipped_count = 0;
