@@ -116,7 +116,8 @@ std::optional<message> decode(std::string_view input) {
 
 namespace {
 
-/// Calls `visit(steady, wall)` for each time that travels as an age.
+/// Calls `visit(steady, wall)` for each steady time in the data, with its wall time. Steady clocks
+/// differ between nodes, so these times are sent as ages.
 template <class Data, class Visit>
 void each_time(Data& data, const Visit& visit) {
   visit(data.times.began_at, data.times.origin);

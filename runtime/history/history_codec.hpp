@@ -1,4 +1,6 @@
-// The messages of room history; docs/internals/wire/history.md describes them.
+// The requests and replies of room history, and the messages between nodes that keep a history in
+// memory. docs/internals/wire/history.md describes the messages, and log_head.hpp the terms of a
+// log.
 //
 // Pure. Errors: a decoder's result is empty for malformed input, and for an inconsistent slice.
 #pragma once
@@ -20,16 +22,16 @@ using shards::shard_count;
 using shards::shard_index;
 
 enum class operation : std::uint8_t {
-  append,  // without content, a `forget`
-  find,    // looks only for the id
+  append,  // Adds an entry. An entry without content is a `forget` of all earlier entries.
+  find,    // Only looks for the entry with the id of `new_entry`.
   read_last,
   read_since,
   read_before,
-  fetch,  // reads for a lane, which then watches the room
-  // Only a store has the rest, so no node sends them.
+  fetch,  // Reads for a lane's readers. The lane then gets the room's new entries as pushes.
+  // Only a history in a store has the remaining operations, so no node sends them.
   read_at,
-  resume,    // fetches for readers that have had the entries up to `at`
-  catch_up,  // does the same without delay, because they have just had an entry or missed one
+  resume,    // Fetches for readers that have had the entries up to `read_position`.
+  catch_up,  // Like `resume`, but without delay: the readers have just had or missed an entry.
 };
 
 /// True if the request is queued with the writes of its room, and gets a receipt as its reply.
@@ -75,13 +77,14 @@ struct request {
   position read_position{};
   std::uint64_t count = 0;
   wall_time from_time = 0;
-  wall_time asked_at = 0;  // by the same clock as `from_time`
+  wall_time asked_at = 0;  // The time of the fetch, by the same clock as `from_time`.
   std::uint8_t lane = 0;
   // `call_router` sets the next four fields.
   std::uint64_t number = 0;
   std::uint64_t term = 0;
-  std::uint64_t repeated_after = 0;  // microseconds since the call; 0 in the first attempt
-  std::uint64_t began = 0;  // microseconds of the caller's steady clock; 0 from release 0.4
+  std::uint64_t repeated_after = 0;  // Microseconds since the call, or 0 in the first attempt.
+  /// The time of the call, in microseconds of the caller's steady clock. Release 0.4 leaves it 0.
+  std::uint64_t began = 0;
   // The caller sets the last two fields, and only for a store. They are never sent to a node.
   position replaces{};       // The entry that an append replaces. The offset 0 means none.
   bool is_deletion = false;  // The replacement deletes that entry.
@@ -142,23 +145,23 @@ struct stored_page;
 struct reply {
   reply_status status = reply_status::ok;
   log_slice slice{};
-  std::uint64_t last = 0;  // the offset of the last entry in `found`
-  wall_time lag = 0;       // The owner's clock is at least so far behind `asked_at`.
+  std::uint64_t last = 0;  // The offset of the last entry in `slice`.
+  wall_time lag = 0;       // How far at least the owner's clock is behind the request's `asked_at`.
   std::uint64_t number = 0;
   shard_index shard = 0;
-  // With a store, a reply stays in its node, and has these in place of `found`.
+  // With a store, a reply stays in its node, and has the next two fields in place of `slice`.
   std::shared_ptr<const stored_page> page{};
-  const char* cause = nullptr;  // of a failure; a constant text
+  const char* cause = nullptr;  // A constant text that says why the call has failed, or null.
 };
 
-/// It must not call what has taken the request.
+/// Takes the reply to a request. It must not call back into the object that has taken the request.
 using reply_handler = std::function<void(reply)>;
 
 /// The newest entry of a room, for the lanes that watch it.
 struct push {
   std::string room;
   std::uint64_t term = 0;
-  std::uint64_t lanes = 0;  // one bit for each
+  std::uint64_t lanes = 0;  // One bit for each lane that watches the room.
   log_slice slice;
   [[nodiscard]] std::size_t cost_bytes() const;
 };
@@ -168,12 +171,12 @@ struct unwatch {
   std::uint8_t lane = 0;
 };
 
-/// The receiver of pushes has taken so many more bytes of them.
+/// Confirms that the sender has taken this many further bytes of pushes.
 struct push_credit {
   std::uint64_t size_bytes = 0;
 };
 
-/// The sender has left pushes out.
+/// Tells a slow node that the sender has left pushes out, so that its lanes must fetch again.
 struct pushes_skipped {};
 
 /// The receiver has got the pushes of all entries of the shard up to this time.
@@ -186,13 +189,13 @@ struct progress {
   std::vector<shard_progress> shards;
 };
 
-/// Those of `log_limits` that all nodes should share.
+/// The members of `log_limits` that should be equal on all nodes.
 struct shared_limits {
   std::uint64_t size = 0;
   wall_time age = 0;
   std::uint64_t bytes_max = 0;
   std::uint64_t copies = 0;
-  std::uint64_t rules = 0;  // a digest
+  std::uint64_t rules = 0;  // The result of `log_limits::digest_of_rules`.
   bool operator==(const shared_limits&) const = default;
 };
 
@@ -202,13 +205,13 @@ using message = shards::messages_with<request, reply, push, unwatch, push_credit
 [[nodiscard]] bytes encode(const message& outgoing);
 [[nodiscard]] std::optional<message> decode(std::string_view input);
 
-/// What a shard knows of the rooms that it lacks.
+/// The times that tell, for a room without a log in the shard, whether it may have had entries.
 struct shard_times {
-  wall_time origin = 0;   // 0 until the copy is complete
+  wall_time origin = 0;   // When the shard began, or 0 until this copy is complete.
   wall_time evicted = 0;  // Logs that ended by this time are gone.
   wall_time newest = 0;
-  time_point began_at = no_time;  // the moment of `origin`, or of the loss
-  bool is_lost = false;           // It began empty because its copies were lost.
+  time_point began_at = no_time;  // The steady time of `origin`, or of the loss.
+  bool is_lost = false;           // The shard began empty because its copies were lost.
 };
 
 struct named_slice {
@@ -216,7 +219,7 @@ struct named_slice {
   log_slice log;
 };
 
-/// A page of a shard, or one write.
+/// The data that one copy of a shard sends to another: a page of whole logs, or one write.
 struct shard_data {
   shard_times times;
   bool has_whole_logs = false;
@@ -227,20 +230,21 @@ struct shard_data {
 struct local_clocks {
   time_point now{};
   wall_time wall = 0;
-  /// Converts a time of the sender, as `service_channel::to_local` does. It may be empty.
+  /// Converts a time of the sender, as `service_channel::to_local` does. The function may be empty.
   std::function<time_point(time_point)> to_local{};
 };
 
 [[nodiscard]] bytes encode(const shard_data& data, time_point now = {});
-/// Release 0.4 sends no ages, so they follow from its wall times.
+/// Decodes the data, and converts its ages to times of this node's steady clock. Release 0.4 sends
+/// no ages, so they are derived from its wall times.
 [[nodiscard]] std::optional<shard_data> decode_shard_data(std::string_view input,
                                                           const local_clocks& clocks = {});
 
 /// The content of an entry.
 struct stored_event {
-  bytes json;  // an array of the name and the arguments
+  bytes json;  // An array of the event's name and arguments.
   std::vector<bytes> attachments;
-  std::string except;  // the id of a socket that does not get it
+  std::string except;  // The id of a socket that does not get the event.
 };
 
 [[nodiscard]] bytes encode(const stored_event& event);

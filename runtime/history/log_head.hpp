@@ -1,7 +1,10 @@
-// Positions in a room's log, and all of the log but its entries.
+// Names the places in a room's history, its *log*, so that a returning reader can learn whether it
+// has missed entries. The *head* of a log in memory is all its state except the entries.
 //
-// Entries have the offsets 1, 2, ... An *epoch* is the run of them that one owner has added in one
-// term, so two logs that have the same position have the same entries up to it.
+// Entries have the offsets 1, 2, ... Two logs that have the same position have the same entries up
+// to it. In memory, an *epoch* is the run of entries that one owner has added in one term, and a
+// *branch* is the log on one side of a partition. A *forget* is an entry without content, which
+// removes all earlier entries. An entry is *answered* once its publisher has got the reply.
 //
 // Pure.
 #pragma once
@@ -23,11 +26,11 @@ namespace gossamer::room_history {
 /// Microseconds since 1970. Within a shard, the times of entries grow.
 using wall_time = std::uint64_t;
 inline constexpr wall_time wall_second = 1'000'000;
-/// Merges compare times of this node's steady clock, which travel as ages. This one stands for
-/// none.
+/// Stands for a missing time of the steady clock. Merges compare such times, which travel between
+/// nodes as ages.
 inline constexpr time_point no_time = time_point::min();
 
-/// A time from another node, within a bound that no sum of two can overflow.
+/// Converts microseconds from another node, capped so that no sum of two results can overflow.
 [[nodiscard]] inline duration bounded_microseconds(std::uint64_t count) {
   return std::chrono::microseconds(std::min(count, std::uint64_t{1} << 50U));
 }
@@ -37,16 +40,16 @@ struct log_limits {
   wall_time age = 3600 * wall_second;
   std::size_t bytes_max = std::size_t{256} << 20U;
   std::size_t copies = 2;
-  /// A fetch ends after so much content, so that a large replay does not hold up a link.
+  /// A fetch ends after this much content, so that a large replay does not hold up a link.
   std::size_t fetch_bytes = std::size_t{256} << 10U;
-  std::vector<retention_rule> rules{};  // They replace `size` and `age` for their rooms.
+  std::vector<retention_rule> rules{};  // A rule replaces `size` and `age` for its rooms.
 
   [[nodiscard]] retention retention_of(std::string_view room) const {
     const retention_rule* const rule = rule_for(rules, room);
     return rule == nullptr ? retention{size, age} : rule->limits;
   }
   [[nodiscard]] wall_time longest_age() const;
-  /// 0 without rules. Their order does not count.
+  /// Returns a hash of the rules that does not depend on their order, or 0 without rules.
   [[nodiscard]] std::uint64_t digest_of_rules() const;
 };
 
@@ -77,11 +80,12 @@ enum class position_fault : std::uint8_t { malformed, other_room };
 struct entry {
   wall_time time = 0;
   std::uint64_t id = 0;      // A request with this id is a repeat.
-  std::uint64_t digest = 0;  // of the content, if the id comes from the publisher's key
-  std::uint64_t number = 0;  // for the application
+  std::uint64_t digest = 0;  // A hash of the content, if the id comes from the publisher's key.
+  std::uint64_t number = 0;  // The sequence number that the application sees.
   bytes content{};
-  std::uint64_t call = 0;  // With a key, it tells a node's own retry from the publisher's repeat.
-  time_point called_at = no_time;  // It is the same for all attempts of a call.
+  /// The id of a call with a key. It distinguishes a node's own retry from the publisher's repeat.
+  std::uint64_t call = 0;
+  time_point called_at = no_time;  // The time of the call, which is the same for all its attempts.
 };
 
 struct epoch {
@@ -90,21 +94,22 @@ struct epoch {
 };
 
 struct log_head {
-  std::uint64_t first = 1;      // the oldest entry that has its content
-  std::uint64_t end = 0;        // the newest entry
-  std::uint64_t answered = 0;   // the newest one that may have been answered
-  std::uint64_t base = 0;       // the latest `forget`, which takes an offset too
-  std::uint64_t number = 0;     // of the newest entry
+  std::uint64_t first = 1;      // The offset of the oldest entry that has its content.
+  std::uint64_t end = 0;        // The offset of the newest entry.
+  std::uint64_t answered = 0;   // The offset of the newest entry that may have been answered.
+  std::uint64_t base = 0;       // The offset of the latest `forget`, which takes an offset too.
+  std::uint64_t number = 0;     // The `entry::number` of the newest entry.
   wall_time origin = 0;         // The shard knows nothing from before this time.
   wall_time evicted = 0;        // An earlier log of the room may have had entries up to this time.
-  wall_time born = 0;           // of the entry 1
-  wall_time time = 0;           // of the newest entry, or without one of the shard's newest
-  wall_time forgotten = 0;      // of the latest `forget`
-  wall_time removed = 0;        // of the newest entry that has lost its content
-  wall_time dropped = 0;        // of the newest entry whose id is gone too
-  std::vector<epoch> epochs{};  // ascending; the oldest ones may be missing
+  wall_time born = 0;           // The time of the entry at offset 1.
+  wall_time time = 0;           // The time of the room's newest entry, or else of the shard's.
+  wall_time forgotten = 0;      // The time of the latest `forget`.
+  wall_time removed = 0;        // The time of the newest entry that has lost its content.
+  wall_time dropped = 0;        // The time of the newest entry whose id is gone too.
+  std::vector<epoch> epochs{};  // Oldest first. The oldest epochs may be missing.
   std::uint64_t gap = 0;        // If not 0, answered entries are missing right before this offset.
-  // Only the copies of a log have these.
+  // Merges use these steady times. They travel between a log's copies, but not in replies or
+  // pushes.
   time_point born_at = no_time;
   time_point written_at = no_time;
   time_point forgotten_at = no_time;
@@ -115,13 +120,13 @@ struct log_head {
   [[nodiscard]] bool has(const position& place) const;
   /// The offset after which the last `count` entries begin.
   [[nodiscard]] std::uint64_t before_last(std::uint64_t count) const;
-  /// True if the `count` entries up to the offset `last` may include lost ones. Only the latest gap
-  /// is known, so all before it is in doubt.
+  /// True if the `count` entries up to the offset `last` may include lost entries. Only the latest
+  /// gap is known, so all offsets before that gap are in doubt.
   [[nodiscard]] bool spans_gap(std::uint64_t last, std::uint64_t count) const {
     return gap > base && count + gap > last + 1;
   }
-  /// True if entries are lost that a reader at this offset has not had. A position at 0 is a time,
-  /// which `has` checks.
+  /// True if entries are lost that a reader at this offset has not had. A loss before the first
+  /// entry does not count, because `has` detects it by the time of the reader's `empty_position`.
   [[nodiscard]] bool precedes_gap(std::uint64_t offset) const {
     return gap > 1 && offset < gap && offset < end;
   }
@@ -129,7 +134,7 @@ struct log_head {
   [[nodiscard]] std::uint64_t fork_with(const log_head& other) const;
 };
 
-/// A head with consecutive entries. Unless said otherwise, the last one is that at `head.end`.
+/// A head with consecutive entries. Unless said otherwise, the last entry is at `head.end`.
 struct log_slice {
   log_head head{};
   std::vector<entry> entries{};

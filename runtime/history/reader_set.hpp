@@ -1,5 +1,9 @@
-// The readers of one lane. Each gets the entries after its start once and in order, or a reset.
-// `reader_table` implements this for copies in memory, and `stored_readers` for a store.
+// Gives each reader of one lane the entries after its start once and in order, or else a reset.
+// `reader_table` implements this promise for a history in memory, and `stored_readers` for a store.
+//
+// A *reader* is one socket in one room; reader_state.hpp explains its start, its cursor and resets.
+// A *feed* is what the lane keeps for one room. A reader catches up by *fetches*, which ask for
+// earlier entries. It is then *live*, and gets each new entry as a *push*.
 //
 // Pure. The driver may call `add`, `restart` and `remove` from its own functions.
 #pragma once
@@ -33,15 +37,16 @@ class reader_set {
  public:
   static constexpr milliseconds pause_time{20};
   static constexpr milliseconds retry_time{2000};
-  /// About so many entries are sent in one `run`.
+  /// One `run` sends about this many entries.
   static constexpr std::size_t steps_max = 2000;
 
-  /// The driver owns it. After `remove` it must live until the table's running function returns.
+  /// The driver owns each reader. After `remove`, the reader must live until the running function
+  /// of the set returns.
   class reader : public hook<reader> {
    public:
     reader_state state;
-    bool lacks_entries =
-        false;  // The latest entries that it has asked for would include lost ones.
+    /// True if the latest entries that the reader has asked for would include lost entries.
+    bool lacks_entries = false;
     [[nodiscard]] bool is_removed() const { return feed_ == nullptr; }
 
    private:
@@ -53,32 +58,33 @@ class reader_set {
     /// In memory, the number of the room's first fetch after the reader's last `restart`. Only its
     /// reply can prove the reader's position unknown. The number is 0 once the cursor is accepted.
     std::uint64_t deciding_fetch_ = 0;
-    /// With a store, the reader's first page ends at this offset, and so leaves out the deletions
-    /// up to it. It is 0 for a reader that began at a position.
+    /// With a store, a replay of the latest entries ends at this offset, and leaves out the
+    /// deletions up to it. The offset is 0 for a reader that began at a position.
     std::uint64_t first_page_end_ = 0;
-    std::uint64_t last_skipped_ = 0;  // the offset of the latest deletion that was left out
+    std::uint64_t last_skipped_ = 0;  // The offset of the latest deletion that was left out.
   };
   struct cached_entry {
     entry value;
     position place;
-    std::shared_ptr<const void> encoded{};  // for the driver
-    position replaces{};                    // Its offset is 0 if the entry replaces none.
+    std::shared_ptr<const void> encoded{};  // The driver may keep the entry's frames here.
+    position replaces{};                    // The replaced entry. The offset 0 means none.
     position original{};                    // See `storage::log_row`.
   };
 
   class driver {
    public:
-    /// Makes this call for its lane, and gives the reply to `fetched`.
+    /// Makes the request for this lane, and later gives the reply to the engine's `on_fetched`.
     virtual void fetch(request query) = 0;
     virtual void unwatch(const std::string& room) = 0;
-    /// Sends the entry to each reader that is not removed, and sets its cursor as it does.
+    /// Sends the entry to each reader that is not removed, and moves that reader's cursor to it.
     virtual void send(const std::string& room, cached_entry& cached,
                       std::span<reader* const> receivers) = 0;
     /// False while a replay should wait for the reader's client.
     [[nodiscard]] virtual bool is_writable(const reader& subscriber) = 0;
-    /// The reader continues from its new cursor. With `ok`, it has asked for entries again.
+    /// Reports that the reader's cursor has jumped. The reason is `ok` if the reader itself has
+    /// asked for earlier entries.
     virtual void on_reset(const std::string& room, reader& subscriber, reply_status reason) = 0;
-    /// The reader has all entries, or must wait because a fetch has failed.
+    /// Reports that the reader has all entries, or must wait because a fetch has failed.
     virtual void on_settled(const std::string& room, reader& subscriber, reply_status status) = 0;
 
    protected:
@@ -87,14 +93,15 @@ class reader_set {
 
   virtual ~reader_set() = default;
 
-  /// A reader with neither a start nor a cursor begins now.
+  /// Adds a reader to a room. With neither a start nor a cursor, it gets the entries from `now` on.
   virtual void add(reader& subscriber, std::string_view room, wall_time now) = 0;
-  /// Gives the reader the start in `start`, if that has one. `settled` follows.
+  /// Begins a replay from `start`. If that state has no start, the reader only catches up.
+  /// `on_settled` follows in both cases.
   virtual void restart(reader& subscriber, const reader_state& start) = 0;
-  /// Afterwards the reader's state has all that another lane needs to continue it.
+  /// Removes a reader, whose state then has all that another lane needs to continue it.
   virtual void remove(reader& subscriber) = 0;
-  /// Does a bounded part of what is due, and returns the time for the next call. Also call it soon
-  /// after the other functions.
+  /// Does a bounded part of the due sends and fetches. Call it at the time that it returns, and
+  /// soon after each other function.
   [[nodiscard]] virtual time_point run(time_point now, wall_time wall) = 0;
 
  protected:

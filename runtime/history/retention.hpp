@@ -1,4 +1,4 @@
-// How many entries each room keeps, and for how long.
+// Decides how many entries the history of each room keeps, and for how long.
 //
 // Pure.
 #pragma once
@@ -17,7 +17,7 @@ inline constexpr std::uint64_t unlimited = std::uint64_t{1} << 60U;
 
 struct retention {
   std::uint64_t size = 0;
-  std::uint64_t age = 0;  // microseconds
+  std::uint64_t age = 0;  // In microseconds.
 };
 
 struct retention_rule {
@@ -25,7 +25,7 @@ struct retention_rule {
   retention limits;
 };
 
-/// The rule with the room's name, or else with its longest prefix. Null if none matches.
+/// Returns the rule with the room's exact name, or else with its longest prefix, or else null.
 [[nodiscard]] inline const retention_rule* rule_for(std::span<const retention_rule> rules,
                                                     std::string_view room) {
   const retention_rule* best = nullptr;

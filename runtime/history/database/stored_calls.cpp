@@ -9,8 +9,8 @@ namespace gossamer::room_history {
 namespace {
 
 constexpr std::size_t call_overhead_bytes = 1024;
-/// The receipts of a commit must fit into a socket's buffer, or a node that pauses would keep
-/// locks.
+/// The results of a commit must fit into a socket's buffer. Otherwise the database would keep its
+/// locks while it waits for a node that has paused.
 constexpr std::size_t commit_calls_max = 256;
 constexpr std::size_t commit_bytes_max = std::size_t{4} << 20U;
 constexpr std::size_t query_ranges_max = 512;
@@ -45,7 +45,8 @@ void stored_calls::call(request query, reply_handler done, time_point now) {
   open_call new_call{std::move(query), std::move(done), now, ++last_number_};
   const std::string& room = new_call.query.room;
   if (is_writing) {
-    // The hashes of publishers' keys are odd. Ids that follow each other share pages of the index.
+    // A call's id is even, so that it never equals the odd hash of a publisher's key. Consecutive
+    // ids share pages of the database's index.
     new_call.query.new_entry.call = (seed_ + new_call.number) << 1U;
     write_bytes_ += cost_of_write(new_call.query);
     room_writes& pending = written_rooms_[room];
@@ -53,7 +54,8 @@ void stored_calls::call(request query, reply_handler done, time_point now) {
     pending.last_number = new_call.number;
     return writes_.push_back(std::move(new_call));
   }
-  // Readers get the entries of these writes as pushes.
+  // A read waits for its room's earlier writes. Readers that already have a cursor need not wait,
+  // because they get those entries as pushes.
   if (const auto pending = written_rooms_.find(room);
       pending != written_rooms_.end() && !continues_readers(new_call.query.op))
     new_call.awaited_write = pending->second.last_number;
@@ -153,7 +155,8 @@ std::vector<stored_push> stored_calls::end_write(std::vector<storage::log_receip
     const reply_status status = status_of(change, receipt);
     answer(*write, {.status = status,
                     .page = std::make_shared<const stored_page>(stored_page{{receipt.row}})});
-    // An entry of an earlier attempt may have been erased since.
+    // Only an entry that this commit has added is pushed with its content. An entry of an earlier
+    // attempt may have been erased since.
     if (receipt.status == storage::write_status::added)
       receipt.row.content = change.new_entry.content;
     receipt.row.replaces = entry_id_of(change.replaces);

@@ -7,7 +7,7 @@
 
 namespace gossamer::room_history {
 
-/// A push, or the credit for so many bytes of pushes.
+/// A pushed entry, or the number of bytes of pushes that the sender confirms.
 using feed_message = std::variant<stored_push, std::uint64_t>;
 
 template <class Io>
@@ -20,7 +20,7 @@ void fields(Io& io, stored_push& value) {
 void stored_feeds::watch(const std::string& room, std::uint8_t lane, time_point now) {
   const auto [room_entry, is_new] = rooms_.try_emplace(room);
   room_entry->second = {room_entry->second.lanes | std::uint64_t{1} << lane};
-  // A time that is rounded up gathers the rooms of a storm in few queries.
+  // The time of the first comparison is rounded up, so that many new rooms share few queries.
   if (is_new)
     new_rooms_.emplace_back(now - now.time_since_epoch() % new_room_delay + 2 * new_room_delay,
                             room);

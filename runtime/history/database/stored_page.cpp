@@ -19,7 +19,8 @@ bool is_kept(const log_row& row, const log_range& range, const storage::room_hea
          row.id.time + range.age > head.now;
 }
 
-// The next entry names its predecessor, so a position outlives its own entry.
+// Returns whether the room still has the entries after `place`. The anchor is the next entry, which
+// names its predecessor, so a position stays valid after its own entry is deleted.
 reply_status status_after(const position& place, const log_range& range, const log_part& part) {
   if (place == position_of(part.head.newest)) return reply_status::ok;
   if (place.offset >= part.head.newest.offset ||
@@ -29,10 +30,11 @@ reply_status status_after(const position& place, const log_range& range, const l
                                                                 : reply_status::entries_removed;
 }
 
+// Returns the position of a reader that wants the entries from `part.anchor_time` on.
 std::pair<reply_status, position> start_by_time(const log_part& part) {
   const auto& [newest, ordinal, forgotten, now] = part.head;
-  // The database's clock has been set back, so the times tell nothing. Only a reader that is
-  // joining right now can do without them.
+  // The database's clock has been set back, so the entries' times tell nothing. Only a reader that
+  // is joining right now can do without those times.
   if (newest.time > now + wall_second)
     return {
         part.anchor_time + wall_second > now ? reply_status::ok : reply_status::unknown_position,
@@ -43,7 +45,7 @@ std::pair<reply_status, position> start_by_time(const log_part& part) {
           position_of(newest)};
 }
 
-/// Leaves only the rows that the room keeps.
+/// Returns the status of a read before `place`, and removes the rows beyond the room's size or age.
 reply_status status_before(const position& place, const log_range& range, log_part& part) {
   const bool is_known =
       part.anchor ? position_of(part.anchor->id) == place
@@ -88,7 +90,8 @@ log_range range_for(const request& query, const retention& limits, std::size_t e
   } else {
     range.anchor_offset = range.from_offset = offset + 1;
     if (is_for_readers(query)) range.count = fetch_entries_max;
-    // A burst must not reset a reader that is under way, while the store still has its entries.
+    // A burst beyond the room's size must not reset a reader that has a cursor, as long as the
+    // store still has the entries.
     if (continues_readers(query.op)) range.size = unlimited;
   }
   return range;
@@ -98,7 +101,8 @@ std::optional<reply> reply_to(const request& query, log_range& range, log_part p
   const position newest = position_of(part.head.newest);
   auto& rows = part.rows;
   const auto is_cut = [](const log_row& row) { return row.content.empty(); };
-  // The entries may be from a time with a higher `entry_bytes_max`.
+  // Rows without content have exceeded the range's bytes, perhaps because they were written under a
+  // higher `entry_bytes_max`. The read is then repeated with the largest bound.
   if (!is_for_readers(query) && std::ranges::any_of(rows, is_cut) &&
       std::exchange(range.bytes_max, page_bytes_max) != page_bytes_max)
     return std::nullopt;
@@ -125,7 +129,8 @@ std::optional<reply> reply_to(const request& query, log_range& range, log_part p
              (query.op == operation::read_at && position_of(row.id) != query.read_position);
     });
     if (!rows.empty()) start = position_of(rows.front().previous());
-    // A reader gets a page with gaps by reading forwards, and so learns which ones are deletions.
+    // If the latest rows are cut or have holes, the reader gets only its start. It then reads
+    // forwards, and so learns which entries are deletions.
     if (is_for_readers(query) && !rows.empty() &&
         (is_cut(rows.front()) || rows.back().id.offset - start.offset != rows.size()))
       rows.clear();

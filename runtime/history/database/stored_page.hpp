@@ -1,4 +1,5 @@
-// Converts a read of history into a range of the store, and the store's rows into its reply.
+// Converts a read of room history into a range of the database's rows, and those rows into the
+// reply. runtime/store/log_rows.hpp describes ranges and rows.
 //
 // Pure. Limits: a page has at most `page_entries_max` entries, and ends after `page_bytes_max`.
 #pragma once
@@ -29,18 +30,20 @@ inline constexpr std::uint64_t page_bytes_max = std::uint64_t{16} << 20U;
 }
 
 struct stored_page {
-  std::vector<storage::log_row> rows;  // oldest first
+  std::vector<storage::log_row> rows;  // The entries, oldest first.
   position newest{};
-  /// For a fetch: the rows are all that follow this position up to the last of them. If the reply
-  /// is not `ok`, there are none, and the reader continues here.
+  /// For a fetch, the position that the rows follow without a hole. If the reply is not `ok`, there
+  /// are no rows, and the reader continues at this position.
   position start{};
-  bool has_more = false;  // A limit of pages has cut it short of the count that was asked for.
+  bool has_more = false;  // The limits of a page have cut it short of the requested count.
 };
 
-/// The range's time is by this node's clock; the caller converts it for the store.
+/// Returns the range that a read needs. Its `anchor_time` is by this node's clock; the caller
+/// converts it to the database's clock.
 [[nodiscard]] storage::log_range range_for(const request& query, const retention& limits,
                                            std::size_t entry_bytes_max);
-/// Empty if the reply needs another query. `range` is then changed to that one.
+/// Builds the reply from the rows of `range`. Returns nothing if another query is needed, and then
+/// changes `range` to the range of that query.
 [[nodiscard]] std::optional<reply> reply_to(const request& query, storage::log_range& range,
                                             storage::log_part part);
 

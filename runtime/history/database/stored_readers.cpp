@@ -15,7 +15,7 @@ reader_set::cached_entry cached_form(const storage::log_row& row) {
       entry_of(row), position_of(row.id), {}, position_of(row.replaces), position_of(row.original)};
 }
 
-/// It includes the driver's form of the entry.
+/// Estimates the memory of a pushed entry, including the copy that the driver encodes for clients.
 std::size_t cost_of_recent(const reader_set::cached_entry& cached) {
   constexpr std::size_t overhead = 256;
   return 2 * cached.value.content.size() + overhead;
@@ -73,7 +73,8 @@ void stored_readers::on_push(const stored_push& incoming, time_point now) {
     recent_bytes_ += cost_of_recent(arrival.entry);
 }
 
-// A reader that is ahead has had a push since the query, or an entry that the store has lost.
+// A reader that is ahead of the store's newest entry fetches again. It has either had a push since
+// the query, or an entry that the store has lost.
 void stored_readers::on_compared(const std::string& room, const position& newest, time_point now) {
   const auto feed_entry = feeds_.find(room);
   if (feed_entry == feeds_.end()) return;
@@ -95,8 +96,9 @@ void stored_readers::plan_check(feed& room_feed, time_point now) {
   checked_.push_back(room_feed);
 }
 
-// A fetch that is sent from now on gets all entries that have been pushed so far. Those that are
-// under way may need the pushes, but a room with a constant stream of them must not keep all.
+// Lets the live readers that have stayed behind fetch, drops old pushes, and frees an unused feed.
+// A fetch that is sent from now on gets all entries that have been pushed so far. Fetches under way
+// may still need the pushes, but a room that always has such a fetch must not keep all pushes.
 void stored_readers::check(feed& room_feed, time_point now) {
   room_feed.unlink();
   room_feed.live.remove_and_dispose_if(
@@ -127,6 +129,7 @@ stored_readers::fetch_key stored_readers::key_of(const feed& room_feed, const re
   return {&room_feed, query.op, entry_id_of(query.read_position), query.count, query.from_time};
 }
 
+// Adds the reader to an unsent fetch for the same entries, or to a new fetch.
 void stored_readers::fetch_for(reader& subscriber) {
   if (pause_if_slow(subscriber)) return;
   feed& room_feed = feed_of(subscriber);
@@ -173,12 +176,14 @@ void stored_readers::on_fetched(std::uint64_t number, reply answer) {
   fetch.answer = std::move(answer);
   const auto& page = fetch.answer.page;
   if (page == nullptr) {
-    // The readers that wait for their turn must not wait for one timeout after the other.
+    // The readers of unsent fetches fail too, so that they do not wait for one timeout after
+    // another.
     for (const auto& [key, unsent_fetch] : unsent_)
       fetch.readers.splice(fetch.readers.end(), unsent_fetch->readers);
     return;
   }
-  // The store may have lost what was known before the query.
+  // The store's newest time counts even if it is lower, because the store may have lost entries.
+  // Only a time that the feed has learnt during the query can stay.
   feed& room_feed = *fetch.room_feed;
   const wall_time stored_time = entry_id_of(page->newest).time;
   room_feed.newest_time = room_feed.newest_time == fetch.newest_time
@@ -214,7 +219,8 @@ bool stored_readers::place(reader& subscriber, const reply& answer) {
   return false;
 }
 
-// The reader fetches again unless it gets to the end. The driver may restart it meanwhile.
+// Sends a reader the entries of an answered fetch, and the pushes that follow them. The reader
+// becomes live at the room's end, and otherwise fetches again. The driver may restart it meanwhile.
 void stored_readers::advance(reader& subscriber, open_fetch& fetch, time_point now) {
   feed& room_feed = feed_of(subscriber);
   if (fetch.answer.page == nullptr) {

@@ -1,4 +1,5 @@
-// The readers of one lane, whose entries come from a store.
+// Gives the readers of one lane the entries of their rooms from the database, once and in order.
+// runtime/history/reader_set.hpp explains readers, feeds, fetches and pushes.
 //
 //     add, restart ──> ready ──> in a fetch ──┬──> live: gets each push that follows its cursor
 //                        ^                    ├──> paused: until its client has taken what was sent
@@ -36,7 +37,7 @@ class stored_readers final : public reader_set {
   [[nodiscard]] time_point run(time_point now, wall_time wall) override;
 
   void on_push(const stored_push& incoming, time_point now);
-  /// A query has found this to be the room's newest entry.
+  /// Takes the position of the room's newest entry, as a query of the store has found it.
   void on_compared(const std::string& room, const position& newest, time_point now);
   /// Takes the reply to the fetch with this `request::number`.
   void on_fetched(std::uint64_t number, reply answer);
@@ -56,7 +57,8 @@ class stored_readers final : public reader_set {
     /// Pushes that some reader may need yet, by offset.
     std::map<std::uint64_t, recent_entry> recent;
     wall_time newest_time = 0;
-    /// While the feed is in `checked_`: live readers must have got so far by that time.
+    /// While the feed is in `checked_`, its live readers must have the entries up to this time by
+    /// `check_at`.
     wall_time expected_time = 0;
     time_point check_at{};
   };
@@ -65,7 +67,7 @@ class stored_readers final : public reader_set {
     feed* room_feed = nullptr;
     request query;
     list_of<reader> readers;
-    wall_time newest_time = 0;  // that of the feed when the fetch was sent
+    wall_time newest_time = 0;  // The feed's `newest_time` when the fetch was sent.
     reply answer;
     std::shared_ptr<std::vector<cached_entry>> entries;
   };
@@ -78,23 +80,25 @@ class stored_readers final : public reader_set {
   void check(feed& room_feed, time_point now);
   void fetch_for(reader& subscriber);
   void send_fetches();
-  /// False if the reader does not take the entries of this reply.
+  /// Sets the reader's cursor by the reply, and resets the reader if necessary. Returns true if the
+  /// reader takes the reply's entries.
   [[nodiscard]] bool place(reader& subscriber, const reply& answer);
   void advance(reader& subscriber, open_fetch& fetch, time_point now);
   void take_answers(time_point now);
 
   list_of<reader> retrying_;
-  list_of<feed> checked_;  // by `check_at`
+  list_of<feed> checked_;  // The feeds that wait for `check`, sorted by `check_at`.
   std::unordered_map<std::string, feed> feeds_;
-  std::map<std::uint64_t, open_fetch> fetches_;  // Those after `last_sent_` are not sent yet.
+  /// The fetches by number. Those after `last_sent_` are not sent yet.
+  std::map<std::uint64_t, open_fetch> fetches_;
   std::map<fetch_key, open_fetch*> unsent_;
   std::deque<std::uint64_t> answered_;
-  /// Fetches with the same page share the driver's form of its entries.
+  /// Fetches with the same page share its entries, so that the driver encodes them only once.
   std::map<const stored_page*, std::weak_ptr<std::vector<cached_entry>>> shared_entries_;
   std::uint64_t last_number_ = 0;
   std::uint64_t last_sent_ = 0;
   std::size_t recent_bytes_ = 0;
-  time_point now_{};  // of the last `run`
+  time_point now_{};  // The time of the last `run`.
   time_point resume_at_{};
   time_point retry_at_{};
 };

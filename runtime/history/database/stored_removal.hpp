@@ -1,4 +1,5 @@
-// Decides which entries to delete from a store. Reads hide them before that.
+// Decides which entries of room history to delete from the database: those that are forgotten, or
+// beyond their room's size or age. Reads already hide such entries before they are deleted.
 //
 // Pure.
 #pragma once
@@ -12,12 +13,12 @@
 
 namespace gossamer::room_history {
 
-/// Every entry stays so long, because its key shows that a request is a repeat.
+/// Every entry stays at least this long, because its key shows that a request is a repeat.
 inline constexpr wall_time stored_time_min = 300 * wall_second;
 inline constexpr std::size_t removal_rooms_max = 200;
 inline constexpr std::size_t removal_entries_max = 2000;
 
-/// One batch for up to `removal_rooms_max` rooms.
+/// Returns one batch of deletions for up to `removal_rooms_max` rooms.
 [[nodiscard]] inline std::vector<storage::log_removal> removals_for(
     std::span<const storage::room_summary> rooms, const stored_rules& rules) {
   std::vector<storage::log_removal> removals;

@@ -14,7 +14,7 @@ auto rank_of(const rule_row& rule) {
   return std::tuple(rule.is_rule, !rule.pattern.ends_with('*'), rule.pattern.size());
 }
 
-/// Null if no rule covers the room.
+/// Returns the rule of the highest rank that matches the room, or null.
 const rule_row* highest_rule(std::span<const rule_row> rules, std::string_view room) {
   const rule_row* highest = nullptr;
   for (const rule_row& rule : rules) {
@@ -61,7 +61,8 @@ stored_rules::stored_rules(std::vector<std::string> patterns, log_limits limits)
 
 std::vector<std::string> stored_rules::compare(std::vector<rule_row> recorded) {
   recorded_ = std::move(recorded);
-  // Taken as a name, a pattern stands for those of its rooms that no longer pattern covers.
+  // Each pattern serves as a sample name for those of its rooms that no more specific pattern
+  // covers.
   std::vector<std::string> rooms = patterns_;
   for (const rule_row& rule : recorded_) rooms.push_back(rule.pattern);
   const auto earlier = std::exchange(warnings_, {});

@@ -1,4 +1,5 @@
-// Keeps a node that lacks a rule from deleting the entries which that rule keeps.
+// Keeps a node that lacks a rule from deleting the entries which that rule keeps. A *rule* gives
+// the rooms that match a pattern their own size and age of history.
 //
 // Each node records its explicit limits in the store: its rules, and its general size and age
 // unless they are the defaults. It trims a room only if its own explicit limit ranks at least as
@@ -25,13 +26,13 @@ class stored_rules {
 
   /// Takes the rows of the store, and returns the warnings that the last comparison did not have.
   [[nodiscard]] std::vector<std::string> compare(std::vector<storage::rule_row> recorded);
-  /// The rows that the node should write. Before `set_recorded`, these are all that differ, and
-  /// afterwards only those that are missing or keep more. So two nodes do not overwrite each
-  /// other for ever.
+  /// Returns the rules that the node should write to the store. Before `set_recorded`, these are
+  /// all rules that differ, and afterwards only those that are missing or keep more entries. So two
+  /// nodes do not overwrite each other for ever.
   [[nodiscard]] std::vector<storage::rule_row> unrecorded() const;
   void set_recorded() { has_recorded_ = true; }
 
-  /// What this node must leave of the room, by the last comparison.
+  /// Returns the size and age within which this node must not delete, as of the last `compare`.
   [[nodiscard]] retention kept_in(std::string_view room) const;
 
  private:

@@ -12,7 +12,8 @@ std::size_t bytes_of(const request& query) {
   return overhead + query.room.size() + query.new_entry.content.size();
 }
 
-/// The reply to a read may be large.
+/// Returns how much of its shard's window a request takes. A read takes a quarter, because its
+/// reply may be large.
 std::size_t units_of(const request& query) {
   constexpr std::size_t unit_bytes = 4096;
   return is_write(query.op) ? 1 + query.new_entry.content.size() / unit_bytes

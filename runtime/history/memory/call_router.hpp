@@ -1,9 +1,9 @@
-// The calls of one node. Each goes to its shard's owner, and again on each new route, in the order
-// in which they were made.
+// Sends one node's writes and reads of room history to the node that owns the room's shard. When
+// the shard's *route*, its owner and term, changes, the open calls are sent again in their order.
 //
-// Pure. Limits: a shard has `window` units under way. A call is `overloaded` if `bytes_max` wait,
-// unless its own shard has little of that. After `timeout`, a call is `unavailable`, or
-// `outcome_unknown` if it is a write that was sent.
+// Pure. Limits: a shard has `window` units under way; a small write takes one unit. A call is
+// `overloaded` if `bytes_max` wait, unless its own shard has no more than its share of those bytes.
+// After `timeout`, a call is `unavailable`, or `outcome_unknown` if it is a write that was sent.
 #pragma once
 
 #include "runtime/history/memory/log_server.hpp"

@@ -45,7 +45,8 @@ void history_node::on_loss(const node_id& peer_id) {
 }
 
 void history_node::receive(const node_id& sender, std::string_view encoded) {
-  // A node that becomes a provider later is told that its messages were lost.
+  // Messages from a node that is not known to have this service are dropped. Once it is known, that
+  // node is told that its messages were lost.
   if (!copies_.is_provider(sender)) return;
   sender_ = sender;
   if (auto decoded = decode(encoded)) dispatch(sender, *decoded);
@@ -82,6 +83,7 @@ void history_node::dispatch(const node_id& sender, message& incoming) {
       incoming);
 }
 
+// Returns when a request was first made, by this node's steady clock.
 time_point history_node::time_of_call(const node_id& sender, const request& query) const {
   const time_point began(bounded_microseconds(query.began));
   const time_point local_time =

@@ -1,10 +1,11 @@
-// The room history of one node, as a service of the cluster.
+// One node's part of a room history that is kept in the memory of several nodes. It joins the parts
+// below to one service. runtime/shards/shard_replication.hpp explains shards, owners and replicas.
 //
 //     call ──> call_router ══ request ══> log_server ──> memory_logs ══ update ══> the replicas
 //     done <── call_router <══ reply ════ log_server <══════════ confirmation ══╝
 //     each lane's reader_table <══ push ══╝
 //
-// Pure. The driver and the handlers must not call it from their own functions.
+// Pure. The driver's functions and the reply handlers must not call back into this class.
 #pragma once
 
 #include "runtime/history/memory/call_router.hpp"
@@ -18,21 +19,22 @@ namespace gossamer::room_history {
 
 class history_node final : private shards::shard_replication::driver {
  public:
-  /// Each lane must get these calls and the replies to its fetches in their order.
+  /// The driver must pass these calls, and the replies to fetches, to each lane in their order.
   class driver {
    public:
-    /// Never called for this node.
+    /// Sends a message to another node, never to this node itself.
     virtual void send(const node_id& target, bytes encoded) = 0;
-    /// For `reader_table::pushed` of the lanes that it names.
+    /// Passes a new entry to `reader_table::on_push` of the lanes that the push names.
     virtual void deliver(push incoming) = 0;
-    /// For `reader_table::interrupted` of all lanes.
+    /// Tells the `reader_table` of each lane that it may have missed pushes of the shard.
     virtual void on_interrupted(shard_index shard) = 0;
-    /// For `reader_table::progressed` of all lanes.
+    /// Passes the report to the `reader_table` of each lane.
     virtual void on_progress_report(const progress& report) = 0;
-    /// Another node has these limits, which are not those of this one.
+    /// Reports that another node's limits differ from those of this node.
     virtual void on_other_limits(const shared_limits& peer_limits) = 0;
-    /// See `cluster::service_channel::to_local`.
-    [[nodiscard]] virtual time_point to_local(const node_id& /*of*/, time_point /*remote*/) const {
+    /// Converts a time of a peer's steady clock; see `cluster::service_channel::to_local`.
+    [[nodiscard]] virtual time_point to_local(const node_id& /*peer_id*/,
+                                              time_point /*remote*/) const {
       return {};
     }
 
@@ -45,25 +47,25 @@ class history_node final : private shards::shard_replication::driver {
   history_node& operator=(const history_node&) = delete;
   ~history_node() = default;
 
-  /// The other functions work at this time.
+  /// Sets the current time for all following calls.
   void set_time(time_point now, wall_time wall);
   void set_roster(const cluster::roster& members) { copies_.set_roster(members); }
   void lost(const node_id& peer_id) { copies_.lost(peer_id); }
-  /// See `cluster::service`.
+  /// Call it after this process has stood still, because other nodes may have taken its shards.
   void on_pause() { copies_.doubt_terms(); }
   void on_progress() { copies_.note_progress(); }
   void receive(const node_id& sender, std::string_view encoded);
-  /// A write without an id gets one.
+  /// Sends a request to its room's owner. An append without an id gets a random id.
   void call(request query, reply_handler done);
   void end_watch(unwatch notice);
-  /// Does a bounded part of what is due, and returns the time for the next call. Also call it soon
-  /// after the other functions.
+  /// Does a bounded part of the work that is due. Call it at the time that it returns, and soon
+  /// after each other function.
   [[nodiscard]] time_point tick();
 
   /// See `shard_replication::leave`.
   void leave() { copies_.leave(); }
   [[nodiscard]] bool has_left() const { return copies_.has_left() && !calls_.has_writes(); }
-  /// Ends the open calls as their timeout does.
+  /// Ends all open calls as if they had timed out.
   void end_calls() { calls_.tick(time_point::max()); }
 
   [[nodiscard]] const shards::shard_replication& copies() const { return copies_; }
@@ -89,7 +91,7 @@ class history_node final : private shards::shard_replication::driver {
   history_node::driver& driver_;
   seeded_random random_;
   time_point now_{};
-  node_id sender_;  // of the message that is being received
+  node_id sender_;  // The sender of the message that is being received.
   time_point progress_at_{};
   const shared_limits limits_;
   memory_logs logs_;

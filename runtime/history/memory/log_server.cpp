@@ -29,7 +29,8 @@ void log_server::on(const node_id& sender, request query) {
   on_confirmed(shard);
 }
 
-// A merge may have shown that the shard is older than it was when this log began.
+// The shard's origin replaces that of the log, because a merge may have shown since that the shard
+// is older.
 void log_server::complete_head(shard_index shard, log_head& head) const {
   head.origin = logs_.times_of(shard).origin;
   if (head.gap == 0 && logs_.has_lost(shard)) head.gap = 1;
@@ -44,6 +45,7 @@ reply log_server::append(shard_index shard, request& query) {
       return {reply_status::repeated, log.slice(*offset - 1, *offset), *offset};
     }
     if (query.op == operation::find) return {reply_status::not_found};
+    // A retry is not stored if the id of its first attempt may already have been dropped.
     const wall_time dropped = log.head().dropped;
     if (query.repeated_after != 0 && dropped != 0 &&
         dropped + query.repeated_after + wall_second >= logs_.time())
@@ -94,7 +96,8 @@ reply log_server::fetch(shard_index shard, const request& query) {
   const wall_time lag = query.asked_at - std::min(query.asked_at, logs_.time());
   std::uint64_t after =
       std::clamp(query.read_position.offset, head.first - 1, head.before_last(query.count));
-  // One entry from before that time shows the lane that it has all later ones.
+  // The reply begins with one entry from before `from_time`, which shows the lane that it has all
+  // later entries.
   const auto time_after = [&] { return after == head.end ? head.time : log.at(after + 1).time; };
   while (after >= head.first && time_after() + lag >= query.from_time) --after;
   std::uint64_t last = std::min(after + 1, head.end);

@@ -1,12 +1,13 @@
-// Answers the requests for the shards that this node serves, and pushes new entries to the lanes
-// that watch their rooms.
+// Answers the requests of room history for the shards that this node serves, and pushes new entries
+// to the *watchers*, the lanes that have readers in their rooms.
+// runtime/shards/shard_replication.hpp explains shards, replicas and terms.
 //
 // A reply or a push waits until the replicas have all earlier writes of its shard. So nobody sees
-// an entry that a crash could take back. The end of a term discards them and the shard's watchers;
-// callers and lanes then repeat their requests.
+// an entry that a crash could take back. The end of a term discards the shard's waiting replies,
+// pushes and watchers; callers and lanes then repeat their requests.
 //
-// Pure. Limits: the callers' windows bound what waits. A node that owes credit for
-// `pushed_bytes_max` gets no pushes, and later `pushes_skipped`.
+// Pure. Limits: the callers' windows bound the waiting replies. A node that has not confirmed
+// `pushed_bytes_max` of pushes gets no more of them, and later gets `pushes_skipped`.
 #pragma once
 
 #include "runtime/history/memory/memory_logs.hpp"
@@ -25,14 +26,14 @@
 
 namespace gossamer::room_history {
 
-/// Sends a message to a node, which may be this one. It does not call back.
+/// Sends a message to a node, which may be this node. The function must not call back.
 using message_sender = std::function<void(const node_id& target, message outgoing)>;
 
 class log_server {
  public:
   static constexpr std::size_t pushed_bytes_max = std::size_t{8} << 20U;
-  /// For so long after a takeover, logs may exceed their size. The publishes that have waited would
-  /// otherwise remove entries before the readers' lanes have fetched them.
+  /// Logs may exceed their size for this long after a takeover. The publishes that have waited
+  /// would otherwise remove entries before the readers' lanes have fetched them.
   static constexpr wall_time catch_up_time = 5 * wall_second;
   static constexpr seconds provisional_time{300};
 
@@ -48,10 +49,10 @@ class log_server {
   void on_confirmed(shard_index shard);
   void on_term(shard_index shard);
   void on_loss(const node_id& peer_id);
-  /// Lets the readers of quiet rooms know how long they have missed nothing. They then need no
-  /// reset if the shard evicts older logs.
+  /// Tells the watchers up to which time they have all pushes. The readers of quiet rooms then need
+  /// no reset if the shard evicts older logs.
   void send_progress();
-  /// Frees some of the watchers that have ended. True if there are more.
+  /// Frees some of the watchers that have ended. Returns true if more are left.
   [[nodiscard]] bool sweep();
 
  private:
@@ -67,14 +68,15 @@ class log_server {
     shards::held_replies<held_reply> replies;
     std::map<node_id, lanes_by_room> watchers;
     wall_time began = 0;
-    wall_time unreported_time = 0;  // of the newest pushed entry, until `tell_progress`
+    /// The time of the newest pushed entry, or 0 after `send_progress`.
+    wall_time unreported_time = 0;
   };
   struct push_window {
     std::uint64_t size_bytes = 0;
     bool skips = false;
   };
 
-  /// Adds what only the shard knows.
+  /// Adds to a room's head when its shard began, and whether the shard has lost entries.
   void complete_head(shard_index shard, log_head& head) const;
   [[nodiscard]] reply append(shard_index shard, request& query);
   [[nodiscard]] reply read(shard_index shard, const request& query);

@@ -17,7 +17,8 @@ memory_logs::record* memory_logs::look_up(shard_index shard, std::string_view ro
   if (room_entry == rooms.end()) return nullptr;
   const log_head& head = room_entry->second.log.head();
   if (head.time > times.evicted) return &room_entry->second;
-  // Another copy has evicted the logs of that time, and may have had more of this one.
+  // Another copy of the shard has evicted the logs of that time, and may have had later entries of
+  // this room. So this log is erased too.
   if (!has_expired(room_entry->second, head.time))
     counts_.evicted += head.end - head.before_last(room_entry->second.limits.size);
   erase(rooms, room_entry);
@@ -64,7 +65,7 @@ log_slice memory_logs::append(shard_index shard, std::string_view room, entry ne
   // A room may be evicted and begin again within a term, and must have another epoch then.
   const std::uint64_t epoch_id = shards_[shard].epoch_seed ^ (head.end == 0 ? newest : head.born);
   log.append(std::move(new_entry), epoch_id);
-  // No reader has the entries that are not answered yet, so they do not count.
+  // No reader has the entries that are not answered yet, so they do not count towards the size.
   const std::uint64_t surplus_end =
       keeps_all ? 0 : head.before_last(target.limits.size + head.end - head.answered);
   std::uint64_t first = head.first;
@@ -158,8 +159,9 @@ memory_logs::record* memory_logs::next_expired() {
   return first != nullptr && has_expired(*first, first->oldest) ? first : nullptr;
 }
 
-// A log without entries takes all older logs of its shard with it, so it can go only when it is the
-// oldest of all. If such logs fill half of the bound, the entries go by age until that is so.
+// Chooses the log that must give up memory, which is usually one of the largest. Evicting a log
+// without entries invalidates all older logs of its shard, so it can go only when it is the oldest
+// of all. If such logs fill half of `bytes_max`, entries go by age until one of them is the oldest.
 memory_logs::record& memory_logs::next_to_evict() {
   record* const oldest = oldest_with_entries();
   by_age& empty_logs = by_size_.front();
@@ -222,7 +224,7 @@ shards::shard_page memory_logs::page(shard_index shard, const std::string& curso
 
 void memory_logs::combine(shard_index shard, const shard_times& remote) {
   shard_times& times = shards_[shard].times;
-  // A copy that began earlier has what the other one has lost.
+  // The copy that began earlier decides, because it has the entries that the later copy has lost.
   if (remote.origin != 0 && (times.origin == 0 || remote.began_at < times.began_at)) {
     times.began_at = remote.began_at;
     times.is_lost = remote.is_lost;

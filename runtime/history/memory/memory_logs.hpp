@@ -1,10 +1,12 @@
-// The logs of all rooms that a node holds, as their owner or as a replica.
+// Holds the history of all rooms that a node keeps in memory, as their owner or as a replica,
+// within the limits of age and bytes. runtime/history/log_head.hpp explains the terms of a log.
 //
-// Each node drops entries by itself. At its bound, the largest rooms lose their oldest entries. A
+// Each node drops entries by itself. At `bytes_max`, the largest rooms lose their oldest entries. A
 // log without entries stays for `empty_log_time`, because it proves that a returning reader has
 // missed nothing.
 //
-// Pure. Limits: `log_limits`. A page has whole rooms, up to the first beyond `page_bytes`.
+// Pure. Limits: `log_limits`. A page for another node has whole rooms, and ends with the room that
+// reaches `page_bytes`.
 #pragma once
 
 #include "runtime/history/history_codec.hpp"
@@ -28,8 +30,8 @@ class memory_logs final : public shards::shard_store {
  public:
   static constexpr std::size_t page_bytes = std::size_t{64} << 10U;
   static constexpr wall_time empty_log_time = 86'400 * wall_second;
-  /// Entries beyond the size stay at least so long, for readers whose route has just changed. A log
-  /// that gets no further entry drops them after `room_log::receipt_time`.
+  /// Entries beyond a room's size stay at least this long, for readers whose route to the owner has
+  /// just changed. A log that gets no further entry drops them after `room_log::receipt_time`.
   static constexpr wall_time surplus_time = wall_second;
 
   struct totals {
@@ -42,12 +44,12 @@ class memory_logs final : public shards::shard_store {
 
   memory_logs(const log_limits& limits, random_source& random) : limits_(limits), random_(random) {}
 
-  /// The other functions work at this time.
+  /// Sets the current time for all following calls.
   void set_time(time_point now, wall_time wall) {
     clocks_.now = now;
     clocks_.wall = wall;
   }
-  /// `convert` applies to the sender of what `merge` and `apply` get.
+  /// Sets the function with which `merge` and `apply` convert the sender's steady times.
   void set_sender_clock(std::function<time_point(time_point)> convert) {
     clocks_.to_local = std::move(convert);
   }
@@ -60,14 +62,15 @@ class memory_logs final : public shards::shard_store {
     return shards_[shard].times;
   }
 
-  /// An empty log for a room that it lacks. The result is valid until the next call.
+  /// Returns the room's log, or an empty log for an unknown room. The result is valid until the
+  /// next call.
   [[nodiscard]] const room_log& find(shard_index shard, std::string_view room);
   /// Adds an entry as the owner, and returns it with the new head. With `keeps_all`, the log may
   /// exceed its size until the next entry.
   [[nodiscard]] log_slice append(shard_index shard, std::string_view room, entry new_entry,
                                  bool keeps_all);
   void set_answered(shard_index shard, std::string_view room, const position& place);
-  /// Frees some of what has expired or was dropped. True if more is due.
+  /// Frees some expired entries and dropped shards. Returns true if more may be due.
   [[nodiscard]] bool sweep();
 
   shards::shard_page page(shard_index shard, const std::string& cursor) override;
@@ -107,7 +110,8 @@ class memory_logs final : public shards::shard_store {
   struct shard_logs {
     record_map rooms;
     shard_times times;
-    std::uint64_t epoch_seed = 0;  // of this term
+    /// A random number of the current term, from which epochs get ids.
+    std::uint64_t epoch_seed = 0;
   };
 
   [[nodiscard]] record* look_up(shard_index shard, std::string_view room);
@@ -118,7 +122,8 @@ class memory_logs final : public shards::shard_store {
   }
   /// A log whose oldest entry has expired, or null.
   [[nodiscard]] record* next_expired();
-  /// Call it after each change of a log.
+  /// Updates the byte counts, and the log's place in the orders of eviction and expiry. Call it
+  /// after each change of a log.
   void account(record& room_record);
   void erase(record_map& rooms, record_map::iterator room_entry);
   void drop_oldest_of(record& room_record);
@@ -132,16 +137,18 @@ class memory_logs final : public shards::shard_store {
   const log_limits limits_;
   random_source& random_;
   local_clocks clocks_;
-  /// Class 0 has the logs without entries. The class of any other log is the bit width of its size.
+  /// The logs by size class, each class oldest first. Class 0 has the logs without entries. The
+  /// class of any other log is the bit width of its size.
   std::array<by_age, 32> by_size_;
-  /// The logs with entries. It is empty without rules, because the oldest entry then expires first.
+  /// The logs with entries, in the order of their expiry. Without rules the set stays empty,
+  /// because the oldest entry then expires first.
   boost::intrusive::multiset<
       record, boost::intrusive::member_hook<record, decltype(record::expiry), &record::expiry>,
       boost::intrusive::compare<expires_first>, boost::intrusive::constant_time_size<false>>
       by_expiry_;
   std::size_t empty_log_bytes_ = 0;
-  // Entries after `spared_after_` are still on their way to readers, so they go last. It follows
-  // `newest_` in two steps of a sixteenth of the bound each.
+  // Entries after `spared_after_` are still on their way to readers, so they are evicted last. That
+  // time follows `newest_` two steps behind; a step is a growth by a sixteenth of `bytes_max`.
   wall_time newest_ = 0;
   wall_time next_spared_after_ = 0;
   wall_time spared_after_ = 0;
@@ -151,7 +158,9 @@ class memory_logs final : public shards::shard_store {
       boost::intrusive::constant_time_size<false>>
       with_surplus_;
   std::array<shard_logs, shard_count> shards_;
-  std::vector<record_map> dropped_;  // Their records are still listed by age, so they go first.
+  /// The rooms of dropped shards. They are still in `by_size_`, so they are freed before any
+  /// eviction.
+  std::vector<record_map> dropped_;
   room_log missing_;
   totals counts_;
 };

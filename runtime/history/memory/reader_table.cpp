@@ -42,12 +42,15 @@ void reader_table::restart(reader& subscriber, const reader_state& start) {
   enqueue(subscriber, start);
 }
 
+// Records for a reader at the room's end up to which time the room has had no further entry. The
+// reader then needs no reset if the owner evicts the log.
 void reader_table::note_quiet_time(reader& subscriber) const {
   const feed& room_feed = feed_of(subscriber);
   if (subscriber.state.cursor != room_feed.head.position_at(room_feed.head.end)) return;
   subscriber.state.quiet_until =
       room_feed.is_current() ? progress_[shards::shard_of(*room_feed.room)] : room_feed.quiet_until;
-  // An earlier time could fit the log of another branch, which a merge has given the same entries.
+  // A time before the newest entry is not kept. It could fit the log from the other side of a
+  // partition, to which a merge has given the same entries.
   if (room_feed.head.end != 0 && subscriber.state.quiet_until < room_feed.head.time)
     subscriber.state.quiet_until = 0;
 }
@@ -62,7 +65,9 @@ void reader_table::remove(reader& subscriber) {
 
 // -- what the owner sends -------------------------------------------------------------------------
 
-// The owner has evicted the log, or had none. Live readers have missed nothing by that.
+// Handles a head that does not continue the log which the feed knows. If the owner has only evicted
+// the log, or had none, live readers have missed nothing, and move to the new log's beginning.
+// Otherwise their cursors are checked again.
 void reader_table::follow_new_log(feed& room_feed, const log_head& new_head) {
   if (new_head.born == room_feed.head.born &&
       new_head.has(room_feed.head.position_at(room_feed.head.end)))
@@ -85,8 +90,8 @@ void reader_table::cache_slice(feed& room_feed, const log_slice& slice, std::uin
     ++offset;
     if (!room_feed.cache.empty() && offset <= room_feed.cache.back().place.offset) continue;
     room_feed.cache.push_back({log_entry, slice.head.position_at(offset)});
-    const std::size_t size =
-        2 * log_entry.content.size() + overhead;  // with the driver's form of it
+    // The content counts twice, because the driver keeps an encoded copy.
+    const std::size_t size = 2 * log_entry.content.size() + overhead;
     room_feed.cache_bytes += size;
     cache_bytes_ += size;
   }
@@ -109,10 +114,10 @@ void reader_table::clear_cache(feed& room_feed) {
 void reader_table::on_push(const push& incoming, time_point now) {
   feed* const room_feed = find(incoming.room);
   if (room_feed == nullptr) return driver_.unwatch(incoming.room);
-  if (!room_feed->is_current()) return;  // The answer to its fetch comes later, and has the entry.
+  if (!room_feed->is_current()) return;  // The reply to the feed's fetch will have the entry.
   const log_head& new_head = incoming.slice.head;
   follow_new_log(*room_feed, new_head);
-  const std::uint64_t gap = room_feed->head.gap;  // Only the reply to a fetch has it.
+  const std::uint64_t gap = room_feed->head.gap;  // A push lacks this field; only a fetch gets it.
   if (new_head.end != room_feed->head.end + 1 || new_head.base == new_head.end)
     make_ready(room_feed->live);
   if (std::exchange(room_feed->is_provisional, false)) make_ready(room_feed->blocked);
@@ -157,7 +162,7 @@ void reader_table::on_fetched(const std::string& room, const reply& answer, time
   if (new_head.end != room_feed.head.end) make_ready(room_feed.live);
   ready_.splice(ready_.begin(), room_feed.blocked);
   cache_slice(room_feed, answer.slice, answer.last);
-  // The owner decides about the age of entries, so the cache ends when its oldest one may expire.
+  // The owner decides about the age of entries, so the cache ends when its oldest entry may expire.
   const wall_time expiry =
       room_feed.cache.empty() ? wall : room_feed.cache.front().value.time + room_feed.limits.age;
   const milliseconds time_left(
@@ -166,7 +171,7 @@ void reader_table::on_fetched(const std::string& room, const reply& answer, time
   room_feed.answered_fetch = room_feed.fetch_count;
   room_feed.lag = answer.lag;
   room_feed.is_provisional = answer.status == reply_status::provisional;
-  // The readers say again what they still lack.
+  // The unblocked readers plan another fetch if they still lack entries.
   room_feed.next_fetch.reset();
   move_to(due_, room_feed);
 }
@@ -174,7 +179,7 @@ void reader_table::on_fetched(const std::string& room, const reply& answer, time
 void reader_table::on_interrupted(shard_index shard) {
   for (auto& [room, room_feed] : feeds_[shard]) {
     if (room_feed.is_current()) room_feed.quiet_until = progress_[shard];
-    // The answer to a fetch that is under way follows the missed pushes too.
+    // A fetch that is under way suffices, because its reply comes after the missed pushes.
     room_feed.current_from = room_feed.fetch_count + (room_feed.is_fetching ? 0 : 1);
     wanted_entries& range = plan_fetch(room_feed);
     if (!room_feed.live.empty()) range.after = std::min(range.after, room_feed.head.end);
@@ -194,6 +199,7 @@ reader_table::wanted_entries& reader_table::plan_fetch(feed& room_feed) {
                               : room_feed.next_fetch.emplace(wanted_entries{});
 }
 
+// Lets the reader wait for the room's next fetch, and widens that fetch to the entries it needs.
 void reader_table::block(reader& subscriber) {
   feed& room_feed = feed_of(subscriber);
   move_to(room_feed.blocked, subscriber);
@@ -210,7 +216,8 @@ void reader_table::fetch_or_end(feed& room_feed, wall_time wall) {
   room_feed.hook<feed>::unlink();
   if (room_feed.is_fetching) return;
   if (room_feed.reader_count == 0) {
-    // Otherwise a client that joins and leaves in a loop would cause a fetch each time.
+    // The feed stays as long as its cache, or a client that joins and leaves in a loop would cause
+    // a fetch each time.
     if (!room_feed.cache.empty()) return;
     driver_.unwatch(*room_feed.room);
     auto& feeds = feeds_[shards::shard_of(*room_feed.room)];
@@ -237,8 +244,9 @@ void reader_table::reset(reader& subscriber, std::uint64_t offset, reply_status 
   driver_.on_reset(*feed_of(subscriber).room, subscriber, reason);
 }
 
-// A position that the lane does not know may come from a node that is ahead of it. It may
-// also be made up, so the lane asks only for the head.
+// Returns true if the lane can tell whether the log has this position, and otherwise lets the
+// reader wait for a fetch. An unknown position may come from a node that is ahead of this lane. It
+// may also be made up, so the fetch asks only for the head.
 bool reader_table::is_decided(reader& subscriber, const position& place) {
   if (feed_of(subscriber).head.has(place) ||
       feed_of(subscriber).answered_fetch >= subscriber.deciding_fetch_)
@@ -248,6 +256,7 @@ bool reader_table::is_decided(reader& subscriber, const position& place) {
   return false;
 }
 
+// Puts the reader's cursor before the first entry since its `from_time`.
 bool reader_table::resolve_time(reader& subscriber) {
   const feed& room_feed = feed_of(subscriber);
   const wall_time start_time = *subscriber.state.from_time - room_feed.lag;
@@ -271,6 +280,7 @@ bool reader_table::resolve_time(reader& subscriber) {
   return true;
 }
 
+// Turns the start that the reader has asked for into a cursor.
 bool reader_table::resolve_start(reader& subscriber) {
   reader_state& state = subscriber.state;
   const log_head& head = feed_of(subscriber).head;
@@ -306,6 +316,8 @@ bool reader_table::resolve_start(reader& subscriber) {
   return true;
 }
 
+// Returns true if the cache can continue from the reader's cursor. Otherwise moves the reader to
+// the beginning of a new log, resets it, or lets it wait for a fetch.
 bool reader_table::check_cursor(reader& subscriber) {
   feed& room_feed = feed_of(subscriber);
   const log_head& head = room_feed.head;
@@ -332,7 +344,8 @@ bool reader_table::check_cursor(reader& subscriber) {
   return false;
 }
 
-// The reader stays the first of `ready_` until this moves it.
+// Sends a ready reader its next cached entries, and makes it live at the room's end. Unless the
+// reader moves to another list, it stays the first of `ready_`, and `run` continues with it.
 void reader_table::advance(reader& subscriber, time_point now) {
   feed& room_feed = feed_of(subscriber);
   if (room_feed.cached_until < now) clear_cache(room_feed);

@@ -1,4 +1,6 @@
-// The readers of one lane, whose entries come from the owners of their rooms.
+// Gives the readers of one lane the entries of a history in memory, once and in order. The entries
+// come from the nodes that own the rooms. runtime/history/reader_set.hpp explains readers, feeds,
+// fetches and pushes.
 //
 //     add, restart ──> ready ──┬──> live: gets each push ── a hole, another branch ──> ready
 //                              ├──> blocked: until the room's next fetch is answered
@@ -39,7 +41,7 @@ class reader_table final : public reader_set {
 
   void on_push(const push& incoming, time_point now);
   void on_fetched(const std::string& room, const reply& answer, time_point now, wall_time wall);
-  /// The lane may have missed pushes of this shard.
+  /// Fetches the shard's rooms again, because the lane may have missed pushes.
   void on_interrupted(shard_index shard);
   void on_progress_report(const progress& report);
 
@@ -54,22 +56,23 @@ class reader_table final : public reader_set {
     const std::string* room = nullptr;
     retention limits;
     log_head head;
-    std::vector<cached_entry> cache;  // consecutive
+    std::vector<cached_entry> cache;  // Entries with consecutive offsets.
     std::size_t cache_bytes = 0;
     time_point cached_until{};
     list_of<reader> live;
     list_of<reader> blocked;
     std::size_t reader_count = 0;
-    std::optional<wanted_entries> next_fetch;  // by the next fetch
+    std::optional<wanted_entries> next_fetch;  // What the next fetch must get, if one is needed.
     std::uint64_t fetch_count = 0;
     std::uint64_t answered_fetch = 0;
     std::uint64_t current_from = 1;  // From the answer to this fetch on, no push is missing.
     wall_time lag = 0;
-    wall_time quiet_until = 0;  // when it was last current
+    wall_time quiet_until = 0;  // The shard's progress time when the feed was last current.
     bool is_fetching = false;
     bool is_provisional = false;
-    bool has_seen_first = false;  // The entry 1 came as a push.
+    bool has_seen_first = false;  // The entry at offset 1 came as a push.
 
+    /// True if `head` is up to date: a fetch has been answered, and no push is missing since.
     [[nodiscard]] bool is_current() const { return answered_fetch >= current_from; }
     [[nodiscard]] std::uint64_t before_cache() const {
       return cache.empty() ? head.end : cache.front().place.offset - 1;
@@ -95,7 +98,7 @@ class reader_table final : public reader_set {
   void clear_cache(feed& room_feed);
   void fetch_or_end(feed& room_feed, wall_time wall);
 
-  // These return false if the reader waits, or has had a reset.
+  // The next four functions return false if the reader must wait, or has had a reset.
   [[nodiscard]] bool is_decided(reader& subscriber, const position& place);
   [[nodiscard]] bool resolve_time(reader& subscriber);
   [[nodiscard]] bool resolve_start(reader& subscriber);
@@ -104,9 +107,9 @@ class reader_table final : public reader_set {
   void advance(reader& subscriber, time_point now);
 
   const log_limits limits_;
-  list_of<feed> due_;  // They may need a fetch, or have no reader.
+  list_of<feed> due_;  // The feeds that may need a fetch, or have no reader.
   list_of<feed> retrying_;
-  list_of<feed, cached_entry> cached_;  // oldest first
+  list_of<feed, cached_entry> cached_;  // The feeds with cached entries, oldest first.
   std::array<std::map<std::string, feed, std::less<>>, shard_count> feeds_;
   std::array<wall_time, shard_count> progress_{};
   std::vector<reader*> receivers_;

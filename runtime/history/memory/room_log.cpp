@@ -11,15 +11,17 @@
 namespace gossamer::room_history {
 namespace {
 
-/// Ages are off by the delays of the links that they have crossed.
+/// The tolerance for the time of a call. Such times travel between nodes as ages, and so are off by
+/// the delays of the links.
 constexpr milliseconds age_error{100};
 
-/// True if the second log began after the end of the first, and has already removed entries.
+/// True if `later` began after the last write of `earlier`, and has already removed entries.
 bool has_passed(const log_head& earlier, const log_head& later) {
   return earlier.written_at < later.born_at && later.first != 1;
 }
 
-/// A publisher may use its key again, so only this number tells one call from all others.
+/// Returns the id of the call that has made the entry. A publisher may use its key again, so the
+/// entry's id alone does not identify the call.
 std::uint64_t call_of(const entry& log_entry) {
   return log_entry.call != 0 ? log_entry.call : log_entry.id;
 }
@@ -60,7 +62,8 @@ void room_log::push(entry new_entry) {
 }
 
 void room_log::append(entry new_entry, std::uint64_t epoch_id) {
-  // The epochs of removed entries show that a copy which has missed some terms is only shorter.
+  // Some epochs of removed entries stay. They show a merge that a copy which has missed some terms
+  // is only shorter, and has not diverged.
   constexpr std::size_t past_epochs_max = 8;
   auto& epochs = head_.epochs;
   if (++head_.end == 1) head_.born = new_entry.time;
@@ -130,6 +133,7 @@ void room_log::adopt(log_slice source, bool is_whole) {
   remove_before(first);
 }
 
+// Returns true if this copy keeps its positions in a merge with `other`.
 bool room_log::beats(const room_log& other) const {
   const log_head& own_head = head_;
   const log_head& other_head = other.head_;
@@ -170,6 +174,7 @@ void room_log::insert_forget(entry forget, const call_set& forgotten, std::uint6
   set_answered(std::max(head_.answered + 1, head_.base));
 }
 
+// Applies the latest `forget` of a merge's loser. `fork` is the last offset that both copies share.
 void room_log::take_forget(const room_log& loser, std::uint64_t fork, std::uint64_t epoch_id) {
   const log_head& loser_head = loser.head_;
   // A `forget` that this branch has too, or that was never answered, must not remove later entries.
@@ -177,7 +182,8 @@ void room_log::take_forget(const room_log& loser, std::uint64_t fork, std::uint6
       (loser_head.base != 0 && loser_head.base <= fork))
     return;
   const bool is_new = loser_head.forgotten_at > head_.forgotten_at && !has_forget_of(loser);
-  // A request may reach its first owner long after the next owner has stored and forgotten it.
+  // Calls that precede the loser's `forget` are forgotten whatever their time here. A request may
+  // reach its first owner long after the next owner has stored and forgotten it.
   call_set earlier_calls;
   for (std::uint64_t i = loser.begin(); i < loser_head.base; ++i)
     earlier_calls.insert(call_of(loser.at(i)));
@@ -196,6 +202,8 @@ void room_log::take_forget(const room_log& loser, std::uint64_t fork, std::uint6
   insert_forget(std::move(forget), forgotten, epoch_id);
 }
 
+// Appends the loser's answered entries after `fork`, the last shared offset. Returns how many of
+// them are lost.
 std::uint64_t room_log::take_entries(const room_log& loser, std::uint64_t fork,
                                      time_point forgotten_at, std::uint64_t epoch_id) {
   const log_head& loser_head = loser.head_;

@@ -1,4 +1,5 @@
-// One copy of a room's log.
+// One copy of a room's history in memory, and the merge of two copies that a partition has
+// separated. runtime/history/log_head.hpp explains offsets, epochs and forgets.
 //
 //     begin() ... receipts ... head.first ... entries with content ... head.end
 //
@@ -37,10 +38,11 @@ class room_log {
   /// The head, with the entries that follow `after`, up to `last`.
   [[nodiscard]] log_slice slice(std::uint64_t after, std::uint64_t last) const;
   [[nodiscard]] std::size_t content_bytes() const { return content_bytes_; }
-  /// Includes what the allocator adds.
+  /// Estimates the log's memory, including the allocator's overhead.
   [[nodiscard]] std::size_t heap_bytes() const;
 
-  /// The entry gets the next number, unless it has a higher one. One without content is a `forget`.
+  /// Adds an entry, which gets the next number unless its own number is higher. An entry without
+  /// content is a `forget`.
   void append(entry new_entry, std::uint64_t epoch_id);
   void set_answered(std::uint64_t offset);
   /// Turns the entries before this offset into receipts, and drops the receipts that are due.
@@ -48,12 +50,12 @@ class room_log {
   /// Drops the oldest entry or receipt.
   void drop_front();
 
-  /// Takes what the owner has sent: its whole log, or else its newest entry.
+  /// Updates a replica with what the owner has sent: its whole log, or else its newest entry.
   void adopt(log_slice source, bool is_whole);
-  /// One of the two copies keeps its positions, and gets the other's answered entries appended. A
-  /// `forget` of either removes what is older. `epoch_id` must be new. Returns the number of
-  /// answered entries that cannot be appended, because a limit has removed them or the receipts of
-  /// their time.
+  /// Merges another copy into this log. The winning copy keeps its positions, and gets the loser's
+  /// answered entries appended. A `forget` of either copy removes the older entries. `epoch_id`
+  /// must be new. Returns the number of answered entries that cannot be appended, because a limit
+  /// has removed them or the receipts of their time.
   [[nodiscard]] std::uint64_t merge(room_log other, std::uint64_t epoch_id);
 
  private:
