@@ -1,5 +1,6 @@
-// The interface of a store. The library gossamer::store implements it, so that other programs link
-// no database.
+// The interface of a *store*, the database in which a cluster keeps room history, entities and
+// revocations. The library gossamer::store implements it, so that programs without a store link no
+// database.
 //
 // Runs on: a thread that may block. One thread at a time uses a session.
 // Errors: each function throws `storage::error`.
@@ -33,7 +34,7 @@ enum class fault : std::uint8_t {
   locked,
   full,
   denied,
-  unusable,  // It is no store, another store, or one of a later release.
+  unusable,  // The database is no store, another store, or a store of a later release.
   unshared,
   rejected,
 };
@@ -68,7 +69,8 @@ enum class fault : std::uint8_t {
   return "the store has rejected the request";
 }
 
-/// Threads pass it on, so copies do not share their text as those of std::runtime_error do.
+/// A failure of the store. Errors pass between threads, so copies do not share their text as copies
+/// of std::runtime_error do.
 class error : public std::exception {
  public:
   /// `details` are for the operator, and never contain the URL.
@@ -82,12 +84,12 @@ class error : public std::exception {
 };
 
 struct identity {
-  std::uint64_t id = 0;   // random, and never 0
-  std::uint64_t now = 0;  // the database's clock, in microseconds since 1970
+  std::uint64_t id = 0;   // The store's id, which is random and never 0.
+  std::uint64_t now = 0;  // The database's clock, in microseconds since 1970.
 };
 
 struct entity_row {
-  bytes json{};  // empty if the entity is new or erased
+  bytes json{};  // The entity's state. Empty if the entity is new or erased.
   std::vector<bytes> attachments{};
   std::string timers{};
   std::optional<std::int64_t> due_ms{};
@@ -109,7 +111,7 @@ class session {
   /// Commits a change without effect. Afterwards a synchronous standby has all that was read.
   virtual void flush() = 0;
 
-  /// These two return one result for each request. The writes of a room keep their order.
+  /// `write` and `read` return one result for each request. The writes of a room keep their order.
   [[nodiscard]] virtual std::vector<log_receipt> write(std::string_view nsp,
                                                        std::span<const log_write> writes) = 0;
   [[nodiscard]] virtual std::vector<log_part> read(std::string_view nsp,
@@ -118,14 +120,15 @@ class session {
   [[nodiscard]] virtual std::vector<room_summary> rooms(std::string_view nsp,
                                                         std::string_view after,
                                                         std::size_t count) = 0;
-  /// True if a room has lost all entries before its `end`, and has more.
+  /// Deletes old entries. Returns true if another batch may be due, because a room has lost all
+  /// entries before its `end` and has more.
   [[nodiscard]] virtual bool remove(std::string_view nsp,
                                     std::span<const log_removal> removals) = 0;
   [[nodiscard]] virtual std::vector<rule_row> rules(std::string_view nsp) = 0;
-  /// Each row replaces the one with the same `pattern` and `is_rule`.
+  /// Writes the rules. Each row replaces the stored row with the same `pattern` and `is_rule`.
   virtual void record_rules(std::string_view nsp, std::span<const rule_row> rows) = 0;
 
-  /// These follow the rules of `entity_options`.
+  /// `load`, `save` and `due_keys` follow the rules of their namesakes in `entity_options`.
   [[nodiscard]] virtual entity_row load(std::string_view type, std::string_view key,
                                         std::uint64_t fence) = 0;
   [[nodiscard]] virtual bool save(std::string_view type, std::string_view key, std::uint64_t fence,
@@ -133,11 +136,12 @@ class session {
   [[nodiscard]] virtual std::vector<std::string> due_keys(std::string_view type,
                                                           std::int64_t until_ms) = 0;
 
-  /// Of two entries for one key, the later one stays. Each change gets a higher number.
+  /// Stores revocations. Of two entries for one key, the later entry stays. Each change gets a
+  /// higher number, after which `revocations` can continue.
   virtual void revoke(std::string_view list, std::span<const revocation::entry> entries) = 0;
   [[nodiscard]] virtual revocation_page revocations(std::string_view list,
                                                     std::uint64_t after_number) = 0;
-  /// Deletes some of the entries that have ended so many microseconds ago.
+  /// Deletes some of the revocations that ended more than `age` microseconds ago.
   virtual void remove_revocations(std::string_view list, std::uint64_t age) = 0;
 };
 
@@ -151,7 +155,7 @@ class database {
   virtual ~database() = default;
   /// The first session creates the schema if it is missing. All later ones reach the same store.
   [[nodiscard]] virtual std::unique_ptr<storage::session> connect() = 0;
-  /// Logs in once more. If the URL no longer leads to the server of the sessions, they are closed.
+  /// Logs in once more, and closes the sessions if the URL no longer leads to their server.
   virtual void check_server() = 0;
   /// The settings that endanger the data, as the latest connections have found them.
   [[nodiscard]] virtual std::vector<std::string> warnings() const = 0;

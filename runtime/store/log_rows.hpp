@@ -1,4 +1,5 @@
-// What room history asks of a store, and what it gets.
+// The requests and results with which room history uses a database. An *erased* entry has lost its
+// content, but keeps its row. A *forget* is an entry that hides all earlier entries of its room.
 //
 // The entries of a room have the offsets 1, 2, ..., and times that grow strictly. A restored backup
 // gives an offset out again, but with a later time, so the two together identify an entry.
@@ -29,29 +30,29 @@ struct entry_id {
 struct log_row {
   entry_id id{};
   std::uint64_t previous_time = 0;
-  std::uint64_t number = 0;   // for the application
-  std::uint64_t ordinal = 0;  // It counts the entries up to this one that replace none.
+  std::uint64_t number = 0;   // The sequence number that the application sees.
+  std::uint64_t ordinal = 0;  // The count of the entries up to here, without replacements.
   entry_id replaces{};
-  bytes content{};  // an encoded `room_history::stored_event`
-  /// If the replaced entry has itself replaced one, this is the first of that chain.
+  bytes content{};  // An encoded `room_history::stored_event`.
+  /// If the replaced entry was itself a replacement, the first entry of that chain.
   entry_id original{};
-  bool is_deletion = false;  // Only a read sets it.
+  bool is_deletion = false;  // The entry deletes the one that it replaces. Only reads set this.
 
   [[nodiscard]] entry_id previous() const { return {previous_time, id.offset - 1}; }
 };
 
 struct log_write {
   std::string room;
-  std::uint64_t key = 0;  // A room has at most one entry with it.
+  std::uint64_t key = 0;  // A room has at most one entry with this key.
   std::uint64_t digest = 0;
   std::uint64_t call = 0;
   std::uint64_t number_min = 0;
   entry_id replaces{};
-  bytes content{};  // Without it, the write forgets all earlier entries.
+  bytes content{};  // A write without content forgets all earlier entries.
   /// If this is false and the key exists, the whole commit fails.
   bool may_repeat = false;
   bool only_finds = false;
-  bool is_deletion = false;  // It marks a replacement that first pages leave out.
+  bool is_deletion = false;  // Marks a replacement that pages of the latest entries leave out.
   bool was_locked = false;   // The room's last write has had the status `locked`.
 };
 
@@ -69,44 +70,48 @@ struct log_receipt {
 /// A part of one room. With the defaults it asks only for the head.
 struct log_range {
   std::string room;
-  /// The anchor is the entry at this offset, or the first one from this time on. It may be erased.
+  /// The *anchor* is one further entry to look up: the entry at `anchor_offset`, or the first entry
+  /// from `anchor_time` on. The anchor may be erased.
   std::uint64_t anchor_offset = 0;
   std::uint64_t anchor_time = 0;
-  /// The rows are the first `count` from this offset on that are within `size` and `age`,
+  /// If not 0, asks for the first `count` rows from this offset on that are within `size` and
+  /// `age`.
   std::uint64_t from_offset = 0;
-  /// or the last `count` before this offset. Erased and forgotten entries are never among them.
+  /// If not 0, asks for the last `count` rows before this offset. Neither direction returns erased
+  /// or forgotten entries.
   std::uint64_t before_offset = 0;
   std::uint64_t count = 0;
-  std::uint64_t bytes_max = 0;  // The rows that follow so much content come without theirs.
+  std::uint64_t bytes_max = 0;  // After this much content, further rows come without their content.
   std::uint64_t size = 0;
   std::uint64_t age = 0;
-  bool skips_deletions = false;  // It applies only together with `before`.
+  bool skips_deletions = false;  // Applies only together with `before_offset`.
   auto operator<=>(const log_range&) const = default;
 };
 
 struct room_head {
   entry_id newest{};
   std::uint64_t ordinal = 0;
-  std::uint64_t forgotten = 0;  // the offset of the latest `forget`
+  std::uint64_t forgotten = 0;  // The offset of the latest `forget`.
   std::uint64_t now = 0;
 };
 
 struct log_part {
   room_head head{};
-  /// With `before`: the first offset that is not deleted.
+  /// The room's first offset that is not deleted. Set only for a range with `before_offset`.
   std::uint64_t oldest = 0;
-  std::optional<log_row> anchor{};  // without its content
-  std::vector<log_row> rows{};      // oldest first
-  std::uint64_t anchor_time = 0;    // as the store has been asked
+  std::optional<log_row> anchor{};  // The range's anchor, without its content.
+  std::vector<log_row> rows{};      // The entries, oldest first.
+  std::uint64_t anchor_time = 0;    // The range's `anchor_time`, as the store has got it.
 };
 
 struct room_summary {
   std::string room;
   room_head head{};
-  log_row oldest{};  // Its offset is 0 if all entries are deleted.
+  log_row oldest{};  // The room's oldest entry. Its offset is 0 if all entries are deleted.
 };
 
-/// Deletes the entries before `end` that are forgotten, or at most at `ordinal` or `time`.
+/// Deletes the entries before the offset `end` that are forgotten, or whose ordinal or time does
+/// not exceed the value given here.
 struct log_removal {
   std::string room;
   std::uint64_t end = 0;

@@ -1,4 +1,4 @@
-// Which store is that of the cluster, if its nodes have different ones.
+// Decides which database is the cluster's store if its nodes were given different databases.
 //
 // Pure.
 #pragma once
@@ -11,11 +11,11 @@
 
 namespace gossamer::storage {
 
-/// What a node tells the others.
+/// What a node tells its peers about its store.
 struct store_claim {
-  std::uint64_t id = 0;     // 0 until it has reached its database
-  std::uint64_t since = 0;  // the time of that, in microseconds since 1970
-  bool is_in_use = false;   // The node has compared it, and may have written to it.
+  std::uint64_t id = 0;     // The store's id, or 0 until the node has reached its database.
+  std::uint64_t since = 0;  // When the node reached it, in microseconds since 1970.
+  bool is_in_use = false;   // The node has compared stores with its peers, and may have written.
 };
 
 template <class Io>
@@ -23,8 +23,8 @@ void fields(Io& io, store_claim& claim) {
   io(claim.id, claim.since, claim.is_in_use);
 }
 
-/// The id that most nodes use, or of equal ones the earliest. So starting nodes never displace a
-/// running one. 0 if no node has an id.
+/// Returns the id of the store that most nodes use, or in a tie the store that was reached first.
+/// So starting nodes never displace a running node. Returns 0 if no node has an id.
 [[nodiscard]] inline std::uint64_t chosen_store(std::span<const store_claim> claims) {
   std::map<std::uint64_t, int> user_counts;
   for (const store_claim& claim : claims) user_counts[claim.id] += claim.is_in_use ? 1 : 0;
