@@ -1,4 +1,6 @@
-// The messages of shard_replication.hpp, with their fields for runtime/base/field_codec.hpp.
+// The messages with which nodes keep copies of shards, with their fields for
+// runtime/base/field_codec.hpp. shard_replication.hpp describes the protocol. A *term* is one
+// period in which a node, the *owner*, serves a shard.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -24,8 +26,8 @@ struct copy_version {
 [[nodiscard]] constexpr std::uint64_t generation_of(std::uint64_t term) {
   return term % 2 == 0 ? term >> 32U : 0;
 }
-/// False for no copy, for one whose first transfer has not ended, and for one that a node has begun
-/// alone. None of these shows that an earlier copy has survived.
+/// True if a copy with this term shows that the shard's earlier content has survived. False for no
+/// copy, for a copy whose first transfer has not ended, and for a copy that a node has begun alone.
 [[nodiscard]] constexpr bool is_whole(std::uint64_t term) {
   return term % 2 == 1 || generation_of(term) != 0;
 }
@@ -38,10 +40,10 @@ struct shard_version {
 enum class survey_cause : std::uint8_t {
   repeat,
   change,  // The sender's roster has changed, so its earlier reports are void.
-  loss,    // The same, and messages between the two nodes may be lost.
+  loss,    // Like `change`, and messages between the two nodes may be lost.
 };
 
-/// Asks for the receiver's copies of the sender's shards.
+/// Asks for the versions of the receiver's copies of the shards that the sender owns.
 struct survey {
   std::uint64_t number = 0;
   std::uint64_t digest = 0;
@@ -52,16 +54,17 @@ struct report {
   std::uint64_t number = 0;
   std::vector<shard_version> copies{};
   bool has_joined = false;
-  std::vector<shard_index> served_before{};  // of the shards of which the sender has no whole copy
+  /// The shards that the sender knows were served, but of which it has no whole copy.
+  std::vector<shard_index> served_before{};
 };
 
-/// A part of a shard. `next` is the cursor of the next part, and empty in the last one.
+/// A part of a shard. `next` is the cursor of the next part, and empty in the last part.
 struct shard_page {
   bytes data{};
   std::string next{};
 };
 
-// In the next four, `term` is the one in which the owner serves, or wants to.
+// In the next four messages, `term` is the term in which the owner serves, or wants to serve.
 struct pull {
   shard_index shard = 0;
   std::uint64_t term = 0;
@@ -84,7 +87,7 @@ struct update {
   bytes data;
 };
 
-/// The version after an update. Without a term in it, the update or pull is refused.
+/// The version of a copy after an update. A version with the term 0 refuses the update or pull.
 struct confirmation {
   shard_index shard = 0;
   std::uint64_t term = 0;
@@ -96,7 +99,7 @@ struct announcement {
   std::vector<shard_version> shards;
 };
 
-/// The messages of a service that has these of its own.
+/// All messages of a service: those of replication, and then the service's `Own` messages.
 template <class... Own>
 using messages_with =
     std::variant<survey, report, pull, pulled, update, confirmation, announcement, Own...>;

@@ -1,4 +1,4 @@
-// The shards into which the keys of a service are divided. Pure.
+// Divides the keys of a service into *shards*, the groups that move between nodes together. Pure.
 #pragma once
 
 #include "runtime/base/siphash.hpp"

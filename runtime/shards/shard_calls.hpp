@@ -1,4 +1,6 @@
-// The two ends of the calls to a replicated shard.
+// Keeps calls to a replicated shard from being lost when its owner changes. The caller keeps each
+// call until its reply, and the owner holds each reply until the replicas have the write.
+// shard_replication.hpp explains terms and routes.
 //
 //     open_calls ══ request ══> the owner ══ update ══> the replicas
 //     open_calls <══ reply ══ held_replies <══ confirmation ══╝
@@ -28,7 +30,7 @@ class open_calls {
     bool is_abandoned = false;
   };
 
-  /// The call takes so many units of the window.
+  /// Queues a call, which takes `units` of the window while it is sent.
   void push(Call call, std::size_t units = 1) { waiting_.push_back({std::move(call), units}); }
 
   /// Calls `send(entry&)` for each call that the route and the window allow. `send` may call
@@ -43,7 +45,8 @@ class open_calls {
     }
   }
 
-  /// Removes the sent call that a reply belongs to. Empty if there is none, or if it was abandoned.
+  /// Removes and returns the sent call that a reply belongs to. Returns nothing if no call matches,
+  /// or if the call was abandoned.
   template <class Matches>
   [[nodiscard]] std::optional<entry> take(const Matches& matches) {
     const auto match = std::ranges::find_if(sent_, matches, &entry::call);
@@ -55,7 +58,7 @@ class open_calls {
     return answered;
   }
 
-  /// The route has changed, so the sent calls wait again.
+  /// Queues the sent calls again, before the waiting calls. Call it when the route has changed.
   void reroute() {
     sent_.remove_if([](const entry& sent_call) { return sent_call.is_abandoned; });
     waiting_.splice(waiting_.begin(), sent_);
@@ -84,7 +87,7 @@ class open_calls {
 template <class Reply>
 class held_replies {
  public:
-  /// Holds the reply until the replicas have so many writes.
+  /// Holds the reply until the replicas have confirmed `written` writes.
   void push(std::uint64_t written, Reply reply) {
     GOSSAMER_CHECK(replies_.empty() || replies_.back().first <= written);
     replies_.emplace_back(written, std::move(reply));

@@ -21,7 +21,9 @@ struct provider {
   bool is_leaving = false;
 };
 
-/// Moves the best of the nodes from `rank` on to that place. `names` are the ids of `nodes`.
+/// Chooses the shard's next holder among the nodes from the index `rank` on, and swaps it to that
+/// index. With `spreads`, only the nodes in the least used zone and host compete. `names` are the
+/// ids of `nodes`.
 void choose_holder(const std::string& shard, std::size_t rank, bool spreads,
                    std::vector<provider>& nodes, std::vector<std::string>& names) {
   const auto exchange = [&](std::size_t a, std::size_t b) {

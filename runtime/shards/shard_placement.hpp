@@ -1,8 +1,9 @@
-// Which nodes hold each shard of a service.
+// Chooses the nodes that hold each shard of a service, so that its copies do not fail together.
 //
 // Pure. Nodes with the same roster get the same result, by rendezvous hashing over the nodes that
-// have the service and stay. If all of them leave, all count. Once all announce their domains, each
-// further holder comes from the least used zone, and then from the least used host.
+// have the service and stay. If all such nodes leave, they all count. Once all nodes announce their
+// zones and hosts, each further holder comes from the least used zone, and then from the least used
+// host.
 #pragma once
 
 #include "runtime/cluster/service.hpp"
@@ -21,9 +22,9 @@ class shard_placement {
   explicit shard_placement(std::size_t copies) : copies_(copies) {}
 
   void update(const cluster::roster& members, bool is_leaving);
-  /// Equal on nodes that agree on who has the service, and who leaves.
+  /// Returns a hash that is equal on nodes which agree on who has the service, and who leaves.
   [[nodiscard]] std::uint64_t digest() const { return digest_; }
-  /// The owner comes first. Empty before the first `update`.
+  /// Returns the shard's owner, and then its replicas. The list is empty before the first `update`.
   [[nodiscard]] const std::vector<node_id>& holders_of(std::size_t shard) const {
     return holders_[shard];
   }

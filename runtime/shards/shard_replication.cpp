@@ -51,7 +51,8 @@ void shard_replication::set_roster(const cluster::roster& members) {
   needs_survey_ |= blocked_.any();
   if (!old_roster.has_quorum || !members.has_held) blocked_.reset();
   if (!members.has_quorum || old_roster.has_quorum) return;
-  for (const shard_index i : all_shards) end_term(i);  // That repeats the unconfirmed writes.
+  // The quorum is back. Ending the terms makes the callers repeat their unconfirmed writes.
+  for (const shard_index i : all_shards) end_term(i);
 }
 
 void shard_replication::leave() {
@@ -60,6 +61,8 @@ void shard_replication::leave() {
   change_view({});
 }
 
+// Applies a new placement: ends the terms of the shards whose holders have changed, and asks all
+// peers for their copies. Messages of the peers in `after_loss` may have been lost.
 void shard_replication::change_view(const std::set<node_id>& after_loss) {
   for (const shard_index i : all_shards) {
     shard_state& state = shards_[i];
@@ -151,7 +154,7 @@ void shard_replication::on(const node_id& sender, const survey& incoming) {
     }
   }
   uninformed_.insert(sender);
-  // The sender asks again when one of the two rosters changes.
+  // A sender with another roster gets no report. It asks again when either roster changes.
   if (incoming.digest != placement_.digest()) return;
   report answer{incoming.number, {}, roster_.has_joined};
   for (const shard_index i : all_shards) {
@@ -243,6 +246,7 @@ bool shard_replication::has_term(phase stage) {
   return false;
 }
 
+// Returns a random even term that is not 0, with the generation in its upper half.
 std::uint64_t shard_replication::new_term(std::uint64_t generation) {
   return generation << 32U | (random_.next() & 0xffff'fffcU) | 2U;
 }
@@ -251,9 +255,12 @@ std::uint64_t shard_replication::transfer_term(std::uint64_t old_term) {
   return old_term % 2 == 1 ? new_term() : new_term(generation_of(old_term));
 }
 
+// Chooses the shard's new term, and begins to pull the longest copy of each earlier term. The shard
+// is blocked instead if it must wait for the quorum or for a member that may return.
 void shard_replication::take_over(shard_index shard) {
   shard_state& state = shards_[shard];
-  std::map<std::uint64_t, std::pair<std::uint64_t, node_id>> longest;  // by term
+  // For each term, the most writes that a copy has, and the node with that copy.
+  std::map<std::uint64_t, std::pair<std::uint64_t, node_id>> longest;
   if (state.own_copy.term != 0)
     longest[state.own_copy.term] = {state.own_copy.writes, roster_.self};
   for (const auto& [id, version] : state.copies) {
@@ -286,6 +293,7 @@ void shard_replication::take_over(shard_index shard) {
   pull_next(shard);
 }
 
+// Asks for the next page to merge. After the last page, begins to update the replicas.
 void shard_replication::pull_next(shard_index shard) {
   shard_state& state = shards_[shard];
   if (!state.sources.empty()) {
@@ -323,6 +331,8 @@ void shard_replication::on(const node_id& sender, const pulled& incoming) {
   pull_next(incoming.shard);
 }
 
+// Sends the first outdated replica its next page, or finally the first write of the new term.
+// Serves the shard once all replicas equal this node's copy.
 void shard_replication::copy_next(shard_index shard) {
   note_progress();
   shard_state& state = shards_[shard];
@@ -340,6 +350,7 @@ void shard_replication::copy_next(shard_index shard) {
       update{shard, state.term, version, {transfer_term(version.term), 0}, std::move(page.data)});
 }
 
+// Ends a takeover, and tells the nodes that are no replicas to drop their copies.
 void shard_replication::serve(shard_index shard) {
   shard_state& state = shards_[shard];
   for (const auto& [id, version] : state.copies) {
@@ -435,7 +446,8 @@ std::size_t shard_replication::confined_count() const {
       all_shards, [this](shard_index i) { return term_of(i) != 0 && placement_.is_confined(i); }));
 }
 
-// A route shows that the shard's owner knows this node, and that all holders have their copies.
+// Counts the shards for which a starting node still waits. A route with a term shows that the
+// shard's owner knows this node, and that all holders have their copies.
 std::size_t shard_replication::missing_count() const {
   return static_cast<std::size_t>(std::ranges::count_if(all_shards, [this](shard_index i) {
     const std::uint64_t term = route_of(i).term;

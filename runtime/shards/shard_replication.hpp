@@ -1,4 +1,7 @@
-// Keeps each shard of a service on several nodes, of which the first one serves it.
+// Keeps each shard of a service on several nodes, so that confirmed writes survive a crash. A
+// *shard* is a group of keys. Its *owner* serves it for a period called a *term*, and its
+// *replicas* keep copies; both are its *holders*. A *provider* is a node that has the service, and
+// the *roster* lists the other nodes.
 //
 //     owner ── survey ──> all ── report: the versions of their copies ──> owner
 //     owner ── pull ──> one holder of each version that it lacks ── pulled ──> owner: merges
@@ -11,9 +14,9 @@
 // taken over again only if a report shows a copy of another term. Announcements wait for the
 // survey, so that a node which returns from a partition does not write to an outdated copy.
 //
-// A service may need a quorum (`roster::has_quorum`). Without it, this node confirms no write, and
-// takes over shards only while a node leaves. A shard without a reachable copy waits for the held
-// members.
+// A service may need a quorum (`roster::has_quorum`). Without the quorum, this node confirms no
+// write, and takes over shards only while a node leaves. A shard without a reachable copy waits for
+// the *held* members, which are down or cut off but may return.
 //
 // Pure. Limits: this node takes over `takeovers_max` shards at a time, each page by page. The
 // driver bounds its unconfirmed writes.
@@ -41,9 +44,10 @@ namespace gossamer::shards {
 /// The content of this node's copies.
 class shard_store {
  public:
-  /// The first page has an empty cursor.
+  /// Encodes the part of this node's copy that begins at `cursor`, which is empty for the first
+  /// part.
   [[nodiscard]] virtual shard_page page(shard_index shard, const std::string& cursor) = 0;
-  /// Combines a page of another copy with this one. The two may have diverged.
+  /// Combines a page of another copy with this node's copy. The two copies may have diverged.
   virtual void merge(shard_index shard, const bytes& page) = 0;
   /// Begins a term on the merged copy, and returns the first write of the term. With `is_lost`, the
   /// shard has been served before, but no whole copy was found.
@@ -51,7 +55,7 @@ class shard_store {
   /// Takes a page or a write of the owner, which replaces what differs.
   virtual void apply(shard_index shard, const bytes& data) = 0;
   virtual void drop(shard_index shard) = 0;
-  /// The rooms or records with content in this copy.
+  /// Returns the number of rooms or records with content in this node's copy.
   [[nodiscard]] virtual std::size_t item_count(shard_index shard) const = 0;
 
  protected:
@@ -62,22 +66,23 @@ class shard_replication {
  public:
   static constexpr std::size_t takeovers_max = 8;
   static constexpr duration survey_interval = seconds(1);
-  /// When a partition ends, nodes believe for a moment what the other side has said of their own.
-  /// So after a node has returned, takeovers wait this long for the nodes that are still absent.
+  /// When a partition ends, nodes believe for a moment the other side's reports that their own
+  /// neighbours are down. So after a node has returned, takeovers wait this long for the nodes that
+  /// are still absent.
   static constexpr duration reunion_time = seconds(5);
 
-  /// Its functions may call only the constant ones of `shard_replication`.
+  /// The driver's functions may call back only the constant functions of `shard_replication`.
   class driver {
    public:
-    /// Never called for this node.
+    /// Sends a message to another node, never to this node itself.
     virtual void send(const node_id& target, const message& outgoing) = 0;
-    /// `confirmed` has grown.
+    /// Reports that a replica has confirmed further writes; see `confirmed`.
     virtual void on_confirmed(shard_index shard) = 0;
-    /// This node has begun or ended a term. Its unconfirmed writes may survive that, or not.
+    /// Reports that this node has begun or ended a term. Unconfirmed writes may or may not survive.
     virtual void on_term(shard_index shard) = 0;
     /// `route_of` has changed. Requests on the earlier route may get no answer.
     virtual void on_route(shard_index shard) = 0;
-    /// Messages to or from this node may be lost, or it is no provider any more.
+    /// Reports that messages to or from the peer may be lost, or that it is no provider any more.
     virtual void on_loss(const node_id& peer_id) = 0;
     /// True if the shard should be taken over before those for which nobody waits.
     [[nodiscard]] virtual bool is_awaited(shard_index /*shard*/) const { return false; }
@@ -103,26 +108,29 @@ class shard_replication {
 
   void set_roster(const cluster::roster& members);
   void lost(const node_id& peer_id);
-  /// Another node may have taken over. Ends all terms, so that reads and writes wait for a survey.
+  /// Ends all terms, so that reads and writes wait for a survey. Call it when another node may have
+  /// taken over.
   void doubt_terms();
   /// `sender` must be a provider.
   void receive(const node_id& sender, const message& incoming);
-  /// Call it soon after the other functions, and at `wake`.
+  /// Sends surveys and begins takeovers. Call it soon after each other function, and at `wake`.
   void tick(time_point now);
   [[nodiscard]] time_point wake() const {
     return std::min({survey_at_, reunion_ends_at_, start_.wake()});
   }
 
-  /// The term in which this node serves the shard, or 0. The next three need one.
+  /// Returns the term in which this node serves the shard, or 0. `write`, `written` and `confirmed`
+  /// need such a term.
   [[nodiscard]] std::uint64_t term_of(shard_index shard) const {
     return shards_[shard].stage == phase::serving ? shards_[shard].term : 0;
   }
   /// Sends the replicas a change that the driver has made to this node's copy.
   void write(shard_index shard, const bytes& data);
-  /// The number of writes in this term, and of those that all replicas have.
+  /// Returns the number of writes in this term.
   [[nodiscard]] std::uint64_t written(shard_index shard) const {
     return shards_[shard].own_copy.writes;
   }
+  /// Returns the number of writes in this term that all replicas have.
   [[nodiscard]] std::uint64_t confirmed(shard_index shard) const;
   [[nodiscard]] const route& route_of(shard_index shard) const { return shards_[shard].served_at; }
 
@@ -131,23 +139,26 @@ class shard_replication {
     return lacks_quorum() && roster_.has_joined ? ~std::bitset<shard_count>() : blocked_;
   }
 
-  /// Grows while copies move.
+  /// Returns a counter that grows while copies move between nodes.
   [[nodiscard]] std::uint64_t progress_count() const { return progress_count_; }
   void note_progress() { ++progress_count_; }
   [[nodiscard]] const start_wait& start() const { return start_; }
 
-  /// Call it after the other nodes were told that this node's service is leaving.
+  /// Begins to give this node's shards away. Call it after the other nodes were told that this
+  /// node's service is leaving.
   void leave();
   /// True if no other node stays, or if no copy of this node is needed any more.
   [[nodiscard]] bool has_left() const;
-  /// The items of this node's copies that no node which stays is known to have.
+  /// Counts the items that would be lost with this node, because no node that stays is known to
+  /// have them.
   [[nodiscard]] std::size_t last_item_count() const;
 
   [[nodiscard]] const cluster::roster& roster() const { return roster_; }
   /// True for other nodes that have the service.
   [[nodiscard]] bool is_provider(const node_id& id) const { return providers_.contains(id); }
   [[nodiscard]] std::size_t served_count() const;
-  /// This node's shards that it is taking over, or whose holders are too few since a node failed.
+  /// Counts the shards that this node is taking over, or serves with too few holders since a node
+  /// failed.
   [[nodiscard]] std::size_t underreplicated_count() const;
   /// How often this node has found no copy of a shard that had been served.
   [[nodiscard]] std::uint64_t emptied_count() const { return emptied_count_; }
@@ -160,18 +171,18 @@ class shard_replication {
   enum class phase : std::uint8_t { foreign, waiting, pulling, copying, serving };
   struct shard_state {
     copy_version own_copy;
-    node_id writer;  // Only this node may change the copy.
+    node_id writer;  // The only node that may change this copy.
     route served_at;
     bool was_served = false;
-    bool has_lone_writes = false;   // This node has answered them before it met another one.
-    std::vector<node_id> partners;  // the holders of the last term in which this copy was written
+    bool has_lone_writes = false;   // This node has answered writes before it met another node.
+    std::vector<node_id> partners;  // The holders of the last term in which this copy was written.
     phase stage = phase::foreign;
-    // Only the owner uses the rest.
+    // Only the shard's owner uses the members below.
     std::uint64_t term = 0;
     std::vector<node_id> replicas;
-    std::map<node_id, copy_version> copies;  // of the other nodes
-    std::vector<node_id> sources;            // The last one is being pulled.
-    copy_version merged;                     // what the own copy equals after the pulls
+    std::map<node_id, copy_version> copies;  // The versions of the other nodes' copies.
+    std::vector<node_id> sources;            // The nodes left to pull from; the last is current.
+    copy_version merged;  // The version that this node's copy has after the pulls.
     bytes opening;
     std::string cursor;
     bool has_sent_pages = false;
@@ -196,8 +207,8 @@ class shard_replication {
   [[nodiscard]] static bool has_term(phase stage);
   [[nodiscard]] std::uint64_t new_term() { return random_.next() | 1U; }
   [[nodiscard]] std::uint64_t new_term(std::uint64_t generation);
-  /// A term for a copy in the middle of a transfer, which equals no other and is as whole as
-  /// before.
+  /// Returns a unique term for a copy in the middle of a transfer. `is_whole` gives the same result
+  /// for it as for `old_term`.
   [[nodiscard]] std::uint64_t transfer_term(std::uint64_t old_term);
   [[nodiscard]] bool lacks_quorum() const { return needs_quorum_ && !roster_.has_quorum; }
   [[nodiscard]] std::size_t missing_count() const;
@@ -218,22 +229,25 @@ class shard_replication {
   shard_placement placement_;
   cluster::roster roster_;
   std::set<node_id> providers_;
-  std::size_t failed_count_ = 0;  // providers that have gone without leaving, and were not replaced
+  /// The providers that have gone without leaving, and were not replaced.
+  std::size_t failed_count_ = 0;
   std::array<shard_state, shard_count> shards_;
-  std::map<node_id, std::uint64_t> unanswered_;  // the numbers of their surveys
+  std::map<node_id, std::uint64_t> unanswered_;  // The number of each peer's unanswered survey.
   std::uint64_t last_survey_ = 0;
   time_point survey_at_ = time_point::max();
   bool needs_survey_ = false;
-  /// A node that has joined has the same roster, so this one need not wait until it has joined too.
+  /// A node that has joined has the same roster, so this node need not wait until it has joined
+  /// too.
   bool is_roster_confirmed_ = false;
   std::vector<shard_index> waiting_;
-  std::bitset<shard_count> blocked_;  // Their takeover was put off until the next survey.
+  std::bitset<shard_count> blocked_;  // The shards whose takeover waits for the next survey.
   std::uint64_t progress_count_ = 0;
   start_wait start_;
   std::size_t takeover_count_ = 0;
   std::uint64_t emptied_count_ = 0;
   std::vector<shard_index> unannounced_;
-  std::set<node_id> uninformed_;  // They have sent a survey, and get an announcement of all shards.
+  /// The peers that have sent a survey, and still need an announcement of all shards.
+  std::set<node_id> uninformed_;
   bool has_node_returned_ = false;
   time_point reunion_ends_at_ = time_point::max();
   bool is_leaving_ = false;

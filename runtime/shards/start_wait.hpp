@@ -1,4 +1,5 @@
-// Decides how long a starting node waits for the copies of a service. The wait never begins again.
+// Decides how long a starting node waits for the copies of a service's shards: until all have
+// arrived, their transfer stalls, or the time is over. The wait never begins again.
 //
 // Pure. Limits: `timeouts::copy_progress` and `timeouts::all_copies`.
 #pragma once
@@ -13,8 +14,9 @@ namespace gossamer::shards {
 
 class start_wait {
  public:
-  /// The node has not found enough members, so no time counts.
+  /// Restarts both timeouts. Call it while the node has not found enough members.
   void postpone() { stalls_at_ = ends_at_ = time_point::max(); }
+  /// Takes the number of shards without their copies, and a counter that grows while copies move.
   /// Call it until the wait `is_over`.
   void update(std::size_t missing_count, std::uint64_t progress_count, time_point now) {
     if (std::exchange(progress_count_, progress_count) != progress_count ||

@@ -10,7 +10,7 @@ namespace {
 struct view_notice {
   std::uint64_t number = 0;
   std::uint64_t digest = 0;
-  std::uint64_t heard_number = 0;  // the receiver's number
+  std::uint64_t heard_number = 0;  // The receiver's latest view that the sender has heard.
   bool wants_answer = false;
 };
 

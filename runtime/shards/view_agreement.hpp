@@ -1,10 +1,11 @@
-// Tells a node when no other node acts on an older view of the members.
+// Tells a node when no other node acts on an older *view*, the set of members from which the owner
+// of each key follows.
 //
 // A node that changes its view first lets go of the keys that it loses, and then announces the
 // view. It takes new keys only when each peer has answered that announcement, and has the same
 // view. So no key has two owners while the nodes can talk.
 //
-// Pure. Peers without the service are not asked. After `timeout` it waits no longer, because a
+// Pure. Peers without the service are not asked. After `timeout` a node waits no longer, because a
 // member without a link would leave keys without an owner for ever.
 #pragma once
 
@@ -45,7 +46,7 @@ class view_agreement {
   };
   struct peer {
     view last_view;
-    std::uint64_t answered = 0;  // the last number of this node that it has heard
+    std::uint64_t answered = 0;  // The number of this node's latest view that the peer has heard.
   };
   void announce(const node_id& target, bool wants_answer);
 
