@@ -1,14 +1,16 @@
-// The calls of this node to entities of one type, until they are answered.
+// Routes this node's calls to entities of one type, in order and at most once, while the entities
+// move between nodes. A *shard* is a group of keys that move together, and a *term* is one period
+// in which a node serves a shard.
 //
 // A call waits here until its shard's owner has said that it serves the shard, and then carries
-// that term. A node that no longer serves in the term refuses the call and all later ones, and they
-// are sent again in their order. No other answer, and no silence, repeats a call. So it is applied
-// at most once.
+// that term. A node that no longer serves in the term refuses the call and all later calls, which
+// are sent again in their order. No other answer, and no silence, repeats a call.
 //
-// A move waits for running handlers, so the calls that these await must not wait for a move. Such a
-// nested call goes to the node that has served the shard last, and may overtake other calls.
+// A move waits for running handlers, so the calls that those handlers await must not wait for a
+// move. Such a *nested* call goes to the node that has served the shard last, and may overtake
+// other calls.
 //
-// Pure. The driver must not call it from its own functions.
+// Pure. The driver's functions must not call back into this class.
 // Limits: `call_limits`.
 #pragma once
 
@@ -44,7 +46,7 @@ class entity_calls {
    protected:
     ~driver() = default;
   };
-  /// `owners` must outlive this.
+  /// `owners` must outlive this object.
   entity_calls(driver& owner, const shard_ownership& owners, const call_limits& limits)
       : driver_(owner), owners_(owners), limits_(limits) {}
 
@@ -54,12 +56,13 @@ class entity_calls {
             std::vector<std::string> callers = {});
   void on(const node_id& sender, const shards_served& message);
   void on(const node_id& sender, entity_reply& message);
-  /// A leaving node has given away its shards, so it gets no nested call either.
+  /// Notes that a leaving peer has given away its shards, so that not even nested calls go to it.
   void on_left(const node_id& peer_id);
-  /// Call it when the owners of shards may have changed.
+  /// Ends the calls sent to nodes that have gone, and sends waiting calls. Call it when the owners
+  /// of shards may have changed.
   void reroute();
-  /// Call it when messages to or from `peer_id` are lost. The calls that it has not answered may
-  /// have been applied.
+  /// Ends the peer's unanswered calls as `unknown`, because they may have been applied. Call it
+  /// when messages to or from the peer are lost.
   void lost(const node_id& peer_id);
 
   /// Ends the calls whose time is over. With `time_point::max()` it ends all calls.
@@ -72,31 +75,31 @@ class entity_calls {
  private:
   struct destination {
     node_id node;
-    std::uint64_t term = 0;  // 0: none
+    std::uint64_t term = 0;  // 0 if there is no destination.
     bool operator==(const destination&) const = default;
   };
   struct open_call {
     entity_call message;
     shard_index shard = 0;
     time_point until;
-    destination sent_to{};  // while it is sent
+    destination sent_to{};  // Set only while the call is sent.
     [[nodiscard]] bool is_nested() const { return !message.callers.empty(); }
   };
   struct route {
     destination served;
-    destination last;  // for nested calls, until it refuses one
+    destination last;  // The node that has served last. It gets nested calls until it refuses one.
     std::set<std::uint64_t> sent;
     std::set<std::uint64_t> waiting;
-    /// The number of calls for each key that were sent in another term. They may still come back,
-    /// and must go first.
+    /// For each key, the number of calls that were sent in another term. Those calls may still be
+    /// refused, and must then be sent again before the key's later calls.
     std::map<std::string, std::size_t> earlier;
   };
   void set_served(route& shard_route, const destination& served);
   [[nodiscard]] bool try_send(open_call& pending);
   void send_waiting(shard_index shard);
-  /// Takes a call out of `sent`. True if other calls have waited for that.
+  /// Takes a call out of `sent`. Returns true if later calls for its key may now be sent.
   [[nodiscard]] bool take_back(open_call& pending);
-  /// Ends the sent calls whose node is no provider any more, or is `lost_peer`.
+  /// Ends the calls that were sent to `lost_peer`, or to a node that no longer has the entity type.
   void end_unreachable(const node_id* lost_peer);
   void finish(std::uint64_t number, call_status status, bytes answer = {});
 

@@ -1,4 +1,8 @@
-// The messages of `sharding`. Pure.
+// The messages with which nodes call entities and move them. A *shard* is a group of keys that move
+// together, and a *term* is one period in which a node serves a shard. shard_ownership.hpp and
+// entity_calls.hpp describe the protocols.
+//
+// Pure.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -29,7 +33,7 @@ struct shard_claim {
 /// in `busy`.
 struct claim_answer {
   std::uint64_t round = 0;
-  std::uint64_t clock = 0;  // above all terms that the sender has heard of
+  std::uint64_t clock = 0;  // A number above all terms that the sender has heard of.
   std::vector<shard_index> held{};
   std::vector<shard_index> busy{};
   bool operator==(const claim_answer&) const = default;
@@ -81,14 +85,14 @@ struct entity_call {
 
 enum class call_status : std::uint8_t {
   done,
-  wrong_term,     // not applied; the caller sends it again
-  unavailable,    // not applied
-  overloaded,     // not applied
-  no_handler,     // not applied
-  bad_arguments,  // not applied
-  failed,         // the handler threw
-  unknown,        // it may have been applied; so is each value that a release does not know
-  cycle,          // not applied; only for a nested call, and the answer lists the cycle
+  wrong_term,     // The call was not applied, and the caller sends it again.
+  unavailable,    // The call was not applied.
+  overloaded,     // The call was not applied.
+  no_handler,     // The call was not applied.
+  bad_arguments,  // The call was not applied.
+  failed,         // The handler threw.
+  unknown,        // The call may have been applied. Any unknown value means the same.
+  cycle,          // A nested call was not applied, and the answer lists the cycle.
 };
 struct entity_reply {
   std::uint64_t number = 0;
@@ -101,7 +105,7 @@ using entity_message = std::variant<shard_claim, claim_answer, shard_pull, shard
                                     shards_served, leave_notice, entity_call, entity_reply>;
 
 [[nodiscard]] bytes encode(const entity_message& message);
-/// Empty if the message is malformed or of an unknown kind.
+/// Returns nothing if the message is malformed or of an unknown kind.
 [[nodiscard]] std::optional<entity_message> decode_entity_message(std::string_view input);
 
 }  // namespace gossamer::entities

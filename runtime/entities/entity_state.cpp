@@ -16,7 +16,7 @@ moved_entity entity_state::to_moved_entity() const {
   } else {
     driver_.write_value(snapshot);
   }
-  // That is how other nodes tell a changed state, also those without copies.
+  // Other nodes, also those without copies, recognise a changed state only by its unsaved calls.
   if (snapshot.copy.unsaved_calls == 0 && (has_changed_ || stamp_ != 0))
     snapshot.copy.unsaved_calls = 1;
   return snapshot;
@@ -77,7 +77,7 @@ bool entity_state::merge(moved_entity moved, bool is_busy) {
   }
   const std::uint64_t stamp = kind_.has_copies ? moved.stamp : 0;
   if (stamp != 0) moved.copy.unsaved_calls = 0;
-  // Between states with copies, `restore` decides.
+  // If either state has a record at the replicas, the present state stays until `restore` decides.
   if (exists() && (stamp_ != 0 || stamp != 0 || !replaces(moved.copy, copy_, kind_.has_store))) {
     copy_.fence = std::max(copy_.fence, moved.copy.fence);
     count_lost(moved.copy.unsaved_calls);
@@ -90,7 +90,7 @@ bool entity_state::merge(moved_entity moved, bool is_busy) {
   if (exists()) moved.copy.fence = std::max(copy_.fence, moved.copy.fence);
   count_lost(copy_.unsaved_calls);
   replace(std::move(moved));
-  // A node without copies has changed it, so it is newer than any record.
+  // An unsaved state was changed by a node without copies, so it may overwrite any record.
   stamp_ = kind_.has_copies && is_unsaved() ? record_write::any_base : stamp;
   return true;
 }
@@ -104,7 +104,8 @@ bool entity_state::merge_arrived() {
 
 std::optional<moved_entity> entity_state::for_next_owner() const {
   if (exists()) return to_moved_entity();
-  if (wants_load) return moved_entity{driver_.key(), {}, {}, {}};  // The next owner loads it.
+  // An entity without JSON tells the next owner to load the state from the store.
+  if (wants_load) return moved_entity{driver_.key(), {}, {}, {}};
   return std::nullopt;
 }
 

@@ -17,7 +17,7 @@ namespace gossamer::entities {
 struct entity_timer {
   std::string name;
   std::uint64_t due = 0;
-  std::uint64_t period = 0;  // 0: it fires once
+  std::uint64_t period = 0;  // 0 for a timer that fires once.
   bytes request{};
 };
 
@@ -30,10 +30,11 @@ class entity_timers {
  public:
   static constexpr std::size_t count_max = 1024;
 
-  /// Replaces the timer of that name. False if there would be more than `count_max`.
+  /// Adds a timer, or replaces the timer with its name. Returns false if there would be more than
+  /// `count_max`.
   [[nodiscard]] bool set(entity_timer timer);
   bool cancel(std::string_view name);
-  /// Null if there is none.
+  /// Returns the timer with this name, or null.
   [[nodiscard]] const entity_timer* find(std::string_view name) const;
   [[nodiscard]] bool empty() const { return timers_.empty(); }
   [[nodiscard]] std::size_t size_bytes() const;
@@ -42,9 +43,10 @@ class entity_timers {
   /// Removes `next`, which is due. A repeating timer moves to its first time after `now`.
   void fire(std::uint64_t now);
 
-  /// ASCII, and empty without timers. Every later release must read it.
+  /// Encodes the timers as ASCII, or as an empty text if there are none. Every later release must
+  /// be able to read this format.
   [[nodiscard]] std::string text() const;
-  /// Empty if the text is malformed.
+  /// Decodes the result of `text`. Returns nothing if the text is malformed.
   [[nodiscard]] static std::optional<entity_timers> from_text(std::string_view text);
 
   template <class Io>
@@ -53,7 +55,8 @@ class entity_timers {
   }
 
  private:
-  std::vector<entity_timer> timers_;  // by time, and then in the order in which they were set
+  /// Sorted by time, and then in the order in which the timers were set.
+  std::vector<entity_timer> timers_;
 };
 
 }  // namespace gossamer::entities

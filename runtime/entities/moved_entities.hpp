@@ -1,4 +1,4 @@
-// The entities in a `shard_part`, and their bytes. Pure.
+// Encodes entities for their move to another node, as the content of a `shard_part`. Pure.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -12,18 +12,18 @@
 
 namespace gossamer::entities {
 
-/// An entity between two nodes, and until its first call on the second one.
+/// An entity with its state as JSON: during a move, and until its first call on the new node.
 struct moved_entity {
   std::string key;
   entity_copy copy;
   std::string json;
   std::vector<bytes> attachments;
   entity_timers timers{};
-  std::uint64_t stamp = 0;  // of its record in record_store.hpp; 0: it has none
+  std::uint64_t stamp = 0;  // The stamp of the entity's record (record_store.hpp), or 0 for none.
 };
 
 [[nodiscard]] bytes write_entities(const std::vector<moved_entity>& entities);
-/// Also reads the parts of release 0.3. Empty if the input is malformed.
+/// Decodes entities, also those of release 0.3. Returns nothing if the input is malformed.
 [[nodiscard]] std::optional<std::vector<moved_entity>> read_entities(std::string_view part);
 
 }  // namespace gossamer::entities

@@ -37,7 +37,8 @@ void record_node::receive(const node_id& sender, std::string_view encoded) {
 
 void record_node::dispatch(const node_id& sender, std::string_view encoded) {
   auto decoded = wire::read_message<record_message>(encoded);
-  // A node that becomes a provider later is told that its messages were lost.
+  // Messages from a node that is not known to have this service are dropped. Once it is known, that
+  // node is told that its messages were lost.
   if (!decoded || !copies_.is_provider(sender)) return;
   std::visit(
       [&](auto& message) {
@@ -155,7 +156,8 @@ void record_node::on_confirmed(shard_index shard) {
 void record_node::on_term(shard_index shard) {
   shards_[shard].replies = {};
   unrestored_.set(shard);
-  // Entities that move away keep running, because the move waits for their handlers.
+  // Only a shard that stays on this node is suspended. Entities that move away keep running,
+  // because the move waits for their handlers.
   if (copies_.term_of(shard) == 0 && copies_.route_of(shard).owner == copies_.roster().self)
     doubt(shard);
 }

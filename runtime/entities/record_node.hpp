@@ -1,14 +1,15 @@
-// Records with copies on several nodes, as a service of the cluster. Entities keep their states in
-// it.
+// Keeps the states of entities on several nodes, as one *record* for each key. A *stamp* identifies
+// the write that has made a record. The driver *watches* the shards whose entities run on this
+// node. runtime/shards/shard_replication.hpp explains shards, owners and terms.
 //
 //     write ══ put ══> the shard's owner: compares, and stores ══ update ══> the replicas
-//     written <══ put_reply ══╝ <═══════════════════════════ confirmation ══╝
+//     on_written <══ put_reply ══╝ <════════════════════════ confirmation ══╝
 //
 // The owner is the node that runs the shard's entities, except during a move. A write is repeated
 // at each new owner until one replies; its stamp keeps it from being applied twice.
 //
-// Pure. The driver must not call it from its own functions.
-// Limits: `window` writes of a shard are on their way. The driver bounds those that wait.
+// Pure. The driver's functions must not call back into this class.
+// Limits: `window` writes of a shard are on their way. The driver bounds the writes that wait.
 #pragma once
 
 #include "runtime/entities/record_store.hpp"
@@ -33,14 +34,14 @@ struct put {
 
 struct put_reply {
   std::uint64_t term = 0;
-  std::uint64_t stamp = 0;  // of the write
-  record_value current;     // without its content if it has that stamp
+  std::uint64_t stamp = 0;  // The stamp of the write that this reply answers.
+  record_value current;     // The owner's value, without its content if it has the write's stamp.
 };
 
 enum class write_status : std::uint8_t {
   stored,
   refused,
-  unknown,  // It was refused, but the current value may build on an earlier attempt.
+  unknown,  // The write was refused, but the current value may build on an earlier attempt.
 };
 
 struct write_result {
@@ -52,20 +53,20 @@ struct write_result {
 class record_node final : private shards::shard_replication::driver {
  public:
   static constexpr std::size_t window = 32;
-  /// Of a key and its content.
+  /// The largest size of a key and its content together.
   static constexpr std::size_t bytes_max = cluster::service_bytes_max - (std::size_t{1} << 20U);
 
   class driver {
    public:
-    /// Never called for this node. It has the messages of one turn, each after its length.
+    /// Sends another node a batch with the messages of one turn, each after its length.
     virtual void send(const node_id& target, bytes encoded) = 0;
-    /// Called once for each write. It is newer than the earlier calls of `restore`.
+    /// Called once for each write. The result is newer than the records of any earlier `restore`.
     virtual void on_written(shard_index shard, write_result result) = 0;
-    /// All records of a watched shard: once this node has them, and whenever another node may have
-    /// changed them.
+    /// Delivers all records of a watched shard: once this node has them, and whenever another node
+    /// may have changed them.
     virtual void restore(shard_index shard, std::vector<record_value> records) = 0;
     /// The entities of a watched shard may be outdated, and must not run until its next `restore`.
-    /// While it is blocked, their calls should fail instead of waiting.
+    /// While `is_blocked`, their calls should fail instead of waiting.
     virtual void suspend(shard_index shard, bool is_blocked) = 0;
 
    protected:
@@ -86,10 +87,11 @@ class record_node final : private shards::shard_replication::driver {
   /// Suspends and restores the shard, if it is watched. Call it before entities arrive from another
   /// node.
   void doubt(shard_index shard);
-  /// See `cluster::service`.
+  /// Suspends all shards after this process has stood still, because another node may serve them.
   void on_pause();
   void on_progress() { copies_.note_progress(); }
-  /// Returns the time for the next call. Also call it soon after the other functions.
+  /// Sends batches and restores shards. Call it at the time that it returns, and soon after each
+  /// other function.
   [[nodiscard]] time_point tick(time_point now);
 
   /// See `shard_replication::leave`.
@@ -130,7 +132,7 @@ class record_node final : private shards::shard_replication::driver {
   std::vector<shard_index> sendable_;
   std::bitset<shard_count> watched_;
   std::bitset<shard_count> unrestored_;
-  std::bitset<shard_count> blocked_;  // as the driver knows it
+  std::bitset<shard_count> blocked_;  // The shards that the driver was last told are blocked.
 };
 
 }  // namespace gossamer::entities

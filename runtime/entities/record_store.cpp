@@ -26,25 +26,27 @@ std::uint64_t last_generation(const record& copy) {
   return copy.epochs.empty() ? 0 : shards::generation_of(copy.epochs.back().term);
 }
 
-/// True if the first record was written in the last term of the second, and then in another one.
+/// True if `candidate` was written in the last term of `rival`, and then in another term.
 bool continues(const record& candidate, const record& rival) {
   const auto shared_epoch =
       std::ranges::find(candidate.epochs, rival.epochs.back().term, &record::epoch::term);
   return candidate.born == rival.born && candidate.epochs.end() - shared_epoch > 1;
 }
 
-/// With a quorum, a later generation has all answered calls of the earlier ones, even if a replica
-/// counts more.
+/// True if `candidate` wins by its generation, the count of its shard's takeovers with a quorum. A
+/// later generation has all answered calls of earlier generations, even if a replica counts more.
 bool supersedes(const record& candidate, const record& rival) {
   if (last_generation(candidate) == 0 || last_generation(rival) == 0) return false;
   if (continues(candidate, rival) || continues(rival, candidate))
     return continues(candidate, rival);
-  // A node without a quorum makes generations begin again, so they overrule only one write.
+  // A node without a quorum makes generations begin again, so a higher generation wins only against
+  // a rival that is at most one write ahead.
   return last_generation(candidate) > last_generation(rival) &&
          rival.writes <= (candidate.born == rival.born ? candidate.writes + 1 : 1);
 }
 
-/// Of two records that were born apart, the later one has started empty, in a partition.
+/// True if `candidate` replaces `rival` in a merge. Of two records that were created separately,
+/// the younger one has started empty, in a partition.
 bool beats(const record& candidate, const record& rival) {
   if (supersedes(candidate, rival) || supersedes(rival, candidate))
     return supersedes(candidate, rival);
@@ -55,6 +57,7 @@ bool beats(const record& candidate, const record& rival) {
          std::tuple(rival.value.content.empty(), rival.answered == 0, rival.born);
 }
 
+// Returns how many answered calls `loser` has had since the two copies diverged.
 std::uint64_t calls_lost(const record& winner, const record& loser) {
   if (winner.born == loser.born && supersedes(winner, loser)) return 0;
   if (winner.born != loser.born) return loser.value.content.empty() ? 0 : loser.answered;
@@ -140,7 +143,7 @@ void record_store::put(shard_index shard, record replacement) {
   if (!is_same) track_tombstone(shard, stored.value);
 }
 
-// A cursor is the next key, which is never the empty one.
+// A cursor is the first key of the next page. The empty key sorts first, so it is never a cursor.
 shards::shard_page record_store::page(shard_index shard, const std::string& cursor) {
   const auto& records = shards_[shard].records;
   wire::field_writer writer;

@@ -1,4 +1,6 @@
-// This node's copies of records: one value for each key, which a write replaces as a whole.
+// Holds this node's copies of entity states, and decides which of two diverged copies stays. A
+// *record* is the value of one key, which a write replaces as a whole.
+// runtime/shards/shard_replication.hpp explains shards and terms.
 //
 // Pure. Limits: a shard remembers its last `tombstones_max` deletions, so that an outdated copy
 // does not bring those records back.
@@ -22,18 +24,18 @@ using shards::shard_index;
 
 struct record_value {
   std::string key;
-  std::uint64_t stamp = 0;  // is unique to the write that has made this value
-  bytes content{};          // empty: the record is deleted
+  std::uint64_t stamp = 0;  // A number that is unique to the write that has made this value.
+  bytes content{};          // Empty if the record is deleted.
 };
 
-/// A compare-and-set.
+/// A compare-and-set: the write applies only if the record still has the stamp `base`.
 struct record_write {
   static constexpr std::uint64_t any_base = ~std::uint64_t{0};
 
   record_value value;
-  std::uint64_t base = 0;   // the stamp that it replaces; 0: the record is new
-  std::uint64_t calls = 0;  // whose answers wait for it
-  std::uint64_t time = 0;   // microseconds since 1970
+  std::uint64_t base = 0;   // The stamp that the write replaces, or 0 for a new record.
+  std::uint64_t calls = 0;  // The number of entity calls whose answers wait for the write.
+  std::uint64_t time = 0;   // Microseconds since 1970.
 };
 
 struct record {
@@ -42,10 +44,11 @@ struct record {
     std::uint64_t calls_before = 0;
   };
   record_value value;
+  /// The time of the record's first write.
   std::uint64_t born = 0;
   std::uint64_t writes = 0;
   std::uint64_t calls = 0;
-  std::uint64_t answered = 0;   // the calls that the replicas have too
+  std::uint64_t answered = 0;   // The number of calls whose changes the replicas have too.
   std::vector<epoch> epochs{};  // The last terms with writes show where two copies have diverged.
 };
 
@@ -58,14 +61,15 @@ class record_store final : public shards::shard_store {
  public:
   static constexpr std::size_t tombstones_max = 1024;
 
-  /// Makes the write if its base is current, and returns it for `apply`. Otherwise returns nothing.
+  /// Makes the write if its base is current, and returns the record encoded for the replicas'
+  /// `apply`. Otherwise returns no bytes.
   [[nodiscard]] bytes write(shard_index shard, const record_write& change, std::uint64_t term);
   void set_answered(shard_index shard, const record_value& value);
-  /// Its stamp is 0 if there is no record.
+  /// Returns the key's value, whose stamp is 0 if there is no record.
   [[nodiscard]] record_value find(shard_index shard, const std::string& key) const;
-  /// Includes the deleted records.
+  /// Returns the values of all records in the shard, including deleted records.
   [[nodiscard]] std::vector<record_value> values(shard_index shard) const;
-  /// The keys whose answered calls merges have discarded since the last call, with their numbers.
+  /// Returns for each key how many answered calls merges have discarded, and clears these counts.
   [[nodiscard]] auto take_losses() { return std::exchange(losses_, {}); }
 
   [[nodiscard]] shards::shard_page page(shard_index shard, const std::string& cursor) override;
@@ -78,7 +82,7 @@ class record_store final : public shards::shard_store {
  private:
   struct shard_records {
     std::map<std::string, record> records;
-    std::list<record_value> tombstones;  // oldest first
+    std::list<record_value> tombstones;  // The deleted records, oldest first.
   };
   void put(shard_index shard, record replacement);
   void track_tombstone(shard_index shard, const record_value& written);

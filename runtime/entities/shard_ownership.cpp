@@ -40,7 +40,7 @@ void shard_ownership::set_roster(const cluster::roster& members, time_point now)
     if (!std::ranges::binary_search(old_providers, id)) unchecked_.insert(id);
   }
   change_view(now);
-  // A member that has only seemed to have ended does not know that this node took its shards.
+  // A member that was wrongly taken for dead does not know that this node has taken its shards.
   for (const node_id& id : other_providers()) {
     if (has_merged && std::ranges::count(old_providers, id) == 0) announce_served(id, true);
   }
@@ -63,8 +63,8 @@ void shard_ownership::lost(const node_id& peer_id, time_point now) {
   start_again(now);
 }
 
-// The entities of a shard that have arrived stay here. The next round finds the rest, if that node
-// still has them.
+// Ends the moves from and to a peer. The entities that have already arrived stay here. The next
+// round of claims finds the rest, if the peer still has them.
 void shard_ownership::forget(const node_id& peer_id) {
   leave_notices_.erase(peer_id);
   for (shard_state& state : shards_) {
@@ -73,7 +73,8 @@ void shard_ownership::forget(const node_id& peer_id) {
   }
 }
 
-// A pull that was sent must end, because its state may be on the way.
+// Gives up the open round of claims, and begins another. A pull that was sent stays open, because
+// its entities may be on the way.
 void shard_ownership::start_again(time_point now) {
   is_round_open_ = false;
   for (shard_state& state : shards_) {
@@ -117,7 +118,8 @@ void shard_ownership::claim(time_point now) {
 }
 
 void shard_ownership::on(const node_id& sender, const shard_claim& message, time_point) {
-  if (is_closed_) return;  // the claimant must wait until this node has saved its entities and gone
+  // The claimant must wait until this node has saved its entities and gone.
+  if (is_closed_) return;
   clock_ = std::max(clock_ + 1, driver_.wall_microseconds());
   claim_answer answer{message.round, clock_};
   for (const shard_index i : message.shards) {
@@ -149,7 +151,7 @@ void shard_ownership::end_round(time_point now) {
   bool may_be_held_twice = false;
   for (shard_state& state : shards_) {
     const bool is_held_twice = state.is_held && !state.holders.empty();
-    if (is_held_twice) state.term = 0;  // Calls wait for the merge.
+    if (is_held_twice) state.term = 0;  // Calls wait until the two copies are merged.
     const bool is_refused = std::exchange(state.is_claimed, false) && !state.may_serve;
     if (is_refused) state.holders.clear();
     may_be_held_twice |= is_held_twice || (is_refused && state.is_held);
@@ -160,7 +162,8 @@ void shard_ownership::end_round(time_point now) {
   advance(now);
 }
 
-// Pulls what it may, serves what is complete, and plans a round for the rest.
+// Pulls claimed shards from their holders, serves the shards that are complete, and plans another
+// round of claims for the rest.
 void shard_ownership::advance(time_point now) {
   auto pulls = static_cast<std::size_t>(std::ranges::count(shards_, true, &shard_state::is_pulled));
   shards_served served;
@@ -262,7 +265,8 @@ void shard_ownership::on(const node_id& sender, const pull_end& message, time_po
 
 // -- leaving --------------------------------------------------------------------------------------
 
-// Nested calls come for as long as this node has a shard.
+// The notices wait until this node has no shard, because until then the handlers of other entities
+// may still call it.
 void shard_ownership::send_leave_notices() {
   if (!is_leaving_ || std::ranges::any_of(shards_, &shard_state::is_held)) return;
   for (const node_id& id : other_providers()) {

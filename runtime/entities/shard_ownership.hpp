@@ -1,7 +1,8 @@
-// Which shards of one entity type this node serves, and how they come and go.
+// Lets only one node at a time serve each shard of an entity type, and moves shards when nodes come
+// and go. A *shard* is a group of keys, and a *term* is one period in which a node serves it.
 //
-// A shard's owner follows from the nodes that have the type and stay (rendezvous hashing). After
-// each change of these, every node claims its shards from all others:
+// A shard's owner follows from the nodes that have the type and stay (rendezvous hashing). Whenever
+// those nodes change, every node claims its shards from all others in a *round*:
 //
 //     owner ── shard_claim ──> all ── claim_answer: held, busy or neither ──> owner
 //     owner ── shard_pull ──> each holder: stops the shard ── shard_part, pull_end ──> owner
@@ -21,7 +22,7 @@
 // can send calls for it, only when a round has settled that shard, or has found no shard held
 // twice.
 //
-// Pure. The driver must not call it from its own functions.
+// Pure. The driver's functions must not call back into this class.
 // Limits: `pulls_max` shards are on their way to this node.
 #pragma once
 
@@ -51,7 +52,7 @@ class shard_ownership {
    public:
     /// Sends a message to a node, which may be this node itself.
     virtual void send(const node_id& target, const entity_message& message) = 0;
-    /// Ends the shard's entities when their calls are done, and then calls `stopped`.
+    /// Ends the shard's entities when their calls are done, and then calls `on_stopped`.
     virtual void stop_shard(shard_index shard) = 0;
     /// Adds entities to a shard, before any later call.
     virtual void import(shard_index shard, bytes entities) = 0;
@@ -75,18 +76,19 @@ class shard_ownership {
   void on(const node_id& sender, const leave_notice& message, time_point now);
   /// Records a term in which another node serves.
   void note_term(std::uint64_t term) { clock_ = std::max(clock_, term); }
-  /// A node serves the shard, so its move has ended.
+  /// Notes that some node serves the shard, so that its move has ended.
   void note_served(shard_index shard) { shards_[shard].is_in_transit = false; }
   /// The shards whose entities were sent, and may not have arrived.
   [[nodiscard]] std::size_t in_transit_count() const;
-  /// The answer to `stop_shard`: all entities of the shard.
+  /// Takes the answer to `stop_shard`. `parts` has all entities of the shard.
   void on_stopped(shard_index shard, const std::vector<bytes>& parts, time_point now);
-  /// A store has refused this term, so the shard needs a higher one.
+  /// Claims the shard again for a higher term, as when a store has refused a save of this term.
   void renew(shard_index shard, std::uint64_t term, time_point now);
 
   /// Begins to leave. Call it after the other nodes were told that this node's service is leaving.
   void leave(time_point now);
-  /// True if no other node stays, or if this one has no shard and gets no call any more.
+  /// True after `leave` if no other node stays, or if this node has no shard and gets no more
+  /// calls.
   [[nodiscard]] bool has_left() const;
   /// From now on this node claims, pulls and gives no shard. The moves that have begun continue.
   void close(time_point now);
@@ -95,10 +97,10 @@ class shard_ownership {
 
   /// The term in which this node serves the shard, or 0 while it accepts no calls for the shard.
   [[nodiscard]] std::uint64_t term_of(shard_index shard) const { return shards_[shard].term; }
-  /// True from `stop_shard` until `stopped`.
+  /// True from `stop_shard` until `on_stopped`.
   [[nodiscard]] bool is_stopping(shard_index shard) const { return shards_[shard].is_stopping; }
   [[nodiscard]] const node_id& owner_of(shard_index shard) const { return shards_[shard].owner; }
-  /// True for this node, and for others that have the type.
+  /// True for this node, and for other nodes that have the entity type.
   [[nodiscard]] bool is_provider(const node_id& id) const;
 
   void tick(time_point now);
@@ -111,16 +113,18 @@ class shard_ownership {
   struct shard_state {
     node_id owner;
     std::uint64_t term = 0;
-    bool is_held = false;          // its entities are here
-    bool is_settled = false;       // no other node of the present roster holds it
-    bool is_claimed = false;       // in the open round
-    std::vector<node_id> holders;  // that must be pulled; the first one is, if `is_pulled`
+    bool is_held = false;     // The shard's entities are on this node.
+    bool is_settled = false;  // No other node of the present roster holds the shard.
+    bool is_claimed = false;  // The open round claims the shard.
+    /// The nodes from which the shard must be pulled. If `is_pulled`, the first has been asked.
+    std::vector<node_id> holders;
     bool is_pulled = false;
-    bool may_serve = false;  // after these pulls
+    bool may_serve = false;  // This node may serve the shard once it has pulled from all holders.
     bool is_stopping = false;
     bool is_doubted = false;
     bool is_in_transit = false;
-    std::optional<node_id> target;  // of a shard that stops; empty if it has gone
+    /// The node to which a stopping shard moves. Empty if that node has gone.
+    std::optional<node_id> target;
     [[nodiscard]] bool is_busy() const { return is_claimed || !holders.empty() || is_stopping; }
   };
 
@@ -130,8 +134,8 @@ class shard_ownership {
   void claim(time_point now);
   void end_round(time_point now);
   void advance(time_point now);
-  /// With `includes_target_shards`, an unchecked node also learns which of its own shards are
-  /// served here.
+  /// Tells a node the terms of the shards served here. With `includes_target_shards`, a node in
+  /// `unchecked_` also learns which of its own shards are served here.
   void announce_served(const node_id& target, bool includes_target_shards = false);
   void send_leave_notices();
   [[nodiscard]] std::vector<node_id> other_providers() const;
@@ -143,12 +147,12 @@ class shard_ownership {
   std::uint64_t clock_ = 0;
   std::uint64_t round_ = 0;
   bool is_round_open_ = false;
-  std::set<node_id> unanswered_;  // in the open round
-  std::set<node_id> unchecked_;   // These nodes may hold shards that this one holds too.
+  std::set<node_id> unanswered_;  // The nodes that have not answered the open round.
+  std::set<node_id> unchecked_;   // These nodes may hold shards that this node holds too.
   time_point claim_at_ = time_point::max();
   bool is_leaving_ = false;
   bool is_closed_ = false;
-  std::map<node_id, bool> leave_notices_;  // whether each one is answered
+  std::map<node_id, bool> leave_notices_;  // For each notified peer, whether it has answered.
 };
 
 }  // namespace gossamer::entities

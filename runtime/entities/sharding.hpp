@@ -1,10 +1,12 @@
-// One type of entities on one node: its shards, its calls, and the calls of others that it runs.
+// Spreads the entities of one type over the cluster. It joins `shard_ownership`, which decides
+// where each group of keys (a *shard*) is served, with `entity_calls`, which sends this node's
+// calls there. It also admits the calls that arrive.
 //
-//     call ──> entity_calls ══> the owner's sharding ──> driver: execute ──> executed ══> finished
+//     call ──> entity_calls ══> the owner's sharding ──> execute ──> on_executed ══> on_finished
 //
-// Pure. It knows shards and calls, but no entity: those are the driver's. The driver must not call
-// it from its own functions. Limits: `call_limits` for this node's calls, and twice as much for
-// those that it runs.
+// Pure. The entities themselves belong to the driver, whose functions must not call back into this
+// class.
+// Limits: `call_limits` for this node's calls, and twice as much for the calls that it runs.
 #pragma once
 
 #include "runtime/entities/entity_calls.hpp"
@@ -23,7 +25,8 @@ struct call_ticket {
   node_id caller;
   std::uint64_t number = 0;
   std::size_t size_bytes = 0;
-  /// A nested call for a shard that stops. Once that has stopped, the driver answers `wrong_term`.
+  /// True for a call from an entity's handler to a stopping shard. Once the shard has stopped, the
+  /// driver answers `wrong_term`.
   bool is_late = false;
 };
 
@@ -32,11 +35,11 @@ class sharding final : private shard_ownership::driver, private entity_calls::dr
   class driver {
    public:
     virtual void send(const node_id& target, const entity_message& message) = 0;
-    /// Runs the call after the earlier ones for its key, and then calls `executed`.
+    /// Runs the call after the earlier calls for its key, and then calls `on_executed`.
     virtual void execute(const call_ticket& ticket, shard_index shard, entity_call call) = 0;
     /// This node serves the shard in a new term.
     virtual void on_served(shard_index /*shard*/, std::uint64_t /*term*/) {}
-    /// The shard has another owner, so `stop_shard` follows, or else `on_served`.
+    /// The shard has another owner, so `stop_shard` follows, or `on_served` if it stays after all.
     virtual void on_reassigned(shard_index /*shard*/) {}
     // See shard_ownership::driver and entity_calls::driver.
     virtual void stop_shard(shard_index shard) = 0;
