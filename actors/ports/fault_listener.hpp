@@ -1,4 +1,5 @@
-// A `client` that also derives from this learns the cause of a transport error, right before its
+// Tells the Socket.IO side of a session the cause of a transport error. A `client` (see
+// gossamer/engine_session.hpp) that also derives from this class gets the cause right before its
 // `on_close`. The cause is a name from gateway/engineio/close_cause.hpp, and outlives the session.
 //
 // Runs on: the session's lane. The function must neither send nor close the session.

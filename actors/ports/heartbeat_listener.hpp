@@ -1,4 +1,6 @@
-// A `client` that also derives from this learns how far its peer has read.
+// Tells the Socket.IO side of a session how far the remote program has read, which recovery needs
+// to know. A `client` (see gossamer/engine_session.hpp) gets the calls if it also derives from this
+// class.
 //
 // Runs on: the session's lane. The functions must not close the session.
 #pragma once
@@ -7,9 +9,9 @@ namespace gossamer::detail {
 
 class heartbeat_listener {
  public:
-  /// A ping is queued behind all that was sent so far.
+  /// Reports that a ping is queued behind all that was sent so far.
   virtual void on_ping() = 0;
-  /// The peer has answered all pings, so it has read all that was sent before the last one.
+  /// Reports that the peer has answered all pings, so it has read all that preceded the last ping.
   virtual void on_pong() = 0;
 
  protected:

@@ -1,4 +1,5 @@
-// What a handler receives to finish an event later: the ack that a client waits for, and `next`.
+// Lets a handler or a middleware finish its work after it has returned. `ack` answers a client's
+// event, and `next` passes on a middleware's decision.
 #pragma once
 
 #include "gossamer/detail/operations.hpp"
@@ -12,8 +13,9 @@
 
 namespace gossamer {
 
-/// The answer to one event. A cheap value; any thread. Only the first call sends. Calls do nothing
-/// after a disconnect, after the end of the server, or if the client wants no answer.
+/// Sends the answer to one event. It is a cheap value for any thread. Only the first call sends.
+/// Calls do nothing after a disconnect, after the end of the server, or if the client wants no
+/// answer.
 class ack {
  public:
   ack() = default;
@@ -44,6 +46,7 @@ class ack {
     socketio::ack_id id;
     std::atomic<bool> used{false};
   };
+  /// Marks the ack as used. Returns true if the client waits for an answer and has got none yet.
   [[nodiscard]] bool first_use() const { return wanted() && !state_->used.exchange(true); }
   std::shared_ptr<state> state_;
 };
@@ -85,8 +88,8 @@ class typed_ack : private ack {
   }
 };
 
-/// Tells the server that the client, or the event, passes a middleware. A cheap value; any thread.
-/// Only the first call counts, and none after the end of the socket or the server.
+/// Tells the server whether a client, or an event, passes a middleware. It is a cheap value for any
+/// thread. Only the first call counts, and no call counts after the socket or the server has ended.
 class next {
  public:
   using done_handler = std::function<void(admission)>;

@@ -1,4 +1,5 @@
-// For programs that use CAF: sockets as actors. The only public header that includes CAF.
+// Connects a program's CAF actors with sockets and rooms. This is the only public header that
+// includes CAF. A lane is one of the server's threads; see docs/threads.md.
 //
 // Every Socket.IO socket is an actor. Its handle, from `actor_of`, accepts the messages below, can
 // be monitored and linked, and ends when the socket disconnects. Messages to it keep their order
@@ -6,9 +7,9 @@
 //
 // Any actor can be a member of a room, which is a CAF group:
 //
-//     self->join(room);   // of io.room("/desk", "lobby"): a room_event for each broadcast to it
-//
-//     self->send(room, gossamer::make_event("said", "hi"));   // to all in the room but `self`
+//     const caf::group room = io.room("/desk", "lobby");
+//     self->join(room);   // The actor gets a room_event for each broadcast to the room.
+//     self->send(room, gossamer::make_event("said", "hi"));   // All other members get the event.
 //
 // A member gets one room_event for each of its rooms that a broadcast is for, in FIFO order for
 // each sender and room, and none if it is in a room of `except`. It does not count in room_size and
@@ -19,8 +20,8 @@
 //
 // A handler asks an actor on behalf of its socket, see `request`:
 //
-//     io.on("price", [desk](gossamer::socket s, std::string symbol, gossamer::ack reply) {
-//       gossamer::request(s, desk, 2s, price_wanted{symbol}).answer<double>(reply);
+//     io.on("price", [desk](gossamer::socket client, std::string symbol, gossamer::ack reply) {
+//       gossamer::request(client, desk, 2s, price_wanted{symbol}).answer<double>(reply);
 //     });
 #pragma once
 
@@ -58,19 +59,19 @@ struct emit_event {
   std::string name;
   args arguments;
 };
-/// An event with any values that `socket.emit` accepts.
+/// Builds an `emit_event` from any values that `socket.emit` accepts.
 template <class... Ts>
 [[nodiscard]] emit_event make_event(std::string name, const Ts&... values) {
   return {std::move(name), make_args(values...)};
 }
-/// Puts the socket into rooms, or takes it out of them.
+/// These two messages put the receiving socket into rooms, and take it out of rooms.
 struct join_rooms {
   std::vector<std::string> names;
 };
 struct leave_rooms {
   std::vector<std::string> names;
 };
-/// Ends the socket; with `close` the client's whole connection.
+/// Ends the receiving socket. With `close`, the client's whole connection ends.
 struct disconnect_socket {
   bool close = false;
 };
@@ -81,10 +82,12 @@ struct room_event {
   std::string room;
   std::string name;
   args arguments;
-  std::string from;  // id of the socket whose handler emitted it (`socket.to(room)`), or empty
+  /// The id of the socket that emitted the event with `socket.to(room)`. Empty for other senders.
+  std::string from;
 };
 
-/// The lanes of the program's own actor system. The options of `server` describe them.
+/// The options for the lanes of a program's own actor system. `gossamer::options` describes the
+/// fields of the same names.
 struct system_options {
   std::size_t lanes = 0;
   bool polled = false;
@@ -100,24 +103,26 @@ struct system_options {
 /// `system.groups().get("room", "/desk,lobby")` is a room of the oldest server with that namespace.
 /// Call it once, before you construct the system.
 void configure(caf::actor_system_config& config, const system_options& settings);
-/// With this number of lanes. 0: one for each core.
+/// Configures the system with default options and this number of lanes. 0 means one for each core.
 void configure(caf::actor_system_config& config, std::size_t lanes = 0);
 
-/// A room as a group. The room lives as long as a handle to the group. Empty if the server has
-/// stopped. A parent namespace has no rooms of its own: actors join those of its children. Any
-/// thread.
+/// Returns a room as a group, or an empty group if the server has stopped. The room lives as long
+/// as a handle to the group. A parent namespace has no rooms of its own, so actors join the rooms
+/// of its children.
+/// Runs on: any thread.
 [[nodiscard]] caf::group room_of(const nsp& space, std::string_view room);
 
-/// The actor of a socket; empty if the socket is gone. *Lane*.
+/// Returns the actor of a socket, or an empty handle if the socket is gone.
+/// Runs on: the socket's lane, in a callback.
 [[nodiscard]] caf::actor actor_of(const socket& target);
 
 class entity;
-/// The actor of an entity, in its handler. It can be monitored, and ends when the entity stops or
-/// moves. An exit message stops the entity as if it were idle.
+/// Returns the actor of the entity whose handler is running. The actor can be monitored, and ends
+/// when the entity stops or moves. An exit message stops the entity as if it were idle.
 [[nodiscard]] caf::actor actor_of(entity& self);
 
-/// A socket's disconnect reason as `down_msg` and `exit_msg` have it: category `sio`, and the
-/// number of the reason + 1 as code.
+/// Converts a socket's disconnect reason to the error in its `down_msg` and `exit_msg`. The
+/// category is `sio`, and the code is the number of the reason plus 1.
 [[nodiscard]] caf::error exit_reason_of(disconnect_reason reason);
 
 namespace detail {
@@ -128,10 +133,10 @@ struct actor_answer {
   error_code code;
   caf::error why;  // CAF's error, or `code` in category `gossamer`
 };
-/// `values` as a T; a T of void stands for no values.
+/// Converts the values of a response to a T. A T of void stands for a response without values.
 template <class T>
 [[nodiscard]] result<T> answer_as(actor_answer& response) {
-  // In place, because a T such as bool could be made from an error code.
+  // The result is constructed in place, because a T such as bool could be made from an error code.
   if (response.code) return result<T>(boost::system::in_place_error, response.code);
   if constexpr (std::is_void_v<T>) {
     if (response.values.empty()) return {};
@@ -145,10 +150,11 @@ template <class T>
 }
 
 using answer_handler = std::function<void(actor_answer)>;
-/// On whose behalf an actor is asked: of a socket, or of a namespace.
+/// The socket or namespace on whose behalf an actor is asked.
 using requester = std::variant<socket_ref, nsp_ref>;
-/// `done` is called once: on the socket's lane, on that of the calling handler, or on the first one
-/// if the caller is no handler. At once if nothing can be asked.
+/// Sends a request to an actor, and calls `done` once: on the socket's lane, or else on the lane of
+/// the calling handler, or else on the first lane. If the request cannot be sent, `done` is called
+/// at once.
 void ask_actor(const requester& origin, caf::strong_actor_ptr target, caf::message message,
                std::chrono::milliseconds timeout, answer_handler done);
 [[nodiscard]] task<actor_answer> ask_actor(requester origin, caf::strong_actor_ptr target,
@@ -158,6 +164,7 @@ void ask_actor(const requester& origin, caf::strong_actor_ptr target, caf::messa
   return socket == nullptr ? std::get<nsp_ref>(origin) : socket->in();
 }
 
+/// Finds the parameter type of a callback, which is void if the callback has no parameter.
 template <class F>
 struct answer_parameter : answer_parameter<decltype(&F::operator())> {};
 template <class C, class R, class P>
@@ -175,17 +182,18 @@ struct answer_parameter<R (C::*)()> : answer_parameter<R (C::*)() const> {};
 
 }  // namespace detail
 
-/// A request to an actor, which `then`, `answer` or `as` sends. They complete once, like a handler
-/// of the socket; without one, on the lane of the caller:
-///   - with the answer;
-///   - `errc::ack_timeout`: there was none in time;
+/// A request to an actor, which `then`, `answer` or `as` sends. The request completes once, as a
+/// handler of its socket, or on the caller's lane if it has no socket. Its result is one of these:
+///   - the answer;
+///   - `errc::ack_timeout`: no answer has come in time;
 ///   - `errc::disconnected`: the socket has disconnected; its `disconnect` handlers run later;
 ///   - `errc::bad_arguments`: the answer is not a T;
 ///   - `errc::request_failed`: the actor answered with an error, or had ended before. If it ends
 ///     later without an answer, the request ends by its timeout;
 ///   - the other errors of errc, if the actor is on another node.
-/// Limits: 65,536 open requests and acks for each socket. 262,144 requests without a socket in a
-/// process; further ones get `errc::lane_full`. When the server stops, these are dropped.
+/// Limits: a socket may have 65,536 open requests and acks. A process may have 262,144 requests
+/// without a socket; further requests get `errc::lane_full`. Requests without a socket are dropped
+/// when the server stops.
 class [[nodiscard]] actor_request {
  public:
   actor_request(const detail::requester& origin, caf::strong_actor_ptr target, caf::message message,
@@ -195,15 +203,16 @@ class [[nodiscard]] actor_request {
         message_(std::move(message)),
         timeout_(timeout) {}
 
-  /// `on_answer(result<T>)`.
+  /// Sends the request, and calls `on_answer(result<T>)` with its result.
   template <class F>
   void then(F on_answer) {
     using value = typename detail::answer_parameter<F>::type::value_type;
     send([on_result = detail::callback(origin_nsp(), "request", std::move(on_answer))](
              detail::actor_answer response) { on_result(detail::answer_as<value>(response)); });
   }
-  /// `on_answer(T)`, or `on_answer()` for an answer without values. `on_error(const caf::error&)`
-  /// gets the error of the actor or CAF, or one of category `gossamer` with the number of the errc.
+  /// Sends the request, and calls `on_answer(T)`, or `on_answer()` for an answer without values.
+  /// `on_error(const caf::error&)` gets the error of the actor or CAF, or an error of category
+  /// `gossamer` with the number of the errc.
   template <class F, class E>
   void then(F on_answer, E on_error) {
     using value = typename detail::answer_parameter<F>::type;
@@ -220,7 +229,7 @@ class [[nodiscard]] actor_request {
       }
     });
   }
-  /// Gives the answer, a T, to the client's ack. An error becomes a failure.
+  /// Sends the request, and gives its answer, a T, to the client's ack. An error becomes a failure.
   template <class T>
   void answer(ack reply) {
     send([reply = std::move(reply)](detail::actor_answer response) {
@@ -233,14 +242,14 @@ class [[nodiscard]] actor_request {
       }
     });
   }
-  /// For coroutines: `co_await gossamer::request(...).as<T>()`.
+  /// Returns the request as a task for coroutines: `co_await gossamer::request(...).as<T>()`.
   template <class T>
   [[nodiscard]] task<result<T>> as() {
     return convert<T>(
         detail::ask_actor(origin_, std::move(target_), std::move(message_), timeout_));
   }
 
-  /// An errc as the error of `then`.
+  /// Converts an errc to the error that `then` passes to `on_error`.
   [[nodiscard]] static caf::error error_of(const error_code& code);
 
  private:
@@ -260,12 +269,13 @@ class [[nodiscard]] actor_request {
   std::chrono::milliseconds timeout_;
 };
 
-/// Another name that released programs use.
+/// An older name of `actor_request`, which released programs use.
 using socket_request = actor_request;
 
 namespace detail {
-/// What `request` returns. A request with a name has outlived the temporaries of its arguments, so
-/// it can always be awaited.
+/// The result of `request`. It refuses an await in which g++ 12 would destroy an argument twice
+/// (see task.hpp). A request in a variable has outlived the temporaries of its arguments, so it can
+/// always be awaited.
 template <await_hazard Hazard>
 class [[nodiscard]] prepared_request : public actor_request {
  public:
@@ -295,7 +305,7 @@ template <class Handle, class... Ts>
                            std::chrono::milliseconds timeout, Ts&&... values) {
   return detail::prepare_request(on_behalf_of.ref(), target, timeout, std::forward<Ts>(values)...);
 }
-/// The same where there is no socket: in routes, handshake middleware and functions of
+/// Asks an actor from code that has no socket: routes, handshake middleware and functions of
 /// `server::after`. The answer comes on the lane of the caller.
 template <class Handle, class... Ts>
 [[nodiscard]] auto request(const nsp& on_behalf_of, const Handle& target,

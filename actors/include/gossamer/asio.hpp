@@ -1,12 +1,13 @@
-// Operations of Boost.Asio in a handler that is a coroutine:
+// Lets a handler that is a coroutine await operations of Boost.Asio:
 //
 //     asio::ip::tcp::socket peer{asio::system_executor()};
-//     const auto size = co_await peer.async_read_some(asio::buffer(room), gossamer::use_lane);
+//     const auto size = co_await peer.async_read_some(asio::buffer(input), gossamer::use_lane);
 //     if (!size) co_return size.error().message();
 //
 // The operation runs where its Asio object does: on an io_context of the program, or on Asio's own
-// threads, as here. Then the coroutine continues on its lane. It is as with `completion`: see there
-// for what happens if the server stops, or the io_context is destroyed.
+// threads, as here. Then the coroutine continues on its lane, the server thread on which it began.
+// The wait is a `completion`, so waiting.hpp says what happens if the server stops, or if the
+// io_context is destroyed.
 #pragma once
 
 #include "gossamer/result.hpp"
@@ -21,7 +22,7 @@
 
 namespace gossamer {
 
-/// A completion token of Asio. The operation returns what `co_await` turns into
+/// A completion token of Asio. Awaiting an operation with this token gives
 ///   - result<T>, if its handler gets an error_code and a T; result<> for the error_code alone, and
 ///     a result of a tuple for several values;
 ///   - T, or a tuple, if its handler gets no error_code.
@@ -30,6 +31,7 @@ inline constexpr use_lane_t use_lane;
 
 namespace detail {
 
+/// Packs a list of types into one type: void for none, the type itself for one, and else a tuple.
 template <class... Ts>
 struct one_value {
   using type = std::tuple<Ts...>;
@@ -43,7 +45,7 @@ struct one_value<> {
   using type = void;
 };
 
-/// What `co_await` gives for a handler with these parameters.
+/// Converts the parameters of an Asio handler to the value that `co_await` gives.
 template <class... Ts>
 struct asio_outcome {
   using type = typename one_value<Ts...>::type;
@@ -84,7 +86,8 @@ class boost::asio::async_result<gossamer::use_lane_t, void(Ts...)> {
 
   template <class Initiation, class... Args>
   static return_type initiate(Initiation&& begin, const gossamer::use_lane_t&, Args&&... args) {
-    // Shared, because some of Asio's functions and arguments can only be moved.
+    // The call is held by a shared pointer, because some of Asio's functions and arguments can only
+    // be moved.
     auto call = std::make_shared<std::tuple<std::decay_t<Initiation>, std::decay_t<Args>...>>(
         std::forward<Initiation>(begin), std::forward<Args>(args)...);
     const auto when_awaited = [call = std::move(call)](auto done) {

@@ -2,9 +2,9 @@
 // document. So both ends are checked from one place, the program's own `event`s.
 //
 //     int main() {
-//       gossamer::contract all("Trading", "1.0.0");
-//       all.from_clients(place, cancel).to_clients(filled);
-//       std::cout << all.typescript();
+//       gossamer::contract trading("Trading", "1.0.0");
+//       trading.from_clients(place, cancel).to_clients(filled);
+//       std::cout << trading.typescript();
 //     }
 //
 // Runs on: any thread, one at a time.
@@ -25,7 +25,7 @@ namespace gossamer {
 
 namespace detail {
 
-/// A C++ type as it is in JSON.
+/// Describes the JSON form of a C++ type.
 struct json_shape {
   enum class kind : std::uint8_t {
     any,
@@ -35,12 +35,12 @@ struct json_shape {
     number,
     string,
     binary,
-    list,      // of parts[0]
-    tuple,     // of these parts
-    map,       // from strings to parts[0]
-    choice,    // one of these parts
-    optional,  // parts[0], null or nothing
-    named,     // a struct or an enum, by its type
+    list,      // An array whose items have the shape parts[0].
+    tuple,     // An array with one item for each of `parts`.
+    map,       // An object whose values have the shape parts[0].
+    choice,    // A value with any one of the shapes in `parts`.
+    optional,  // A value with the shape parts[0], which may also be null or missing.
+    named,     // A struct or an enum. `type` is its key in `named_shapes`.
   };
   kind what = kind::any;
   std::vector<json_shape> parts{};
@@ -49,14 +49,14 @@ struct json_shape {
 
 /// A struct or an enum that an event uses.
 struct named_shape {
-  std::string cpp_name;                                       // `trading::order`
-  std::vector<std::pair<std::string, json_shape>> members{};  // of a struct
-  std::vector<std::string> enumerators{};                     // of an enum
+  std::string cpp_name;                                       // For example `trading::order`.
+  std::vector<std::pair<std::string, json_shape>> members{};  // Only a struct has members.
+  std::vector<std::string> enumerators{};                     // Only an enum has enumerators.
 };
 using named_shapes = std::map<std::type_index, named_shape>;
 [[nodiscard]] std::string cpp_name_of(const std::type_info& type);
 
-/// Adds the structs and enums that it finds to `registry`.
+/// Returns the shape of the type Given, and adds the structs and enums in it to `registry`.
 template <class Given>
 json_shape shape_of(named_shapes& registry);
 
@@ -94,7 +94,7 @@ template <class T>
 json_shape struct_or_enum(named_shapes& registry) {
   json_shape reference{json_shape::kind::named, {}, typeid(T)};
   const auto [entry, is_new] = registry.emplace(typeid(T), named_shape{cpp_name_of(typeid(T))});
-  if (!is_new) return reference;  // it may contain itself
+  if (!is_new) return reference;  // This ends the recursion for a struct that contains itself.
   if constexpr (std::is_enum_v<T>) {
     boost::mp11::mp_for_each<boost::describe::describe_enumerators<T>>(
         [&](auto enumerator) { registry.at(typeid(T)).enumerators.emplace_back(enumerator.name); });
@@ -142,7 +142,7 @@ json_shape shape_of(named_shapes& registry) {
   } else if constexpr (requires { json_codec<T>::uses_description; }) {
     return struct_or_enum<T>(registry);
   } else {
-    return {kind::any};  // boost::json::value, or a json_codec of the program's own
+    return {kind::any};  // T is boost::json::value, or has the program's own json_codec.
   }
 }
 
@@ -161,21 +161,23 @@ class contract {
   explicit contract(std::string title, std::string version = "1.0.0", std::string nsp = "/")
       : title_(std::move(title)), version_(std::move(version)), nsp_(std::move(nsp)) {}
 
-  /// Events that clients send, and those that the server sends.
+  /// Adds events that clients send.
   template <class... Events>
   contract& from_clients(const Events&... events) {
     (from_clients_.push_back(describe(events)), ...);
     return *this;
   }
+  /// Adds events that the server sends.
   template <class... Events>
   contract& to_clients(const Events&... events) {
     (to_clients_.push_back(describe(events)), ...);
     return *this;
   }
 
-  /// A module for `io<ServerToClientEvents, ClientToServerEvents>()` of socket.io-client 4.
+  /// Returns a TypeScript module for `io<ServerToClientEvents, ClientToServerEvents>()` of
+  /// socket.io-client 4.
   [[nodiscard]] std::string typescript() const;
-  /// AsyncAPI 3.0, as JSON. The payload of a message is the list of its arguments.
+  /// Returns an AsyncAPI 3.0 document as JSON. A message's payload is the list of its arguments.
   [[nodiscard]] std::string asyncapi() const;
 
  private:

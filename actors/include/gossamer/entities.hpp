@@ -5,10 +5,11 @@
 //     inline constexpr gossamer::event<int(int)> add{"add"};
 //
 //     auto counters = io.entities<counter>("counter");
-//     counters.on(add, [](counter& state, int more) { return state.value += more; });
+//     counters.on(add, [](counter& state, int amount) { return state.value += amount; });
 //     const gossamer::result<int> sum = co_await counters.call("ada", add, 2);
 //
-// docs/entities.md says what a crash and a partition can do.
+// docs/entities.md says what a crash and a partition can do. A lane is one of the server's threads;
+// see docs/threads.md.
 #pragma once
 
 #include "gossamer/detail/entity_erasure.hpp"
@@ -37,17 +38,18 @@ namespace gossamer {
 
 class server;
 
-/// Where the state of a starting entity comes from. `restored` is from a copy, or from before an
-/// abandoned handler. With a store it is never `created`.
+/// The source of a starting entity's state. `restored` means a copy, or the state from before an
+/// abandoned handler. An entity with a store never starts as `created`.
 enum class entity_start : std::uint8_t { created, loaded, moved, restored };
 BOOST_DESCRIBE_ENUM(entity_start, created, loaded, moved, restored)
 
-/// Why an entity stops on this node. `idle` includes `entity::stop`, and after `replaced` it
-/// continues with another state.
+/// The reason why an entity stops on this node. `idle` includes `entity::stop`. After `replaced`,
+/// the entity continues with another state.
 enum class entity_stop : std::uint8_t { idle, erased, moved, replaced, server_stopped };
 BOOST_DESCRIBE_ENUM(entity_stop, idle, erased, moved, replaced, server_stopped)
 
-/// The entity whose handler runs. Valid until the handler ends, which is when its changes count.
+/// A handler's access to its own entity. The object is valid until the handler ends, and the
+/// changes made through it take effect then.
 class entity {
   using any_duration = std::chrono::duration<double, std::milli>;
 
@@ -77,8 +79,8 @@ class entity {
                   "gossamer: a timer moves between nodes, so it takes a typed event and its "
                   "values, not a function");
   }
-  /// The same for a timer that repeats, with a period of at least 1 ms. It fires once for all
-  /// periods that it has missed.
+  /// Works like `after`, but the timer repeats, with a period of at least 1 ms. A late timer fires
+  /// once for all periods that it has missed.
   template <class Answer, class... Arguments, class... Ts>
   void every(std::string_view name, any_duration period,
              const typed_event<Answer, Arguments...>& contract, const Ts&... values) {
@@ -86,9 +88,9 @@ class entity {
     const socketio::lossless_scope lossless;
     set_timer(name, period, true, contract.name, make_args(values...));
   }
-  /// False if there is no such timer.
+  /// Cancels the timer with this name. Returns false if there is no such timer.
   bool cancel(std::string_view name);
-  /// Empty if there is no such timer.
+  /// Returns the time until the timer with this name fires, or nothing if there is no such timer.
   [[nodiscard]] std::optional<std::chrono::milliseconds> time_left(std::string_view name) const;
 
  protected:
@@ -104,7 +106,8 @@ class entity {
                  const args& values);
 };
 
-/// All entities of one name. A cheap value, which may outlive the server. Any thread.
+/// A handle to all entities of one type. It is a cheap value for any thread, and may outlive the
+/// server.
 template <class State>
 class entity_type {
  public:
@@ -149,7 +152,7 @@ class entity_type {
                   "gossamer: on_start takes (State&, gossamer::entity&, gossamer::entity_start)");
     return on(event<entity_start>{detail::entity_start_event}, std::move(handler));
   }
-  /// Sets what runs last whenever a started entity stops on a node, except in a crash.
+  /// Sets the handler that runs last whenever a started entity stops on a node, except in a crash.
   /// Runs on: the entity's lane.
   template <class Handler>
   const entity_type& on_stop(Handler handler) const {
@@ -165,8 +168,8 @@ class entity_type {
   }
 
   /// Calls the entity with this key, wherever it is, and starts it if necessary. The call is sent
-  /// when it is awaited, and the coroutine continues on its lane, or else on the first one. The
-  /// calls of one lane or thread to one key run in that order.
+  /// when it is awaited. The coroutine continues on its lane, or on the first lane if it had none.
+  /// The calls of one lane or thread to one key run in the order in which they were sent.
   /// Errors, if the call was not applied: `entity_unavailable`, `lane_full` (a limit),
   /// `not_supported` (no handler), `bad_arguments`, `server_stopped`, `call_cycle`. If it ran:
   /// `request_failed` (the handler threw, or answered another type). If nobody knows:
@@ -181,12 +184,12 @@ class entity_type {
                                                  std::string(contract.name), make_args(values...)));
   }
 
-  /// A call whose handler runs `entity::erase`.
+  /// Deletes the entity with this key, by a call whose handler runs `entity::erase`.
   [[nodiscard]] task<result<void>> erase(std::string_view key) const {
     return call(key, event<>{detail::entity_erase_event});
   }
 
-  /// The entities on this node.
+  /// Returns the number of this type's entities on this node.
   [[nodiscard]] std::size_t count() const { return detail::entity_count(*driver_); }
 
  private:

@@ -1,4 +1,8 @@
-// The options of a type of entities; see entities.hpp.
+// The options of a type of entities: where their states are kept, and their limits. An entity is
+// the one actor of a key in the cluster; see entities.hpp.
+//
+// A fence is a number that is higher for each later owner of a key. With it, a store can refuse the
+// writes of an earlier owner.
 #pragma once
 
 #include <chrono>
@@ -11,9 +15,9 @@
 
 namespace gossamer {
 
-/// The timers of an entity, for its store.
+/// The timers of an entity, in the form that its store keeps.
 struct stored_timers {
-  /// ASCII, and empty without timers. Later releases can read it.
+  /// The timers as ASCII text, which is empty if there are none. Later releases can read the text.
   std::string text;
   /// The time of the earliest timer, in milliseconds since 1970.
   std::optional<std::int64_t> due_ms;
@@ -26,43 +30,44 @@ struct entity_options {
   /// Runs on: the threads of `server::blocking`, never at once with another hook of this entity.
   std::function<std::optional<State>(const std::string& key, std::uint64_t fence)> load{};
   /// Stores the state and returns true, or returns false if the store has a higher fence. It may
-  /// throw. Give both hooks or none. Runs on: as `load`.
+  /// throw. Set both `load` and `save`, or neither. Runs on: the same threads as `load`.
   std::function<bool(const std::string& key, const State& state, std::uint64_t fence)> save{};
   /// True: a call that changes the state is answered after `save`. False: `save` runs only when the
   /// entity stops, and every `idle_after` while it has timers, so a crash loses answered calls.
   bool saves_before_answer = true;
-  /// An entity without calls for so long stops. 0: never. By default 2 minutes with the hooks, and
-  /// never without them, because its state would be lost.
+  /// An entity stops after this time without calls, and 0 means never. The default is 2 minutes
+  /// with `load` and `save`. Without them it is never, because the state would be lost.
   std::optional<std::chrono::milliseconds> idle_after{};
-  /// Of a call, including its wait for a shard that moves.
+  /// The timeout of a call, including any wait while the entity moves to another node.
   std::chrono::milliseconds timeout{10'000};
-  /// The open calls of one node, and the bytes of their keys and arguments.
+  /// The most open calls of one node, and the most bytes of their keys and arguments.
   std::size_t calls_max = 10'000;
   std::size_t call_bytes_max = std::size_t{64} << 20U;
-  /// A node with so many entities starts no more. It still takes those of a leaving node.
+  /// A node with this many entities starts no more. It still takes the entities of a leaving node.
   std::size_t entities_max = 1'000'000;
-  /// The nodes that have each state: 1 to 3, and 1 with a store. A call that changes the state is
-  /// answered when all of them have it.
+  /// The number of nodes that hold each state: 1 to 3, and 1 with a store. A call that changes the
+  /// state is answered when all these nodes have the change.
   std::size_t copies = 1;
-  /// A move or a stop abandons a coroutine that has run for so long. Otherwise it has `timeout`.
+  /// When an entity must move or stop, it abandons a coroutine handler that has run for this time.
+  /// At other times, the limit for such a handler is `timeout`.
   std::chrono::milliseconds move_timeout{3'000};
-  /// A type with timers gives these two instead of `load` and `save`. They also read and write
-  /// `stored_timers::text`, in the same transaction.
+  /// A type with timers sets the next two hooks instead of `load` and `save`. They also read and
+  /// write `stored_timers::text`, in the same transaction as the state.
   std::function<std::optional<State>(const std::string& key, std::uint64_t fence,
                                      std::string& timers)>
       load_with_timers{};
   std::function<bool(const std::string& key, const State& state, std::uint64_t fence,
                      const stored_timers& timers)>
       save_with_timers{};
-  /// Returns the keys whose `stored_timers::due_ms` is at most `until_ms`. Each node calls it every
-  /// 2 s, and starts those that it owns. Runs on: the threads of `server::blocking`.
+  /// Returns the keys whose `stored_timers::due_ms` is at most `until_ms`. Each node calls the hook
+  /// every 2 s, and starts the entities that it owns. Runs on: the threads of `server::blocking`.
   std::function<std::vector<std::string>(std::int64_t until_ms)> due_keys{};
-  /// Deletes the state and the timers, but keeps the fence. Otherwise it is like `save`, which
-  /// stores a new `State` if this is empty.
+  /// Deletes the state and the timers, but keeps the fence. Its result and its threads are as for
+  /// `save`. Without this hook, erasing an entity calls `save` with a new `State`.
   std::function<bool(const std::string& key, std::uint64_t fence)> erase{};
-  /// Only with copies. A node that hears from fewer than `cluster_options::members_min` members
-  /// runs no call and no timer, so with a majority as that minimum, a partition loses no answered
-  /// call.
+  /// If true, a node that hears from fewer than `cluster_options::members_min` members runs no call
+  /// and no timer. With a majority as that minimum, a partition loses no answered call. This option
+  /// needs `copies` above 1.
   bool needs_quorum = false;
   /// Keeps the states and timers in the server's `options::store`, in place of all hooks above. A
   /// key then has at most 1,024 bytes.

@@ -21,33 +21,37 @@ enum class errc {
   not_supported,
   request_failed,       // the actor answered with an error or has ended
   reserved_event_name,  // Socket.IO uses this name: connect, disconnect, ...
-  too_many_watches,     // this server watches the largest number of rooms
-  // Messages to actors of other nodes:
+  too_many_watches,     // the server has reached its limit of `room_handle::watch`
+  // These errors concern messages to actors of other nodes.
   unknown_message_type,  // one of the two programs has not registered the type
-  message_too_large,     // more than 1 MiB
-  link_full,             // too much waits for the node or the actor
-  // Calls to entities:
+  message_too_large,     // the message has more than 1 MiB
+  link_full,             // the queue for the node or the actor is full
+  // These errors concern calls to entities.
   entity_unavailable,  // the call was not applied
-  outcome_unknown,     // it may have been applied, or may still be
-  call_cycle,  // not applied, because entities wait for each other; its `failure` names them
+  outcome_unknown,     // the call may have been applied, or may still be
+  /// The call was not applied, because entities wait for each other. Its `failure` names them.
+  call_cycle,
 };
 
 [[nodiscard]] const boost::system::error_category& gossamer_category() noexcept;
 [[nodiscard]] error_code make_error_code(errc code) noexcept;
 
 /// True for the `errc::lane_full` of a broadcast that some lanes or nodes have accepted: to send it
-/// again would give their clients the event twice. After any other `lane_full`, nobody got it.
-/// Both compare equal to `errc::lane_full`. Pass the error that `emit` returned, or a copy of it.
+/// again would give their clients the event twice. After any other `lane_full`, nobody got the
+/// event. Both kinds compare equal to `errc::lane_full`, so pass the error that `emit` returned, or
+/// a copy of it.
 [[nodiscard]] bool was_partly_sent(const error_code& error) noexcept;
 
 namespace detail {
-/// The `errc::lane_full` for which `was_partly_sent` is true.
+/// Returns the `errc::lane_full` for which `was_partly_sent` is true.
 [[nodiscard]] error_code partly_sent() noexcept;
-/// An `errc::call_cycle` whose `failure` has this text, until 1,024 more have been made.
+/// Returns an `errc::call_cycle` whose `failure` shows the text `entities`. Only the texts of the
+/// latest 1,024 such errors are kept.
 [[nodiscard]] error_code call_cycle(std::string entities);
 }  // namespace detail
 
-/// Why a handler has no value. The client's ack gets `{"error":{"code":…,"message":…}}`.
+/// The error that a handler returns in place of a value. The client's ack gets
+/// `{"error":{"code":…,"message":…}}`.
 struct failure {
   std::string code;
   std::string message;
@@ -55,17 +59,17 @@ struct failure {
   failure() = default;
   failure(std::string failure_code, std::string failure_message)
       : code(std::move(failure_code)), message(std::move(failure_message)) {}
-  /// The code is the name of an errc, and `<category>:<value>` for other errors.
+  /// Sets `code` to the name of an errc, or to `<category>:<value>` for other errors.
   explicit failure(const error_code& error);
   friend bool operator==(const failure&, const failure&) = default;
 };
 
-/// A value, or the application's reason why there is none. Return either. `{code, message}` alone
-/// is not a failure: write `failure{code, message}`.
+/// A value, or the application's reason why there is none. A handler may return either. `{code,
+/// message}` alone is not a failure: write `failure{code, message}`.
 template <class T>
 using outcome = boost::system::result<T, failure>;
 
-/// `outcome<T>::value()` throws this way if there is no value.
+/// Throws the exception of `outcome<T>::value()` for an outcome without a value.
 [[noreturn]] void throw_exception_from_error(const failure& error,
                                              const boost::source_location& location);
 

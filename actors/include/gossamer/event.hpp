@@ -1,4 +1,5 @@
-// A typed contract: the name of an event, and the types of its arguments and of its ack.
+// Typed events, which let the compiler check emits and handlers. A typed event ties an event's name
+// to the types of its arguments and of its ack.
 #pragma once
 
 #include <cstddef>
@@ -17,8 +18,9 @@ template <class Answer, class... Arguments>
 struct typed_event {
   std::string_view name;
   using arguments_type = std::tuple<Arguments...>;
-  using argument_type = std::tuple_element_t<0, std::tuple<Arguments..., void>>;  // the first one
-  using answer_type = Answer;  // void: it has no ack
+  /// The type of the first argument, or void if the event has no arguments.
+  using argument_type = std::tuple_element_t<0, std::tuple<Arguments..., void>>;
+  using answer_type = Answer;  // It is void if the event has no ack.
 };
 
 namespace detail {
@@ -61,7 +63,7 @@ template <class T>
 concept json_number =
     std::is_arithmetic_v<T> && !std::is_same_v<T, bool> && !std::is_same_v<T, char>;
 
-/// True if a Given is sent as a Wanted would be.
+/// True if a value of type Given has a JSON form that is valid for the type Wanted.
 template <class Given, class Wanted>
 struct same_in_json
     : std::bool_constant<std::is_same_v<Given, Wanted> ||
@@ -116,11 +118,11 @@ concept one_function = requires {
   &F::operator();
 };
 
-/// Names types. Unlike a std::tuple of them, it costs the compiler nothing.
+/// A list of types. Unlike a std::tuple, it costs almost no compile time.
 template <class...>
 struct types {};
 
-/// The parameters of a handler.
+/// Finds the parameter types and the result type of a handler.
 template <class F>
 struct signature {
   static_assert(one_function<F>,
@@ -160,13 +162,13 @@ template <class Tuple, class Event, std::size_t... I>
 constexpr void check_first(const Event& contract, std::index_sequence<I...>) {
   check_values<std::remove_cvref_t<std::tuple_element_t<I, Tuple>>...>(contract);
 }
-/// As `check_values`, but one more value may follow: a function for the answer, which it gets as a
-/// `Got`.
+/// Works like `check_values`, but allows one more value at the end: a callback that takes the
+/// answer as a `Got`.
 template <class Got, class... Given, class Answer, class... Arguments>
 constexpr void check_emit(const typed_event<Answer, Arguments...>& contract) {
   using last = last_of_t<Given...>;
   if constexpr (one_function<last> || std::is_function_v<std::remove_pointer_t<last>>) {
-    // Exactly, because a result<double> converts to a result<int>.
+    // The type must match exactly, because a result<double> would convert to a result<int>.
     static_assert(std::is_same_v<typename signature<last>::parameters, types<Got>>,
                   "gossamer: the callback of a typed event takes a result<Answer>; that of a "
                   "broadcast takes broadcast_answers");
@@ -182,7 +184,7 @@ constexpr void check_emit(const typed_event<Answer, Arguments...>& contract) {
 
 }  // namespace gossamer
 
-// For `auto [count, price] = answer;`.
+// These specialisations allow `auto [count, price] = answer;`.
 template <class... Ts>
 struct std::tuple_size<gossamer::values<Ts...>> : std::tuple_size<std::tuple<Ts...>> {};
 template <std::size_t I, class... Ts>

@@ -1,4 +1,5 @@
-// Shared state for handlers of different sockets, which run in parallel on different lanes.
+// Protects state that the handlers of different sockets share. These handlers run in parallel on
+// the server's threads, which are called lanes.
 #pragma once
 
 #include <mutex>
@@ -6,15 +7,15 @@
 
 namespace gossamer {
 
-/// A value that is reached only under its lock. Any thread. Keep what runs inside short: it holds
-/// up the lane.
+/// A value that any thread can reach, but only under its lock. Keep the code under the lock short,
+/// because it holds up the lane.
 template <class T>
 class guarded {
  public:
   template <class... Args>
   explicit guarded(Args&&... args) : value_(std::forward<Args>(args)...) {}
 
-  /// Calls `use(value)` under the lock and returns what it returns. Must not be nested.
+  /// Calls `use(value)` under the lock and returns its result. Calls must not be nested.
   template <class Use>
   decltype(auto) with(Use&& use) {
     const std::lock_guard lock(mutex_);

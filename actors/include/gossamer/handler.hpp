@@ -1,5 +1,5 @@
-// Makes an event handler of an application's function: converts the arguments, answers the ack and
-// catches exceptions.
+// Turns an application's function into an event handler, which converts the arguments, answers the
+// ack and catches exceptions.
 //
 // Parameters, in this order:
 //   gossamer::socket        the socket (optional, first)
@@ -9,9 +9,11 @@
 //   typed_ack<T>
 // Return types: void; T, result<T> or outcome<T>, which answer the ack; a task of one of these.
 //
-// The events of a socket start in the order of their arrival. While a task waits, the next ones
+// The events of a socket start in the order of their arrival. While a task waits, the next events
 // run. `in_order(handler)` prevents that: of all in_order handlers of a socket, one runs at a time,
-// and a task runs to its end. Limits: 1024 events wait; a client that sends more is disconnected.
+// and a task runs to its end.
+//
+// Limits: 1024 events may wait for in_order handlers; a client that sends more is disconnected.
 #pragma once
 
 #include "gossamer/ack.hpp"
@@ -43,7 +45,7 @@ inline constexpr bool is_ack = std::is_same_v<T, ack>;
 template <class Answer>
 inline constexpr bool is_ack<typed_ack<Answer>> = true;
 
-/// Fetches one parameter after the other from an event.
+/// Produces a handler's parameters from an event, one after the other.
 class parameter_source {
  public:
   explicit parameter_source(const invocation& call) : call_(call) {}
@@ -69,7 +71,8 @@ class parameter_source {
     if (!read(&*value, socketio::reader_of<T>)) value.reset();
     return value;
   }
-  /// False after a problem, also an earlier one.
+  /// Converts the next argument into `output`. Returns false if this or an earlier conversion
+  /// failed.
   bool read(void* output, const socketio::value_reader& type);
 
   const invocation& call_;
@@ -77,7 +80,7 @@ class parameter_source {
   std::optional<failure> problem_;
 };
 
-/// See in_order.
+/// Marks a handler that was passed to `in_order`.
 template <class F>
 struct ordered_handler {
   F handler;
@@ -109,7 +112,8 @@ struct responder {
   }
 };
 
-/// The arguments of a call. A std::tuple of them would take most of the compile time of a handler.
+/// One converted argument of a call. `arguments_of` combines these, because a std::tuple would take
+/// most of the compile time of a handler.
 template <std::size_t, class P>
 struct argument {
   std::optional<P> value;
@@ -126,7 +130,8 @@ struct arguments_of<std::index_sequence<I...>, Ps...> : argument<I, Ps>... {
 
 // -- typed events ---------------------------------------------------------------------------------
 
-/// True if a handler with these parameters can take these arguments. It may ignore the last ones.
+/// True if a handler with these parameters can take these arguments. A handler may leave out the
+/// last arguments.
 template <class Parameters, class Arguments>
 struct takes : std::false_type {};
 template <class... As>
@@ -152,7 +157,7 @@ constexpr bool takes_ack(types<Ps...>) {
   return (is_ack<Ps> || ...);
 }
 
-/// What a handler answers: the T of a T, task<T>, result<T> and task<result<T>>.
+/// Finds the type of a handler's answer: the T in T, task<T>, result<T> and task<result<T>>.
 template <class T>
 struct answered {
   using type = T;
@@ -191,35 +196,37 @@ constexpr void check_handler(const typed_event<Answer, Arguments...>&) {
                 "gossamer: this handler answers with another type than its event has");
 }
 
-/// The function of a handler. Only its two members are compiled for each handler: what else the
-/// library does with it takes this class.
+/// Hides the type of a handler's function. Only the two virtual members are compiled for each
+/// handler; the rest of the library works with this base class.
 class event_code {
  public:
   event_code() = default;
   event_code(const event_code&) = delete;
   event_code& operator=(const event_code&) = delete;
   virtual ~event_code() = default;
-  /// Calls the function for an event, and then `on_done`, which may be empty. For a task that is
-  /// when it has ended; until then it keeps its arguments and `self`. The exception of a plain
-  /// function is thrown, without `on_done`.
+  /// Calls the function for an event, and then `on_done`, which may be empty. For a coroutine,
+  /// `on_done` is called at its end, and its arguments and `self` stay alive until then. The
+  /// exception of a plain function reaches the caller, and `on_done` is then not called.
   virtual void run(const std::shared_ptr<event_code>& self, const invocation& call,
                    std::function<void()> on_done) = 0;
 };
-/// The handler as namespaces store it. The caller answers and logs its exceptions.
+/// Wraps `code` in the form that namespaces store. Whoever calls the result must answer and log its
+/// exceptions.
 [[nodiscard]] event_handler handler_of(std::unique_ptr<event_code> code);
-/// The same for `in_order`.
+/// Works like `handler_of`, for a handler that was passed to `in_order`.
 [[nodiscard]] event_handler ordered_handler_of(std::unique_ptr<event_code> code);
 
-/// What must live as long as a coroutine handler: its function object, or the object whose method
-/// it is, and its arguments.
+/// Keeps alive what a coroutine handler refers to: its arguments, and its function object or the
+/// object whose method it is.
 template <class Values>
 struct handler_ground {
   std::shared_ptr<const void> owner;
   Values values;
 };
 
-/// What follows when a task has ended. These have names, so that they are compiled once for each
-/// type of answer, and not for each handler.
+/// `task_answer` and `task_failure` answer the client when a coroutine handler has ended. They are
+/// structs instead of lambdas, so that they are compiled once for each type of answer, and not for
+/// each handler.
 struct task_answer {
   responder respond;
   std::function<void()> after;
@@ -249,8 +256,8 @@ constexpr void check_parameter() {
   }
 }
 
-/// What the compiler can say about a handler. `make_handler` calls it, so that the messages name
-/// the line of the program.
+/// Checks a handler's signature at compile time. `make_handler` calls it directly, so that the
+/// compiler's messages name the line in the application.
 template <class F, class... Ps>
 constexpr void check_function(types<Ps...>) {
   static_assert(std::is_invocable_v<F&, Ps...>,
@@ -265,7 +272,8 @@ constexpr void check_function(types<Ps...>) {
   }
 }
 
-/// Calls `handler`, a function of these parameters: see event_code.
+/// Converts an event's arguments to the parameters Ps, calls `handler`, and answers the client.
+/// This implements `event_code::run`.
 template <class F, class... Ps>
 void call_handler(F& handler, const std::shared_ptr<const void>& owner, const invocation& call,
                   types<Ps...>, const std::function<void()>& on_done) {
@@ -308,8 +316,8 @@ struct function_code final : event_code {
   F function;
 };
 
-/// A method of the T that is attached to the event's socket. If there is none, because its
-/// constructor threw, the event is answered with a failure.
+/// Calls a method of the T that is attached to the event's socket. If the socket has no T, because
+/// the constructor threw, the event is answered with a failure.
 template <class T, class Method>
 struct method_code final : event_code {
   explicit method_code(Method handler) : method(handler) {}
@@ -355,7 +363,7 @@ template <class T, class Method>
 
 namespace gossamer {
 
-/// A handler, or a method for `attach`, that handles a socket's events one after the other:
+/// Makes a handler, or a method for `attach`, handle a socket's events one after the other:
 /// `nsp.on("order", gossamer::in_order([](...) -> task<...> { ... }))`.
 template <class Handler>
 [[nodiscard]] detail::ordered_handler<Handler> in_order(Handler handler) {

@@ -1,8 +1,9 @@
 // A namespace: its middleware, its handlers, and all of its sockets.
 //
-// A cheap value that names a namespace. Any thread. Handlers registered here cost nothing for each
-// socket. Registered after `listen`, they reach each lane through its queue and apply to events
-// that arrive later. All except `map_errors` may be coroutines that return gossamer::task<>. Their
+// `nsp` is a cheap value for any thread, which names a namespace. Handlers registered here cost
+// nothing for each socket. If they are registered after `listen`, they reach each lane (a thread of
+// the server, see docs/threads.md) through its queue, and apply to events that arrive later. All
+// handlers except that of `map_errors` may be coroutines that return gossamer::task<>. Their
 // exceptions are logged.
 //
 // The value may outlive the namespace, which ends with its server or as an empty child of a parent
@@ -38,13 +39,13 @@ class nsp : public detail::nsp_wide<nsp> {
   explicit nsp(const detail::nsp_ref& ref) : ref_(ref) {}
   explicit nsp(const detail::nsp_core& core) : ref_(detail::ref_of(core)) {}
 
-  /// Empty if the namespace is gone.
+  /// Returns the name, or an empty text if the namespace is gone.
   [[nodiscard]] std::string name() const { return detail::name_of(ref_); }
   friend bool operator==(const nsp&, const nsp&) = default;
 
   // -- middleware ---------------------------------------------------------------------------------
 
-  /// Adds a middleware. They run in the order of registration. `handler` is one of
+  /// Adds a middleware. Middlewares run in the order of registration. `handler` is one of
   ///   admission(handshake)          decides at once
   ///   task<admission>(handshake)    decides later
   ///   void(socket, next)            as in Node; any thread may call `next`
@@ -54,14 +55,14 @@ class nsp : public detail::nsp_wide<nsp> {
   nsp& use(Handler handler);
 
   // -- handlers ---------------------------------------------------------------------------------
-  /// handler.hpp says what a handler may be. Handlers of one event run in the order of
-  /// registration.
+  /// Adds a handler for an event of any socket. handler.hpp says what a handler may be. The
+  /// handlers of one event run in the order of registration.
   template <class Handler>
   nsp& on(std::string_view name, Handler handler) {
     detail::nsp_on(ref_, std::string(name), detail::make_handler(std::move(handler)));
     return *this;
   }
-  /// The handler takes and answers what the event says.
+  /// Adds a handler for a typed event. Its parameters and its answer must have the event's types.
   template <class Answer, class... Arguments, class Handler>
   nsp& on(const typed_event<Answer, Arguments...>& contract, Handler handler) {
     detail::check_handler<Handler>(contract);
@@ -76,17 +77,18 @@ class nsp : public detail::nsp_wide<nsp> {
   nsp& off(const typed_event<Answer, Arguments...>& contract) {
     return off(contract.name);
   }
-  /// `handler(socket, std::string_view event, const args&)` for each event, before its own
-  /// handlers. With a `gossamer::ack` as fourth parameter it can answer.
+  /// Calls `handler(socket, std::string_view event, const args&)` for each event, before the
+  /// event's own handlers. With a `gossamer::ack` as fourth parameter, the handler can answer.
   template <class Handler>
   nsp& on_any(Handler handler) {
     detail::nsp_on_any(ref_, socket::wrap_any(std::move(handler)));
     return *this;
   }
-  /// `handler(socket)`.
+  /// Calls `handler(socket)` for each socket that connects.
   template <class Handler>
   nsp& on_connection(Handler handler);
-  /// `handler(socket, disconnect_reason)`, while the socket still has its rooms and data.
+  /// Calls `handler(socket, disconnect_reason)` while an ending socket still has its rooms and
+  /// data.
   template <class Handler>
   nsp& on_disconnecting(Handler handler) {
     detail::nsp_on_disconnecting(ref_, socket::wrap_reason(std::move(handler), "disconnecting"));
@@ -97,16 +99,16 @@ class nsp : public detail::nsp_wide<nsp> {
     detail::nsp_on_disconnect(ref_, socket::wrap_reason(std::move(handler), "disconnect"));
     return *this;
   }
-  /// Gives each socket an object: `T(socket, shared...)`. It lives from the connection until the
-  /// `disconnect` handlers have run and its last task has ended. `shared` is copied; use std::ref
-  /// for references. The returned attachment makes handlers of its methods.
+  /// Gives each socket an object: `T(socket, shared...)`. The object lives from the connection
+  /// until the `disconnect` handlers have run and its last task has ended. `shared` is copied; use
+  /// std::ref for references. The returned attachment registers T's methods as handlers.
   template <class T, class... Shared>
   attachment<T> attach(Shared... shared);
 
-  /// Callbacks of this namespace, and of the server's other single_lane namespaces, never overlap,
-  /// as if all of their sockets were on one lane. So what they share needs no lock. The price: a
-  /// lane waits while such a callback runs on another lane. Child namespaces inherit it when they
-  /// are created. Call it before `listen`.
+  /// Keeps the callbacks of this namespace, and of the server's other single_lane namespaces, from
+  /// overlapping, as if all of their sockets were on one lane. So what they share needs no lock. In
+  /// return, a lane waits while such a callback runs on another lane. Child namespaces inherit the
+  /// setting when they are created. Call this before `listen`.
   nsp& single_lane() {
     detail::nsp_single_lane(ref_);
     return *this;
@@ -122,35 +124,36 @@ class nsp : public detail::nsp_wide<nsp> {
     return detail::nsp_post(ref_, detail::callback(ref_, "post", std::move(action)));
   }
 
-  /// `handler(const args&)`: another server of the cluster has called `server_side_emit`. What the
-  /// handler returns, also as a task, is this server's answer; a handler without a result answers
-  /// with nothing. Runs on: the first lane.
+  /// Calls `handler(const args&)` when another server of the cluster has called `server_side_emit`.
+  /// What the handler returns, also as a task, is this server's answer; a handler without a result
+  /// answers with nothing. Runs on: the first lane.
   template <class Handler>
   nsp& on_server_event(std::string_view name, Handler handler);
-  /// The handler takes all arguments of the event, and answers what the event says.
+  /// Handles a typed server event. The handler takes all its arguments, and returns its Answer.
   template <class Answer, class... Arguments, class Handler>
   nsp& on_server_event(const typed_event<Answer, Arguments...>& contract, Handler handler);
 
   // -- changes of rooms, as the events of Node's adapter ------------------------------------------
   //
-  // All four are called in the order of the changes, whatever the lanes of the sockets: `created`
-  // and `deleted` of a room alternate, and joins and leaves are between them. The price: in a
-  // namespace with such a handler, joins and leaves wait for each other, and for callbacks of
-  // single_lane namespaces. Keep these handlers short. They must not take a lock that is held
-  // during a join.
+  // The four kinds of handlers below are called in the order of the changes, whatever the lanes of
+  // the sockets: the creations and deletions of a room alternate, and joins and leaves are between
+  // them. In return, in a namespace with such a handler, joins and leaves wait for each other, and
+  // for callbacks of single_lane namespaces. Keep these handlers short. They must not take a lock
+  // that is held during a join.
 
-  /// `handler(std::string_view room)`: the room got its first member, or lost its last one. Each
-  /// socket has a room with its own id as name.
+  /// Calls `handler(std::string_view room)` when a room gets its first member. Each socket also has
+  /// a room that is named after its id.
   template <class Handler>
   nsp& on_create_room(Handler handler) {
     return on_room<false>(detail::room_change::created, std::move(handler));
   }
+  /// Calls `handler(std::string_view room)` when a room loses its last member.
   template <class Handler>
   nsp& on_delete_room(Handler handler) {
     return on_room<false>(detail::room_change::deleted, std::move(handler));
   }
-  /// `handler(std::string_view room, std::string_view id)`: the socket has joined or left. The
-  /// second parameter may be a `gossamer::socket` instead.
+  /// These two call `handler(std::string_view room, std::string_view id)` when a socket has joined
+  /// or left a room. The second parameter may be a `gossamer::socket` instead.
   /// Runs on: the socket's lane.
   template <class Handler>
   nsp& on_join_room(Handler handler) {
@@ -161,10 +164,10 @@ class nsp : public detail::nsp_wide<nsp> {
     return on_room<true>(detail::room_change::left, std::move(handler));
   }
 
-  /// `handler(const socket_removal&, const std::vector<socket>&)`: a lane is about to apply a
-  /// `sockets_leave`, `disconnect_sockets` or `close_connections` of any node to these sockets.
-  /// There may be none: sockets that middleware has not admitted yet are not selected, but their
-  /// lane is told. Runs on: that lane.
+  /// Calls `handler(const socket_removal&, const std::vector<socket>&)` when a lane is about to
+  /// apply a `sockets_leave`, `disconnect_sockets` or `close_connections` of any node to these
+  /// sockets. The list may be empty: sockets that middleware has not admitted yet are not selected,
+  /// but their lane is told. Runs on: the lane that applies the removal.
   template <class Handler>
   nsp& on_removal(Handler handler) {
     detail::nsp_on_removal(
@@ -181,7 +184,7 @@ class nsp : public detail::nsp_wide<nsp> {
     detail::nsp_map_errors(ref_, std::move(mapper));
     return *this;
   }
-  /// Failures are logged and not answered, as in Node.
+  /// Makes the namespace log the failures of handlers without answering them, as Node does.
   nsp& map_no_errors() {
     return map_errors([](const failure&) { return std::string(); });
   }
@@ -192,11 +195,11 @@ class nsp : public detail::nsp_wide<nsp> {
 
   // -- other servers ----------------------------------------------------------------------------
 
-  /// Sends an event to this namespace on the other servers of a cluster: to their programs, not to
-  /// clients and not to this server; see on_server_event. If the last argument is callable with
-  /// `broadcast_answers`, it gets the answers of the others, at the latest after 5 s. A server
-  /// without a cluster has no others: the answers are complete and empty at once. Errors:
-  /// reserved_event_name.
+  /// Sends an event to the `on_server_event` handlers of this namespace on the other servers of a
+  /// cluster. Clients and this server do not get it. If the last argument is callable with
+  /// `broadcast_answers`, it gets the servers' answers, at the latest after 5 s. Without a cluster,
+  /// the answers are complete and empty at once.
+  /// Errors: reserved_event_name.
   template <class... Ts>
   error_code server_side_emit(std::string_view name, const Ts&... values) const {
     if constexpr (std::is_invocable_v<detail::last_of_t<Ts...>, broadcast_answers>) {
@@ -228,24 +231,25 @@ class nsp : public detail::nsp_wide<nsp> {
     return server_side_emit_with_ack(contract.name, std::forward<Ts>(values)...);
   }
 
-  /// The rooms of all nodes, including those of the sockets' own ids: `allRooms` of Node's
-  /// adapters.
+  /// Lists the rooms of all nodes, including the rooms named after socket ids. This is `allRooms`
+  /// of Node's adapters.
   [[nodiscard]] task<found_rooms> fetch_rooms() const { return detail::fetch_rooms(ref_); }
 
   // -- counts, O(1) -----------------------------------------------------------------------------
 
-  /// On this node.
+  /// Returns the number of the namespace's sockets on this node.
   [[nodiscard]] std::size_t socket_count() const { return detail::socket_count(ref_); }
-  /// On all nodes. What the others say is at most 300 ms old.
+  /// Returns the number of sockets on all nodes. The counts of other nodes are at most 300 ms old.
   [[nodiscard]] std::size_t cluster_socket_count() const {
     return detail::cluster_socket_count(ref_);
   }
-  /// The rooms on this node, including those of the sockets' own ids, as in Node.
+  /// Returns the number of rooms on this node, including the rooms named after socket ids, as in
+  /// Node.
   [[nodiscard]] std::size_t room_count() const { return detail::room_count(ref_); }
   [[nodiscard]] std::size_t room_size(std::string_view room) const {
     return detail::room_size(ref_, room);
   }
-  /// Not for applications.
+  /// `ref` and `core` are for gossamer's own code, and not for applications.
   [[nodiscard]] const detail::nsp_ref& ref() const { return ref_; }
   [[nodiscard]] detail::nsp_core& core() const { return *ref_.core; }
 
@@ -271,14 +275,15 @@ class nsp : public detail::nsp_wide<nsp> {
   detail::nsp_ref ref_;
 };
 
-/// Counts the sockets in a room on all nodes, as long as it or a copy exists. Made by
-/// `room_handle::watch`. Any thread.
+/// Counts the sockets in a room on all nodes, as long as this object or a copy of it exists.
+/// `room_handle::watch` makes it, and any thread may use it.
 class room_watch {
  public:
   room_watch(const detail::nsp_ref& nsp_handle, std::string room, detail::remote_count remote_count)
       : nsp_(nsp_handle), room_(std::move(room)), remote_count_(std::move(remote_count)) {}
 
-  /// O(1). What the other nodes say is at most 300 ms old; so they are missing in the first 300 ms.
+  /// Returns the room's size in constant time. The counts of other nodes are at most 300 ms old, so
+  /// they may be missing in the first 300 ms of the watch.
   [[nodiscard]] std::size_t size() const {
     return detail::room_size(nsp_, room_) + (remote_count_ == nullptr ? 0 : remote_count_->load());
   }
@@ -289,9 +294,9 @@ class room_watch {
   detail::remote_count remote_count_;
 };
 
-/// A room by its name: `io.room("/desk", "lobby")`. A cheap value; any thread. It creates nothing
-/// and keeps nothing alive. With <gossamer/actors.hpp> it converts to a `caf::group`, so that
-/// `self->join(io.room(...))` works.
+/// Names a room: `io.room("/desk", "lobby")`. It is a cheap value for any thread, which creates
+/// nothing and keeps nothing alive. With <gossamer/actors.hpp> it converts to a `caf::group`, so
+/// that `self->join(io.room(...))` works.
 class room_handle {
  public:
   room_handle(const detail::nsp_ref& nsp_handle, std::string name)
@@ -301,14 +306,14 @@ class room_handle {
 
   [[nodiscard]] std::string nsp() const { return detail::name_of(nsp_); }
   [[nodiscard]] const std::string& name() const { return name_; }
-  /// Its sockets on this node.
+  /// Returns the number of the room's sockets on this node.
   [[nodiscard]] std::size_t size() const { return detail::room_size(nsp_, name_); }
-  /// Asks all nodes for their sockets in the room.
+  /// Asks all nodes how many sockets they have in the room.
   [[nodiscard]] task<counted_sockets> count() const {
     return broadcast_operator(nsp_).to(name_).count_sockets();
   }
-  /// For a room whose size is needed often. Errors: too_many_watches, if this server watches 4,096
-  /// rooms; server_stopped.
+  /// Subscribes to the room's size on all nodes. Use it if the size is needed often.
+  /// Errors: too_many_watches, if this server watches 4,096 rooms; server_stopped.
   [[nodiscard]] result<room_watch> watch() const {
     auto remote_count = detail::watch_room(nsp_, name_);
     if (!remote_count) return remote_count.error();
@@ -322,7 +327,8 @@ class room_handle {
   error_code emit(const typed_event<Answer, Arguments...>& contract, const Ts&... values) const {
     return broadcast_operator(nsp_).to(name_).emit(contract, values...);
   }
-  /// See room_of. Include <gossamer/actors.hpp>.
+  /// Returns the room as a group that actors can join; see `room_of` in <gossamer/actors.hpp>,
+  /// which the caller must include.
   operator caf::group() const;  // NOLINT(google-explicit-constructor)
 
  private:
@@ -330,7 +336,8 @@ class room_handle {
   std::string name_;
 };
 
-/// The namespace of a socket. In a parent namespace that is one of its children.
+/// Returns the namespace of a socket. In a handler of a parent namespace, the result is the child
+/// namespace that the client has joined.
 [[nodiscard]] inline nsp nsp_of(const socket& client) {
   return nsp(client.ref().in());
 }
@@ -372,12 +379,13 @@ nsp& nsp::on_server_event(const typed_event<Answer, Arguments...>& contract, Han
   if constexpr (!is_suitable) {
     return *this;
   } else if constexpr (detail::is_task<returned>::value) {
-    return on_server_event(
-        contract.name, [function = std::move(handler)](args incoming) mutable -> returned {
-          auto parameters =
-              detail::result_in<arguments>(incoming).value();  // lives as long as the task
-          co_return co_await std::apply(function, std::move(parameters));
-        });
+    return on_server_event(contract.name,
+                           [function = std::move(handler)](args incoming) mutable -> returned {
+                             // The parameters are a variable, so that they live as long as the
+                             // handler's task.
+                             auto parameters = detail::result_in<arguments>(incoming).value();
+                             co_return co_await std::apply(function, std::move(parameters));
+                           });
   } else {
     return on_server_event(
         contract.name, [function = std::move(handler)](const args& incoming) mutable {
@@ -438,13 +446,14 @@ nsp& nsp::use(Handler handler) {
   return *this;
 }
 
-/// Methods of the Ts that `nsp.attach<T>()` makes, as handlers.
+/// Registers the methods of the objects that `nsp.attach<T>()` makes as handlers.
 template <class T>
 class attachment {
  public:
   explicit attachment(const detail::nsp_ref& nsp_handle) : nsp_(nsp_handle) {}
 
-  /// `method` takes what a handler takes; in_order(&T::method) to work off events one by one.
+  /// Makes `method` the handler of an event. It has the parameters of any handler. Pass
+  /// `in_order(&T::method)` to handle a socket's events one at a time.
   template <class Method>
   attachment& on(std::string_view name, Method method) {
     detail::nsp_on(nsp_, std::string(name), detail::make_method_handler<T>(method));
@@ -455,7 +464,7 @@ class attachment {
     detail::check_handler<Method>(contract);
     return on(contract.name, method);
   }
-  /// `method(disconnect_reason)`, plain or a coroutine.
+  /// These two call `method(disconnect_reason)` when the socket ends. It may be a coroutine.
   template <class Method>
   attachment& on_disconnecting(Method method) {
     detail::nsp_on_disconnecting(nsp_, with_reason(method, "disconnecting"));

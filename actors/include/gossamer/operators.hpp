@@ -1,8 +1,9 @@
-// Sending to one socket or to many, with flags: `socket.timeout(5s).emit(...)`,
-// `io.to("lobby").except("muted").emit(...)`.
+// Operators choose the receivers and the flags of an emit or a command, for one socket or many:
+// `socket.timeout(5s).emit(...)`, `io.to("lobby").except("muted").emit(...)`.
 //
 // Operators are values that never change: each method returns a changed copy, so an operator can be
-// stored and used again. Any thread.
+// stored and used again. Any thread may use them. A lane is one of the server's threads, and a turn
+// is one pass through its work; see docs/threads.md.
 #pragma once
 
 #include "gossamer/detail/operations.hpp"
@@ -27,16 +28,16 @@ template <class T>
 struct typed_answers {
   static_assert(!std::is_void_v<T>, "gossamer: this event has no answer: use emit_with_ack");
 
-  bool complete = true;  // false: answers were missing when the time ran out
+  bool complete = true;  // False if answers were missing when the time ran out.
   std::vector<T> responses;
-  std::vector<args> malformed;       // answers that are no T
-  std::vector<std::string> missing;  // nodes that are members and have not sent all answers
-  std::vector<std::string> gone;     // nodes that died or left before they had
+  std::vector<args> malformed;       // The answers that do not convert to a T.
+  std::vector<std::string> missing;  // The nodes that are still members, and owe answers.
+  std::vector<std::string> gone;     // The nodes that died or left while they owed answers.
 };
 
 namespace detail {
 
-/// The answer of a client as a T, if it is one. It is none if the program's codec throws.
+/// Converts a client's answer to a T. Returns nothing if it is not a T, or if the codec throws.
 template <class T>
 std::optional<T> answer_in(const args& answer) try {
   if constexpr (is_values<T>::value) {
@@ -58,7 +59,7 @@ std::optional<T> answer_in(const args& answer) try {
 
 template <class T>
 result<T> result_in(const result<args>& raw_answer) {
-  // In place, because a T such as bool could be made from an error code.
+  // The result is constructed in place, because a T such as bool could be made from an error code.
   using boost::system::in_place_error;
   if (!raw_answer) return result<T>(in_place_error, raw_answer.error());
   if constexpr (std::is_void_v<T>) {
@@ -97,17 +98,17 @@ auto split_last(Use&& use, const Tuple& values, std::index_sequence<I...>) {
   return use(args_builder(std::get<I>(values)...).view(), std::get<sizeof...(I)>(values));
 }
 
-/// The methods that sockets, namespaces and servers have in common. Each does what the method of
-/// the same name does of the operator that `Self::sender()` returns.
+/// The methods that sockets, namespaces and servers have in common. Each forwards to the operator
+/// that `Self::sender()` returns.
 template <class Self>
 class emitter {
  public:
-  /// `emit("event", values...)`. A callback as the last argument asks for answers.
+  /// Sends an event: `emit("event", values...)`. A callback as the last argument asks for answers.
   template <class... Ts>
   auto emit(Ts&&... event_and_values) const {
     return sender().emit(std::forward<Ts>(event_and_values)...);
   }
-  /// `emit("message", ...)`.
+  /// `send` and `write` emit the event `message`.
   template <class... Ts>
   auto send(const Ts&... values) const {
     return sender().emit("message", values...);
@@ -139,7 +140,7 @@ class broadcaster {
   [[nodiscard]] auto to(room_names rooms) const { return all().to(std::move(rooms)); }
   [[nodiscard]] auto in(room_names rooms) const { return all().to(std::move(rooms)); }
   [[nodiscard]] auto except(room_names rooms) const { return all().except(std::move(rooms)); }
-  /// Only sockets of this node.
+  /// Selects only sockets of this node.
   [[nodiscard]] auto local() const { return all().local(); }
 
   friend bool operator==(const broadcaster&, const broadcaster&) = default;
@@ -148,7 +149,7 @@ class broadcaster {
   [[nodiscard]] auto all() const { return static_cast<const Self&>(*this).broadcast(); }
 };
 
-/// What a namespace does with all of its sockets. `Self::all()` returns the operator.
+/// The operations on all sockets of a namespace. Each forwards to the operator `Self::all()`.
 template <class Self>
 class nsp_wide : public emitter<nsp_wide<Self>>, public broadcaster<nsp_wide<Self>> {
  public:
@@ -183,15 +184,15 @@ class socket_operator : public detail::broadcaster<socket_operator> {
 
   // -- flags --------------------------------------------------------------------------------------
 
-  /// The event may be dropped if the client is busy: bytes of an earlier turn of the lane are
-  /// unsent, or no poll is waiting.
+  /// Lets the event be dropped if the client is busy, which means that bytes from an earlier turn
+  /// of the lane are unsent, or that no poll is waiting.
   [[nodiscard]] socket_operator volatile_() const;
   [[nodiscard]] socket_operator compress(bool enabled) const;
   /// An ack that does not arrive in this time ends with `errc::ack_timeout`.
   [[nodiscard]] socket_operator timeout(std::chrono::milliseconds limit) const;
 
-  /// All sockets of the namespace except this one, with these flags. `to`, `in`, `except` and
-  /// `local` begin there.
+  /// Selects all other sockets of the namespace, and keeps the flags. `to`, `in`, `except` and
+  /// `local` narrow this selection.
   [[nodiscard]] broadcast_operator broadcast() const;
 
   // -- to this socket -----------------------------------------------------------------------------
@@ -212,13 +213,13 @@ class socket_operator : public detail::broadcaster<socket_operator> {
       return detail::emit(target_, name, args_builder(values...).view(), flags_);
     }
   }
-  /// For an argument in braces.
+  /// This overload lets the argument of a typed event be written in braces.
   template <class Answer, class Argument>
   error_code emit(const typed_event<Answer, Argument>& contract,
                   const std::type_identity_t<Argument>&& value) const {
     return emit(contract, value);
   }
-  /// Here the callable takes a `result<Answer>`.
+  /// Sends a typed event. A callback as the last argument takes a `result<Answer>`.
   template <class Answer, class... Arguments, class... Ts>
   error_code emit(const typed_event<Answer, Arguments...>& contract, const Ts&... values) const {
     detail::check_emit<result<Answer>, Ts...>(contract);
@@ -238,7 +239,7 @@ class socket_operator : public detail::broadcaster<socket_operator> {
     }
   }
 
-  /// `emit("message", ...)`.
+  /// `send` and `write` emit the event `message`.
   template <class... Ts>
   error_code send(const Ts&... values) const {
     return emit("message", values...);
@@ -273,7 +274,7 @@ class socket_operator : public detail::broadcaster<socket_operator> {
     detail::check_values<std::remove_cvref_t<Ts>...>(contract);
     return ask<Answer>(contract.name, std::forward<Ts>(values)...);
   }
-  /// For an argument in braces.
+  /// This overload lets the argument of a typed event be written in braces.
   template <class Answer, class Argument>
   [[nodiscard]] detail::task_for<result<Answer>, Argument> ask(
       const typed_event<Answer, Argument>& contract,
@@ -296,15 +297,15 @@ class remote_socket : public detail::emitter<remote_socket> {
  public:
   explicit remote_socket(detail::socket_snapshot snapshot) : snapshot_(std::move(snapshot)) {}
 
-  /// Any text for a socket of a Node server.
+  /// Returns the socket's id. For a socket of a Node server, the id may be any text.
   [[nodiscard]] std::string id() const;
   [[nodiscard]] const gossamer::handshake& handshake() const { return snapshot_.handshake; }
-  /// Its rooms; its own id is one of them.
+  /// Returns the socket's rooms, including the room named after its id.
   [[nodiscard]] const std::vector<std::string>& rooms() const { return snapshot_.rooms; }
-  /// The JSON text of its data.
+  /// Returns the JSON text of the socket's `data()`.
   [[nodiscard]] const std::string& data_json() const { return snapshot_.data_json; }
   [[nodiscard]] const detail::socket_ref& ref() const { return snapshot_.ref; }
-  /// As `socket::ask`.
+  /// Sends an event and waits for the typed answer, as `socket::ask` does.
   template <class... Answer, class... Ts>
   [[nodiscard]] auto ask(Ts&&... event_and_values) const {
     return sender().ask<Answer...>(std::forward<Ts>(event_and_values)...);
@@ -327,30 +328,31 @@ class found_sockets : public std::vector<remote_socket> {
 
   /// False if sockets of some nodes may be missing here.
   bool complete = true;
-  std::vector<std::string> missing;  // nodes that are members and did not answer in time
-  std::vector<std::string> gone;     // nodes that died or left meanwhile
-  std::size_t omitted = 0;           // the sockets beyond `fetch_options::limit`
+  /// The nodes that are still members, but did not answer in time.
+  std::vector<std::string> missing;
+  std::vector<std::string> gone;  // The nodes that died or left during the request.
+  std::size_t omitted = 0;        // The number of sockets beyond `fetch_options::limit`.
 };
 
-/// Many sockets of a namespace.
+/// A selection of a namespace's sockets, with flags for the next operation.
 class broadcast_operator {
  public:
   explicit broadcast_operator(const detail::nsp_ref& nsp) : nsp_(nsp) {}
-  /// All sockets except `sender`.
+  /// Selects all sockets of the namespace except `sender`.
   explicit broadcast_operator(const detail::socket_ref& sender,
                               const detail::emit_flags& flags = {});
 
-  /// Adds rooms. A member of several of them is one receiver.
+  /// Adds the members of these rooms to the selection. A member of several rooms is one receiver.
   [[nodiscard]] broadcast_operator to(room_names rooms) const&;
   [[nodiscard]] broadcast_operator to(room_names rooms) &&;
   [[nodiscard]] broadcast_operator in(room_names rooms) const { return to(std::move(rooms)); }
   /// Leaves out the members of these rooms.
   [[nodiscard]] broadcast_operator except(room_names rooms) const;
   [[nodiscard]] broadcast_operator volatile_() const;
-  /// Only sockets of this node.
+  /// Selects only sockets of this node.
   [[nodiscard]] broadcast_operator local() const;
   [[nodiscard]] broadcast_operator compress(bool enabled) const;
-  /// How long an emit with acks waits.
+  /// Sets how long an emit with acks waits for the answers.
   [[nodiscard]] broadcast_operator timeout(std::chrono::milliseconds limit) const;
 
   /// Sends an event. If the last argument is callable with `broadcast_answers`, every client is
@@ -386,7 +388,7 @@ class broadcast_operator {
     detail::check_values<std::remove_cvref_t<Ts>...>(contract);
     return emit_with_ack(contract.name, std::forward<Ts>(values)...);
   }
-  /// As `emit_with_ack`, and converts each answer to a T.
+  /// Works like `emit_with_ack`, and converts each answer to a T.
   template <class T, class... Ts>
   [[nodiscard]] detail::task_for<typed_answers<T>, Ts...> ask(std::string_view name,
                                                               Ts&&... values) const {
@@ -398,7 +400,8 @@ class broadcast_operator {
     detail::check_values<std::remove_cvref_t<Ts>...>(contract);
     return ask<Answer>(contract.name, std::forward<Ts>(values)...);
   }
-  /// These four return no error when every lane will do it. Errors: server_stopped.
+  /// The next four methods are the commands. A result without an error means that every lane will
+  /// apply the command. Errors: server_stopped.
   error_code sockets_join(room_names rooms) const {
     return detail::sockets_join(nsp_, receivers_, std::move(rooms.names));
   }
@@ -408,22 +411,26 @@ class broadcast_operator {
   error_code disconnect_sockets(bool close = false) const {
     return detail::disconnect_sockets(nsp_, receivers_, close);
   }
-  /// As `socket::close_connection`: the clients reconnect. It does not pass through Redis.
+  /// Ends the connections as if they had broken, so that the clients reconnect. This command does
+  /// not pass through Redis.
   error_code close_connections() const { return detail::close_connections(nsp_, receivers_); }
-  /// Ends when these sockets have had the commands that the calling lane or thread has sent, on all
-  /// nodes, or after 5 s. Without `to` it asks every node, and also follows `server_side_emit`.
+  /// Waits up to 5 s until all nodes have applied the earlier commands of the calling lane or
+  /// thread to the selected sockets. Without `to` it asks every node, and also waits for earlier
+  /// calls of `server_side_emit`.
   [[nodiscard]] task<applied_commands> when_applied() const;
-  /// The same, and all nodes know their rooms, so that an emit on any node reaches those that
-  /// `sockets_join` has added. A node that does not confirm the rooms in 1 s is `missing`.
+  /// Works like `when_applied`, and also waits until all nodes know the sockets' rooms. An emit on
+  /// any node then reaches the sockets that `sockets_join` has added. A node that does not confirm
+  /// the rooms in 1 s is `missing`.
   [[nodiscard]] task<applied_commands> when_published() const;
-  /// How many sockets these are, on all nodes.
+  /// Counts the selected sockets on all nodes.
   [[nodiscard]] task<counted_sockets> count_sockets() const;
-  /// How many of them are on other nodes, with those that middleware has put into the rooms there.
+  /// Counts the selected sockets on other nodes, including sockets that are still in middleware
+  /// which has put them into the rooms.
   [[nodiscard]] task<counted_sockets> count_remote_sockets() const;
-  /// A snapshot of these sockets.
+  /// Returns a snapshot of the selected sockets.
   [[nodiscard]] task<found_sockets> fetch_sockets() const;
   [[nodiscard]] task<found_sockets> fetch_sockets(fetch_options options) const;
-  /// Calls `done(found_sockets)` with it, on the caller's lane.
+  /// Calls `done(found_sockets)` with a snapshot of the selected sockets, on the caller's lane.
   template <class Done>
   void fetch_sockets(Done done) const {
     fetch(detail::callback(nsp_, "fetch_sockets", std::move(done)));

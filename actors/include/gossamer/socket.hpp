@@ -6,8 +6,9 @@
 // What one sender (a socket's handlers, an actor, a thread) does to a socket happens in the order
 // of the calls. Nothing arrives twice.
 //
-// Runs on: any thread. Methods marked *lane* work only in a callback of this socket, or of another
-// one on its lane; elsewhere they stop the program with a message.
+// Runs on: any thread. A socket belongs to one of the server's threads, its lane. Methods marked
+// *lane* work only in a callback of this socket, or of another socket on its lane; elsewhere they
+// stop the program with a message.
 #pragma once
 
 #include "gossamer/ack.hpp"
@@ -26,12 +27,12 @@ namespace gossamer {
 
 class socket : public detail::emitter<socket>, public detail::broadcaster<socket> {
  public:
-  /// Names nothing: every operation returns `errc::disconnected`.
+  /// Makes a value that names no socket. Every operation on it returns `errc::disconnected`.
   socket() = default;
   explicit socket(const detail::socket_ref& ref) : ref_(ref) {}
 
   [[nodiscard]] std::string id() const { return detail::id_of(ref_); }
-  /// The namespace's name; empty if that is gone.
+  /// Returns the name of the socket's namespace, or an empty text if the namespace is gone.
   [[nodiscard]] std::string nsp() const { return detail::name_of(ref_.in()); }
   friend bool operator==(const socket&, const socket&) = default;
 
@@ -48,7 +49,7 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
       const typed_event<Answer, Arguments...>& contract, Ts&&... values) const {
     return sender().ask(contract, std::forward<Ts>(values)...);
   }
-  /// For an argument in braces.
+  /// This overload lets the argument of a typed event be written in braces.
   template <class Answer, class Argument>
   [[nodiscard]] detail::task_for<result<Answer>, Argument> ask(
       const typed_event<Answer, Argument>& contract,
@@ -56,16 +57,17 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
     return ask(contract, value);
   }
 
-  /// All sockets of the namespace except this one. `to`, `in`, `except` and `local` begin there.
+  /// Selects all other sockets of the namespace. `to`, `in`, `except` and `local` narrow this
+  /// selection.
   [[nodiscard]] broadcast_operator broadcast() const { return broadcast_operator(ref_); }
 
   // -- rooms and life ---------------------------------------------------------------------------
-  /// Takes effect at once on the socket's lane; from elsewhere later, in the order of the calls.
-  /// Never returns lane_full.
+  /// Joins rooms. A call on the socket's lane takes effect at once, and calls from other threads
+  /// take effect later, in their order. Never returns lane_full.
   error_code join(room_names rooms) const { return detail::join(ref_, std::move(rooms.names)); }
-  /// Joins, and waits until every node of the cluster knows of it, at most for a second: from then
-  /// on nobody anywhere can emit too early. Returns the nodes that have not confirmed it; usually
-  /// none.
+  /// Joins rooms, and waits up to a second until every node of the cluster knows of the join. From
+  /// then on, an emit to these rooms on any node reaches the socket. Returns the nodes that have
+  /// not confirmed the join, which are usually none.
   [[nodiscard]] task<std::vector<std::string>> join_synced(room_names rooms) const {
     return detail::join_synced(ref_, std::move(rooms.names));
   }
@@ -76,9 +78,9 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
   error_code close_connection() const { return detail::close_connection(ref_); }
 
   /// Calls a function as a handler of this socket: at once in a callback on its lane, otherwise
-  /// later, in the order of the calls. Not if the socket is gone by then. The function may be a
-  /// coroutine that returns gossamer::task<>. <gossamer/waiting.hpp> has `switch_to` for
-  /// coroutines.
+  /// later, in the order of the calls. The function is dropped if the socket is gone by then. It
+  /// may be a coroutine that returns gossamer::task<>. A running coroutine can use `switch_to` of
+  /// <gossamer/waiting.hpp> instead.
   template <class Function>
   error_code post(Function action) const {
     static_assert(std::is_invocable_v<Function&>,
@@ -86,70 +88,73 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
     return detail::post(ref_, detail::callback(ref_.in(), "post", std::move(action)));
   }
 
-  /// *Lane*. Elsewhere, use the return values of the operations.
+  /// *Lane*. True while the socket is connected. On other threads, check the results of operations
+  /// instead.
   [[nodiscard]] bool connected() const { return detail::connected(ref_); }
   [[nodiscard]] bool disconnected() const { return !connected(); }
   /// *Lane*. True if the socket continues an earlier connection, with the same id, rooms and data
   /// and without a missed event. Needs the option connection_state_recovery.
   [[nodiscard]] bool recovered() const { return detail::recovered(ref_); }
-  /// *Lane*. Requests a stop at the disconnect: after the handlers of `disconnecting`, before
-  /// pending acks end and the handlers of `disconnect` run. For a socket that is gone, the stop is
-  /// already requested. Callbacks of the token run on the lane and must not throw.
+  /// *Lane*. Returns a token whose stop is requested at the disconnect: after the handlers of
+  /// `disconnecting`, before pending acks end and the handlers of `disconnect` run. For a socket
+  /// that is gone, the stop is already requested. Callbacks of the token run on the lane and must
+  /// not throw.
   [[nodiscard]] std::stop_token stop_token() const { return detail::stop_token_of(ref_); }
-  /// *Lane*. The rooms of this socket. Its own id is the first; the others have no order.
+  /// *Lane*. Returns the socket's rooms. The first room is the one named after the socket's id, and
+  /// the other rooms have no order.
   [[nodiscard]] std::vector<std::string> rooms() const { return detail::rooms_of(ref_); }
-  /// *Lane*.
+  /// *Lane*. Returns what the client sent when it connected.
   [[nodiscard]] gossamer::handshake handshake() const { return detail::handshake_of(ref_); }
-  /// *Lane*.
+  /// *Lane*. Returns the transport that the client uses now.
   [[nodiscard]] transport_kind transport() const { return detail::transport_of(ref_); }
-  /// *Lane*. Engine.IO revision of the client.
+  /// *Lane*. Returns the client's Engine.IO revision, 3 or 4.
   [[nodiscard]] int revision() const { return detail::revision_of(ref_); }
   /// *Lane*. Charges what the socket's connection uses of shared resources to this user instead of
   /// its address, until the connection ends. When a resource runs out, whoever holds most loses
   /// first. See docs/fairness.md.
   void charge_to(std::string_view user) const { detail::charge_to(ref_, user); }
 
-  /// *Lane*. JSON data of this socket, which fetch_sockets returns. Exists until the `disconnect`
-  /// handlers have run.
+  /// *Lane*. Returns the socket's JSON data, which `fetch_sockets` also shows. The data exists
+  /// until the `disconnect` handlers have run.
   [[nodiscard]] boost::json::object& data() const { return detail::data_of(ref_); }
-  /// *Lane*. The T from middleware or `set_data`, or a default T.
+  /// *Lane*. Returns the T that middleware or `set_data` has stored, or else stores a default T.
   template <class T>
   [[nodiscard]] T& data() const {
     auto object = detail::typed_data_of(ref_, detail::type_key<T>());
     if (object == nullptr) {
       object = std::make_shared<T>();
       if (!detail::set_typed_data(ref_, object, detail::data_key<T>())) {
-        static thread_local T unused;  // for sockets that are gone
+        static thread_local T unused;  // A socket that is gone has no place for data.
         unused = T();
         return unused;
       }
     }
     return *static_cast<T*>(object.get());
   }
-  /// *Lane*.
+  /// *Lane*. Stores the value that `data<T>()` returns.
   template <class T>
   void set_data(T value) const {
     (void)detail::set_typed_data(ref_, std::make_shared<T>(std::move(value)),
                                  detail::data_key<T>());
   }
 
-  /// *Lane*. The T from `nsp.attach<T>()` or `set_data`. Null if there is none.
+  /// *Lane*. Returns the T from `nsp.attach<T>()` or `set_data`, or null if the socket has no T.
   template <class T>
   [[nodiscard]] std::shared_ptr<T> find_data() const {
     return std::static_pointer_cast<T>(detail::typed_data_of(ref_, detail::type_key<T>()));
   }
 
   // -- handlers of this socket, *lane* ------------------------------------------------------------
-  // They cost memory for each socket; handlers of the namespace do not. All except those of
-  // on_any_outgoing may be coroutines that return gossamer::task<>.
+  // These handlers cost memory for each socket, unlike the handlers of the namespace. All except
+  // those of on_any_outgoing may be coroutines that return gossamer::task<>.
 
-  /// handler.hpp says what a handler may be.
+  /// Adds a handler for an event. handler.hpp says what a handler may be.
   template <class Handler>
   handler_id on(std::string_view name, Handler handler) const;
-  /// The handler takes and answers what the event says.
+  /// Adds a handler for a typed event. Its parameters and its answer must have the event's types.
   template <class Answer, class... Arguments, class Handler>
   handler_id on(const typed_event<Answer, Arguments...>& contract, Handler handler) const;
-  /// For one event only.
+  /// Adds a handler that runs only for the next event of this name.
   template <class Handler>
   handler_id once(std::string_view name, Handler handler) const;
   template <class Answer, class... Arguments, class Handler>
@@ -160,19 +165,20 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
   void off(const typed_event<Answer, Arguments...>& contract) const {
     off(contract.name);
   }
-  /// Removes one handler of any kind. False if there is none.
+  /// Removes one handler of any kind. Returns false if the socket has no handler with this id.
   bool off(handler_id registration) const { return detail::off(ref_, registration); }  // NOLINT
   [[nodiscard]] std::size_t listener_count(std::string_view name) const {
     return detail::listeners(ref_, name);
   }
 
-  /// `handler(socket, std::string_view event, const args&)` for each event from the client, before
-  /// the event's own handlers. With a `gossamer::ack` as fourth parameter it can answer.
+  /// Calls `handler(socket, std::string_view event, const args&)` for each event from the client,
+  /// before the event's own handlers. With a `gossamer::ack` as fourth parameter, the handler can
+  /// answer.
   template <class Handler>
   handler_id on_any(Handler handler) const {
     return detail::on_any(ref_, wrap_any(std::move(handler)), detail::position::last);
   }
-  /// The same, before the others.
+  /// Works like `on_any`, but the handler runs before the socket's other catch-all handlers.
   template <class Handler>
   handler_id prepend_any(Handler handler) const {
     return detail::on_any(ref_, wrap_any(std::move(handler)), detail::position::first);
@@ -181,7 +187,8 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
   bool off_any(handler_id registration) const { return off(registration); }
   [[nodiscard]] std::size_t listeners_any() const { return detail::listeners_any(ref_); }
 
-  /// `handler(socket, std::string_view event, const args_view&)` for each event to the client.
+  /// Calls `handler(socket, std::string_view event, const args_view&)` for each event to the
+  /// client.
   template <class Handler>
   handler_id on_any_outgoing(Handler handler) const {
     return detail::on_any_outgoing(ref_, wrap_outgoing(std::move(handler)), detail::position::last);
@@ -197,7 +204,8 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
     return detail::listeners_any_outgoing(ref_);
   }
 
-  /// `handler(socket, disconnect_reason)`, while the socket still has its rooms.
+  /// Calls `handler(socket, disconnect_reason)` at the disconnect, while the socket still has its
+  /// rooms.
   template <class Handler>
   void on_disconnecting(Handler handler) const {
     detail::on_disconnecting(ref_, wrap_reason(std::move(handler), "disconnecting"));
@@ -206,8 +214,8 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
   void on_disconnect(Handler handler) const {
     detail::on_disconnect(ref_, wrap_reason(std::move(handler), "disconnect"));
   }
-  /// `handler(socket, std::string_view event, const args&, next)` before the handlers of each
-  /// event.
+  /// Adds a middleware for events. It calls `handler(socket, std::string_view event, const args&,
+  /// next)` before the handlers of each event.
   template <class Handler>
   void use(Handler handler) const {
     static_assert(std::is_invocable_v<Handler&, socket, std::string_view, args, next>,
@@ -223,7 +231,7 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
           socket(call.who), call.event, call.arguments.keep(), std::move(proceed));
     });
   }
-  /// `handler(socket, const failure&)` when a packet middleware refused an event.
+  /// Calls `handler(socket, const failure&)` when a middleware from `use` has refused an event.
   template <class Handler>
   void on_error(Handler handler) const {
     detail::on_error(ref_, [function = detail::user_function(std::move(handler))](

@@ -1,10 +1,11 @@
-// A coroutine's result: what handlers, middleware and requests to clients return.
+// `task<T>` lets handlers and middleware be coroutines. The operations that they await return it
+// too.
 //
-// A task starts when it is awaited, or when a handler has returned it. It runs on the lane of its
-// socket and continues there after each `co_await` of a gossamer operation. It ends with a value or
-// an exception, which the awaiting coroutine gets. If an operation can never complete because the
-// server has stopped, the waiting task is destroyed: it frees what it holds, and nothing after the
-// `co_await` runs.
+// A task starts when it is awaited, or when a handler has returned it. It runs on the lane (the
+// thread) of its socket and continues there after each `co_await` of a gossamer operation. It ends
+// with a value or an exception, which the awaiting coroutine gets. If an operation can never
+// complete because the server has stopped, the waiting task is destroyed: it frees what it holds,
+// and nothing after the `co_await` runs.
 //
 // g++ 12 destroys some temporaries of a `co_await` expression twice: structs made with braces, and
 // lambdas that capture more than references and numbers. To await a call of gossamer with such an
@@ -38,10 +39,11 @@ inline constexpr bool checks_awaits = true;
 inline constexpr bool checks_awaits = false;
 #endif
 
-/// Which argument of a call g++ 12 may destroy twice if the call is the operand of `co_await`.
+/// The kind of argument that g++ 12 may destroy twice if its call is the operand of `co_await`.
 enum class await_hazard { none, aggregate, lambda };
 
-// The types are those of forwarding references, so an lvalue is trivially destructible.
+// T is deduced from a forwarding reference. For an lvalue it is a reference type, which is
+// trivially destructible, so only rvalues satisfy these concepts.
 template <class T>
 concept checked_rvalue = checks_awaits && !std::is_trivially_destructible_v<T>;
 template <class T>
@@ -55,7 +57,7 @@ template <class Function>
 inline constexpr await_hazard hazard_of_function =
     checked_rvalue<Function> ? await_hazard::lambda : await_hazard::none;
 
-/// Compiles only without a hazard.
+/// Stops the compilation if awaiting the call would destroy one of its arguments twice.
 template <class Awaited, await_hazard Hazard>
 constexpr void check_await() {
   static_assert(Hazard != await_hazard::aggregate,
@@ -77,8 +79,8 @@ struct task_final {
   void await_resume() const noexcept {}
 };
 
-/// The outermost of the coroutines that wait for this one. Destroying it destroys all of them. Null
-/// if it belongs to another library.
+/// Returns the outermost of the coroutines that wait for `coroutine`. Destroying that root destroys
+/// the whole chain. Returns null if the root belongs to another library.
 template <class Promise>
 std::coroutine_handle<> root_of(std::coroutine_handle<Promise> coroutine) noexcept {
   if constexpr (requires { coroutine.promise().root; }) {
@@ -92,8 +94,9 @@ class entity_run;
 
 struct task_promise_base {
   std::coroutine_handle<> continuation;
-  std::coroutine_handle<> root;  // see root_of
-  entity_run* within = nullptr;  // the handler of an entity that waits for this task
+  std::coroutine_handle<> root;  // The outermost waiting coroutine; see root_of.
+  /// The running handler of an entity that waits for this task, if any.
+  entity_run* within = nullptr;
   std::exception_ptr failure;
   std::suspend_always initial_suspend() const noexcept { return {}; }
   task_final final_suspend() const noexcept { return {}; }
@@ -156,8 +159,9 @@ class [[nodiscard]] task {
   }
   T await_resume() { return coroutine_.promise().take(); }
 
-  /// For libraries that find it by its argument, without including this header. Runs the task,
-  /// keeps `keep_alive` alive until it has ended, and passes an exception to `on_error`.
+  /// Runs the task, holds `keep_alive` until the task has ended, and passes an exception to
+  /// `on_error`. Libraries find this function by argument-dependent lookup, so they need not
+  /// include this header.
   template <class Failed>
   friend void run_detached(task work, std::shared_ptr<const void> keep_alive, Failed on_error) {
     detail::start(
@@ -190,8 +194,8 @@ struct detached_coroutine {
   };
 };
 
-/// A coroutine, and what must live longer: the function object with its captures, and the
-/// arguments.
+/// A coroutine, together with the objects that must outlive it. `ground` owns these: the function
+/// object with its captures, and the arguments.
 template <class T>
 struct founded_task {
   std::shared_ptr<const void> ground;
@@ -215,7 +219,7 @@ detached_coroutine run_to_end(founded_task<T> job, Done done, Failed on_error) {
   if (failure) on_error(failure);
 }
 
-/// Runs `work` until it suspends, and keeps `keep_alive` alive until it has ended. Then calls
+/// Runs `work` until it suspends, and holds `keep_alive` until `work` has ended. Then calls
 /// `done(value)`, or `on_error(exception)`, which also gets an exception of `done` and must not
 /// throw.
 template <class T, class Done, class Failed>
@@ -233,7 +237,8 @@ struct is_task : std::false_type {};
 template <class T>
 struct is_task<task<T>> : std::true_type {};
 
-/// A task that can only be awaited by its name, when the arguments of its call are gone.
+/// A task that must be stored in a variable before it is awaited. By then, the temporary arguments
+/// that g++ 12 would destroy twice are gone.
 template <class T, await_hazard Hazard>
 struct [[nodiscard]] named_task : task<T> {
   named_task(task<T> work) noexcept : task<T>(std::move(work)) {}  // NOLINT: from a return value
@@ -253,7 +258,7 @@ struct is_task<named_task<T, Hazard>> : std::true_type {};
 template <class T, await_hazard Hazard>
 using checked_task =
     std::conditional_t<Hazard == await_hazard::none, task<T>, named_task<T, Hazard>>;
-/// The task<T> of a call with these arguments.
+/// The return type of a call with these arguments: task<T>, or a named_task if they are a hazard.
 template <class T, class... Ts>
 using task_for = checked_task<T, hazard_of_values<Ts...>>;
 

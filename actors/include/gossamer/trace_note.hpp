@@ -8,13 +8,13 @@
 
 namespace gossamer {
 
-/// A trace shows the note if it follows its user, its socket or one of its rooms.
+/// A trace shows the note if the trace follows the note's user, its socket or one of its rooms.
 struct trace_note {
   std::string kind;
   std::string user{};
   std::string socket{};
   std::vector<std::string> rooms{};
-  /// Further fields. Long texts and lists are cut.
+  /// Further fields of the line. Long texts and lists are cut.
   boost::json::object details{};
 };
 

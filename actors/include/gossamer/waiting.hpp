@@ -1,10 +1,10 @@
-// Waiting in a coroutine for what is not gossamer's: any function that calls back, or the turn of
-// another socket.
+// Lets a coroutine await any function that takes a callback, or continue as a handler of another
+// socket. A lane is one of the server's threads; see docs/threads.md.
 //
-//     const int found =
+//     const int score =
 //         co_await gossamer::completion<int>([&](auto done) { library.find("ada", done); });
-//     if (!co_await gossamer::switch_to(other)) co_return;
-//     // From here on, this is a handler of `other`.
+//     if (!co_await gossamer::switch_to(target)) co_return;
+//     // From here on, this is a handler of `target`.
 //
 // `server::sleep` and `server::blocking` wait for a time and for a function that blocks, and
 // asio.hpp for operations of Boost.Asio.
@@ -35,21 +35,22 @@ class turn_taking;
 /// Continues a coroutine where it was suspended: on its lane, if it was in a callback of gossamer.
 class resumption {
  public:
-  /// Remembers the lane whose callback is running, if any, and whether it has the turn of
-  /// single_lane.
+  /// Remembers the lane whose callback is running, if any, and whether that callback excludes
+  /// others by `nsp::single_lane`.
   resumption();
-  /// Runs `proceed` on that lane, at once if its callback is running, or here if there was none. A
-  /// lane that has ended destroys `proceed` without running it. Any thread, also after the server's
-  /// end.
+  /// Runs `proceed` on the remembered lane, at once if the caller is a callback of that lane.
+  /// Without a remembered lane, runs it on the calling thread. A lane that has ended destroys
+  /// `proceed` without running it.
+  /// Runs on: any thread, also after the server's end.
   void run(std::function<void()> proceed) const;
 
  private:
   std::shared_ptr<lane> lane_;
-  turn_taking* turns_ = nullptr;  // used on the lane only
+  turn_taking* turns_ = nullptr;  // Only `lane_` uses this pointer.
 };
 
-/// A coroutine that waits. Resumed, or, if nobody does that any more, destroyed with all coroutines
-/// that wait for it; or forgotten, when its owner has destroyed it.
+/// Holds a waiting coroutine. Unless `resume` or `forget` is called, the destructor destroys the
+/// coroutine and all coroutines that wait for it.
 class suspended_coroutine {
  public:
   suspended_coroutine(std::coroutine_handle<> waiting, std::coroutine_handle<> root)
@@ -63,7 +64,8 @@ class suspended_coroutine {
     root_ = nullptr;
     if (const auto waiting = waiting_.exchange(nullptr)) waiting.resume();
   }
-  /// It is neither resumed nor destroyed by this object any more.
+  /// Lets go of the coroutine without resuming or destroying it, as when its owner has destroyed
+  /// it.
   void forget() noexcept {
     root_ = nullptr;
     waiting_ = nullptr;
@@ -71,7 +73,8 @@ class suspended_coroutine {
 
  private:
   std::atomic<std::coroutine_handle<>> waiting_;
-  std::atomic<std::coroutine_handle<>> root_;  // null: of another library, which owns itself
+  /// The outermost waiting coroutine. Null if that belongs to another library, which destroys it.
+  std::atomic<std::coroutine_handle<>> root_;
 };
 
 template <class T>
@@ -85,12 +88,14 @@ struct callback_of<void> {
 
 }  // namespace detail
 
-/// Awaits the T that a callback brings: calls `begin(done)`, and continues when somebody calls
-/// `done(value)`, or `done()` without a T. That may be at once, later and on any thread; only the
-/// first call counts. The coroutine continues where it was: on its lane, if it is a handler. If all
-/// copies of `done` are destroyed without a call, the coroutine is destroyed there, and those that
-/// wait for it. If the lane has ended, that happens on the thread that calls or destroys `done`.
-/// Who owns the coroutine may destroy it while it waits, on the thread where it would continue.
+/// Awaits the T that a callback brings. It calls `begin(done)`, and continues when somebody calls
+/// `done(value)`, or `done()` without a T. That call may come at once or later, on any thread; only
+/// the first call counts. A handler's coroutine continues on its lane.
+///
+/// If all copies of `done` are destroyed without a call, the coroutine and all coroutines that wait
+/// for it are destroyed on that lane. If the lane has ended, they are destroyed on the thread that
+/// calls or destroys `done`. The owner of the coroutine may destroy it while it waits, on the
+/// thread where it would continue.
 template <class T = void>
 class [[nodiscard]] completion {
  public:
@@ -106,7 +111,7 @@ class [[nodiscard]] completion {
   bool await_ready() const noexcept { return false; }
   template <class Promise>
   bool await_suspend(std::coroutine_handle<Promise> waiting) {
-    const auto shared = shared_;  // this may be destroyed in here
+    const auto shared = shared_;  // `*this` may be destroyed before this function returns.
     const auto begin = std::move(begin_);
     {
       const auto shared_promise = std::make_shared<promise>(shared);
@@ -126,10 +131,11 @@ class [[nodiscard]] completion {
   struct state {
     std::mutex mutex;
     std::optional<stored> value;
-    bool abandoned = false;
-    bool forgotten = false;
+    bool abandoned = false;  // True once all copies of the callback are destroyed.
+    bool forgotten = false;  // True once the `completion` is destroyed.
     std::shared_ptr<detail::suspended_coroutine> waiting;
-    std::weak_ptr<detail::suspended_coroutine> resumed_later;  // also when `waiting` is handed on
+    /// Lets `forget` reach the coroutine also after `waiting` has been passed to the lane.
+    std::weak_ptr<detail::suspended_coroutine> resumed_later;
     const detail::resumption where;
 
     void deliver(stored delivered) {
@@ -142,7 +148,8 @@ class [[nodiscard]] completion {
       }
       if (coroutine) where.run([coroutine = std::move(coroutine)] { coroutine->resume(); });
     }
-    // False: it came at once, the coroutine goes on. May destroy it.
+    // Keeps the coroutine until the value arrives. Returns false if the value is already there, so
+    // that the coroutine goes on. Destroys the coroutine if no callback is left to resume it.
     bool suspend(std::shared_ptr<detail::suspended_coroutine> coroutine) {
       const std::lock_guard lock(mutex);
       if (value || forgotten) {
@@ -173,7 +180,7 @@ class [[nodiscard]] completion {
       if (coroutine) where.run([last = std::move(coroutine)]() mutable { last = nullptr; });
     }
   };
-  // Held by all copies of the callback.
+  // All copies of the callback share this object, so its destructor notices when none is left.
   struct promise {
     explicit promise(std::shared_ptr<state> shared) : to(std::move(shared)) {}
     promise(const promise&) = delete;
@@ -186,9 +193,9 @@ class [[nodiscard]] completion {
   std::shared_ptr<state> shared_ = std::make_shared<state>();
 };
 
-/// `co_await switch_to(s)` continues as a handler of that socket: on its lane, where the methods
-/// marked *lane* work. The result is false if the socket is gone; then it may also continue where
-/// it was.
+/// `co_await switch_to(target)` continues as a handler of that socket: on its lane, where the
+/// socket's methods marked *lane* work. The result is false if the socket is gone; the coroutine
+/// may then stay on its present thread.
 class [[nodiscard]] switch_to {
  public:
   explicit switch_to(const socket& target) : target_(target.ref()) {}
@@ -208,7 +215,7 @@ class [[nodiscard]] switch_to {
     auto coroutine =
         std::make_shared<detail::suspended_coroutine>(waiting, detail::root_of(waiting));
     suspended_ = coroutine;
-    // This may be destroyed before `visit` returns.
+    // `*this` may be destroyed before `visit` returns.
     detail::visit(target_, [coroutine = std::move(coroutine), answer = is_there_](bool is_there) {
       *answer = is_there;
       coroutine->resume();

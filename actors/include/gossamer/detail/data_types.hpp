@@ -1,4 +1,5 @@
-// The types of `socket.data<T>()`, by name, so that a session can take its data to another node.
+// Registers the types of `socket.data<T>()` by name, with their JSON codecs, so that a recovered
+// session can take its data to another node.
 #pragma once
 
 #include "gossamer/json_codec.hpp"
@@ -11,7 +12,7 @@
 
 namespace gossamer::detail {
 
-/// One address for each type. It identifies typed data without RTTI.
+/// Returns a different address for each type. The address identifies typed data without RTTI.
 template <class T>
 [[nodiscard]] const void* type_key() {
   static const char key = 0;
@@ -86,14 +87,18 @@ constexpr bool survives_json() {
 
 struct data_type {
   const void* key = nullptr;
-  std::string_view signature;  // of a function, with the name of the type in it
-  // Null if the type cannot move. `read` returns null for text of another form.
+  std::string_view signature;  // The signature of a function, which contains the type's name.
+  // Both functions are null if the type cannot move to another node. `read` returns null if the
+  // JSON does not fit the type.
   std::string (*write)(const void* value, std::vector<bytes>& attachments) = nullptr;
   std::shared_ptr<void> (*read)(std::string_view json, std::span<const bytes>) = nullptr;
 };
-/// Any thread, also before `main`. Returns true.
+/// Registers a type. Always returns true, so that the call can initialise a static variable.
+/// Runs on: any thread, also before `main`.
 bool add_data_type(const data_type& type);
-/// Objects of this type are made again for each connection, so they need not move. Any thread.
+/// Notes that `nsp::attach` makes the objects of this type for each connection, so that they need
+/// not move to another node.
+/// Runs on: any thread.
 void set_attached(const void* key);
 
 template <class T>
@@ -114,8 +119,8 @@ template <class T>
 template <class T>
 inline const bool is_data_type = add_data_type(describe_data<T>());
 
-/// `type_key` for data of a socket. The program knows the type from its start on, because a session
-/// may arrive before any client.
+/// Returns the `type_key` for data of a socket. Using this function also registers T before `main`,
+/// because a session may arrive from another node before any client has connected here.
 template <class T>
 [[nodiscard]] const void* data_key() {
   static_cast<void>(&is_data_type<T>);

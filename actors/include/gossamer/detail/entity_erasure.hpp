@@ -1,4 +1,5 @@
-// Turns the states, hooks and handlers of entities.hpp into forms without their types.
+// Erases the C++ types from the states, hooks and handlers of entities.hpp, so that code without
+// templates can run every type of entity.
 #pragma once
 
 #include "gossamer/entity_options.hpp"
@@ -21,12 +22,12 @@ namespace detail {
 
 class entity_driver;
 
-// The events that every type has.
+// The built-in events of every entity type.
 inline constexpr std::string_view entity_start_event = "gossamer:start";
 inline constexpr std::string_view entity_stop_event = "gossamer:stop";
 inline constexpr std::string_view entity_erase_event = "gossamer:erase";
 
-/// An entity type without its State.
+/// An entity type whose State is hidden behind `void*`.
 struct entity_definition {
   struct erased {};
   std::string name;
@@ -41,14 +42,14 @@ struct entity_definition {
                      const stored_timers&)>
       save{};
   bool stores_timers = false;
-  bool mixes_hooks = false;
+  bool mixes_hooks = false;  // True if the options give hooks both with and without timers.
 };
 
 struct entity_handler {
   bool changes_state = false;
-  /// Empty if the arguments have other types.
+  /// Runs a plain handler. Returns its answer, or nothing if the arguments have the wrong types.
   std::function<std::optional<args>(void* state, entity& self, const args& arguments)> run;
-  /// A coroutine has this instead.
+  /// Takes the place of `run` if the handler is a coroutine.
   std::function<task<std::optional<args>>(void* state, entity& self, const args& arguments)>
       start{};
 };
@@ -58,6 +59,7 @@ void add_handler(entity_driver& type, std::string_view event, entity_handler han
                                              std::string event, args arguments);
 [[nodiscard]] std::size_t entity_count(const entity_driver& type);
 
+/// Moves the hooks for loading and saving from `options` to `definition`, and erases their types.
 template <class State>
 void erase_store(entity_options<State>& options, entity_definition& definition) {
   definition.stores_timers = options.load_with_timers || options.save_with_timers;
@@ -120,7 +122,8 @@ template <class State>
   return definition;
 }
 
-/// An answer between nodes: one value, or for an outcome whether it has one and then its parts.
+/// Writes and reads a handler's answer for its way between nodes. A plain answer is one value. An
+/// `outcome` is `true` and its value, or `false` and the failure's code and message.
 template <class Answer>
 struct entity_answer {
   static args write(const Answer& answer) { return make_args(answer); }
@@ -166,14 +169,15 @@ struct entity_answer<outcome<T>> {
   }
 };
 
-/// Calls a function that converts the values of a call.
+/// Calls `convert` in a `lossless_scope`, so that values such as NaN survive their JSON form.
 template <class Convert>
 auto losslessly(const Convert& convert) {
   const socketio::lossless_scope lossless;
   return convert();
 }
 
-/// Calls a handler with the arguments in `arguments`. Empty if they have other types.
+/// Converts `arguments` and calls a handler with them. Returns the answer, or nothing if the
+/// arguments have the wrong types.
 template <class Answer, class... Arguments, class Call, std::size_t... I>
 std::optional<args> apply_call(const Call& call, const args& arguments, std::index_sequence<I...>) {
   [[maybe_unused]] auto parameters = losslessly(
@@ -188,7 +192,8 @@ std::optional<args> apply_call(const Call& call, const args& arguments, std::ind
   }
 }
 
-/// The same for a coroutine. The converted arguments live until it ends, and `arguments` must too.
+/// Works like `apply_call`, for a handler that is a coroutine. The converted values live until the
+/// coroutine ends, and the caller must keep `arguments` alive until then.
 template <class Answer, class... Arguments, class Call, std::size_t... I>
 task<std::optional<args>> await_call(Call call, const args& arguments, std::index_sequence<I...>) {
   [[maybe_unused]] auto parameters = losslessly(

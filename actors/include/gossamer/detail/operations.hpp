@@ -1,7 +1,10 @@
-// What the templates of the public headers call. Not for applications.
+// Declares the compiled functions that the templates of the public headers call, and the types that
+// they pass. Applications do not use this header directly.
 //
-// The functions are grouped by the layer of actors/ that defines them.
-// Runs on: any thread, unless marked lane; those run on the socket's lane.
+// The functions are grouped by the layer of actors/ that defines them. A lane is one of the
+// server's threads, and each socket belongs to one lane; see docs/threads.md.
+//
+// Runs on: any thread, except where a section or a function says otherwise.
 #pragma once
 
 #include "gossamer/args.hpp"
@@ -41,10 +44,10 @@ class next;
 /// Names one handler of one socket, for `off`. A socket uses each id once.
 enum class handler_id : std::uint32_t {};
 
-/// What `fetch_sockets` may leave out.
+/// Makes the result of `fetch_sockets` smaller.
 struct fetch_options {
-  std::size_t limit = SIZE_MAX;  // the result has so many sockets, those with the lowest ids
-  bool with_handshakes = true;   // false: the handshakes may be empty
+  std::size_t limit = SIZE_MAX;  // The most sockets in the result. The lowest ids are chosen.
+  bool with_handshakes = true;   // If false, the handshakes in the result may be empty.
 };
 
 namespace detail {
@@ -54,18 +57,18 @@ class nsp_core;
 /// Names a namespace and owns nothing. It may outlive the namespace and its server.
 struct nsp_ref {
   nsp_core* core = nullptr;
-  std::uint16_t serial = 0;
+  std::uint16_t serial = 0;  // Tells this namespace from a later one that reuses `core`.
   friend bool operator==(const nsp_ref&, const nsp_ref&) = default;
 };
 
 /// Names a socket and owns nothing.
 struct socket_ref {
   nsp_core* nsp = nullptr;
-  std::uint32_t slot = 0;
-  std::uint32_t generation = 0;
+  std::uint32_t slot = 0;        // The socket's place in its lane's table of sockets.
+  std::uint32_t generation = 0;  // Tells this socket from a later one that reuses the slot.
   lane_index home{};
-  bool has_old_name = false;  // its id is `<namespace>#<id>`: see id_of
-  std::uint16_t serial = 0;   // of the namespace
+  bool has_old_name = false;  // True if the socket's visible id is `<namespace>#<id>`.
+  std::uint16_t serial = 0;   // The `nsp_ref::serial` of the socket's namespace.
   socket_id id;
   [[nodiscard]] nsp_ref in() const { return {nsp, serial}; }
   /// True for a socket of another node, which `fetch_sockets` has found.
@@ -78,77 +81,80 @@ struct emit_flags {
   bool is_volatile = false;
   bool compress = true;
   std::optional<std::chrono::milliseconds> timeout;
-  /// For a socket of a server on Redis. Its id may be any text, so it is not in the `socket_ref`.
+  /// The id of a target that belongs to a server behind Redis. Such an id may be any text, so it
+  /// does not fit into a `socket_ref`.
   std::shared_ptr<const std::string> foreign_id{};
 };
 
 /// The sockets that an operation is for, and its flags.
 struct recipients {
   cluster::selection sockets;
-  std::optional<socket_ref> sender;  // not a receiver
-  bool local = false;                // on this node only
+  std::optional<socket_ref> sender;  // This socket is left out.
+  bool local = false;                // If true, only this node's sockets are selected.
   emit_flags flags;
-  std::shared_ptr<const void> held;  // kept until all lanes have done their part
-  /// Leaves out this node's sockets, but not its sessions that are away.
+  /// An object that stays alive until all lanes have done their part of the operation.
+  std::shared_ptr<const void> held;
+  /// If true, the operation leaves out this node's connected sockets. It still reaches the sessions
+  /// that this node keeps for the recovery of disconnected clients.
   bool skips_own_sockets = false;
 };
 
 /// The answers to a broadcast with acks.
 struct broadcast_answers {
-  bool complete = true;              // false: answers were missing when the time ran out
-  std::vector<args> responses;       // those that arrived
-  std::vector<std::string> missing;  // nodes that are members and have not sent all answers
-  std::vector<std::string> gone;     // nodes that died or left before they had
-  std::vector<std::string> from;     // server_side_emit: the node of each response
+  bool complete = true;              // False if answers were missing when the time ran out.
+  std::vector<args> responses;       // The answers that have arrived.
+  std::vector<std::string> missing;  // The nodes that are still members, and owe answers.
+  std::vector<std::string> gone;     // The nodes that died or left while they owed answers.
+  std::vector<std::string> from;     // For server_side_emit, the node that sent each response.
 };
 
-/// A snapshot of a socket for other sockets.
+/// A copy of a socket's state, for `fetch_sockets`.
 struct socket_snapshot {
   socket_ref ref;
   std::vector<std::string> rooms;
-  std::string data_json;  // JSON text of `socket.data()`
+  std::string data_json;  // The JSON text of `socket.data()`.
   gossamer::handshake handshake;
-  std::shared_ptr<const std::string> foreign_id{};  // as in emit_flags
+  std::shared_ptr<const std::string> foreign_id{};  // Set for a socket of a server behind Redis.
 };
 
-/// What `fetch_sockets` has found.
+/// The result of `fetch_sockets`.
 struct fetched_sockets {
   std::vector<socket_snapshot> sockets;
   bool complete = true;
-  std::vector<std::string> missing, gone;  // as in broadcast_answers
-  std::size_t omitted = 0;
+  std::vector<std::string> missing, gone;  // The nodes without an answer; see broadcast_answers.
+  std::size_t omitted = 0;                 // The number of sockets beyond `fetch_options::limit`.
 };
 
 /// The number of sockets that an operation would reach.
 struct counted_sockets {
   std::size_t sockets = 0;
-  bool complete = true;                    // false: without some nodes
-  std::vector<std::string> missing, gone;  // as in broadcast_answers
+  bool complete = true;                    // False if the counts of some nodes are missing.
+  std::vector<std::string> missing, gone;  // The nodes without an answer; see broadcast_answers.
 };
 
-/// Which nodes have applied the commands that a caller has sent.
+/// Says whether all nodes have applied the joins, leaves and disconnects that a caller has sent.
 struct applied_commands {
-  bool complete = true;                    // false: some nodes have not confirmed them
-  std::vector<std::string> missing, gone;  // as in broadcast_answers
+  bool complete = true;                    // False if some nodes have not confirmed the commands.
+  std::vector<std::string> missing, gone;  // The nodes without an answer; see broadcast_answers.
 };
 
 /// A `sockets_leave`, `disconnect_sockets` or `close_connections`, as it reaches a lane.
 struct socket_removal {
-  std::vector<std::string> to{};  // empty: all sockets
+  std::vector<std::string> to{};  // The rooms whose sockets are selected. Empty selects all.
   std::vector<std::string> except{};
-  std::optional<std::vector<std::string>> rooms{};  // of `sockets_leave`
+  std::optional<std::vector<std::string>> rooms{};  // The rooms to leave, for `sockets_leave`.
 };
 
-/// The names of rooms, each once.
+/// The result of `fetch_rooms`, which lists each room once.
 struct found_rooms {
   std::vector<std::string> rooms;
-  bool complete = true;                    // false: without some nodes
-  std::vector<std::string> missing, gone;  // as in broadcast_answers
+  bool complete = true;                    // False if the rooms of some nodes are missing.
+  std::vector<std::string> missing, gone;  // The nodes without an answer; see broadcast_answers.
 };
-/// Sockets on other nodes, as these tell it. Null without a cluster.
+/// The number of a room's sockets on other nodes, as those nodes report it. Null without a cluster.
 using remote_count = std::shared_ptr<const std::atomic<std::uint64_t>>;
 
-/// One event and the handler's access to its answer.
+/// An event on its way to a handler: its sender, its name, its arguments, and the id for its ack.
 struct invocation {
   const socket_ref& who;
   std::string_view event;
@@ -166,7 +172,7 @@ using outgoing_handler =
 using admission_handler = std::function<void(const socket_ref&, next)>;
 using packet_handler = std::function<void(const invocation&, next)>;
 using error_handler = std::function<void(const socket_ref&, const failure&)>;
-/// `socket_handle` has caused the change.
+/// Learns that a room has changed. `socket_handle` is the socket that caused the change.
 using room_handler = std::function<void(std::string_view room, const socket_ref& socket_handle)>;
 enum class room_change : std::uint8_t { created, deleted, joined, left };
 using removal_handler = std::function<void(const socket_removal&, const std::vector<socket_ref>&)>;
@@ -176,46 +182,47 @@ using rooms_handler = std::function<void(found_rooms)>;
 /// Gets the arguments of a server_side_emit. It may call `answer` once, on any thread.
 using server_event_handler =
     std::function<void(const args&, const std::function<void(result<args>)>& answer)>;
-/// Turns a handler's failure into the JSON text of the client's ack. Empty text: no answer.
+/// Turns a handler's failure into the JSON text of the client's ack. Empty text sends no answer.
 using error_mapper = std::function<std::string(const failure&)>;
 
 // -- table: namespaces ----------------------------------------------------------------------------
 
-/// Empty if the namespace is gone.
+/// Returns the name of a namespace, or an empty text if the namespace is gone.
 [[nodiscard]] std::string name_of(const nsp_ref& nsp);
 [[nodiscard]] nsp_ref ref_of(const nsp_core& nsp);
 [[nodiscard]] std::size_t socket_count(const nsp_ref& nsp);
 [[nodiscard]] std::size_t cluster_socket_count(const nsp_ref& nsp);
 [[nodiscard]] std::size_t room_count(const nsp_ref& nsp);
 [[nodiscard]] std::size_t room_size(const nsp_ref& nsp, std::string_view room);
+/// Subscribes to the number of a room's sockets on other nodes.
 /// Errors: too_many_watches, server_stopped.
 [[nodiscard]] result<remote_count> watch_room(const nsp_ref& nsp, std::string_view room);
-/// Handlers of this namespace take turns.
+/// Makes the handlers of this namespace run one at a time; see `nsp::single_lane`.
 void nsp_single_lane(const nsp_ref& nsp);
 
 // -- table: sockets -------------------------------------------------------------------------------
 
-/// The id as the application and the client know it.
+/// Returns a socket's id as the application and the client know it.
 [[nodiscard]] std::string id_of(const socket_ref& socket_handle);
-[[nodiscard]] bool connected(const socket_ref& socket_handle);                     // lane
-[[nodiscard]] std::vector<std::string> rooms_of(const socket_ref& socket_handle);  // lane
-[[nodiscard]] handshake handshake_of(const socket_ref& socket_handle);             // lane
-[[nodiscard]] boost::json::object& data_of(const socket_ref& socket_handle);       // lane
+// The other functions of this section must be called on the socket's lane.
+[[nodiscard]] bool connected(const socket_ref& socket_handle);
+[[nodiscard]] std::vector<std::string> rooms_of(const socket_ref& socket_handle);
+[[nodiscard]] handshake handshake_of(const socket_ref& socket_handle);
+[[nodiscard]] boost::json::object& data_of(const socket_ref& socket_handle);
 [[nodiscard]] std::shared_ptr<void> typed_data_of(const socket_ref& socket_handle,
-                                                  const void* type);  // lane
-/// False if the socket is gone.
-bool set_typed_data(const socket_ref& socket_handle, std::shared_ptr<void> data,
-                    const void* type);                                         // lane
-[[nodiscard]] transport_kind transport_of(const socket_ref& socket_handle);    // lane
-[[nodiscard]] bool recovered(const socket_ref& socket_handle);                 // lane
-[[nodiscard]] int revision_of(const socket_ref& socket_handle);                // lane
-void charge_to(const socket_ref& socket_handle, std::string_view user);        // lane
-[[nodiscard]] std::uint64_t connection_key(const socket_ref& socket_handle);   // lane
-[[nodiscard]] std::stop_token stop_token_of(const socket_ref& socket_handle);  // lane
+                                                  const void* type);
+/// Stores the socket's data of this type. Returns false if the socket is gone.
+bool set_typed_data(const socket_ref& socket_handle, std::shared_ptr<void> data, const void* type);
+[[nodiscard]] transport_kind transport_of(const socket_ref& socket_handle);
+[[nodiscard]] bool recovered(const socket_ref& socket_handle);
+[[nodiscard]] int revision_of(const socket_ref& socket_handle);
+void charge_to(const socket_ref& socket_handle, std::string_view user);
+[[nodiscard]] std::uint64_t connection_key(const socket_ref& socket_handle);
+[[nodiscard]] std::stop_token stop_token_of(const socket_ref& socket_handle);
 
-// -- handlers of a socket; lane -------------------------------------------------------------------
+// -- handlers of a socket; call these functions on the socket's lane ------------------------------
 
-/// Where a catch-all handler is inserted.
+/// The end of the list at which a catch-all handler is inserted.
 enum class position : std::uint8_t { first, last };
 handler_id on(const socket_ref& socket_handle, std::string event, event_handler handler, bool once);
 void off(const socket_ref& socket_handle, std::string_view event);
@@ -228,7 +235,8 @@ handler_id on_any_outgoing(const socket_ref& socket_handle, outgoing_handler han
                            position placement);
 void off_any_outgoing(const socket_ref& socket_handle);
 [[nodiscard]] std::size_t listeners_any_outgoing(const socket_ref&);
-/// Runs `runner` for this event after the socket's earlier ones have called `done`.
+/// Calls `runner` for this event once the runners of the socket's earlier events have called
+/// `done`.
 void run_in_order(const invocation& call,
                   std::function<void(const invocation&, std::function<void()> done)> runner);
 void on_disconnecting(const socket_ref& socket_handle, disconnect_handler handler);
@@ -256,14 +264,15 @@ error_code nsp_post(const nsp_ref& nsp, std::function<void()> action);
 
 /// Answers a client's event.
 error_code answer(const socket_ref& target, socketio::ack_id id, const args_view& arguments);
-/// Logs the failure, and answers with what the namespace's error mapper makes of it. Must not be
-/// called while a namespace is locked (see nsp_use): mapper and log are the application's.
+/// Logs the failure, and answers with what the namespace's error mapper makes of it. Do not call
+/// this while an `nsp_use` locks a namespace, because the mapper and the log run application code.
 void answer_failure(const socket_ref& target, std::optional<socketio::ack_id> id,
                     std::string_view event, const failure& error) noexcept;
-/// The same for a handler that threw.
+/// Works like `answer_failure`, for a handler that threw.
 void answer_exception(const socket_ref& target, std::optional<socketio::ack_id> id,
                       std::string_view event, const std::exception_ptr& exception) noexcept;
-/// Logs what a function of the application threw that has no client to answer. As answer_failure.
+/// Logs the exception of an application's function that has no client to answer. Like
+/// `answer_failure`, it must not be called while a namespace is locked.
 void report_exception(const nsp_ref& nsp, std::string_view handler_name,
                       const std::exception_ptr& exception) noexcept;
 
@@ -271,21 +280,22 @@ void report_exception(const nsp_ref& nsp, std::string_view handler_name,
 
 error_code emit(const socket_ref& target, std::string_view event, const args_view& arguments,
                 const emit_flags& flags);
-/// If nothing is sent because of the event itself, returns the error. Otherwise calls `done` once,
-/// on the socket's lane, or at once if the socket is gone.
+/// Sends an event that asks for an answer. Returns an error if the event itself cannot be sent.
+/// Otherwise calls `done` once, on the socket's lane, or at once if the socket is gone.
 error_code emit_with_ack(const socket_ref& target, std::string_view event,
                          const args_view& arguments, const emit_flags& flags, ack_handler done);
 [[nodiscard]] task<result<args>> emit_with_ack(const socket_ref& target, std::string_view event,
                                                const args_view& arguments, const emit_flags& flags);
 error_code join(const socket_ref& socket_handle, std::vector<std::string> rooms);
-/// As `join`, and then waits until the other nodes know of it. Returns those that do not.
+/// Joins the rooms, and waits until the other nodes know of the join. Returns the nodes that have
+/// not confirmed it.
 [[nodiscard]] task<std::vector<std::string>> join_synced(const socket_ref& socket_handle,
                                                          std::vector<std::string> rooms);
 error_code leave(const socket_ref& socket_handle, std::vector<std::string> rooms);
 error_code disconnect(const socket_ref& socket_handle, bool close);
 error_code close_connection(const socket_ref& socket_handle);
-/// True in a callback that may call what is marked *lane*, false if the socket is gone, nothing if
-/// `visit` would lead there.
+/// Returns true if the caller is a callback on the socket's lane, and false if the socket is gone.
+/// Returns nothing if the caller must first move to that lane with `visit`.
 [[nodiscard]] std::optional<bool> is_visiting(const socket_ref& socket_handle);
 /// Calls `action(is_there)` as a handler of the socket, later on its lane. `action` is destroyed
 /// without a call if the lane has ended.
@@ -297,8 +307,8 @@ error_code post(const socket_ref& socket_handle, std::function<void()> action);
 
 error_code broadcast(const nsp_ref& nsp, const recipients& selection, std::string_view event,
                      const args_view& arguments);
-/// As emit_with_ack. `done` is called on the caller's lane, or on some lane if the caller is on
-/// none.
+/// Works like `emit_with_ack`, for many sockets. `done` is called on the caller's lane, or on any
+/// lane if the caller is another thread.
 error_code broadcast_with_ack(const nsp_ref& nsp, const recipients& selection,
                               std::string_view event, const args_view& arguments,
                               broadcast_ack_handler done);
@@ -306,7 +316,7 @@ error_code broadcast_with_ack(const nsp_ref& nsp, const recipients& selection,
                                                          const recipients& selection,
                                                          std::string_view event,
                                                          const args_view& arguments);
-/// To the other servers of a cluster. `done` may be empty.
+/// Sends an event to the other servers of a cluster. `done` gets their answers, and may be empty.
 error_code emit_to_servers(const nsp_ref& nsp, std::string_view event, const args_view& arguments,
                            broadcast_ack_handler done);
 [[nodiscard]] task<broadcast_answers> emit_to_servers(const nsp_ref& nsp, std::string_view event,
@@ -323,7 +333,8 @@ void fetch_sockets(const nsp_ref& nsp, const recipients& selection, fetch_handle
                    const fetch_options& options = {});
 void count_sockets(const nsp_ref& nsp, const recipients& selection, count_handler done);
 void count_remote_sockets(const nsp_ref& nsp, const recipients& selection, count_handler done);
-/// With `until_published`, it also waits until all nodes know the rooms of those that it has asked.
+/// Calls `done` when the nodes of the selected sockets have applied the caller's earlier commands.
+/// With `until_published`, it also waits until all nodes know which rooms those nodes now have.
 void confirm_commands(const nsp_ref& nsp, const recipients& selection, bool until_published,
                       std::function<void(applied_commands)> done);
 void fetch_rooms(const nsp_ref& nsp, const recipients& selection, rooms_handler done);
@@ -331,9 +342,10 @@ void fetch_rooms(const nsp_ref& nsp, const recipients& selection, rooms_handler 
 
 // -- functions of the application -----------------------------------------------------------------
 //
-// gossamer stores and calls all of them this way. A function may return a gossamer::task: then it
-// is a coroutine, and its function object (with its captures) and its arguments live until it has
-// ended, even if the handler is removed or the socket disconnects while it waits.
+// gossamer stores and calls all functions of the application through the classes below. A function
+// may return a gossamer::task: then it is a coroutine, and its function object (with its captures)
+// and its arguments live until it has ended, even if the handler is removed or the socket
+// disconnects while it waits.
 //
 //     handlers of a namespace, on each lane ──┐
 //     handlers of a socket ───────────────────┼──> function object <── coroutines that it started
@@ -341,7 +353,7 @@ void fetch_rooms(const nsp_ref& nsp, const recipients& selection, rooms_handler 
 //
 // Several lanes may call one function at the same time.
 
-/// An argument that lives as long as the coroutine.
+/// Owns a copy of an argument, so that the argument lives as long as the coroutine that gets it.
 template <class T>
 struct lasting {
   static_assert(!std::is_same_v<T, args_view>,
@@ -359,7 +371,7 @@ struct lasting<std::string_view> {
   std::string_view value;
 };
 
-/// A function object and the arguments of one call.
+/// Owns the function object and the arguments of one call of a coroutine.
 template <class F, class... Args>
 struct founded_call {
   founded_call(std::shared_ptr<F> callable, Args&&... arguments)
@@ -382,7 +394,7 @@ class user_function {
  public:
   explicit user_function(F callable) : function_(std::make_shared<F>(std::move(callable))) {}
 
-  /// Calls it, and then `done(value)` with its result; for a coroutine, when it has ended.
+  /// Calls the function, and passes its result to `done`; for a coroutine, once that has ended.
   /// `on_error` gets the exception of a coroutine. A plain function throws to the caller.
   template <class Done, class Failed, class... Args>
   void run(Done done, Failed on_error, Args&&... values) const {
@@ -401,7 +413,8 @@ class user_function {
     }
   }
 
-  /// For handlers without an answer. `handler_name` names the handler in the log.
+  /// Calls the function and discards its result. A coroutine's exception is logged under
+  /// `handler_name`.
   template <class... Args>
   void tell(const socket_ref& socket_handle, const char* handler_name, Args&&... values) const {
     run([](const auto&...) {},
@@ -415,8 +428,8 @@ class user_function {
   std::shared_ptr<F> function_;
 };
 
-/// A function that an operation calls when it is complete. Its exceptions do not reach the caller:
-/// they are logged with `where`.
+/// A function that an operation calls when it is complete. The function's exceptions do not reach
+/// the caller, but are logged under the name `operation`.
 template <class F>
 class callback {
  public:
