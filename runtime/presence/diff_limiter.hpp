@@ -1,4 +1,5 @@
-// Bounds the differences that the subscribers of large rooms get.
+// Bounds the *differences*, the reports of users who have joined or left, that the subscribers of
+// large rooms get.
 //
 // If each of N subscribers heard of each of N users, a crowd would cost N squared. But a subscriber
 // lists only `users_max` users. So the differences of a larger room give its count and name nobody
@@ -32,14 +33,14 @@ class diff_limiter {
     std::vector<std::string> rooms_to_list;
   };
 
-  /// `users_max` is not 0. With `sends_updates`, the differences of small rooms have changes of
-  /// info.
+  /// `users_max` must not be 0. With `sends_updates`, the differences of small rooms also name the
+  /// users whose info has changed.
   explicit diff_limiter(std::size_t users_max, bool sends_updates = false)
       : users_max_(users_max), sends_updates_(sends_updates) {}
 
-  /// Takes the changes of a publication, which may be none, and returns what to send with it.
+  /// Takes one batch of changes, which may be empty, and returns what the subscribers get now.
   [[nodiscard]] for_subscribers pass(std::span<const presence_change> changes, time_point now);
-  /// When `pass` has something to say without further changes.
+  /// Returns when `pass` will release a delayed difference or list, even without further changes.
   [[nodiscard]] time_point wake() const { return wake_; }
 
  private:

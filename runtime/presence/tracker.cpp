@@ -7,7 +7,8 @@
 namespace gossamer::room_presence {
 namespace {
 
-// What a user costs an update, also one that is passed over: it bounds the time of one turn.
+// Each user adds this much to an update's size, even if it is skipped. That bounds the time of one
+// turn.
 constexpr std::size_t entry_bytes_min = 32;
 constexpr std::size_t spare_changes = 1024;
 
@@ -48,7 +49,8 @@ void tracker::set_roster(const cluster::roster& members, time_point now) {
   const auto is_gone = [&members](const auto& member) {
     return members.find(member.id) == nullptr;
   };
-  // Its users linger on the other nodes, and it may have gone before it named them here.
+  // A peer may have gone before it has sent its users to this new node. Those users are still
+  // listed on the other nodes, so this node asks them again.
   const bool asks_again = is_new_ && std::ranges::any_of(roster_.peers, is_gone);
   wants_others_ |= asks_again;
   roster_ = members;
@@ -64,7 +66,7 @@ void tracker::set_roster(const cluster::roster& members, time_point now) {
     if (is_new) {
       peer_entry->second.incoming = {.reporter = source{++last_source_},
                                      .ask_at = now + retry_interval};
-      // The peer may still expect the numbers of an earlier meeting.
+      // Numbers begin at the clock, because the peer may still expect those of an earlier meeting.
       peer_entry->second.outgoing.number =
           static_cast<std::uint64_t>(now.time_since_epoch().count());
     }
@@ -108,7 +110,7 @@ void tracker::take_update(incoming_stream& incoming, update changes, time_point 
       continue;
     }
     users_.withdraw(incoming.reporter, entry.key, now);
-    // A node that has been here knows these users, or has seen them leave.
+    // Only a new node adopts lingering users. An older node knows them, or has seen them leave.
     if (entry.state == user_state::lingering && is_new_) users_.adopt(entry, now);
   }
   if (changes.is_complete && !std::exchange(incoming.is_complete, true) && incoming.round > 1) {
@@ -120,7 +122,8 @@ std::optional<update> tracker::next_update(outgoing_stream& outgoing, time_point
   if (outgoing.retry_at) {
     if (*outgoing.retry_at > now) return std::nullopt;
     outgoing.retry_at = now + retry_interval;
-    return update{++outgoing.number};  // its number shows whether one is lost
+    // The number of this empty update shows the peer whether it has missed an update.
+    return update{++outgoing.number};
   }
   if (!outgoing.all_after && outgoing.changed.empty()) return std::nullopt;
   update message{++outgoing.number, std::exchange(outgoing.is_first, false)};

@@ -1,14 +1,16 @@
-// Presence on one node: it owns the entries of its sockets, sends them to each other node, and
-// merges theirs.
+// Lets each node know which users are in which rooms on all nodes. The tracker sends the users of
+// this node's sockets to each peer, and merges the peers' users. A *publication* shows the changes
+// to the application. A user *lingers*, or stays listed, for a while after its last socket has
+// gone.
 //
-// A node sends all of its users when it meets another one and after any loss, and then only
-// changes. Updates are numbered, and the next one waits for the receipt. So a slow link holds one
-// update, and either side notices a loss by itself. The users of a node that is no member any more
-// count as having left.
+// A node sends all of its users when it meets a peer and after any loss, and then only changes.
+// Updates are numbered, and each waits for the receipt of the previous update. So a slow link holds
+// one update, and either side notices a loss by itself. The users of a node that is no member any
+// more count as having left.
 //
 // Pure. Call `tick` after each other call, and at `wake`.
-// Limits: an update has about `update_bytes_max`. The changes that wait for a node are keys; if
-// there are more of them than users, it gets all users instead.
+// Limits: an update has about `update_bytes_max`. Only the keys of changes wait for a peer; if they
+// outnumber the users, the peer gets all users instead.
 #pragma once
 
 #include "runtime/cluster/service.hpp"
@@ -29,21 +31,21 @@ class tracker {
   static constexpr std::size_t update_bytes_max = std::size_t{64} << 10U;
   /// Changes within this time are published together.
   static constexpr milliseconds publish_interval{50};
-  /// A missing receipt or update is asked for so often.
+  /// The time between requests for a missing receipt or update.
   static constexpr milliseconds retry_interval{500};
-  /// A new node publishes nothing until it has the users of all others, so that these do not seem
-  /// to join. It waits so long for that, and `retry_interval` while it has found no node.
+  /// A new node publishes nothing until it has the users of all peers, so that those users do not
+  /// seem to join. It waits at most this long, or `retry_interval` while it has found no node.
   static constexpr seconds first_sync_max{5};
 
   struct effects {
     std::vector<std::pair<node_id, presence_message>> messages;
-    /// Set if the lists were published, also without a change.
+    /// The published changes. Set after each publication, even if nothing has changed.
     std::optional<std::vector<presence_change>> published;
   };
 
   explicit tracker(duration linger) : users_(linger) {}
 
-  /// Room and user are not empty.
+  /// Counts a socket of the user in the room. Neither name in the key may be empty.
   void add_socket(const user_key& key, bytes info);
   void remove_socket(const user_key& key, time_point now);
   void set_info(const user_key& key, bytes info);
@@ -63,18 +65,19 @@ class tracker {
 
  private:
   struct outgoing_stream {
-    std::uint64_t number = 0;  // of the last update
+    std::uint64_t number = 0;  // The number of the last update that was sent.
     bool with_others = false;
     bool is_first = true;
-    std::optional<user_key> all_after = user_key{};  // while all users are sent
+    /// While all users are being sent, the key after which the next update continues.
+    std::optional<user_key> all_after = user_key{};
     std::set<user_key> changed{};
-    std::optional<time_point> retry_at{};  // while a receipt is missing
+    std::optional<time_point> retry_at{};  // When to ask again for a missing receipt.
   };
   struct incoming_stream {
     source reporter{};
     std::uint32_t round = 0;
-    std::uint64_t number = 0;            // of the last update
-    std::optional<time_point> ask_at{};  // while a first update is missing
+    std::uint64_t number = 0;            // The number of the last update that was taken.
+    std::optional<time_point> ask_at{};  // When to ask for all users, if updates are missing.
     bool is_complete = false;
     bool owes_receipt = false;
   };

@@ -1,4 +1,5 @@
-// The messages of presence; docs/internals/wire/presence.md describes them.
+// The messages in which nodes tell each other which users are in which rooms.
+// docs/internals/wire/presence.md describes them.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -20,7 +21,7 @@ struct user_key {
   auto operator<=>(const user_key&) const = default;
 };
 
-/// Of two infos for one user, the greater one counts on all nodes.
+/// The application's data about a user. Of two infos for one user, all nodes show the greater.
 struct user_info {
   std::uint64_t version = 0;
   bytes json;
@@ -31,21 +32,21 @@ struct user_info {
 };
 
 enum class user_state : std::uint8_t {
-  absent,     // the sender has no socket of this user
-  present,    // it has one or more
-  lingering,  // it has none, but still lists the user
+  absent,     // The sender has no socket of this user.
+  present,    // The sender has at least one socket of this user.
+  lingering,  // The sender has no socket of this user, but still lists the user.
 };
 
 struct user_entry {
   user_key key;
   user_state state = user_state::absent;
   user_info info{};
-  std::uint32_t linger_ms = 0;  // that are left
+  std::uint32_t linger_ms = 0;  // How much longer a lingering user stays listed.
   bool operator==(const user_entry&) const = default;
 };
 
-/// From one with `is_first` to the next one with `is_complete`, updates name all of the sender's
-/// users. Later ones name those that have changed.
+/// The updates from `is_first` up to `is_complete` name all of the sender's users. Later updates
+/// name only the users that have changed.
 struct update {
   std::uint64_t number = 0;
   bool is_first = false;
@@ -55,16 +56,17 @@ struct update {
 };
 
 struct receipt {
-  std::uint64_t number = 0;   // of the last update
-  bool wants_all = false;     // one is missing
-  bool wants_others = false;  // with all: also the users of third nodes, as lingering
+  std::uint64_t number = 0;  // The number of the last update that the sender has taken.
+  bool wants_all = false;    // An update is missing, so the sender asks for all users.
+  /// With `wants_all`, also asks for the users of third nodes, as lingering users.
+  bool wants_others = false;
   bool operator==(const receipt&) const = default;
 };
 
 using presence_message = std::variant<update, receipt>;
 
 [[nodiscard]] bytes encode(const presence_message& message);
-/// Empty if it is malformed, or of a later release.
+/// Returns nothing if the message is malformed, or of a later release.
 [[nodiscard]] std::optional<presence_message> decode_presence_message(std::string_view input);
 
 }  // namespace gossamer::room_presence

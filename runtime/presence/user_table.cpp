@@ -67,7 +67,8 @@ bool user_table::report(source reporter, std::uint32_t round, const user_key& ke
   const auto entry = users_.try_emplace(key).first;
   hold(entry, reporter) = {reporter, round, std::move(info)};
   choose_info(entry);
-  // Or the old info would return when the other node's socket goes.
+  // This node takes over the winning info, or its old info would return when the other node's
+  // socket goes.
   holder* const own_holder = entry->second.held_by(source::self);
   if (own_holder == nullptr || own_holder->info == entry->second.info) return false;
   own_holder->info = entry->second.info;

@@ -1,7 +1,8 @@
-// The users of all rooms, as one node knows them.
+// Merges what all nodes report about the users of each room into lists and their changes.
 //
-// A user is there while some source reports it, and for the linger after the last one. Lists show
-// what was so at the last `publish`, so a list and the changes after it always fit together.
+// A user is present while some node, a *source*, reports it, and then *lingers* for a fixed time.
+// Lists show the state at the last `publish`, so a list and the changes after it always fit
+// together.
 //
 // Pure.
 #pragma once
@@ -32,36 +33,37 @@ class user_table {
 
   // -- this node's sockets. True if the other nodes must hear of it -------------------------------
 
-  /// A user that is there already keeps its info.
+  /// Counts a socket of the user. A user that is already present keeps its info.
   [[nodiscard]] bool add_socket(const user_key& key, bytes info);
   [[nodiscard]] bool remove_socket(const user_key& key, time_point now);
-  /// Does nothing for a user without a socket here.
+  /// Changes the user's info, unless the user has no socket on this node.
   [[nodiscard]] bool set_info(const user_key& key, bytes info);
 
   // -- other nodes --------------------------------------------------------------------------------
 
-  /// `round` counts how often the source has begun to report all. True if this node has a socket of
-  /// the user and has taken over the info.
+  /// Records that another node has the user. `round` counts how often that node has begun to report
+  /// all its users. Returns true if this node has a socket of the user and has taken over the info.
   [[nodiscard]] bool report(source reporter, std::uint32_t round, const user_key& key,
                             user_info info);
   void withdraw(source reporter, const user_key& key, time_point now);
-  /// Withdraws all that the source has not reported in `round`. O(users).
+  /// Withdraws the source's users, except those that it has reported in `round`. O(users).
   void withdraw_all(source reporter, std::optional<std::uint32_t> round, time_point now);
-  /// Lists an unknown user for the rest of its linger on another node.
+  /// Lists an unknown user for as long as it still lingers on another node.
   void adopt(const user_entry& lingering, time_point now);
 
-  /// What this node says about a user. `with_others`: one of another node counts as lingering.
+  /// Returns what this node tells its peers about a user. If `with_others`, a user that only other
+  /// nodes have counts as lingering.
   [[nodiscard]] user_entry own_entry(const user_key& key, bool with_others, time_point now) const;
   /// The first user after this key, whoever reports it.
   [[nodiscard]] std::optional<user_key> after(const user_key& key) const;
 
   // -- lists --------------------------------------------------------------------------------------
 
-  /// When `publish` has something to say: `time_point::min()` if it has now.
+  /// Returns when `publish` will have a change, or `time_point::min()` if it has one now.
   [[nodiscard]] time_point changes_at() const;
   [[nodiscard]] std::vector<presence_change> publish(time_point now);
   [[nodiscard]] presence_list list(std::string_view room, std::size_t limit) const;
-  /// Of all rooms, published or not.
+  /// Returns the number of users in all rooms, published or not.
   [[nodiscard]] std::size_t size() const { return users_.size(); }
 
   /// Checks the invariants of the whole state, and aborts if one is broken. Tests call it.
@@ -70,14 +72,15 @@ class user_table {
  private:
   struct holder {
     source reporter{};
-    std::uint32_t round_or_sockets = 0;  // sockets for `source::self`
+    /// The number of sockets for `source::self`, and otherwise the round of the report.
+    std::uint32_t round_or_sockets = 0;
     user_info info;
   };
   struct user {
     std::vector<holder> holders;
-    user_info info;               // the greatest of the holders', or else the last one
-    time_point until{};           // without holders
-    std::optional<bytes> listed;  // the published info
+    user_info info;               // The greatest info of the holders, or else the last info.
+    time_point until{};           // When the linger ends, if the user has no holders.
+    std::optional<bytes> listed;  // The published info. Empty until the user is published.
     [[nodiscard]] holder* held_by(source reporter);
   };
   using place = std::map<user_key, user>::iterator;
@@ -98,7 +101,8 @@ class user_table {
 
   const duration linger_;
   std::map<user_key, user> users_;
-  std::map<std::string, std::size_t, std::less<>> counts_;  // published, by room
+  /// The published number of users in each room.
+  std::map<std::string, std::size_t, std::less<>> counts_;
   std::set<place, by_key> changed_;
   std::set<place, by_end> lingering_;
 };

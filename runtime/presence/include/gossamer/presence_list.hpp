@@ -15,16 +15,16 @@ struct present_user {
 
 struct presence_list {
   std::string room;
-  std::size_t count = 0;            // all users, also those beyond the limit of the list
-  std::vector<present_user> users;  // by id
+  std::size_t count = 0;            // The number of all users, also those beyond the list's limit.
+  std::vector<present_user> users;  // Sorted by id.
 };
 
-/// Each list is sorted by id, and a user is in at most one.
+/// A change of a room's users. Each list is sorted by id, and a user is in at most one list.
 struct presence_change {
   std::string room;
-  std::size_t count = 0;  // after the change
+  std::size_t count = 0;  // The number of users after the change.
   std::vector<present_user> joined;
-  std::vector<present_user> updated;  // have another info
+  std::vector<present_user> updated;  // The users whose info has changed.
   std::vector<std::string> left;
 };
 
@@ -34,7 +34,7 @@ struct presence_change {
 [[nodiscard]] std::string json_of(const presence_change& change);
 
 namespace detail {
-/// The same, with `updated` if there are any.
+/// Returns `json_of(change)`, with the further member `updated` if any info has changed.
 [[nodiscard]] std::string json_with_updates(const presence_change& change);
 }  // namespace detail
 
