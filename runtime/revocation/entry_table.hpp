@@ -1,8 +1,9 @@
-// The last revocation of each user: a map of last-writer-wins registers.
+// Tells whether a user's token is revoked. The table has the last revocation of each user, as a map
+// of last-writer-wins registers, so the tables of several nodes merge in any order.
 //
-// An entry that is lifted or over stays for a week, so that a node which has been cut off cannot
-// bring an older one back. The users are spread over buckets, whose digests show where two tables
-// differ.
+// An entry that is lifted or has expired stays for a week, so that a node which has been cut off
+// cannot bring an older entry back. The users are spread over buckets, whose digests show where two
+// tables differ.
 //
 // Pure. Times are microseconds since 1970.
 // Limits: the two sides of a partition may each revoke `active_max` users, so the table holds twice
@@ -27,9 +28,9 @@ namespace gossamer::revocation {
 using wall_time = std::uint64_t;
 
 struct entry {
-  std::string user;         // or a `room_key`
-  wall_time called_at = 0;  // of the call
-  wall_time until = 0;      // 0 lifts the revocation
+  std::string user;         // The user, or a `room_key` in the list of rooms.
+  wall_time called_at = 0;  // Tokens that were issued up to this time are revoked.
+  wall_time until = 0;      // When the revocation ends. 0 lifts it.
   friend auto operator<=>(const entry&, const entry&) = default;
 };
 
@@ -44,20 +45,21 @@ class entry_table {
   entry_table(const entry_table&) = delete;
   entry_table& operator=(const entry_table&) = delete;
 
-  /// Records a call that is later than all that the table knows for the user, whatever the clocks
-  /// say. Its time is at least `time_min`. Empty if it would revoke more than `active_max` users.
+  /// Records a revocation, and returns its entry. The entry's time is at least `time_min`, and
+  /// later than that of the user's last entry, whatever the clocks say. Returns nothing if more
+  /// than `active_max` users would be revoked.
   [[nodiscard]] std::optional<entry> set(std::string user, wall_time until, wall_time now,
                                          wall_time time_min = 0);
-  /// Takes another node's entry. False if it changes nothing.
+  /// Takes another node's entry. Returns false if the table stays as it was.
   bool merge(const entry& candidate, wall_time now);
   void expire(wall_time now);
 
   /// True if a token of the user with this `iat`, in seconds, is revoked.
   [[nodiscard]] bool covers(std::string_view user, std::optional<double> iat, wall_time now) const;
   [[nodiscard]] bool has(std::string_view user) const { return find(user) != nullptr; }
-  /// True unless it has this entry or a later one for its user.
+  /// True unless the table has this entry, or a later entry for its user.
   [[nodiscard]] bool lacks(const entry& candidate) const;
-  /// The revoked users, as of the last `expire`.
+  /// Returns the number of revoked users, as of the last `expire`.
   [[nodiscard]] std::size_t active_count() const { return active_.size(); }
   [[nodiscard]] std::size_t size() const { return active_.size() + ended_.size(); }
   [[nodiscard]] const digest_list& digests() const { return digests_; }
@@ -72,7 +74,7 @@ class entry_table {
     wall_time until;
     friend auto operator<=>(const times&, const times&) = default;
   };
-  /// The texts are the keys in `buckets_`.
+  /// Users sorted by the end of their entries. The texts are views of the keys in `buckets_`.
   using users_by_end = std::set<std::pair<wall_time, std::string_view>>;
 
   [[nodiscard]] const times* find(std::string_view user) const;

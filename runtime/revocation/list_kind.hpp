@@ -1,7 +1,8 @@
-// The two lists of a cluster: revoked users, and users whose tokens have lost a room.
+// Describes a cluster's two lists of revocations: revoked users, and users whose tokens have lost a
+// room.
 //
-// Each has its own service and file. So a node of release 0.4, which knows only the first, never
-// takes the loss of a room for a ban.
+// Each list has its own service and file. So a node of release 0.4, which knows only the first
+// list, never takes the loss of a room for a ban.
 //
 // Pure.
 #pragma once
@@ -16,12 +17,12 @@ namespace gossamer::revocation {
 inline constexpr std::size_t user_bytes_max = 128;
 inline constexpr std::size_t room_bytes_max = 255;
 
-/// The length of the user in one byte, the user, and the room.
+/// Returns a key of the list of rooms: the length of the user in one byte, the user, and the room.
 [[nodiscard]] inline std::string room_key(std::string_view user, std::string_view room) {
   return std::string(1, static_cast<char>(user.size())).append(user).append(room);
 }
 
-/// The user and the room, or two empty texts for a malformed key.
+/// Returns the user and the room of a `room_key`, or two empty texts for a malformed key.
 [[nodiscard]] inline std::pair<std::string_view, std::string_view> split_room_key(
     std::string_view key) {
   const std::size_t user_bytes = key.empty() ? 0 : static_cast<unsigned char>(key.front());
@@ -30,8 +31,8 @@ inline constexpr std::size_t room_bytes_max = 255;
 }
 
 struct list_kind {
-  const char* name;     // of the service and the file
-  const char* content;  // for messages
+  const char* name;     // The name of the list's service and file.
+  const char* content;  // What the list holds, in words for messages.
   std::size_t key_bytes_max;
   std::string_view (*user_of)(std::string_view key);
 };

@@ -56,8 +56,8 @@ void replica::begin_pull(peer& peer_state) {
 }
 
 void replica::set_roster(const cluster::roster& members, time_point now) {
-  // A peer that goes in the middle of a pull may have given the rest to one that has answered
-  // before.
+  // If a peer goes in the middle of a pull, all pulls begin again. That peer may have given its
+  // remaining entries to a peer from which this node has already pulled.
   const bool is_cut_short =
       !is_current_ && std::ranges::any_of(peers_, [&](const auto& peer_entry) {
         return peer_entry.second.buckets_left != 0 && !may_serve(members.find(peer_entry.first));
@@ -91,7 +91,8 @@ void replica::lost(const node_id& peer_id) {
   begin_pull(peer_entry->second);
 }
 
-// Extended entries go to all peers before the caller gets its ack. Pulls repair a loss of them.
+// An entry that this node extends to a token with a later `iat` goes to all peers before the
+// entry's sender gets its ack. Pulls repair the loss of such a push.
 void replica::merge(const std::vector<entry>& entries, bool are_fresh, wall_time wall) {
   push extended;
   for (entry revoked : entries) {
@@ -175,7 +176,8 @@ void replica::send_requests(const node_id& id, peer& peer_state, time_point now)
   wake_ = std::min(wake_, peer_state.next_pull.due);
 }
 
-// A member without the service enforces nothing, so it is named at once.
+// Ends the calls that all peers have confirmed, or that have timed out. A member without this
+// service enforces nothing, so it is reported as missing without a wait.
 void replica::end_calls(time_point now) {
   for (; !calls_.empty(); calls_.pop_front()) {
     const call& oldest = calls_.front();
@@ -193,8 +195,9 @@ void replica::end_calls(time_point now) {
   }
 }
 
-// A new node has nothing to go by, so it waits for silent peers as long as they are members, unless
-// another member has answered for the cluster.
+// Marks the list as current once each peer has been pulled or has stayed silent. A new node has no
+// list to go by, so it waits for silent peers as long as they are members, unless another member
+// has answered for the cluster.
 void replica::check_current(time_point now) {
   if (is_current_ || !roster_.has_joined || lacks_stored_list()) return;
   for (const auto& [id, peer_state] : peers_) {

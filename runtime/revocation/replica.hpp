@@ -1,13 +1,14 @@
-// One node's copy of a list of revocations.
+// Keeps one node's copy of a list of revocations equal to the copies of all other nodes. A *call*
+// is one use of `revoke`, and a *bucket* is a part of the list with its own digest.
 //
 // A node pushes its own calls to all peers, so that they take effect at once. Anti-entropy repairs
 // the rest: the node pulls the buckets that differ from each peer that it meets or has lost
 // messages of, and from one peer after the other in between. So an entry spreads from any node that
 // has it.
 //
-// A revocation covers the tokens up to its own time. A token whose `iat` is ahead of some node's
-// clock could escape that. So the node that admits such a token remembers it, and extends the next
-// revocation of its user to it.
+// A revocation covers the tokens issued up to its own time. An *early* token, whose `iat` is ahead
+// of some node's clock, could escape the revocation. So the node that admits an early token
+// remembers it, and extends the next revocation of its user to that `iat`.
 //
 // Pure. Call `tick` after each other call, and at `wake`.
 // Limits: `calls_max` calls wait. One push and one pull are under way for each peer, with about
@@ -37,10 +38,10 @@ class replica {
   /// A request is repeated after this time, which doubles while the peer is silent.
   static constexpr seconds retry_time{1};
   static constexpr seconds pull_interval{1};
-  /// A node that has a list waits so long for a silent peer before it counts as current.
+  /// A node that has a list waits this long for a silent peer before `is_current` becomes true.
   static constexpr seconds silence_max{1};
-  /// The same after its own pause. Its links must open again first, and the peers that answer at
-  /// once may have been paused with it.
+  /// Replaces `silence_max` after this node has stood still. Its links must open again first, and
+  /// the peers that answer at once may have been paused with it.
   static constexpr seconds silence_after_pause_max{4};
 
   struct effects {
@@ -51,18 +52,19 @@ class replica {
     std::vector<std::string> revoked;
   };
 
-  /// So many users with early tokens are remembered; the oldest is forgotten first.
+  /// The number of users whose early tokens are remembered. The oldest is forgotten first.
   static constexpr std::size_t early_tokens_max = 100'000;
 
-  /// `kind` must outlive it.
+  /// `kind` must outlive the replica.
   explicit replica(std::size_t active_max, const list_kind& kind = user_list)
       : kind_(kind), table_(active_max, kind.key_bytes_max) {}
 
-  /// A token has been accepted whose `iat` is ahead of the slowest clock of the cluster.
+  /// Remembers an accepted token whose `iat` is ahead of the slowest clock of the cluster.
   void note_early_token(std::string_view user, wall_time iat, wall_time wall);
 
   [[nodiscard]] bool takes_calls() const { return calls_.size() < calls_max; }
-  /// Call it only if `takes_calls`. False if the table is full. See `entry_table::set`.
+  /// Records a revocation as `entry_table::set` does, and pushes it to all peers. Returns false if
+  /// the table is full. Call it only if `takes_calls`.
   [[nodiscard]] bool revoke(std::string user, wall_time until, time_point now, wall_time wall,
                             wall_time time_min = 0);
   void set_roster(const cluster::roster& members, time_point now);
@@ -71,7 +73,8 @@ class replica {
   /// Takes entries of another node or of a file.
   void merge(const std::vector<entry>& entries, wall_time wall) { merge(entries, false, wall); }
 
-  /// A store has the list, so this node is not current before it has that or a peer's.
+  /// Notes that a database has the list. This node is then not current before it has got the list
+  /// from there or from a peer.
   void expect_stored_list() { expects_stored_list_ = true; }
   void set_has_stored_list() { has_list_ = true; }
 
@@ -82,9 +85,9 @@ class replica {
   /// False from the start, and from the end of a partition or a pause, until the node has pulled
   /// what its peers know.
   [[nodiscard]] bool is_current() const { return is_current_; }
-  /// True if a peer that stays has all entries, or if there are none.
+  /// True if a peer that stays has all entries, or if the list is empty.
   [[nodiscard]] bool is_handed_over() const;
-  /// The same, or no peer stays.
+  /// True if the list `is_handed_over`, or if no peer stays.
   [[nodiscard]] bool may_leave() const;
 
  private:
@@ -96,18 +99,18 @@ class replica {
   struct retry_timer {
     time_point due{};
     duration pause = retry_time;
-    /// True if a request should go now. Then it counts as sent.
+    /// Returns true if a request should be sent now, and then plans the next attempt.
     [[nodiscard]] bool fires(time_point now);
   };
   struct peer {
-    std::uint64_t acked = 0;  // the number of the last call that it has
+    std::uint64_t acked = 0;  // The number of the last call that the peer has confirmed.
     retry_timer next_push{};
     std::uint64_t pull_number = 0;
     std::uint8_t next_bucket = 0;
     std::size_t buckets_left = 0;
     retry_timer next_pull{};
     time_point heard_at{};
-    bool has_copy = false;  // It has pulled all buckets since this node began to leave.
+    bool has_copy = false;  // The peer has pulled all buckets since this node began to leave.
     bool is_leaving = false;
   };
 
@@ -116,8 +119,9 @@ class replica {
     wall_time accepted_at = 0;
   };
 
-  /// False if the entry needs no change. An entry that `is_fresh` comes straight from its call, so
-  /// it follows all accepted tokens, whatever its time says.
+  /// Extends a revocation to its user's early token. Returns false if the entry needs no change. An
+  /// entry that `is_fresh` comes straight from its call, so it follows all accepted tokens,
+  /// whatever its time says.
   bool extend(entry& revoked, bool is_fresh, wall_time wall);
   void merge(const std::vector<entry>& entries, bool are_fresh, wall_time wall);
   void begin_pull(peer& peer_state);
@@ -132,7 +136,7 @@ class replica {
   std::map<std::string, early_token, std::less<>> early_tokens_;
   std::deque<decltype(early_tokens_)::iterator> early_order_;
   cluster::roster roster_;
-  std::map<node_id, peer> peers_;  // those that have the service, or may have it
+  std::map<node_id, peer> peers_;  // The members that have this service, or may have it.
   std::deque<call> calls_;
   std::uint64_t last_call_ = 0;
   std::uint64_t last_pull_ = 0;
@@ -141,7 +145,7 @@ class replica {
   bool has_list_ = false;
   bool expects_stored_list_ = false;
   bool is_current_ = false;
-  bool was_paused_ = false;  // since it was last current
+  bool was_paused_ = false;  // This node has stood still since it was last current.
   effects effects_;
   time_point wake_ = time_point::max();
 };
