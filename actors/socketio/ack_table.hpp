@@ -1,4 +1,4 @@
-// The acks that one socket waits for: id, handler and deadline.
+// Remembers the acks that one socket waits for, so that an answer or a timeout finds its handler.
 //
 // Pure: time is an argument. Handlers are returned and never called here, so they may use the
 // table. An empty table is one pointer.
@@ -22,7 +22,7 @@
 
 namespace gossamer::socketio {
 
-/// `Handler` is movable. It gets the answer, or the error that ends the wait.
+/// `Handler` is a movable type. The caller gives it the answer, or the error that ends the wait.
 template <class Handler>
 class ack_table {
  public:
@@ -37,7 +37,7 @@ class ack_table {
     return {};
   }
 
-  /// Removes the handler of `id` and returns it; empty for an unknown or repeated ack.
+  /// Removes the handler of `id` and returns it. Returns nothing for an unknown or repeated ack.
   [[nodiscard]] std::optional<Handler> complete(std::uint64_t id) {
     if (state_ == nullptr) return {};
     const auto position = state_->waiting.find(id);
@@ -60,7 +60,7 @@ class ack_table {
     return expired;
   }
 
-  /// Removes all handlers and returns them by id. Call when the socket is gone.
+  /// Removes all handlers and returns them in the order of their ids. Call it when the socket ends.
   [[nodiscard]] std::vector<Handler> drain() {
     std::vector<Handler> rest;
     if (state_ == nullptr) return rest;

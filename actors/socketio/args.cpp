@@ -35,7 +35,7 @@ void release(const args_block* block) noexcept {
 
 namespace {
 
-// Where the item `index` begins; `index` is at most the number of items.
+// Returns the offset at which the item `index` begins. `index` is at most the number of items.
 std::size_t begin_of(std::string_view items, std::size_t index) {
   const char* cursor = items.data();
   const char* end = cursor + items.size();
@@ -60,7 +60,7 @@ std::string_view args_view::take_item(const char*& cursor) const {
   const char* begin = socketio::skip_space(cursor, end);
   const char* after = socketio::skip_value(begin, end);
   cursor = socketio::skip_space(after, end);
-  if (cursor != end) ++cursor;  // the comma
+  if (cursor != end) ++cursor;  // Skips the comma.
   return {begin, static_cast<std::size_t>(after - begin)};
 }
 

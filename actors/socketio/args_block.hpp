@@ -1,8 +1,9 @@
-// The block of memory that `args` share: counter, attachments, text.
+// Keeps the arguments of an event in one allocation, which all copies of an `args` share. It has a
+// reference count, the attachments and the JSON text:
 //
 //     [ args_block ][ bytes x attachment_count ][ text ]
 //
-// Its maker fills it before sharing it. It never changes afterwards.
+// The caller of `make` fills the block before sharing it. The block never changes afterwards.
 #pragma once
 
 #include "gossamer/args.hpp"
@@ -18,14 +19,14 @@ namespace gossamer::socketio {
 
 class args_block {
  public:
-  /// A block with a copy of `text` and room for attachments, all of them empty.
+  /// Allocates a block with a copy of `text`, and with this number of empty attachments.
   [[nodiscard]] static args_block* make(std::string_view text, std::size_t attachment_count);
 
   [[nodiscard]] std::string_view text() const { return {text_begin(), text_size_}; }
   [[nodiscard]] std::span<const bytes> attachments() const {
     return {reinterpret_cast<const bytes*>(this + 1), attachment_count_};
   }
-  /// For the maker only.
+  /// Lets the caller of `make` fill in the attachments, before the block is shared.
   [[nodiscard]] std::span<bytes> attachments() {
     return {reinterpret_cast<bytes*>(this + 1), attachment_count_};
   }

@@ -1,5 +1,6 @@
-// In protocol 4 a client names a namespace like a URL, `/admin?token=x`. The parameters are what
-// `auth` is in protocol 5.
+// Converts the credentials of old clients to an `auth` object. In Socket.IO protocol 4, a client
+// names a namespace like a URL, `/admin?token=x`, and the parameters do what `auth` does in
+// protocol 5.
 #pragma once
 
 #include <cstddef>
@@ -11,14 +12,14 @@ namespace gossamer::socketio {
 /// Parameters beyond this number are ignored.
 inline constexpr std::size_t connect_parameters_max = 256;
 
-/// Bytes of the query; over it, the connection is closed.
+/// A longer query closes the connection.
 inline constexpr std::size_t connect_query_bytes_max = 8192;
 
 /// Removes the query, and a fragment after it, from `nsp`. Returns the query.
 [[nodiscard]] std::string_view take_query(std::string_view& nsp);
 
-/// Converts `token=x&a+b=%31` to `{"token":"x","a b":"1"}`, reading it as WHATWG URLs do. The last
-/// value of a name counts, in the place of the first. Invalid UTF-8 becomes U+FFFD.
+/// Converts `token=x&a+b=%31` to `{"token":"x","a b":"1"}`, reading it as WHATWG URLs do. A
+/// repeated name keeps its first place and gets its last value. Invalid UTF-8 becomes U+FFFD.
 [[nodiscard]] std::string query_as_json(std::string_view query);
 
 }  // namespace gossamer::socketio

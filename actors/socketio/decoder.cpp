@@ -91,12 +91,13 @@ error_code decode_body(std::string_view rest, std::span<const bytes> attachments
   return set_payload(decoded, attachments, options.json_depth_max);
 }
 
-// The same on a copy in `block`, which the packet takes over. The client's tabs become spaces.
+// Works like `decode_body` on the text in `block`, which the packet takes over. The client's tabs
+// become spaces, so that they are not taken for marks (json_marks.hpp).
 error_code decode_copy(args_block* block, const decoder_options& options, packet& decoded) {
   decoded.storage = args_block_ptr(block);
   if (const auto error = decode_body(block->text(), block->attachments(), options, decoded))
     return error;
-  // The payload is a part of the block, which is not shared yet.
+  // The cast is safe, because the payload is a part of the block, which is not shared yet.
   marks::clear({const_cast<char*>(decoded.payload.data()), decoded.payload.size()});
   return {};
 }

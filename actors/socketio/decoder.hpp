@@ -1,7 +1,7 @@
-// Decodes what one client sends: text messages, and the binary messages that belong to them.
+// Decodes one client's Socket.IO packets from its text messages and their binary attachments.
 //
-// Pure. Each connection has one; its namespaces and polling requests share it. It holds memory only
-// while attachments are missing. The grammar:
+// Pure. Each connection has one decoder, which its namespaces and polling requests share. The
+// decoder holds memory only while attachments are missing. This is the grammar of a text message:
 //
 //     type [ attachments "-" ] [ "/" nsp "," ] [ ack id ] [ JSON ]
 //
@@ -29,7 +29,7 @@ namespace gossamer::socketio {
 struct decoder_options {
   std::size_t attachments_max = limits::attachments_max;
   std::size_t json_depth_max = limits::json_depth_max;
-  std::size_t namespace_bytes_max = limits::namespace_bytes_max;  // including a query
+  std::size_t namespace_bytes_max = limits::namespace_bytes_max;  // A query counts too.
 };
 
 class decoder {
@@ -43,12 +43,12 @@ class decoder {
   /// follow. The packet refers to `message`.
   [[nodiscard]] result<std::optional<packet>> on_text(std::string_view message,
                                                       const decoder_options& options = {});
-  /// Decodes a binary message. Returns the packet with its last attachment.
+  /// Takes a binary message as the next attachment. Returns the packet once it has all attachments.
   [[nodiscard]] result<std::optional<packet>> on_binary(bytes message);
 
   /// True if attachments are missing.
   [[nodiscard]] bool pending() const { return assembly_ != nullptr; }
-  /// The bytes held for a packet whose attachments are missing.
+  /// Returns the number of bytes held for a packet whose attachments are missing.
   [[nodiscard]] std::size_t held_bytes() const;
 
  private:

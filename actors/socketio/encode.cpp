@@ -12,15 +12,15 @@
 namespace gossamer::socketio {
 namespace {
 
-// What stands before the JSON, in pieces: `4` type [count `-`] [nsp `,`] [id].
+// The pieces of a text message before its JSON: `4` type [count `-`] [nsp `,`] [id].
 struct prefix {
   prefix(packet_type type, std::string_view name, const std::optional<ack_id>& id,
          std::size_t attachment_count)
       : nsp(name == "/" ? std::string_view() : name) {
     head += '4';
     const int type_number = static_cast<int>(type);
-    head +=
-        static_cast<char>('0' + type_number + (attachment_count == 0 ? 0 : 3));  // 2 to 5, 3 to 6
+    // With attachments, an event (type 2) becomes type 5, and an ack (type 3) becomes type 6.
+    head += static_cast<char>('0' + type_number + (attachment_count == 0 ? 0 : 3));
     if (attachment_count != 0) head += std::to_string(attachment_count) + "-";
     if (id) id->append_to(number);
   }
@@ -53,8 +53,8 @@ frame_set encode_by(const parser& custom_parser, const outgoing_packet& packet) 
   return frames.size() == 1 ? frame_set(std::move(frames.front())) : frame_set(std::move(frames));
 }
 
-// The payload of an event or an ack in one piece. Placeholders get new numbers, because `arguments`
-// may be a slice.
+// Encodes an event or an ack by first writing its whole JSON array. Placeholders get new numbers,
+// because `arguments` may be a slice of another packet's arguments.
 frame_set encode_array(packet_type type, const packet_address& address, std::optional<ack_id> id,
                        std::optional<std::string_view> name, const args_view& arguments) {
   scratch_text text;
@@ -88,7 +88,7 @@ frame_set encode_connect(const packet_address& address, std::string_view sid,
   if (pid) {
     json += ",\"pid\":";
     append_json_string(json, *pid);
-  } else if (address.parser != nullptr) {  // what Node hands to its parser
+  } else if (address.parser != nullptr) {  // Node hands `pid: undefined` to its parser.
     json += ",\"pid\":";
     json += marks::undefined;
   }
@@ -108,7 +108,7 @@ frame_set encode_connect_error(const packet_address& address, std::string_view m
   return encode_packet(packet_type::connect_error, address, {}, json);
 }
 
-// `41/nsp,`: without payload the comma stays, as Node writes it.
+// The packet is `41/nsp,`. It keeps the comma although no payload follows, as in Node.
 frame_set encode_disconnect(const packet_address& address) {
   return encode_packet(packet_type::disconnect, address, {}, {});
 }

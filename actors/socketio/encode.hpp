@@ -23,7 +23,7 @@
 
 namespace gossamer::socketio {
 
-/// The namespace of a packet, and the parser of its server (null: the default one).
+/// The namespace of a packet, and the parser of its server. A null parser means the default format.
 struct packet_address {
   packet_address(std::string_view name,
                  const gossamer::parser* custom_parser = nullptr)  // NOLINT: a name is enough
@@ -34,15 +34,17 @@ struct packet_address {
   const gossamer::parser* parser = nullptr;
 };
 
-/// `json` is the whole payload or empty. Its placeholders have the numbers of the attachments.
+/// Encodes a packet of any type. `json` is the whole payload or empty, and its placeholders are
+/// indexes into `attachments`.
 [[nodiscard]] frame_set encode_packet(packet_type type, const packet_address& address,
                                       std::optional<ack_id> id, std::string_view json,
                                       std::span<const bytes> attachments = {});
 
-/// `40{"sid":"…"}`, with `pid` if recovery is on.
+/// Encodes the answer that admits a client: `40{"sid":"…"}`. `pid` is the private id for recovery.
 [[nodiscard]] frame_set encode_connect(const packet_address& address, std::string_view sid,
                                        std::optional<std::string_view> pid = {});
-/// `44/random,{"message":"Invalid namespace"}`. `data_json`, if not empty, is the JSON of `data`.
+/// Encodes a refusal, such as `44/random,{"message":"Invalid namespace"}`. If `data_json` is not
+/// empty, it becomes the member `data`.
 [[nodiscard]] frame_set encode_connect_error(const packet_address& address,
                                              std::string_view message,
                                              std::string_view data_json = {});
@@ -51,7 +53,7 @@ struct packet_address {
 [[nodiscard]] result<frame_set> encode_event(const packet_address& address,
                                              std::optional<ack_id> id, std::string_view name,
                                              const args_view& arguments);
-/// The answer to a packet with an id.
+/// Encodes the answer to the client's event with this id.
 [[nodiscard]] frame_set encode_ack(const packet_address& address, ack_id id,
                                    const args_view& arguments);
 

@@ -1,7 +1,7 @@
-// What can be wrong with a Socket.IO packet or with a request to send one.
+// The errors of decoding and sending Socket.IO packets.
 //
-// Where Node's socket.io-parser has a text for an error, this uses it: it appears in logs and as
-// the description of an `error` event.
+// Where Node's socket.io-parser has a text for an error, our error has the same text. It appears in
+// logs and as the description of an `error` event.
 #pragma once
 
 #include "gossamer/result.hpp"
@@ -11,16 +11,19 @@
 namespace gossamer::socketio {
 
 enum class errc {
-  unknown_packet_type = 1,  // first character is not 0 to 6, or the message is empty
-  illegal_attachments,      // count missing, zero or not a number; placeholder out of range
-  too_many_attachments,     // more than the limit
-  invalid_payload,          // not JSON, too deep, wrong shape for the type, reserved event name
-  text_inside_binary,       // a text message while attachments are missing
-  binary_without_header,    // a binary message that no packet announced
+  unknown_packet_type = 1,  // The message is empty, or does not begin with 0 to 6.
+  /// The attachment count is missing, zero or not a number, or a placeholder is out of range.
+  illegal_attachments,
+  too_many_attachments,
+  /// The payload is not JSON, is too deep, does not suit the packet type, or names a reserved
+  /// event.
+  invalid_payload,
+  text_inside_binary,     // A text message has come while attachments are missing.
+  binary_without_header,  // A binary message has come that no packet announced.
   namespace_too_long,
   event_name_too_long,
-  reserved_event_name,  // the application wants to emit a reserved name
-  too_many_acks,        // the socket waits for as many acks as it may
+  reserved_event_name,  // The application wants to emit a reserved name.
+  too_many_acks,        // The socket already waits for as many acks as it may.
   ack_id_in_use,
 };
 

@@ -1,4 +1,5 @@
-// One Socket.IO packet as frames: a text frame, then one binary frame for each attachment.
+// Holds one encoded Socket.IO packet, so that all receivers can share its bytes. The packet is a
+// text frame, and then one binary frame for each attachment.
 #pragma once
 
 #include "gossamer/shared_frame.hpp"
@@ -11,12 +12,12 @@
 
 namespace gossamer::socketio {
 
-/// Cheap to copy; a packet without attachments needs no memory beyond its frame.
+/// A frame set is cheap to copy. A packet without attachments needs no memory beyond its frame.
 class frame_set {
  public:
   frame_set() = default;
   explicit frame_set(shared_frame text) : first_(std::move(text)) {}
-  /// Text first, then the attachments in order.
+  /// `frames` has the text first, and then the attachments in order.
   explicit frame_set(std::vector<shared_frame> frames)
       : many_(std::make_shared<const std::vector<shared_frame>>(std::move(frames))) {}
 
@@ -24,7 +25,7 @@ class frame_set {
     if (many_ != nullptr) return *many_;
     return {&first_, first_ ? std::size_t{1} : std::size_t{0}};
   }
-  /// None of the frames is compressed on its way to clients. Before they are shared.
+  /// Forbids the compression of these frames. Call it before the frames are shared.
   void set_plain_only() const {
     for (const auto& frame : frames()) frame.set_plain_only();
   }

@@ -10,7 +10,7 @@
 namespace gossamer::socketio {
 namespace {
 
-/// `451-/nsp,12["a",...]`: everything from the bracket on.
+/// Returns the JSON array of a message such as `451-/nsp,12["a",...]`.
 std::string_view payload_of(std::string_view message, std::size_t attachment_count,
                             std::string_view nsp) {
   if (attachment_count != 0) message.remove_prefix(message.find('-') + 1);

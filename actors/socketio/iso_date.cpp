@@ -6,25 +6,26 @@ namespace gossamer::socketio {
 namespace {
 
 constexpr std::int64_t day_ms = 86'400'000;
-constexpr std::int64_t era_days = 146'097;  // 400 years
+constexpr std::int64_t era_days = 146'097;  // An era is the calendar's cycle of 400 years.
 
 struct civil_date {
   std::int64_t year = 0;
-  std::int64_t month = 0;  // 1 to 12
-  std::int64_t day = 0;    // 1 to 31
+  std::int64_t month = 0;  // January is 1.
+  std::int64_t day = 0;    // The first day of a month is 1.
 };
 
-// The proleptic Gregorian calendar, with years that begin in March, so that the leap day comes
-// last. Not std::chrono, whose years end at 32767.
+// Converts days since 1970 to the proleptic Gregorian calendar. It computes with years that begin
+// in March, so that the leap day comes last. std::chrono would not do, because its years end at
+// 32767.
 civil_date civil_of(std::int64_t days) {
-  days += 719'468;  // since 0000-03-01
+  days += 719'468;  // The days now count from 0000-03-01.
   const std::int64_t era = (days >= 0 ? days : days - (era_days - 1)) / era_days;
   const std::int64_t day_of_era = days - era * era_days;
   const std::int64_t year_of_era =
       (day_of_era - day_of_era / 1460 + day_of_era / 36'524 - day_of_era / 146'096) / 365;
   const std::int64_t day_of_year =
       day_of_era - (365 * year_of_era + year_of_era / 4 - year_of_era / 100);
-  const std::int64_t month = (5 * day_of_year + 2) / 153;  // from March
+  const std::int64_t month = (5 * day_of_year + 2) / 153;  // March is 0.
   civil_date date;
   date.day = day_of_year - (153 * month + 2) / 5 + 1;
   date.month = month < 10 ? month + 3 : month - 9;
@@ -49,7 +50,7 @@ void append_padded(std::string& output, std::int64_t value, std::size_t width) {
   output += digits;
 }
 
-// Takes exactly `width` digits and then `separator`; false if they are not there.
+// Takes exactly `width` digits and then `separator` from `text`. Returns false if they are missing.
 bool take(std::string_view& text, std::size_t width, char separator, std::int64_t& output) {
   if (text.size() <= width || text[width] != separator || text[0] == '-') return false;
   const char* end = text.data() + width;
@@ -98,7 +99,8 @@ std::optional<std::int64_t> parse_iso_date(std::string_view text) {
   if (is_negative) date.year = -date.year;
   const std::int64_t ms =
       days_of(date) * day_ms + hour * 3'600'000 + minute * 60'000 + second * 1000 + fraction;
-  std::string canonical;  // fields out of range come out differently
+  // Writing the date again detects fields out of range, such as month 13.
+  std::string canonical;
   append_iso_date(canonical, ms);
   if (canonical != original) return {};
   return ms;

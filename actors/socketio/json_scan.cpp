@@ -16,7 +16,7 @@ bool is_hex(char character) {
          (character >= 'A' && character <= 'F');
 }
 
-// One bit for each open container: 1 for an object, 0 for an array.
+// The stack of open containers, with one bit for each: 1 for an object, 0 for an array.
 class nesting {
  public:
   explicit nesting(std::size_t depth_max) : max_(std::min(depth_max, json_depth_ceiling)) {}
@@ -187,7 +187,8 @@ bool checker::value() {
   return true;
 }
 
-// Closes what ends here and goes to the next value; `is_done` after the outermost one.
+// Closes the containers that end at the cursor, and goes to the next value. Sets `is_done` once the
+// outermost value has ended. Returns false for invalid text.
 bool checker::after_value(bool& is_done) {
   for (;;) {
     if (open_.depth() == 0) {

@@ -1,5 +1,5 @@
-// Builds a Boost.JSON value. boost::json::parse refuses unpaired surrogates and very large
-// exponents, which clients send.
+// Builds a Boost.JSON value from text. boost::json::parse would not do, because it refuses unpaired
+// surrogates and very large exponents, which clients send.
 #include "actors/socketio/json_scan.hpp"
 #include "actors/socketio/json_text.hpp"
 

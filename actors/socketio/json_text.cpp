@@ -26,8 +26,8 @@ void append_code_point(std::string& output, std::uint32_t code) {
   push(0x80U | (code & 0x3fU));
 }
 
-// The code unit of an escape `\uXXXX` at the start of `raw`; `no_unit` if there is none.
 constexpr std::uint32_t no_unit = 0xffffffffU;
+// Returns the code unit of the escape `\uXXXX` at the start of `raw`, or `no_unit` for other text.
 std::uint32_t unit_at(std::string_view raw) {
   if (raw.size() < 6 || raw[0] != '\\' || raw[1] != 'u') return no_unit;
   std::uint32_t unit = 0;
@@ -71,7 +71,8 @@ void append_decoded(std::string& output, std::string_view raw) {
   }
 }
 
-// ECMAScript, Number::toString: shortest digits; plain from 1e-6 to below 1e21, else an exponent.
+// This follows ECMAScript's Number::toString. It writes the fewest digits that identify the value,
+// and uses an exponent below 1e-6 and from 1e21 on.
 void append_js_number(std::string& output, double value) {
   if (std::isnan(value)) {
     output += "NaN";
@@ -107,7 +108,8 @@ void append_js_number(std::string& output, double value) {
   int exponent = 0;
   const std::string_view power = scientific.substr(exponent_offset + 1);
   std::from_chars(power.data() + (power[0] == '+' ? 1 : 0), power.data() + power.size(), exponent);
-  if (exponent < 21 && exponent > 0) {  // an integer beyond 2^53: shortest digits, then zeros
+  // An integer beyond 2^53 is written as its shortest digits, padded with zeros.
+  if (exponent < 21 && exponent > 0) {
     std::erase(digits, '.');
     digits.resize(static_cast<std::size_t>(exponent) + 1, '0');
     output += digits;

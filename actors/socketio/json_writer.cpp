@@ -19,7 +19,7 @@ void append_number(std::string& output, Number value) {
   output.append(buffer.data(), conversion.ptr);
 }
 
-// The memory that a thread reuses.
+// Returns the string whose memory this thread's next `scratch_text` takes over.
 std::string& idle_scratch() {
   static thread_local std::string text;
   return text;
@@ -92,7 +92,7 @@ void json_writer::number(double input) {
   socketio::append_json_number(text_, input);
 }
 
-// The shortest digits that give the same float: 0.1F is `0.1`, not `0.10000000149011612`.
+// Writes the shortest digits that give the same float: 0.1F is `0.1`, not `0.10000000149011612`.
 void json_writer::number(float input) {
   if (!std::isfinite(input)) return non_finite(input);
   separate();
@@ -116,7 +116,8 @@ void json_writer::binary(const bytes& attachment) {
   placeholder(attach(attachment));
 }
 
-// Text without attachments needs no marks, so the first attachment adds those of the text so far.
+// Text without attachments needs no marks (json_marks.hpp). So the first attachment must mark
+// whatever looks like a placeholder in the text that is already written.
 std::size_t json_writer::attach(const bytes& attachment) {
   if (attachments_.empty() &&
       (text_.find("_placeholder") != std::string::npos || text_.find("\\u") != std::string::npos)) {
@@ -149,7 +150,9 @@ void json_writer::json(const boost::json::value& input) {
     case boost::json::kind::bool_: return boolean(input.get_bool());
     case boost::json::kind::int64: return integer(input.get_int64());
     case boost::json::kind::uint64: return unsigned_integer(input.get_uint64());
-    case boost::json::kind::double_:  // a tree could not tell the lossless form from an object
+    case boost::json::kind::double_:
+      // Even a lossless_scope writes null here, because a JSON tree would read `{"_number":"NaN"}`
+      // back as an object.
       if (!std::isfinite(input.get_double())) return null();
       return number(input.get_double());
     case boost::json::kind::string:

@@ -1,5 +1,5 @@
-// The messages of socket.io-msgpack-parser 3: a msgpack map `{type, data, nsp, id?}`, with the same
-// bytes as that of notepack.io 2.2.
+// Encodes and decodes the messages of socket.io-msgpack-parser 3. A message is a msgpack map
+// `{type, data, nsp, id?}`, with the same bytes as notepack.io 2.2 writes.
 //
 // Pure. Decoding writes the payload's JSON text directly; no tree is built. msgpack-cxx finds the
 // values, which mean the same as in notepack.io:
@@ -20,8 +20,8 @@
 // are maps, arrays or other exts are refused. Keys `__proto__` are left out everywhere.
 //
 // Limits: limits::json_depth_max; msgpack_binaries_max. A container that claims more values than
-// the message has bytes left is an error at once, so a claim never allocates memory. Errors:
-// errc::invalid_payload, unknown_packet_type.
+// the message has bytes left is an error at once, so a claim never allocates memory.
+// Errors: errc::invalid_payload, unknown_packet_type.
 #pragma once
 
 #include "gossamer/parser.hpp"
@@ -35,7 +35,7 @@ namespace gossamer::socketio {
 inline constexpr std::size_t msgpack_binaries_max = 65'536;
 
 [[nodiscard]] result<incoming_packet> decode_msgpack(std::string_view message);
-/// Appends the message.
+/// Appends the packet to `output` as one message.
 void encode_msgpack(const outgoing_packet& packet, std::string& output);
 
 }  // namespace gossamer::socketio

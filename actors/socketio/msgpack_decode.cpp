@@ -16,7 +16,8 @@
 namespace gossamer::socketio {
 namespace {
 
-constexpr int undefined_ext = 1;  // the size of its content tells what an ext of type 0 is
+// A fixed-size ext of type 0 is `undefined` or a date, depending on the size of its content.
+constexpr int undefined_ext = 1;
 constexpr int date_ext = 8;
 
 template <class Integer>
@@ -37,7 +38,7 @@ class packet_reader : public msgpack::null_visitor {
 
   result<incoming_packet> finish() &&;
 
-  // -- called by msgpack-cxx; false ends the reading ---------------------------------------------
+  // -- msgpack-cxx calls these functions, and stops reading when one returns false ---------------
 
   bool visit_nil() {
     if (in_key_) return key("null");
@@ -96,7 +97,7 @@ class packet_reader : public msgpack::null_visitor {
 
   template <class Write>
   bool scalar(field_kind kind, Write&& write) {
-    if (depth_ == 0) return false;  // the packet is a map
+    if (depth_ == 0) return false;  // The outermost value must be a map.
     if (depth_ == 1) set_field(kind);
     if (is_in_payload()) write(packet_.json);
     return bin_count_ <= msgpack_binaries_max;
@@ -126,10 +127,12 @@ class packet_reader : public msgpack::null_visitor {
   void set_nsp(std::string_view name);
 
   incoming_packet packet_;
-  std::uint64_t
-      unclaimed_bytes_;  // bytes that no container has claimed yet: each value takes at least one
+  // The bytes of the message that no container has claimed yet. Each value takes at least one byte.
+  std::uint64_t unclaimed_bytes_;
   std::size_t depth_ = 0;
-  std::size_t skipped_depth_ = 0;  // of the map that has `__proto__`, while its value is read
+  // While the value of a key `__proto__` is skipped, this is the depth of its map. Otherwise it is
+  // 0.
+  std::size_t skipped_depth_ = 0;
   std::size_t bin_count_ = 0;
   bool in_key_ = false;
   field field_ = field::other;
@@ -153,7 +156,7 @@ void packet_reader::set_field(field_kind kind) {
       id_kind_ = kind;
       id_ = number_;
       return;
-    case field::data:  // the last one of this name counts
+    case field::data:  // If the key `data` is repeated, its last value counts.
       data_kind_ = kind;
       packet_.json.clear();
       packet_.attachments.clear();
@@ -226,7 +229,7 @@ bool packet_reader::close(char opening, char closing) {
     if (output.back() == opening) {
       output += closing;
     } else {
-      output.back() = closing;  // in place of the comma after the last value
+      output.back() = closing;  // The bracket replaces the comma after the last value.
     }
   }
   --depth_;
@@ -301,7 +304,8 @@ result<incoming_packet> packet_reader::finish() && {
     default: fits = data_kind_ == field_kind::array; break;
   }
   if (!fits) return errc::invalid_payload;
-  if (data_kind_ == field_kind::absent) packet_.json.clear();  // `undefined` was written
+  // A payload of `undefined` counts as absent, but its text has been written.
+  if (data_kind_ == field_kind::absent) packet_.json.clear();
   if (id_kind_ != field_kind::absent) {
     if (id_kind_ != field_kind::number || !is_integer(id_)) return errc::invalid_payload;
     packet_.id = ack_id::from_number(id_);

@@ -36,9 +36,9 @@ std::array<char, 8> big_endian(std::uint64_t value) {
   return output;
 }
 
-// The library's pack_double first converts 2^64 to an integer, which is undefined.
+// This replaces the library's pack_double, whose conversion of 2^64 to an integer is undefined.
 void pack_double(packer& writer, double value) {
-  writer.pack_str_body("\xCB", 1);  // float 64
+  writer.pack_str_body("\xCB", 1);  // This byte announces a float 64.
   writer.pack_str_body(big_endian(std::bit_cast<std::uint64_t>(value)).data(), sizeof value);
 }
 
@@ -76,7 +76,7 @@ void pack_date(packer& writer, std::int64_t ms) {
   writer.pack_ext_body(content.data(), content.size());
 }
 
-// Always the form with a length: the fixed forms of ext type 0 mean other things.
+// Always writes an ext with a length, because the fixed-size exts of type 0 mean other things.
 void append_array_buffer(std::string& output, std::string_view content) {
   const auto size = static_cast<std::uint32_t>(content.size());
   const int width = size < 0x100 ? 1 : size < 0x10000 ? 2 : 4;
@@ -86,7 +86,8 @@ void append_array_buffer(std::string& output, std::string_view content) {
   output += content;
 }
 
-// Text inside the program may hold unpaired surrogates (json_text.hpp). Outside they are U+FFFD.
+// Replaces unpaired surrogates by U+FFFD. Only text inside the program may hold them; see
+// gossamer/json_string.hpp.
 void replace_surrogates(std::string& text) {
   std::size_t offset = text.find('\xed');
   for (; offset != std::string::npos && offset + 2 < text.size();
@@ -171,7 +172,7 @@ class json_walk {
 };
 
 // Counts the items of each array and the members of each object, in the order in which they open.
-// msgpack has these numbers in front.
+// msgpack needs each count before the container's content.
 class counter : public json_walk<counter> {
  public:
   using json_walk::json_walk;
@@ -304,7 +305,8 @@ void encode_msgpack(const outgoing_packet& packet, std::string& output) {
     pack_text(writer, "id");
     pack_number(writer, packet.id->number());
   };
-  const bool id_first = packet.type == packet_type::ack;  // the order in which Node makes them
+  // The keys have the same order as in Node, where an ack begins with its id.
+  const bool id_first = packet.type == packet_type::ack;
   writer.pack_map(2U + (packet.json.empty() ? 0U : 1U) + (packet.id ? 1U : 0U));
   if (packet.id && id_first) pack_id();
   pack_text(writer, "type");

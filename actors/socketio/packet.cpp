@@ -13,7 +13,8 @@ namespace gossamer::socketio {
 
 namespace {
 
-constexpr std::size_t plain_number_digits_max = 15;  // below 2^53: printed as it stands
+// An integer with at most this many digits is below 2^53, so JavaScript prints it unchanged.
+constexpr std::size_t plain_number_digits_max = 15;
 
 }  // namespace
 

@@ -1,7 +1,7 @@
-// A Socket.IO packet as it came from a client (protocol 5, default parser).
+// A decoded Socket.IO packet (protocol 5), and the checks for the packets of custom parsers.
 //
-// Binary events and acks arrive as `event` and `ack` with attachments: nobody above has to know how
-// they travelled.
+// Binary events and acks become `event` and `ack` with attachments, so that the code which handles
+// a packet need not know how it travelled.
 #pragma once
 
 #include "gossamer/args.hpp"
@@ -17,30 +17,31 @@ namespace gossamer::socketio {
 
 using gossamer::packet_type;
 
-/// Names that an application may not use for events, and clients may not send.
+/// True for the names that an application may not use for events, and that clients may not send.
 [[nodiscard]] bool is_reserved_event(std::string_view name);
 
-/// Valid as long as the text it was decoded from; a packet with attachments owns its text.
+/// A packet is valid as long as the text it was decoded from. A packet with attachments owns its
+/// text.
 struct packet {
   packet_type type = packet_type::connect;
   std::string_view nsp = "/";
   std::optional<ack_id> id;
-  /// The JSON text of the whole payload, empty if there is none. connect: the auth object.
+  /// The JSON text of the whole payload, or empty. For a connect, the payload is the auth object.
   std::string_view payload;
-  /// event: what follows the name; ack: all items. connect: the auth object where a parser other
-  /// than the default one, whose auth objects hold no binaries, made it.
+  /// The items after an event's name, or all items of an ack. For a connect from a custom parser,
+  /// this is the auth object, because only such a parser can put binaries into it.
   args_view args;
-  /// event: false for a packet without payload, which Node delivers to catch-all handlers only.
+  /// False for an event without a payload, which Node delivers to catch-all handlers only.
   bool has_name = false;
 
-  /// event: its name, decoded; a number in JavaScript's spelling.
+  /// Returns the decoded name of an event. A numeric name has JavaScript's spelling.
   [[nodiscard]] std::string_view name() const {
     return decoded_name.empty() ? plain_name : std::string_view(decoded_name);
   }
 
-  std::string_view plain_name;  // the name, if it is in the text as it is
-  std::string decoded_name;     // the name, if it had to be decoded
-  args_block_ptr storage;       // keeps the text of a packet with attachments
+  std::string_view plain_name;  // The event's name, if it needed no decoding.
+  std::string decoded_name;     // The event's name, if it had to be decoded.
+  args_block_ptr storage;       // Owns the text of a packet with attachments.
 };
 
 /// Sets the name of an event from its text in the payload: a JSON string or, as in Node, a number,
@@ -48,15 +49,16 @@ struct packet {
 /// event_name_too_long.
 [[nodiscard]] error_code set_event_name(std::string_view raw, packet& decoded);
 
-/// What one connection sends, by a parser: a checked packet. The packet owns its text.
+/// These two decode a client's message with a custom parser, and check the result. They return no
+/// packet if more messages must follow. The packet owns its text.
 [[nodiscard]] result<std::optional<packet>> decode_text(const parser& custom_parser,
                                                         std::string_view message,
                                                         parser_memory_ptr& memory);
 [[nodiscard]] result<std::optional<packet>> decode_binary(const parser& custom_parser,
                                                           const bytes& message,
                                                           parser_memory_ptr& memory);
-/// The checks alone. Errors: errc::invalid_payload, illegal_attachments, namespace_too_long,
-/// event_name_too_long.
+/// Checks the output of a parser, and converts it to a packet that owns its text.
+/// Errors: errc::invalid_payload, illegal_attachments, namespace_too_long, event_name_too_long.
 [[nodiscard]] result<packet> checked(incoming_packet incoming);
 
 }  // namespace gossamer::socketio

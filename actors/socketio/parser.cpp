@@ -13,15 +13,16 @@
 namespace gossamer {
 
 void message_list::add(frame_kind kind, std::string_view message) {
-  const std::string_view type = kind == frame_kind::text ? "4" : "";  // Engine.IO's message
+  // A text frame begins with `4`, the Engine.IO type of a message.
+  const std::string_view type = kind == frame_kind::text ? "4" : "";
   frames_.push_back(shared_frame::make(kind, {type, message}));
 }
 
 namespace socketio {
 namespace {
 
-// The first item is the name. In formats other than the default one, an event may have no name, or
-// one that is not text: only catch-all handlers get it.
+// The array's first item is the event's name. With a custom parser, the name may be missing, or be
+// neither text nor a number. Only catch-all handlers get such an event.
 error_code set_parsed_event(const json_outline& outline, std::span<const bytes> attachments,
                             packet& decoded) {
   if (outline.kind != json_kind::array) return errc::invalid_payload;

@@ -11,25 +11,26 @@
 namespace gossamer::socketio {
 namespace {
 
-// An open container.
+// An array or object whose end the scan has not reached yet.
 struct level {
   std::size_t begin = 0;
-  std::size_t found_before = 0;  // the number of placeholders in front of it
+  std::size_t found_before = 0;  // The number of placeholders before this container.
   bool is_placeholder = false;
   std::string_view num;
-  // What a client sees, which ignores marks.
-  std::string_view seen_flag{};  // the text from the value of `_placeholder` on
+  // The next two fields describe the object as a client sees it, which ignores marks.
+  std::string_view seen_flag{};  // The text from the value of `_placeholder` on.
   bool has_num = false;
 };
 
-// JavaScript's parsers look for `true`, and python-socketio for any truthy value beside a `num`.
+// True if a client would take the object for a placeholder. JavaScript's parsers look for
+// `_placeholder: true`, and python-socketio for any truthy value beside a `num`.
 bool resembles_placeholder(const level& object) {
   const std::string_view flag = object.seen_flag;
   if (flag.empty() || flag.starts_with("false") || flag.starts_with("null")) return false;
   return flag.starts_with("true") || object.has_num;
 }
 
-// The name between the quotes of a key; decoded into `buffer` where it has escapes.
+// Returns the name of a key from the text between its quotes. Escapes are decoded into `buffer`.
 std::string_view name_of_key(std::string_view raw, std::string& buffer) {
   if (raw.find('\\') == std::string_view::npos) return raw;
   buffer.clear();
@@ -37,7 +38,7 @@ std::string_view name_of_key(std::string_view raw, std::string& buffer) {
   return buffer;
 }
 
-// JavaScript's view of the number: `1.0` and `1e0` are 1 too.
+// Converts the value of `num` to an attachment's index. As in JavaScript, `1.0` and `1e0` are 1.
 std::optional<std::size_t> index_of(std::string_view raw) {
   if (raw.empty() || kind_at(raw.data(), raw.data() + raw.size()) != json_kind::number) return {};
   const double value = parse_json_number(raw);
@@ -56,7 +57,7 @@ class finder {
     while (cursor_ != end_) step();
     return std::move(placeholders_);
   }
-  /// Valid after `run`.
+  /// True if `run` has found data that clients would misread; see `fits_default_parser`.
   [[nodiscard]] bool misleads_clients() const { return misleads_clients_; }
 
  private:
@@ -71,7 +72,7 @@ class finder {
     }
   }
 
-  // Reads a string. If it is a key that makes a placeholder, its value is stored.
+  // Reads a string. If it is the key `_placeholder` or `num`, notes its value in the open object.
   void string() {
     const char* begin = cursor_ + 1;
     cursor_ = skip_string(cursor_, end_);
@@ -107,7 +108,7 @@ class finder {
     open_.pop_back();
     if (!container.is_placeholder && resembles_placeholder(container)) misleads_clients_ = true;
     if (!container.is_placeholder) return;
-    // What a placeholder holds does not count.
+    // Placeholders that are nested inside this placeholder do not count.
     placeholders_.resize(container.found_before);
     placeholders_.push_back({container.begin, offset(cursor_), index_of(container.num)});
   }

@@ -1,4 +1,4 @@
-// What an event or an ack carries: its arguments, and the number that ties an ack to its event.
+// Holds the arguments of an event or an ack, and the number that ties an ack to its event.
 //
 // Arguments are the raw JSON text of the items and the attachments that it names. They are parsed
 // when they are read, so numbers beyond 2^53, duplicate keys and odd spacing pass a relay
@@ -28,27 +28,31 @@ namespace gossamer {
 
 enum class json_kind : std::uint8_t { none, null, boolean, number, string, array, object };
 
-/// Why a JSON value cannot become the C++ value that a handler wants, and where.
+/// Says why a JSON value cannot become the C++ value that a handler wants, and where the fault is.
 struct conversion_error {
   conversion_error() = default;
   conversion_error(std::string value_path, std::string description)
       : path(std::move(value_path)), problem(std::move(description)) {}
 
-  std::string path;     // from the argument list on: `[0].quantity`; empty for the value itself
-  std::string problem;  // `expected integer, got string`; contains no part of the value
+  /// The path from the argument list to the fault, such as `[0].quantity`. It is empty if the
+  /// converted value itself is wrong.
+  std::string path;
+  /// A text such as `expected integer, got string`. It contains no part of the value.
+  std::string problem;
 
-  /// `[0].quantity: expected integer, got string`. A member at the top has no dot: `token: ...`.
+  /// Joins the path and the problem: `[0].quantity: expected integer, got string`. The leading dot
+  /// of a top-level member is left out: `token: ...`.
   [[nodiscard]] std::string message() const;
-  /// The same error as seen from outside: `order` makes it `order[0].quantity: ...`.
+  /// Returns the error with `prefix` before its path: `order` gives `order[0].quantity: ...`.
   [[nodiscard]] conversion_error under(std::string_view prefix) &&;
   friend bool operator==(const conversion_error&, const conversion_error&) = default;
 };
 
-/// A value of type T, or why there is none.
+/// A value of type T, or the reason why the conversion has failed.
 template <class T>
 using converted = boost::system::result<T, conversion_error>;
 
-/// `converted<T>::value()` calls it if there is no value. Throws std::invalid_argument.
+/// Throws std::invalid_argument. `converted<T>::value()` calls this if there is no value.
 [[noreturn]] void throw_exception_from_error(const conversion_error& error,
                                              const boost::source_location& location);
 
@@ -62,22 +66,23 @@ struct value_reader;
 class ack_id {
  public:
   constexpr ack_id() = default;
-  /// Implicit, because our own ids are plain integers. Exact up to 2^53.
+  /// The conversion is implicit, because our own ids are plain integers. It is exact up to 2^53.
   constexpr ack_id(std::uint64_t value) : value_(static_cast<double>(value)) {}  // NOLINT
 
-  /// `digits` is one or more decimal digits, of any number.
+  /// Reads an id from one or more decimal digits. There is no limit to their count.
   [[nodiscard]] static ack_id parse(std::string_view digits);
 
-  /// Any integer, as formats with numbers carry it. It may be negative.
+  /// Makes an id from any integer, as a format such as msgpack carries it. It may be negative.
   [[nodiscard]] static constexpr ack_id from_number(double integer) {
     ack_id id;
     id.value_ = integer;
     return id;
   }
-  /// The id as JavaScript knows it.
+  /// Returns the id as JavaScript knows it.
   [[nodiscard]] constexpr double number() const { return value_; }
 
-  /// The id as an integer. Empty below 0 and above 2^53, because none of ours is there.
+  /// Returns the id as an integer. Returns nothing below 0 and above 2^53, where the server has no
+  /// ids.
   [[nodiscard]] std::optional<std::uint64_t> exact() const;
   /// Appends the id as JavaScript prints it.
   void append_to(std::string& output) const;
@@ -120,7 +125,8 @@ class args_block_ptr {
 
 class args;
 
-/// Arguments that something else owns. Valid as long as what it was made from.
+/// A view of arguments that something else owns. It is valid as long as their text and attachments
+/// are.
 class args_view {
  public:
   args_view() = default;
@@ -131,20 +137,22 @@ class args_view {
 
   [[nodiscard]] std::size_t size() const { return count_; }
   [[nodiscard]] bool empty() const { return count_ == 0; }
-  /// The JSON text of all items, separated by commas, without brackets.
+  /// Returns the JSON text of all items, separated by commas, without brackets.
   [[nodiscard]] std::string_view items() const { return items_; }
-  /// All attachments of the packet. The placeholders of a slice still number these.
+  /// Returns all attachments of the packet. In a slice made by `from`, the placeholders are still
+  /// indexes into this whole list.
   [[nodiscard]] std::span<const bytes> attachments() const { return attachments_; }
-  /// The JSON text of one item; empty if there is none. Scans the items before it.
+  /// Returns the JSON text of one item, or an empty text if the item is missing. It scans all
+  /// earlier items.
   [[nodiscard]] std::string_view raw(std::size_t index) const;
-  /// One item as a value of its own; null if there is none. Placeholders stay objects. An unpaired
-  /// surrogate becomes three bytes, as in WTF-8.
+  /// Returns one item as a JSON tree, or null if the item is missing. Placeholders stay objects. An
+  /// unpaired surrogate becomes three bytes, as in WTF-8.
   [[nodiscard]] boost::json::value at(std::size_t index) const;
-  /// One item converted, at the cost of `raw`. json_codec.hpp lists the types and defines this
-  /// function. A missing item is an error unless T is std::optional.
+  /// Converts one item to a T, after scanning all earlier items. json_codec.hpp lists the types and
+  /// defines this function. A missing item is an error unless T is std::optional.
   template <class T>
   [[nodiscard]] converted<T> get(std::size_t index) const;
-  /// The same for a type that is known by its reader. `output` is a value of that type.
+  /// Works like `get`, for the type that `type` reads. `output` points to a value of that type.
   [[nodiscard]] std::optional<conversion_error> read(std::size_t index, void* output,
                                                      const socketio::value_reader& type) const;
   /// Calls `visit(raw)` for each item in order, with one scan for all of them.
@@ -153,12 +161,13 @@ class args_view {
     const char* cursor = items_.data();
     for (std::size_t left = count_; left > 0; --left) visit(take_item(cursor));
   }
-  /// Without the first `count` items, but with the same text and attachments.
+  /// Returns a view without the first `count` items. It refers to the same text and attachments.
   [[nodiscard]] args_view from(std::size_t count) const;
-  /// Arguments that outlive the view. Copies the text, unless an `args` owns it already.
+  /// Returns arguments that outlive the view. Copies the text, unless an `args` owns it already.
   [[nodiscard]] args keep() const;
 
  private:
+  /// Returns the text of the item at `cursor`, and moves `cursor` past the item and its comma.
   std::string_view take_item(const char*& cursor) const;
 
   std::string_view items_;
@@ -167,7 +176,7 @@ class args_view {
   const socketio::args_block* owner_ = nullptr;
 };
 
-/// Arguments as a value. They never change. Any thread.
+/// Arguments that own their memory. They never change, so any thread may use them.
 class args {
  public:
   args() = default;

@@ -1,4 +1,4 @@
-// Which names an event may have.
+// Lets a program check the name of an event before it emits the event.
 #pragma once
 
 #include <string_view>

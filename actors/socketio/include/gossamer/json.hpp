@@ -1,6 +1,6 @@
 // Reads C++ values from JSON text and writes them as JSON text, without a tree in between.
 //
-// Which types convert, and how: json_codec.hpp.
+// json_codec.hpp says which types convert, and how.
 #pragma once
 
 #include "gossamer/args.hpp"
@@ -22,14 +22,15 @@ namespace gossamer {
 template <class T>
 struct json_codec;
 
-/// `null`, `boolean`, ...; `nothing` for none.
+/// Returns the kind's name for error messages, such as `boolean`, or `nothing` for `none`.
 [[nodiscard]] std::string_view name_of(json_kind kind);
 
 namespace socketio {
 
-/// While one exists, this thread's readers and writers keep the values that plain JSON loses: NaN
-/// and the infinities, as `{"_number":"NaN"}`, and enumerators without a name, as their numbers.
-/// It is for a program's own values on their way between its nodes, never for those of clients.
+/// While an object of this class exists, its thread's readers and writers keep the values that
+/// plain JSON loses: NaN and the infinities, as `{"_number":"NaN"}`, and enumerators without a
+/// name, as their numbers. Use it for a program's own values on their way between nodes, never for
+/// the values of clients.
 class lossless_scope {
  public:
   lossless_scope();
@@ -44,36 +45,35 @@ class lossless_scope {
 
 }  // namespace socketio
 
-/// Takes one value after the other from valid JSON text. A read that returns false has noted why,
-/// and its callers add where, so that the error names the path: `[0].quantity: expected integer,
-/// got string`.
+/// Takes one value after the other from valid JSON text. A read that returns false has noted the
+/// problem, and its callers add the path: `[0].quantity: expected integer, got string`.
 class json_reader {
  public:
   /// `text` must be valid (see is_json). Empty text has no values.
   explicit json_reader(std::string_view text, std::span<const bytes> attachments = {})
       : cursor_(text.data()), end_(text.data() + text.size()), attachments_(attachments) {}
 
-  /// The kind of the next value; `none` at the end.
+  /// Returns the kind of the next value without taking it, or `none` at the end.
   json_kind next();
   /// Takes the next value, of any kind, and returns its text.
   std::string_view take();
 
-  /// Any type with a codec.
+  /// Reads a value of any type that has a `json_codec`.
   template <class T>
   bool value(T& output) {
     return json_codec<T>::read(*this, output);
   }
   bool boolean(bool& output);
-  /// The text of a number.
+  /// Takes a number, and sets `raw` to its text.
   bool number(std::string_view& raw, std::string_view expected = "number");
   bool number(double& output);
   bool string(std::string& output, std::string_view expected = "string");
   bool binary(bytes& output);
   bool json(boost::json::value& output);
-  /// Calls `visit(index)` for each item. It must take the item or return false.
+  /// Calls `visit(index)` for each item of an array. `visit` must take the item or return false.
   template <class F>
   bool each_item(F&& visit, std::string_view expected = "array");
-  /// Calls `visit(key)` for each member. It must take the value or return false.
+  /// Calls `visit(key)` for each member of an object. `visit` must take the value or return false.
   template <class F>
   bool each_member(F&& visit, std::string_view expected = "object");
 
@@ -83,12 +83,12 @@ class json_reader {
   bool fail(std::string problem);
   /// Notes an error again that `take_error` has returned, and returns false.
   bool fail(conversion_error error);
-  /// Notes that the failed read was of this item or member, and returns false.
+  /// These two add an item's index or a member's name to the error's path, and return false.
   bool inside_item(std::size_t index);
   bool inside_member(std::string_view name);
   [[nodiscard]] conversion_error take_error() { return std::move(error_); }
 
-  /// For codecs that try one type after the other.
+  /// A position to which the reader can rewind, for codecs that try one type after the other.
   using mark = const char*;
   [[nodiscard]] mark position() const { return cursor_; }
   void rewind(mark position) {
@@ -97,15 +97,18 @@ class json_reader {
   }
   [[nodiscard]] std::span<const bytes> attachments() const { return attachments_; }
 
-  /// Declares that the text is from outside, so that its tabs become no marks in `args`.
+  /// Declares that the text is from outside. Its tabs then become spaces in `args`, where they
+  /// would otherwise be marks (json_marks.hpp).
   void set_foreign() { is_foreign_ = true; }
   [[nodiscard]] bool is_foreign() const { return is_foreign_; }
 
  private:
-  /// In a lossless_scope, takes NaN or an infinity. `null`, which is plain JSON's form of them, is
-  /// NaN. False without an error for any other value.
+  /// In a lossless_scope, takes NaN or an infinity. Plain JSON writes these as `null`, which is
+  /// read as NaN. For any other value, returns false without noting an error.
   bool non_finite(double& output);
   bool open(char bracket);
+  /// Returns true if the open array or object has another value. Otherwise takes its `closing`
+  /// bracket.
   bool more(char closing);
   bool take_key(std::string& key);
 
@@ -147,11 +150,11 @@ bool json_reader::each_member(F&& visit, std::string_view expected_type) {
 /// marks all other members named `_placeholder` (json_marks.hpp).
 class json_writer {
  public:
-  /// Appends to both, which outlive the writer.
+  /// The writer appends to `text` and `attachments`, which must outlive it.
   json_writer(std::string& text, std::vector<bytes>& attachments)
       : text_(text), attachments_(attachments) {}
 
-  /// Any type with a codec.
+  /// Writes a value of any type that has a `json_codec`.
   template <class T>
   void value(const T& input) {
     json_codec<T>::write(*this, input);
@@ -165,10 +168,11 @@ class json_writer {
   void number(float input);
   void string(std::string_view input);
   void binary(const bytes& attachment);
-  /// Valid JSON text that names no attachments.
+  /// Writes text that is valid JSON already. It must not refer to attachments.
   void raw(std::string_view json);
   void json(const boost::json::value& input);
-  /// The items of `arguments`. Their placeholders get the numbers of this writer's attachments.
+  /// Writes all items of `arguments`, and renumbers their placeholders for this writer's
+  /// attachments.
   void splice(const args_view& arguments);
 
   void begin_array() { open('['); }
@@ -183,19 +187,20 @@ class json_writer {
   void open(char bracket);
   void close(char bracket);
   void placeholder(std::size_t number);
-  /// Returns the number of the new attachment.
+  /// Adds an attachment, and returns its number.
   std::size_t attach(const bytes& attachment);
+  /// Appends JSON text, and marks what only looks like a placeholder if there are attachments.
   void append_data(std::string_view json);
   void non_finite(double input);
 
   std::string& text_;
   std::vector<bytes>& attachments_;
-  bool comma_ = false;
+  bool comma_ = false;  // True if the next value needs a comma before it.
 };
 
 namespace socketio {
 
-/// A string to write JSON into. Its memory is reused by the thread's next one.
+/// A string to write JSON into. The thread's next `scratch_text` reuses its memory.
 class scratch_text {
  public:
   scratch_text();
@@ -211,8 +216,8 @@ class scratch_text {
 
 }  // namespace socketio
 
-/// Arguments written from C++ values, one after the other. `args` and `args_view` add all of their
-/// items, any other value is one item.
+/// Builds arguments from C++ values, one after the other. `args` and `args_view` add all of their
+/// items, and any other value is one item.
 class args_builder {
  public:
   template <class... Ts>
@@ -233,7 +238,7 @@ class args_builder {
     }
     return *this;
   }
-  /// Valid until the next `add`.
+  /// Returns a view of the arguments, which is valid until the next `add`.
   [[nodiscard]] args_view view() const { return {*text_, count_, attachments_}; }
   [[nodiscard]] args build() const { return view().keep(); }
 
@@ -244,7 +249,7 @@ class args_builder {
   json_writer writer_{*text_, attachments_};
 };
 
-/// `make_args(1, "two", three)`.
+/// Converts C++ values to arguments: `make_args(1, "two", three)`.
 template <class... Ts>
 [[nodiscard]] args make_args(const Ts&... values) {
   return args_builder(values...).build();

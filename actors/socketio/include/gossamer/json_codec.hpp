@@ -1,4 +1,4 @@
-// How C++ types are read from and written as JSON.
+// Defines how C++ types are read from and written as JSON, so that handlers and emits can use them.
 //
 // These types convert: bool, integers (range-checked), floating point, std::string, std::optional
 // (may be missing or null), the standard containers (maps with string keys), tuple, pair, variant
@@ -10,8 +10,10 @@
 //
 //     template <> struct gossamer::json_codec<price> {
 //       static std::string expects() { return "price"; }
-//       static bool read(json_reader& in, price& out);            // false after in.expected(...)
-//       static void write(json_writer& out, const price& given);  // exactly one value
+//       // Returns false after reader.expected(...).
+//       static bool read(json_reader& reader, price& output);
+//       // Writes exactly one value.
+//       static void write(json_writer& writer, const price& input);
 //     };
 #pragma once
 
@@ -50,14 +52,17 @@ struct is_optional : std::false_type {};
 template <class T>
 struct is_optional<std::optional<T>> : std::true_type {};
 
-/// A JSON number as an integer. `3`, `3.0` and `3e0` are integers; false for others.
+/// These two convert a JSON number that `is_integral` accepts. They return false if it does not
+/// fit.
 [[nodiscard]] bool parse_signed(std::string_view raw, std::int64_t& output);
 [[nodiscard]] bool parse_unsigned(std::string_view raw, std::uint64_t& output);
+/// True if a JSON number has no fraction, as with `3`, `3.0` and `3e0`.
 [[nodiscard]] bool is_integral(std::string_view raw);
-/// False unless it is an integer, apart from rounding errors, and fits.
+/// Converts `number` to an integer. Returns false if it does not fit, or has a fraction beyond a
+/// rounding error.
 [[nodiscard]] bool whole_number(double number, std::int64_t& output);
 
-/// Notes that `expected_type` is missing.
+/// Notes in the reader that a value of `expected_type` is missing, and returns false.
 bool missing(json_reader& reader, std::string_view expected_type);
 
 template <class T>
@@ -65,7 +70,8 @@ concept function_like = std::is_function_v<std::remove_pointer_t<T>> || requires
   &T::operator();
 };
 
-/// The reading half of codecs that can only write. A view would outlive the text that it shows.
+/// The base of codecs that can only write, such as those of views. Reading does not compile,
+/// because a view would outlive the text that it shows.
 struct only_written {
   static std::string expects() { return {}; }
   template <class T>
@@ -79,7 +85,8 @@ struct only_written {
 
 }  // namespace socketio
 
-/// Types without a codec. The members suppress further messages of the compiler.
+/// The primary template reports a type without a codec. Its members only suppress further messages
+/// of the compiler.
 template <class T>
 struct json_codec {
   static_assert(!socketio::function_like<T>,
@@ -98,7 +105,7 @@ struct json_codec {
 template <class T>
 [[nodiscard]] converted<T> from_json(std::string_view text,
                                      std::span<const bytes> attachments = {});
-/// Writes one value; binaries go to `attachments`.
+/// Returns one value as JSON text, and appends its binary parts to `attachments`.
 template <class T>
 [[nodiscard]] std::string to_json(const T& value, std::vector<bytes>* attachments = nullptr);
 
@@ -151,7 +158,8 @@ struct json_codec<T> {
     [[maybe_unused]] const bool is_decimal = reader.next() == json_kind::number;
     if (!reader.number(wide)) return false;
     if constexpr (std::same_as<T, float>) {
-      constexpr double too_large = 0x1.ffffffp127;  // from here on it rounds to infinity
+      /// The least double that rounds to an infinite float.
+      constexpr double too_large = 0x1.ffffffp127;
       if (is_decimal && (wide >= too_large || wide <= -too_large)) {
         return reader.fail("expected a number that fits a float, got a larger one");
       }

@@ -1,5 +1,5 @@
-// JSON codecs of the standard containers, and of types that Boost.Describe describes. Include
-// json_codec.hpp.
+// The JSON codecs of the standard containers, and of types that Boost.Describe describes. Do not
+// include this header directly, but include json_codec.hpp.
 //
 //     struct place_order { std::string symbol; int quantity; std::optional<double> limit; };
 //     BOOST_DESCRIBE_STRUCT(place_order, (), (symbol, quantity, limit))
@@ -21,7 +21,7 @@ namespace gossamer {
 
 namespace socketio {
 
-/// std::map, std::unordered_map and the like, with strings as keys.
+/// Matches std::map, std::unordered_map and similar types, with strings as keys.
 template <class T>
 concept text_map = std::same_as<typename T::key_type, std::string> &&
     requires(T& container, typename T::mapped_type value) {
@@ -33,7 +33,7 @@ concept any_map = requires {
   typename T::mapped_type;
 };
 
-/// std::vector, deque, list, set, unordered_set and the like.
+/// Matches std::vector, deque, list, set, unordered_set and similar types.
 template <class T>
 concept value_list = !any_map<T> && requires(T & container, typename T::value_type item) {
   container.clear();
@@ -47,8 +47,8 @@ template <class List>
 void write_list(json_writer& writer, const List& input) {
   writer.begin_array();
   for (const auto& item : input) {
-    writer.value(
-        static_cast<const typename List::value_type&>(item));  // std::vector<bool> has proxies
+    // The cast is for std::vector<bool>, whose items are proxies.
+    writer.value(static_cast<const typename List::value_type&>(item));
   }
   writer.end_array();
 }
@@ -70,7 +70,7 @@ struct json_codec<T> {
   static void write(json_writer& writer, const T& input) { socketio::write_list(writer, input); }
 };
 
-/// Bytes are an attachment, like gossamer::bytes.
+/// A vector of bytes is an attachment, like gossamer::bytes.
 template <socketio::byte_like T>
 struct json_codec<std::vector<T>> {
   static std::string expects() { return "binary"; }
@@ -130,7 +130,7 @@ struct json_codec<std::chrono::duration<Rep, Period>> {
 
 namespace socketio {
 
-// A type that is an array of a fixed number of items, each with a type of its own.
+// Converts a tuple, pair or std::array to and from a JSON array with a fixed number of items.
 template <class Tuple>
 struct tuple_codec {
   static constexpr std::size_t size = std::tuple_size_v<Tuple>;
@@ -172,7 +172,7 @@ struct tuple_codec {
   }
 };
 
-// An object whose member names are the keys.
+// Converts a map to and from a JSON object whose member names are the keys.
 template <class Map>
 struct map_codec {
   static std::string expects() { return "object"; }
@@ -216,13 +216,15 @@ struct json_codec<std::variant<Ts...>> {
     reader.next();
     const auto start = reader.position();
     attempt furthest{start, {}};
-    // In a lossless_scope a number would take `null` from the alternative that has written it.
+    // For `null`, floating-point alternatives are tried last. In a lossless_scope they would read
+    // it as NaN, although another alternative has written it.
     if (reader.next() == json_kind::null &&
         ((!std::is_floating_point_v<Ts> && fits<Ts>(reader, start, output, furthest)) || ...)) {
       return true;
     }
     if ((fits<Ts>(reader, start, output, furthest) || ...)) return true;
-    // The sender has probably meant the alternative that could read the most.
+    // No alternative fits. The sender has probably meant the alternative that could read the most,
+    // so its error is reported.
     reader.rewind(furthest.end);
     return furthest.end == start ? reader.expected(expects())
                                  : reader.fail(std::move(furthest.error));
@@ -236,6 +238,7 @@ struct json_codec<std::variant<Ts...>> {
     json_reader::mark end;
     conversion_error error;
   };
+  /// Tries to read the value at `start` as a T. `furthest` keeps the failure that has read most.
   template <class T>
   static bool fits(json_reader& reader, json_reader::mark start, std::variant<Ts...>& output,
                    attempt& furthest) {
@@ -261,7 +264,8 @@ concept described_struct = std::is_class_v<T> && boost::describe::has_describe_m
 template <class T>
 concept described_enum = std::is_enum_v<T> && boost::describe::has_describe_enumerators<T>::value;
 
-/// How a value of a type is read. There is one for each type.
+/// The functions that read one type, for code that is not a template. `reader_of<T>` is the
+/// instance for T.
 struct value_reader {
   bool (*read)(json_reader& reader, void* output);
   std::string (*expects)();
@@ -272,10 +276,11 @@ inline constexpr value_reader reader_of{
     [](json_reader& reader, void* output) { return reader.value(*static_cast<T*>(output)); },
     &json_codec<T>::expects, is_optional<T>::value};
 
-/// How it is written. Some types can only be written, so the two are apart.
+/// The functions that write one type. They are apart from `value_reader`, because some types can
+/// only be written.
 struct value_writer {
   void (*write)(json_writer& writer, const void* input);
-  bool (*has_value)(const void* input);  // null: it is no std::optional
+  bool (*has_value)(const void* input);  // Null unless the type is a std::optional.
 };
 template <class T>
 inline constexpr value_writer writer_of{
@@ -293,7 +298,7 @@ struct described_member {
   const char* name;
   const Type* type;
 };
-/// Reads an object into the members at these places.
+/// Reads a JSON object into a struct. `places[i]` is the address of the member `members[i]`.
 bool read_members(json_reader& reader, std::span<const described_member<value_reader>> members,
                   void* const* places);
 void write_members(json_writer& writer, std::span<const described_member<value_writer>> members,
@@ -324,7 +329,8 @@ struct struct_codec<T, List<Members...>> {
 
 }  // namespace socketio
 
-/// Most of the work is done by functions that know no T, so that a struct compiles quickly.
+/// The codec of a described struct. Functions that are not templates do most of the work, so that
+/// each struct compiles quickly.
 template <socketio::described_struct T>
 struct json_codec<T> {
   static constexpr bool uses_description = true;

@@ -1,11 +1,11 @@
-// How packets travel between a server and its clients: the contract of a parser.
+// The interface of a parser, which sets the format of the packets between a server and its clients.
 //
-//     gossamer::options how;
-//     how.parser = gossamer::msgpack_parser();
+//     gossamer::options options;
+//     options.parser = gossamer::msgpack_parser();
 //
-// A server has one parser, which all of its clients speak. Without one it speaks the default format
-// of Socket.IO. An application's own parser derives from `gossamer::parser`; docs/api/parsers.md
-// builds one.
+// A server has one parser, whose format all of its clients speak. Without a parser, it speaks the
+// default format of Socket.IO. An application's own parser derives from `gossamer::parser`;
+// docs/api/parsers.md has an example.
 //
 // Between the application and a parser, a packet always has the same form: a type, a namespace, an
 // optional id, and its payload as JSON text with binaries beside it. So handlers, typed arguments,
@@ -19,8 +19,8 @@
 // `disconnect`. A binary in it is `{"_placeholder":true,"num":i}`, where i is the index into
 // `attachments`. Values that JSON does not have are marked in white space, see json_marks.hpp.
 //
-// `decode` must understand what `encode` makes of an event: handlers of outgoing events receive it
-// that way.
+// A parser must be able to decode the events that it has encoded, because the handlers of outgoing
+// events receive them that way.
 //
 // The includes help to write a parser: `from_json<T>` and `to_json` convert typed values,
 // `find_placeholders` finds the binaries, `append_json_string` and `marks` write the text.
@@ -57,20 +57,21 @@ namespace gossamer {
 
 using socketio::ack_id;
 
+/// The numbers are those of the Socket.IO protocol.
 enum class packet_type : std::uint8_t {
   connect = 0,
   disconnect = 1,
   event = 2,
   ack = 3,
-  connect_error = 4,  // for clients only: a client that sends it is disconnected
+  connect_error = 4,  // Only the server sends this. A client that sends it is disconnected.
 };
 
-/// One packet to encode. Valid until `encode` returns.
+/// One packet to encode. Its views are valid until `encode` returns.
 struct outgoing_packet {
   packet_type type = packet_type::event;
   std::string_view nsp = "/";
   std::optional<ack_id> id;
-  std::string_view json;  // the payload
+  std::string_view json;  // The payload as JSON text.
   std::span<const bytes> attachments;
 };
 
@@ -96,8 +97,8 @@ class message_list {
   std::vector<shared_frame> frames_;
 };
 
-/// What a parser stores for a connection while a packet of several messages arrives. Most formats
-/// need none.
+/// The base of the state that a parser keeps for a connection while a packet of several messages
+/// arrives. Most formats need no such state.
 class parser_memory {
  public:
   virtual ~parser_memory() = default;
@@ -119,7 +120,7 @@ class parser {
       const bytes& message, parser_memory_ptr& memory) const = 0;
 };
 
-/// The parser of socket.io-msgpack-parser 3: one binary message for each packet.
+/// Returns the parser for socket.io-msgpack-parser 3, which sends a packet as one binary message.
 [[nodiscard]] std::shared_ptr<const parser> msgpack_parser();
 
 }  // namespace gossamer
