@@ -1,6 +1,9 @@
-// One `rate_limit` for each of many senders, such as `user_events_max`. Any thread.
+// Applies one rate limit, such as `user_events_max`, to each of many senders separately. A sender
+// is identified by a hash.
 //
-// Limits: it remembers a sender for about a second after it has its whole burst again.
+// Runs on: any thread.
+// Limits: the table remembers a sender for about a second after the sender has regained its whole
+// burst.
 #pragma once
 
 #include "runtime/base/rate_limit.hpp"
@@ -14,12 +17,13 @@ namespace gossamer {
 
 class rate_table {
  public:
-  /// 0: no limit. A sender is a hash, and time is an argument.
+  /// A rate of 0 means no limit.
   explicit rate_table(std::size_t per_second) : limit_(per_second) {}
 
-  /// Counts one if it is within the sender's rate.
+  /// Counts one event and returns true, unless the event would exceed the sender's rate.
   [[nodiscard]] bool allows(std::uint64_t sender, time_point now);
-  /// Counts so many in any case. Returns the time from which they are within the sender's rate.
+  /// Counts `count` events even beyond the rate. Returns the time from which they are within the
+  /// sender's rate.
   [[nodiscard]] time_point spend(std::uint64_t sender, std::size_t count, time_point now);
 
  private:
