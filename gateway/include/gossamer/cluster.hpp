@@ -1,12 +1,13 @@
-// The cluster of a server's node: its members, and notifications about them. For programs that call
-// `server::cluster`.
+// Lets a program watch the members of its cluster, find actors on other nodes, and choose one node
+// for a job. Include this header to use `server::cluster`.
 //
-//     gossamer::options how;
-//     how.cluster = {.listen = "0.0.0.0:7946", .join = {"10.0.0.1"}, .secret_file = "/etc/secret"};
-//     gossamer::server io(how);
-//     io.cluster().on_member([](const gossamer::member& m) { log(m.name, text(m.state)); });
+//     gossamer::options options;
+//     options.cluster = {.listen = "0.0.0.0:7946", .join = {"10.0.0.1"}, .secret_file = "secret"};
+//     gossamer::server io(options);
+//     io.cluster().on_member([](const gossamer::member& peer) { log(text(peer.state)); });
 //
-// docs/cluster.md describes how nodes find and watch each other.
+// docs/cluster.md describes how nodes find and watch each other. A lane is one of the server's
+// threads; see docs/threads.md.
 #pragma once
 
 #include "gossamer/gap.hpp"
@@ -28,39 +29,40 @@ class actor;
 
 namespace gossamer {
 
+/// The states are an ordered scale from healthy to gone. Up to `suspect`, a node counts as alive.
 enum class member_state : std::uint8_t {
   up,
-  suspect,  // does not answer; is still a member
-  down,     // may return
-  left,     // has said goodbye, or was restarted
+  suspect,  // The node does not answer, but is still a member.
+  down,     // The node counts as failed, but may return.
+  left,     // The node has said goodbye, or was restarted.
 };
-/// `up`, `suspect`, `down` or `left`.
+/// Returns `up`, `suspect`, `down` or `left`.
 [[nodiscard]] std::string_view text(member_state state);
 
 /// A node of the cluster.
 struct member {
   std::string name;
-  std::string id;       // of this start of its process: 32 hexadecimal digits
-  std::string address;  // for other nodes
+  std::string id;       // 32 hexadecimal digits, which are new for each start of the process.
+  std::string address;  // The address at which other nodes reach the member.
   member_state state = member_state::up;
-  std::chrono::system_clock::time_point since;  // of this state
-  std::string version;                          // of gossamer
-  // How this node reaches it. on_member does not set them.
+  std::chrono::system_clock::time_point since;  // The time when the member entered `state`.
+  std::string version;                          // The member's version of gossamer.
+  // The next three fields describe this node's link to the member. `on_member` does not set them.
   bool linked = false;
-  std::size_t queued_bytes = 0;  // wait for it
+  std::size_t queued_bytes = 0;  // The bytes that wait to be sent to the member.
   std::chrono::microseconds round_trip{};
 
-  bool leaving = false;  // it is up, but it closes its clients and will leave
+  bool leaving = false;  // True if the member is up, but closes its clients and will leave.
 };
 
 /// The node that looks after a key.
 struct key_owner {
-  std::string node;         // its name; empty without a cluster
-  bool here = false;        // it is this node
-  std::uint64_t fence = 0;  // higher for each later owner; 0: not known yet
+  std::string node;         // The owner's name, which is empty without a cluster.
+  bool here = false;        // True if this node is the owner.
+  std::uint64_t fence = 0;  // A number that is higher for each later owner, or 0 if not yet known.
 };
 
-/// How much of its cluster a node reaches.
+/// Says how much of its cluster a node reaches.
 struct cluster_status {
   /// The node still looks for its cluster, for at most `cluster_options::join_time`. What it sends
   /// to other nodes waits until then.
@@ -76,7 +78,7 @@ namespace detail {
 class cluster_side;
 }
 
-/// The cluster as one node sees it. A cheap value, which may outlive the server. Any thread.
+/// The cluster as one node sees it. It is a cheap value for any thread, and may outlive the server.
 class cluster_handle {
  public:
   explicit cluster_handle(std::shared_ptr<detail::cluster_side> side) : side_(std::move(side)) {}
@@ -85,12 +87,13 @@ class cluster_handle {
   /// that has no clients. Does nothing without a cluster. Do not call it on a lane.
   /// Errors: those of the system, e.g. address in use. The log has the reason as a sentence.
   [[nodiscard]] result<void> join();
-  /// This node first, then the others by name, including those that are down or left lately. Empty
-  /// before the node starts. Up to a second old.
+  /// Returns this node first, and then the other nodes by name, including nodes that are down or
+  /// have left lately. The list is up to a second old, and is empty before the node starts.
   [[nodiscard]] std::vector<member> members() const;
-  /// This node. Without a name before the node starts.
+  /// Returns this node as a member. Its name is empty before the node starts.
   [[nodiscard]] member self() const;
-  /// Up to a second old. Without a cluster, and before the node starts, it has its default values.
+  /// Returns a status that is up to a second old. Without a cluster, and before the node starts,
+  /// the status has its default values.
   [[nodiscard]] cluster_status status() const;
   /// Calls `handler(member)` for each change of another node's state, in order. Runs on: the first
   /// lane.
@@ -101,36 +104,39 @@ class cluster_handle {
 
   // -- actors. Include <gossamer/actors.hpp> ------------------------------------------------------
 
-  /// Lets all nodes find this actor, until it ends or its node does. The name keeps it alive. Each
-  /// node may have one actor with the name; a later one takes its place. The others know the name a
-  /// moment later. Errors: throws std::invalid_argument for an empty handle, an actor of another
-  /// node, a name that has not 1 to 256 bytes, and the 65,537th name of a node.
+  /// Lets all nodes find the actor by this name, until the actor or its node ends. The name keeps
+  /// the actor alive. Each node may have one actor with the name, and a later actor takes its
+  /// place. Other nodes know the name a moment later.
+  /// Errors: throws std::invalid_argument for an empty handle, an actor of another node, a name
+  /// that does not have 1 to 256 bytes, and the 65,537th name of a node.
   void register_actor(std::string_view name, const caf::actor& actor);
   void unregister_actor(std::string_view name);
-  /// The actor with this name: that of this node, or else one of another node, always the same
-  /// while the same nodes have the name. Empty if nobody has it.
+  /// Returns this node's actor with the name, or else an actor of another node. The choice is
+  /// stable while the same nodes have the name. The handle is empty if no node has the name.
   ///
   /// A handle to an actor of another node can be sent to, asked, monitored, and passed on in
-  /// messages, as any other; it cannot be linked to. What one actor sends to another arrives in
-  /// order. What does not arrive: requests get an error of category `gossamer`
-  /// (`unknown_message_type`, `message_too_large`, `link_full`) or their timeout; other messages
-  /// are counted in `/metrics`, and the log says why. Register the types of messages in both
-  /// programs: `options::actor_system`.
+  /// messages, like any other handle; it cannot be linked to. What one actor sends to another
+  /// arrives in order. A request that does not arrive gets its timeout, or an error of category
+  /// `gossamer` (`unknown_message_type`, `message_too_large`, `link_full`). Other lost messages are
+  /// counted in `/metrics`, and the log says why. Register the types of messages in both programs,
+  /// with `options::actor_system`.
   [[nodiscard]] caf::actor find(std::string_view name) const;
-  /// Those of all nodes.
+  /// Returns the actors with this name on all nodes.
   [[nodiscard]] std::vector<caf::actor> find_all(std::string_view name) const;
 
-  // -- who does what ------------------------------------------------------------------------------
+  // -- owners of keys -----------------------------------------------------------------------------
 
-  /// The node that looks after a key: the same on all nodes that know the same members. Use it to
-  /// have one of something in the cluster. When nodes lose each other, each side has an owner. So a
-  /// store must refuse a `fence` that is lower than the highest it has seen for the key, and a new
-  /// owner must raise that when it reads. It grows while the owner stays, so ask for it before each
-  /// write. Without a name until this node has joined, while it waits for the former owner to let
-  /// go, and after it has left.
+  /// Returns the node that looks after a key, which is the same on all nodes that know the same
+  /// members. Use it to run a job on only one node of the cluster. The result has no name until
+  /// this node has joined, while it waits for the former owner to let go, and after it has left.
+  ///
+  /// When nodes lose each other, each side has an owner. So a store must refuse a `fence` that is
+  /// lower than the highest it has seen for the key, and a new owner must raise the stored fence
+  /// when it reads. The fence also grows while the owner stays, so ask for it before each write.
   [[nodiscard]] key_owner owner_of(std::string_view key) const;
-  /// Calls `handler(key_owner)` with the owner as soon as it is known, and for each later one. If
-  /// others have suspected the owner of being dead, it gets an empty owner and then itself again.
+  /// Calls `handler(key_owner)` as soon as the owner is known, and for each later owner. If other
+  /// nodes have suspected the owner of being dead, the handler on that node gets an empty owner,
+  /// and then its own node again.
   /// Runs on: the first lane.
   void on_owner_change(std::string_view key, const plain_function<void(const key_owner&)>& handler);
 

@@ -1,12 +1,14 @@
-// Rooms that keep their latest events, in one order and on several nodes or in a store.
+// Lets rooms keep their latest events, so that clients can catch up. The events have one order, and
+// are kept on several nodes or in a store (a database, see store.hpp).
 //
-//     const gossamer::history past(io, {.rooms = {"chat:*"}});
-//     const auto stored = co_await past.of("chat:1").publish("message", text);
-//     s.join("chat:1");
-//     const auto replayed = co_await past.of("chat:1").replay_last(s, 20);
+//     const gossamer::history chats(io, {.rooms = {"chat:*"}});
+//     const auto receipt = co_await chats.of("chat:1").publish("message", text);
+//     client.join("chat:1");
+//     const auto page = co_await chats.of("chat:1").replay_last(client, 20);
 //
-// Each member of such a room gets the entries from its join on, as `event(...values, {room,
-// position})`, or else the event `gossamer:reset`. docs/history.md has the guarantees.
+// An entry is one kept event, and its position is a text that names its place in the room. Each
+// socket in such a room gets the entries from its join on, as `event(...values, {room, position})`,
+// or else a reset: the event `gossamer:reset`. docs/history.md has the guarantees.
 #pragma once
 
 #include "gossamer/history_entry.hpp"
@@ -29,26 +31,28 @@ namespace detail {
 class history_driver;
 }
 
-/// The history of one room. A cheap value, which may outlive the server. Any thread, but methods
-/// marked *lane* work only in a callback of that socket.
+/// The history of one room. It is a cheap value for any thread, and may outlive the server. Methods
+/// marked *lane* work only in a callback of the socket that they take.
 ///
 /// A call begins at once, also if its task is dropped. The calls of one thread keep their order,
-/// but with a store a read may also see later publishes. Errors: no_history; bad_position;
-/// unavailable after 15 s (8 s with a store), at a bound, or if the server stops; outcome_unknown
-/// instead for a change that may be applied.
+/// but with a store a read may also see later publishes.
+/// Errors: no_history; bad_position; unavailable after 15 s (8 s with a store), at a limit, or if
+/// the server stops. A change that may have been applied gets outcome_unknown instead.
 class history_room {
  public:
-  /// A `publish` or `forget` with the key of an earlier one returns that one's receipt.
+  /// Returns a copy whose `publish` and `forget` are safe to repeat: a call with the key of an
+  /// earlier call returns the earlier receipt.
   [[nodiscard]] history_room key(std::string_view unique_key) const;
-  /// This socket does not get the entry.
+  /// Returns a copy whose `publish` does not send the entry to this socket.
   [[nodiscard]] history_room except(const socket& client) const;
-  /// The entry gets at least this number, to continue a numbering from elsewhere.
+  /// Returns a copy whose `publish` gives the entry at least this number, to continue a numbering
+  /// from elsewhere.
   [[nodiscard]] history_room number_from(std::uint64_t number_min) const;
-  /// `publish` also erases the entry at this position. Errors: needs_store; not_found;
-  /// already_replaced.
+  /// Returns a copy whose `publish` also erases the entry at this position.
+  /// Errors of that `publish`: needs_store; not_found; already_replaced.
   [[nodiscard]] history_room replaces(std::string_view position) const;
-  /// As `replaces`, but the new entry is a deletion. Live members, `since` and `replay_since` get
-  /// it, while `last`, `before` and `replay_last` leave it out.
+  /// Works like `replaces`, but the new entry is a deletion. The room's sockets, `since` and
+  /// `replay_since` get the deletion, while `last`, `before` and `replay_last` leave it out.
   [[nodiscard]] history_room deletes(std::string_view position) const;
 
   /// Adds an entry, and ends when all copies or the store have it. Errors: too_large; key_reused
@@ -64,32 +68,36 @@ class history_room {
     detail::check_values<Ts...>(contract);
     return publish(contract.name, values...);
   }
-  /// Removes all entries. The members get a reset.
+  /// Removes all entries. The room's sockets get a reset.
   [[nodiscard]] task<outcome<history_receipt>> forget() const;
-  /// The receipt for the `key`, without a change. Errors: not_found.
+  /// Looks up the receipt of the earlier call with this `key`, and changes nothing. Errors:
+  /// not_found.
   [[nodiscard]] task<outcome<history_receipt>> receipt() const;
 
   [[nodiscard]] task<outcome<history_page>> last(std::size_t count) const;
-  /// The entry at the position, or none if it is gone. Errors: needs_store.
+  /// Reads the entry at the position. The page is empty if the entry is gone. Errors: needs_store.
   [[nodiscard]] task<outcome<history_page>> at(std::string_view position) const;
-  /// The first entries after the position. If they are gone, the oldest ones that are left.
+  /// Reads the first entries after the position, or the oldest remaining entries if those are gone.
   [[nodiscard]] task<outcome<history_page>> since(std::string_view position,
                                                   std::size_t limit = 100) const;
-  /// The last entries before the position.
+  /// Reads the last entries before the position.
   [[nodiscard]] task<outcome<history_page>> before(std::string_view position,
                                                    std::size_t limit = 100) const;
 
-  /// *Lane*. Sends a member the entries that it lacks from there on, and ends when it has all. Call
-  /// it in the callback that joins, or in `on_connection`, so that no live entry comes first. If
-  /// the entries are not complete, the member gets a reset instead. After `unavailable` it gets
-  /// them later. Errors: not_a_member, also in middleware.
+  /// *Lane*. Sends a socket of the room the entries that it lacks after `position`, or among the
+  /// last `count`, and ends when it has them all. Call this in the callback that joins, or in
+  /// `on_connection`, so that no live entry comes first. If the entries are not complete, the
+  /// socket gets a reset instead. After the error `unavailable`, it gets the entries later.
+  /// Errors: not_a_member, also in middleware.
   [[nodiscard]] task<outcome<history_page>> replay_since(const socket& client,
                                                          std::string_view position) const;
   [[nodiscard]] task<outcome<history_page>> replay_last(const socket& client,
                                                         std::size_t count) const;
-  /// *Lane*. The position up to which the member has got the entries, once it has one.
+  /// *Lane*. Returns the position up to which the socket has got the entries, or nothing while it
+  /// has no position.
   [[nodiscard]] std::optional<std::string> position_of(const socket& client) const;
-  /// no_history, needs_store or bad_position, if a call with this position would fail so.
+  /// Returns no_history, needs_store or bad_position if a call with this position would fail with
+  /// that error.
   [[nodiscard]] std::optional<failure> check(std::optional<std::string_view> position = {}) const;
 
  private:
@@ -108,15 +116,16 @@ class history_room {
   std::uint64_t number_min_ = 0;
 };
 
-/// A cheap value, which may outlive the server. Any thread.
+/// The histories of one namespace. It is a cheap value for any thread, and may outlive the server.
 class history {
  public:
-  /// Make it before the server listens. Errors: throws std::invalid_argument for a bad option, and
-  /// std::logic_error if the namespace has a history already, or the server stops.
+  /// Starts keeping the histories. Call it before the server listens.
+  /// Errors: throws std::invalid_argument for a bad option, and std::logic_error if the namespace
+  /// has a history already, or the server stops.
   history(server& io, history_options options);
 
   [[nodiscard]] history_room of(std::string room) const { return {driver_, std::move(room)}; }
-  /// The number of other nodes that lack this history, such as those of an older release.
+  /// Returns the number of other nodes that lack this history, such as nodes of an older release.
   [[nodiscard]] std::size_t members_without() const;
 
  private:

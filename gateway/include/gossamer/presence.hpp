@@ -1,9 +1,9 @@
-// Presence: which users are in a room, on all nodes of the cluster.
+// Tracks which users are in a room on all nodes of the cluster, and keeps clients informed.
 //
 //     gossamer::presence online(io, "online");
-//     io.on_connection([online](gossamer::socket s) {
-//       online.track(s, "lobby", "ada", profile);
-//       online.subscribe(s, "lobby");
+//     io.on_connection([online](gossamer::socket client) {
+//       online.track(client, "lobby", "ada", profile);
+//       online.subscribe(client, "lobby");
 //     });
 //
 // A user joins with its first socket, and leaves `linger` after its last one unless it returns. The
@@ -28,15 +28,16 @@ struct presence_options {
   /// How long a user stays listed without a socket, at most a day. Make it longer than clients need
   /// to reconnect.
   std::chrono::milliseconds linger{5'000};
-  /// A subscriber's first event lists so many users. In a room that has more than this and more
-  /// than 1,000, the differences are rarer and may name nobody who has joined.
+  /// A subscriber's first event lists at most this many users. In a room that has more users than
+  /// this and more than 1,000, `gossamer:presence_diff` comes less often, and may leave out the
+  /// users who have joined.
   std::size_t snapshot_users_max = 1'000;
-  /// The differences name the users whose info has changed, in `updated`.
+  /// If true, `gossamer:presence_diff` lists the users whose info has changed, in `updated`.
   bool sends_updates = false;
 };
 
 /// A cheap value, which may outlive the server. Methods marked *lane* work only in a callback of
-/// that socket.
+/// the socket that they take. A lane is one of the server's threads; see docs/threads.md.
 class presence {
  public:
   /// Nodes share the presence of the same name, which has 1 to 256 bytes. Errors: throws
@@ -45,9 +46,10 @@ class presence {
   presence(server& io, std::string name, const presence_options& options = {});
 
   /// *Lane*. Counts the socket for this user, until `leave` or its disconnect. `info` is any value
-  /// that converts to JSON; that of the user's first socket counts. A socket has one user in a
-  /// room. Errors: disconnected, also in middleware; bad_arguments unless room and user have 1 to
-  /// 1,024 bytes; message_too_large for an info over 64 KiB.
+  /// that converts to JSON; the info of the user's first socket counts. A socket has one user in a
+  /// room.
+  /// Errors: disconnected, also in middleware; bad_arguments unless room and user have 1 to 1,024
+  /// bytes; message_too_large for an info over 64 KiB.
   template <class Info = boost::json::object>
   error_code track(const socket& client, std::string_view room, std::string_view user,
                    const Info& info = {}) const {
@@ -66,7 +68,8 @@ class presence {
   /// *Lane*. Ends `track` and `subscribe` for this room.
   void leave(const socket& client, std::string_view room) const;
 
-  /// The first users by id. Up to 50 ms old, as the changes are. Any thread.
+  /// Returns the room's first `limit` users in the order of their ids. Like the changes, the list
+  /// is up to 50 ms old. Runs on: any thread.
   [[nodiscard]] presence_list list(std::string_view room, std::size_t limit = 1'000) const;
   /// Calls `handler(presence_change)` for each later change, in order, on every node that has such
   /// a handler. Runs on: the first lane.

@@ -6,12 +6,13 @@
 //     io.to("lobby").emit("news", "from outside", 1);
 //     io.in("lobby").sockets_join("hall");
 //
-// An emitter never changes: `of`, `to`, `except` and the others return a changed copy. All copies
-// share one connection, which is made for the first event, and again if it broke.
+// An emitter never changes: methods such as `of`, `to` and `except` return a changed copy. All
+// copies share one connection, which is made for the first event, and again if it broke.
 //
-// Link with gossamer::redis_emitter; no server comes along.
+// Link with gossamer::redis_emitter, which does not contain the server.
 //
-// Methods that send return the number of servers that have heard it. They know nothing of clients.
+// Methods that send return the number of servers that have received the message. They cannot tell
+// how many clients it reaches.
 //
 // Runs on: any thread. A call may wait for Redis, at most 5 s. Do not call it in a handler.
 // Errors: those of the connection; permission_denied if Redis refuses the password, and
@@ -32,7 +33,7 @@
 
 namespace gossamer {
 
-/// As the options `redis_ca_file` and `redis_parser` of a server.
+/// These fields mean the same as a server's options `redis_ca_file` and `redis_parser`.
 struct redis_emitter_options {
   std::string ca_file{};
   std::string parser = "msgpack";
@@ -40,21 +41,22 @@ struct redis_emitter_options {
 
 class redis_emitter {
  public:
-  /// `key` is that of the servers. Errors: throws std::invalid_argument for a URL of another form
-  /// than docs/reference/redis.md has, an unknown parser, or an unusable CA file.
+  /// `key` must equal the servers' option `redis_key`.
+  /// Errors: throws std::invalid_argument for a URL of another form than docs/reference/redis.md
+  /// has, an unknown parser, or an unusable CA file.
   explicit redis_emitter(std::string_view url, std::string key = "socket.io",
                          const redis_emitter_options& options = {});
 
-  /// The namespace; `/` without it.
+  /// Selects a namespace. The default is `/`.
   [[nodiscard]] redis_emitter of(std::string_view nsp) const;
-  /// Rooms, or ids of sockets. May be called again for further ones.
+  /// Adds rooms, or ids of sockets, to the selection. It may be called repeatedly.
   [[nodiscard]] redis_emitter to(const room_names& rooms) const;
   [[nodiscard]] redis_emitter in(const room_names& rooms) const { return to(rooms); }
   [[nodiscard]] redis_emitter except(const room_names& rooms) const;
   [[nodiscard]] redis_emitter volatile_() const;
   [[nodiscard]] redis_emitter compress(bool is_enabled) const;
 
-  /// `emit("event", values...)`.
+  /// Sends an event to the selected sockets.
   template <class... Ts>
   result<std::size_t> emit(std::string_view name, const Ts&... values) const {
     return emit_args(name, make_args(values...));
@@ -65,27 +67,28 @@ class redis_emitter {
     detail::check_values<Ts...>(contract);
     return emit(contract.name, values...);
   }
-  /// The same with values that are arguments already.
+  /// Works like `emit`, for values that are already converted to `args`.
   result<std::size_t> emit_args(std::string_view name, const args& values) const;
 
   result<std::size_t> sockets_join(const room_names& rooms) const;
   result<std::size_t> sockets_leave(const room_names& rooms) const;
-  /// With `close`, also closes their connections.
+  /// Disconnects the selected sockets. With `close`, it also closes their connections.
   result<std::size_t> disconnect_sockets(bool close = false) const;
 
-  /// For the programs of the servers, not for clients.
+  /// Sends an event to the servers' own handlers, and not to clients.
   template <class... Ts>
   result<std::size_t> server_side_emit(std::string_view name, const Ts&... values) const {
     return server_side_emit_args(name, make_args(values...));
   }
   result<std::size_t> server_side_emit_args(std::string_view name, const args& values) const;
 
-  /// The cause of the last call's error on this connection, as a sentence; empty if it had none.
+  /// Returns the cause of the last call's error on this connection as a sentence, or an empty text
+  /// if that call succeeded.
   [[nodiscard]] std::string last_failure() const;
 
  private:
   struct connection;
-  struct choice;
+  struct choice;  // The namespace, the rooms and the flags of one emitter.
   redis_emitter(const redis_emitter& original, std::shared_ptr<const choice> new_choice)
       : connection_(original.connection_), choice_(std::move(new_choice)) {}
   std::shared_ptr<connection> connection_;

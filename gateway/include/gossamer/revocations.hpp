@@ -1,8 +1,9 @@
-// The users whose tokens are revoked, as a whole or for some rooms, on all nodes of the cluster.
+// Revokes a user's tokens before they expire, as a whole or for some rooms, on all nodes of the
+// cluster.
 //
-//     const gossamer::revocations revoked(io);
-//     co_await revoked.revoke("ada", std::chrono::system_clock::now() + std::chrono::hours(24));
-//     const auto is_refused = co_await revoked.covers(token.user, token.iat);  // on any node
+//     const gossamer::revocations bans(io);
+//     co_await bans.revoke("ada", std::chrono::system_clock::now() + std::chrono::hours(24));
+//     const auto is_refused = co_await bans.covers(token.user, token.iat);  // on any node
 //
 // Each node keeps the whole list in memory, and in `cluster_options::state_dir` and
 // `options::store` if they are set. docs/api/tokens.md has the guarantees.
@@ -21,34 +22,36 @@
 
 namespace gossamer {
 
-/// A cheap value, which may outlive the server. Any thread.
+/// The list of revoked users. It is a cheap value for any thread, and may outlive the server.
 class revocations {
  public:
   using wall_time = std::chrono::sys_time<std::chrono::microseconds>;
 
   /// At most `users_max` users are revoked at a time. The list is saved in `folder` if the server
-  /// has no `state_dir`. Errors: throws std::invalid_argument unless that is 1 to 1,000,000 and the
-  /// saved list can be read, and std::logic_error if the server has a list already, or stops.
+  /// has no `state_dir`.
+  /// Errors: throws std::invalid_argument unless `users_max` is 1 to 1,000,000 and the saved list
+  /// can be read, and std::logic_error if the server has a list already, or stops.
   explicit revocations(server& io, std::size_t users_max = 100'000, const std::string& folder = {});
 
-  /// Revokes, until that time, the tokens that the user has now. The later of two calls wins, so a
-  /// time in the past lifts a revocation. Waits up to 5 s for the other nodes, and returns the
-  /// names of those that have not confirmed it. Errors: too_many_revocations; bad_arguments unless
-  /// the user has 1 to 128 bytes; unavailable if the server stops, 65,536 calls wait, or the store
-  /// has not committed it.
+  /// Revokes the tokens that the user has now, until the time `until`. The later of two calls wins,
+  /// so a time in the past lifts a revocation. Waits up to 5 s for the other nodes, and returns the
+  /// names of the nodes that have not confirmed the change.
+  /// Errors: too_many_revocations; bad_arguments unless the user has 1 to 128 bytes; unavailable if
+  /// the server stops, 65,536 calls wait, or the store has not committed the change.
   template <class Duration>
   [[nodiscard]] task<outcome<std::vector<std::string>>> revoke(
       const std::string& user, std::chrono::sys_time<Duration> until) const {
     return set(user, std::chrono::floor<wall_time::duration>(until));
   }
-  /// True if the user is revoked, and `iat`, in seconds since 1970, is empty or not after that
-  /// call. Waits while a node that has joined or returned fetches the list. Errors: unavailable
-  /// after 5 s of that, while the node reaches fewer than `members_min` members, or if the server
-  /// stops; let the client try again.
+  /// Returns true if a token is revoked: its user is in the list, and its time of issue `iat`
+  /// (seconds since 1970) is missing or not after the call of `revoke`. Waits while a node that has
+  /// joined or returned fetches the list.
+  /// Errors: unavailable after 5 s of waiting, while the node reaches fewer than `members_min`
+  /// members, or if the server stops; let the client try again.
   [[nodiscard]] task<outcome<bool>> covers(std::string user, std::optional<double> iat) const;
-  /// The number of revoked users. Up to a second old.
+  /// Returns the number of revoked users, which is up to a second old.
   [[nodiscard]] std::size_t size() const;
-  /// Calls `handler(user)` when this node learns of a revocation, which may be long after the call.
+  /// Calls `handler(user)` when this node learns of a revocation, which may be long after `revoke`.
   /// Runs on: the first lane.
   template <class Handler>
   void on_revoke(Handler handler) const {
@@ -64,9 +67,9 @@ class revocations {
   std::shared_ptr<detail::revocation_driver> driver_;
 };
 
-/// The rooms that the earlier tokens of users no longer give. It is a list of its own, and works as
-/// `revocations` does, with the same errors. A cheap value, which may outlive the server. Any
-/// thread.
+/// The list of rooms to which users' earlier tokens no longer give access. It is separate from
+/// `revocations`, but works the same way, with the same errors. It is a cheap value for any thread,
+/// and may outlive the server.
 class room_revocations {
  public:
   using names = std::vector<std::string>;
@@ -75,21 +78,23 @@ class room_revocations {
   explicit room_revocations(server& io, std::size_t pairs_max = 100'000,
                             const std::string& folder = {});
 
-  /// Revokes each room for the present tokens of each user, and begins before it is awaited. A room
-  /// has 1 to 255 bytes. If the list fills up, some pairs stay revoked.
+  /// Revokes each room for the present tokens of each user. The call begins before it is awaited. A
+  /// room has 1 to 255 bytes. If the list fills up during the call, the pairs that were added stay
+  /// revoked.
   template <class Duration>
   [[nodiscard]] task<outcome<names>> revoke(const names& users, const names& rooms,
                                             std::chrono::sys_time<Duration> until) const {
     return set(users, rooms, std::chrono::floor<revocations::wall_time::duration>(until));
   }
-  /// Those of the rooms that are revoked for a token. Call it for each token that you accept. It
-  /// waits and fails as `revocations::covers` does.
+  /// Returns the subset of `rooms` that is revoked for a token. Call it for each token that you
+  /// accept. It waits and fails as `revocations::covers` does.
   [[nodiscard]] task<outcome<names>> covered(std::string user, const names& rooms,
                                              std::optional<double> iat) const;
-  /// The same for one room, by what this node knows now. `on_revoke` tells what it learns later.
+  /// True if `room` is revoked for a token, as far as this node knows now. `on_revoke` reports what
+  /// the node learns later.
   [[nodiscard]] bool has(std::string_view user, std::string_view room,
                          std::optional<double> iat) const;
-  /// The number of revoked pairs. Up to a second old.
+  /// Returns the number of revoked pairs of a user and a room, which is up to a second old.
   [[nodiscard]] std::size_t size() const;
 
   /// Calls `handler(user, room)` when this node learns of a revocation. Runs on: the first lane.

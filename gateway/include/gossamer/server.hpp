@@ -1,13 +1,13 @@
 // A Socket.IO server.
 //
 //     gossamer::server io;
-//     io.on_connection([](gossamer::socket s) { s.emit("hello", "world"); });
+//     io.on_connection([](gossamer::socket client) { client.emit("hello", "world"); });
 //     if (auto bound = io.listen({.port = 3000}); !bound) return fail(bound.error());
 //     io.run();
 //
 // A server reads no arguments, environment variables or files, has no global logger, and installs
 // no signal handlers; `run` waits for signals. Handlers of one socket never overlap. Handlers of
-// different sockets run in parallel on different lanes, see docs/threads.md.
+// different sockets run in parallel on the server's threads, the lanes; see docs/threads.md.
 //
 // Runs on: any thread that is not a lane for the constructor, `listen`, `run`, `stop` and the
 // destructor; any thread for the rest.
@@ -59,7 +59,7 @@ class revocation_driver;
 class runtime_side;
 struct server_inside;
 
-/// A function for `server::blocking`, and then its result.
+/// Holds a function for `server::blocking`, and its result or exception once it has run.
 template <class Function>
 struct blocking_call {
   using value_type = std::decay_t<std::invoke_result_t<Function&>>;
@@ -80,10 +80,11 @@ struct blocking_call {
 };
 }  // namespace detail
 
-/// The current numbers of the server. O(1).
+/// The server's current numbers of TCP connections and Engine.IO sessions. Reading them takes
+/// constant time.
 struct server_counts {
-  std::size_t connections = 0;       // TCP connections
-  std::size_t polling_sessions = 0;  // Engine.IO sessions
+  std::size_t connections = 0;
+  std::size_t polling_sessions = 0;
   std::size_t websocket_sessions = 0;
   [[nodiscard]] std::size_t sessions() const { return polling_sessions + websocket_sessions; }
 };
@@ -96,28 +97,30 @@ struct stop_options {
   std::chrono::milliseconds at_most{3'000};
 };
 
-/// What was left when the time had run out. `stop` does not wait for it. Its memory is never freed,
-/// so a handler that still runs finds its server unchanged. The clients were disconnected.
+/// Lists what had not ended when the time of a stop ran out. `stop` does not wait for these things,
+/// and never frees their memory, so a handler that still runs finds its server unchanged. The
+/// clients are disconnected in any case.
 struct stop_report {
   bool clean = true;
-  std::size_t connections = 0;  // still open
-  std::size_t deliveries = 0;   // still in the lanes' queues: events and others
-  std::size_t actors = 0;       // still alive
-  /// Still running, by name. Also `entities NAME` for a type whose entities were not all saved.
+  std::size_t connections = 0;  // The connections that are still open.
+  std::size_t deliveries = 0;   // The events and other entries that are still in the lanes' queues.
+  std::size_t actors = 0;       // The actors that are still alive.
+  /// The names of the handlers that still run. The list also has `entities NAME` for each type
+  /// whose entities were not all saved.
   std::vector<std::string> handlers{};
-  /// The last copies that no other member has taken although some stay, such as `3 entities of
-  /// game`.
+  /// The state that only this node had and that no other member has taken, although some members
+  /// stay. An example is `3 entities of game`.
   std::vector<std::string> lost{};
 };
 
-/// A call that `server::after` or `every` has scheduled. A cheap value that owns nothing:
-/// destroying it cancels nothing. Any thread.
+/// A call that `server::after` or `every` has scheduled. It is a cheap value for any thread, and
+/// destroying it does not cancel the call.
 class pending_call {
  public:
   pending_call() = default;
   explicit pending_call(std::weak_ptr<detail::delayed_call> call) : call_(std::move(call)) {}
-  /// The function will not run again. On other lanes and threads, it may be running at this moment.
-  /// Does nothing if the function has run.
+  /// Keeps the function from running again. If the caller is on another thread, the function may be
+  /// running at this moment. Does nothing if the function has run for the last time.
   void cancel() const;
 
  private:
@@ -135,33 +138,35 @@ class server : public detail::nsp_wide<server> {
   server(caf::actor_system& system, options settings);
   server(const server&) = delete;
   server& operator=(const server&) = delete;
-  /// Stops, if `stop` was not called.
+  /// Stops the server, if `stop` was not called.
   ~server();
 
   // -- namespaces ---------------------------------------------------------------------------------
-  /// The namespace of that name. Creates it if necessary. The leading `/` is optional.
+  /// Returns the namespace with this name, and creates it if necessary. The leading `/` is
+  /// optional.
   [[nodiscard]] nsp of(std::string_view name) const;
-  /// A parent namespace for all names that match the whole pattern (ECMAScript). Errors: throws
-  /// std::regex_error.
+  /// Returns a parent namespace for all names that match the whole pattern (ECMAScript).
+  /// Errors: throws std::regex_error.
   [[nodiscard]] nsp of_pattern(const std::string& pattern);
-  /// A parent namespace for all names that `accepts(name, handshake, answer)` answers with true. It
-  /// is called for names that do not exist yet. Any thread may call `answer`, once, also later.
+  /// Returns a parent namespace for all names that `accepts(name, handshake, answer)` answers with
+  /// true. `accepts` is called for names that do not exist yet. Any thread may call `answer`, once,
+  /// also later.
   [[nodiscard]] nsp of_matching(
       const plain_function<void(std::string_view name, const handshake&,
                                 std::function<void(bool)> answer)>& accepts);
-  /// The main namespace, `/`.
+  /// Returns the main namespace, `/`.
   [[nodiscard]] nsp sockets() const { return of("/"); }
   /// Calls `handler(nsp)` for each namespace that `of` or a client creates from now on, before a
   /// client joins it. Runs on: the thread that creates it.
   void on_new_namespace(const plain_function<void(nsp)>& handler);
 
-  /// A room by name; with <gossamer/actors.hpp> actors can join it.
+  /// Returns a handle to a room. With <gossamer/actors.hpp>, actors can join the room through it.
   [[nodiscard]] room_handle room(std::string_view nsp, std::string name) {
     return {of(nsp).ref(), std::move(name)};
   }
 
   // -- the main namespace's methods ---------------------------------------------------------------
-  // nsp.hpp describes them. `sockets()` has the others, and typed events.
+  // nsp.hpp describes these methods. The namespace's other methods are reached through `sockets()`.
   template <class Handler>
   nsp use(Handler handler) {
     return sockets().use(std::move(handler));
@@ -208,9 +213,9 @@ class server : public detail::nsp_wide<server> {
                   "gossamer: server.after calls a function without parameters");
     return call_after(delay, detail::callback(sockets().ref(), "after", std::move(action)), false);
   }
-  /// The same again and again, until it is cancelled or the server stops. The interval, at least
-  /// 10 ms, is that between two beginnings; what is late is not made up for. If the function is a
-  /// coroutine, the next call may come while it waits.
+  /// Works like `after`, but repeats the call until it is cancelled or the server stops. The
+  /// interval is at least 10 ms, and runs from one call's beginning to the next. Missed calls are
+  /// not made up for. If the function is a coroutine, the next call may come while it waits.
   template <class Function>
   pending_call every(std::chrono::milliseconds interval, Function action) {
     static_assert(std::is_invocable_v<Function&>,
@@ -218,16 +223,17 @@ class server : public detail::nsp_wide<server> {
     return call_after(interval, detail::callback(sockets().ref(), "every", std::move(action)),
                       true);
   }
-  /// `co_await io.sleep(1s)` continues a handler after this time, as `after`.
+  /// `co_await io.sleep(1s)` continues a handler after this time, by the rules of `after`.
   [[nodiscard]] task<> sleep(std::chrono::milliseconds time);
 
   // -- work that blocks ---------------------------------------------------------------------------
 
   /// Calls a function on one of `options::blocking_threads`, and returns what it returns or throws:
   /// `auto user = co_await io.blocking([&] { return database.find(id); });`. Meanwhile the lane
-  /// serves others. When the server stops, it waits for the functions that run, and drops the
-  /// others. Errors: throws boost::system::system_error with `errc::lane_full` if 10,000 functions
-  /// wait, and with `errc::server_stopped`.
+  /// serves other clients. When the server stops, it waits for the running functions, and drops the
+  /// waiting functions.
+  /// Errors: throws boost::system::system_error with `errc::lane_full` if 10,000 functions wait,
+  /// and with `errc::server_stopped`.
   template <class Function>
   [[nodiscard]] auto blocking(Function&& work) {
     using call = detail::blocking_call<std::decay_t<Function>>;
@@ -236,13 +242,14 @@ class server : public detail::nsp_wide<server> {
   }
 
   /// Blocks a thread of the application until no queue of a lane or for another node is full, so
-  /// that it can emit after `errc::lane_full`. In a handler, and in the test kit,
-  /// it only checks. Errors: lane_full after the timeout, server_stopped.
+  /// that the thread can emit again after `errc::lane_full`. In a handler, and in the test kit, the
+  /// call only checks the queues.
+  /// Errors: lane_full after the timeout, server_stopped.
   [[nodiscard]] error_code wait_for_space(std::chrono::milliseconds timeout) const;
 
   // -- HTTP and Engine.IO -------------------------------------------------------------------------
 
-  /// The program's own routes and middleware. They see no requests of Socket.IO.
+  /// Returns the program's own routes and middleware, which see no requests of Socket.IO.
   [[nodiscard]] http::application& http();
   /// Adds an engine middleware after those of the options, for requests that arrive from now on.
   void use_engine(engine_middleware middleware);
@@ -257,21 +264,21 @@ class server : public detail::nsp_wide<server> {
 
   // -- other nodes --------------------------------------------------------------------------------
 
-  /// The members of the cluster. Without the option `cluster` there are none. Include
+  /// Returns a handle to the cluster, which has no members without the option `cluster`. Include
   /// <gossamer/cluster.hpp>.
   [[nodiscard]] cluster_handle cluster() const;
   /// True if the server has the option `store`.
   [[nodiscard]] bool has_store() const;
-  /// True while a `gossamer trace` runs. Ask it before you build a note.
+  /// True while a `gossamer trace` runs. Check this before you build a note for `trace`.
   [[nodiscard]] bool is_traced() const;
   /// Adds a line to the traces that follow the note's user, socket or rooms.
   void trace(const trace_note& note) const;
-  /// The `public_url` of a ready node with few clients, as `GET /assign` gives it. Empty if there
-  /// is none. Also for a node without that option.
+  /// Returns the `public_url` of a ready node with few clients, as `GET /assign` does, or nothing
+  /// if there is no such node. This node need not have a `public_url` itself.
   [[nodiscard]] std::optional<std::string> assign_url() const;
 
-  /// The entities of this name: one actor with a State for each key in the cluster. They live on
-  /// the nodes that call this. Include <gossamer/entities.hpp>.
+  /// Defines a type of entities: one actor with a State for each key in the cluster. The entities
+  /// live on the nodes that call this function with the same name. Include <gossamer/entities.hpp>.
   /// Errors: throws std::invalid_argument for a bad option or a name that is taken, and
   /// std::logic_error once the server stops.
   template <class State>
@@ -284,29 +291,32 @@ class server : public detail::nsp_wide<server> {
 
   /// Serves `<prefix>/healthz` and `<prefix>/metrics` on the addresses for clients.
   void mount_ops(const std::string& prefix = "");
-  /// Serves both on their own address, where no handler can delay them. Errors: as `listen`.
+  /// Serves `/healthz` and `/metrics` on their own address, where no handler can delay them.
+  /// Errors: as `listen`.
   [[nodiscard]] result<bound_address> listen_ops(const ops_options& address = {});
   /// Adds the program's own metrics to `/metrics`: a `prometheus::Registry` of prometheus-cpp.
   void add_metrics(std::shared_ptr<prometheus::Collectable> metrics);
-  /// The first address that the option `ops` or `listen_ops` has bound.
+  /// Returns the first address that the option `ops` or `listen_ops` has bound.
   [[nodiscard]] std::optional<bound_address> ops_address() const;
-  /// Serves Socket.IO's Admin UI at `/admin/` of the operators' address, or returns its own
-  /// address. Call it once on each node, as `listen`. Include <gossamer/admin_ui.hpp>. Errors:
-  /// throws std::invalid_argument for a bad option, boost::system::system_error if it cannot
-  /// listen, and std::logic_error for a second call or once the server stops.
+  /// Serves Socket.IO's Admin UI at `/admin/` of the operators' address. With `options.listen`, the
+  /// UI gets its own address, which is returned. Call this once on each node, and not in a handler.
+  /// Include <gossamer/admin_ui.hpp>.
+  /// Errors: throws std::invalid_argument for a bad option, boost::system::system_error if it
+  /// cannot listen, and std::logic_error for a second call or once the server stops.
   std::optional<bound_address> serve_admin_ui(const admin_ui_options& options);
 
   // -- a loop of the program's own, see options::polled -------------------------------------------
 
   /// Does all due work on the calling thread: reads from clients, runs handlers, timers and actors,
-  /// and sends. Never waits. Returns false when no work is left, and true after the turn that used
-  /// up the budget (0: one turn). Do not call it in a handler. Returns false at once if the server
-  /// is not polled or has stopped.
+  /// and sends. Never waits. Returns false when no work is left, and true after the pass that used
+  /// up the budget; a budget of 0 allows one pass. Do not call it in a handler. Returns false at
+  /// once if the server is not polled or has stopped.
   bool poll(std::chrono::microseconds budget = {});
-  /// Does so until that time, and sleeps while there is no work.
+  /// Calls `poll` until the time `until`, and sleeps while there is no work.
   void serve_until(std::chrono::steady_clock::time_point until);
-  /// A descriptor for the program's own loop. It becomes readable when `poll`, after it has
-  /// returned false, has work again. Wait for it; do not read it. -1 if the server is not polled.
+  /// Returns a descriptor for the program's own loop, or -1 if the server is not polled. After
+  /// `poll` has returned false, the descriptor becomes readable when there is work again. Wait for
+  /// it, but do not read it.
   [[nodiscard]] int poll_fd();
 
   // -- life ---------------------------------------------------------------------------------------
@@ -325,12 +335,13 @@ class server : public detail::nsp_wide<server> {
   /// wait for itself; so do `run`, `listen` and `listen_ops`.
   stop_report stop(stop_options options = {});
 
-  /// The actor system; see <gossamer/actors.hpp>. Errors: throws std::logic_error once the server
-  /// has stopped.
+  /// Returns the actor system; see <gossamer/actors.hpp>.
+  /// Errors: throws std::logic_error once the server has stopped.
   [[nodiscard]] caf::actor_system& system();
 
  protected:
-  /// For gossamer::testing. Without `side` the server has its own actor system.
+  /// Lets gossamer::testing supply the lanes and the actor system as `side`. If `side` is null, the
+  /// server makes its own.
   server(std::unique_ptr<detail::runtime_side> side, options settings);
   [[nodiscard]] detail::server_inside inside();
 

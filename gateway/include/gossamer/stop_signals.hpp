@@ -5,18 +5,20 @@
 //     (void)io.listen();
 //     io.run();  // also returns for a signal that came before this line
 //
-// Without it, a signal that comes before `server::run` kills the process.
+// Without a `stop_signals`, a signal that comes before `server::run` kills the process.
 #pragma once
 
 #include <memory>
 
 namespace gossamer {
 
-/// While one exists, the first SIGTERM or SIGINT is remembered, and a second one ends the process
-/// at once. The last one restores the previous handlers. Any thread, also after threads have begun.
+/// While an object of this class exists, the first SIGTERM or SIGINT is remembered, and a second
+/// signal ends the process at once. Destroying the last object restores the previous handlers.
+/// Runs on: any thread, also after other threads have begun.
 class stop_signals {
  public:
-  /// Errors: throws std::runtime_error if 64 of these and running servers exist, or no descriptor.
+  /// Errors: throws std::runtime_error if no file descriptor is left, or if these objects and the
+  /// servers in `run` already number 64.
   stop_signals();
   stop_signals(const stop_signals&) = delete;
   stop_signals& operator=(const stop_signals&) = delete;
@@ -26,7 +28,8 @@ class stop_signals {
   [[nodiscard]] bool requested() const;
   /// Returns once a signal has come.
   void wait() const;
-  /// For a program's own loop: readable once a signal has come. Do not read it.
+  /// Returns a descriptor for a program's own loop, which becomes readable once a signal has come.
+  /// Do not read it.
   [[nodiscard]] int fd() const;
 
  private:

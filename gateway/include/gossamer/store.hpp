@@ -1,8 +1,9 @@
-// A database behind history, entities and revocations. Link the program with gossamer::store.
+// Opens a store: a database that keeps histories, entities and revocations. Link the program with
+// gossamer::store.
 //
-//     gossamer::options how;
-//     how.store = gossamer::open_store("sqlite:chat.db");
-//     gossamer::server io(how);
+//     gossamer::options options;
+//     options.store = gossamer::open_store("sqlite:chat.db");
+//     gossamer::server io(options);
 //
 // docs/store.md has the guarantees.
 #pragma once
@@ -23,8 +24,9 @@ class database;
 /// Errors: throws std::invalid_argument for a bad URL, a wrong password, a missing right, a file
 /// that is no store, or the schema of a later release. The text never repeats the URL.
 [[nodiscard]] std::shared_ptr<detail::database> open_store(const std::string& url);
-/// The same for a password that changes. Each new connection to PostgreSQL calls `read_url`, on any
-/// thread, but never on two at once. If a later call throws, the last URL stays and the log warns.
+/// Opens a store whose password may change. Each new connection to PostgreSQL calls `read_url`, on
+/// any thread, but never on two at once. If a later call throws, the last URL stays and the log
+/// warns.
 [[nodiscard]] std::shared_ptr<detail::database> open_store(std::function<std::string()> read_url);
 
 }  // namespace gossamer

@@ -17,13 +17,14 @@ struct token_options {
   std::vector<std::string> secrets{};
   /// Public keys: the https URL of a JWKS, or a file with a JWKS, PEM public keys or certificates.
   std::string jwks{};
-  /// The `iss` that tokens must have, if it is not empty. A URL in `jwks` needs it.
+  /// If set, tokens must have this `iss`. It is required if `jwks` is a URL.
   std::string issuer{};
-  /// Tokens must be for one of these, if there are any. `jwks` needs one.
+  /// If the list is not empty, a token's `aud` must name one of its entries. With `jwks`, the list
+  /// must not be empty.
   std::vector<std::string> audience{};
   /// The claim that names the user.
   std::string user_claim = "sub";
-  /// With false, a token without that claim is valid.
+  /// If false, a token without `user_claim` is valid too.
   bool needs_user = true;
   /// The timeout of a request for `jwks`.
   std::chrono::milliseconds timeout{5'000};
@@ -31,12 +32,14 @@ struct token_options {
   logger log{log_level::warn, stderr_sink()};
 };
 
-/// Times are in seconds since 1970.
+/// The claims of a valid token. Times are in seconds since 1970.
 struct token {
-  /// 1 to 128 bytes, or empty without `needs_user`. An integer becomes its digits.
+  /// The value of `user_claim`, which has 1 to 128 bytes, and may be empty without `needs_user`. An
+  /// integer becomes its digits.
   std::string user{};
   double exp = 0;
-  /// Empty if the claim is missing, no number, or over 30 s in the future.
+  /// The time of issue. Empty if the claim is missing, is not a number, or is over 30 s in the
+  /// future.
   std::optional<double> iat{};
   /// All claims, as a JSON object for `from_json`.
   std::string claims_json{};

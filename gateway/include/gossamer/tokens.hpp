@@ -2,7 +2,7 @@
 //
 //     const gossamer::token_checker tokens({.secrets = {secret}});
 //     io.use(tokens.for_sockets());
-//     io.on("who am i", [](gossamer::socket s) { return s.data<gossamer::token>().user; });
+//     io.on("user", [](gossamer::socket client) { return client.data<gossamer::token>().user; });
 //
 // docs/api/tokens.md has the rules.
 #pragma once
@@ -25,24 +25,24 @@ namespace tokens {
 class key_store;
 }
 
-/// A cheap value, whose copies share the keys. Any thread. With `jwks` it has a thread that loads
-/// them, until the last copy is destroyed.
+/// A cheap value for any thread, whose copies share the keys. With `jwks`, a thread of its own
+/// loads the keys, until the last copy is destroyed.
 class token_checker {
  public:
-  /// Does not wait for a URL. Errors: throws std::invalid_argument, whose message begins with the
-  /// bad option's name.
+  /// Does not wait until the keys at a `jwks` URL are loaded.
+  /// Errors: throws std::invalid_argument, whose message begins with the bad option's name.
   explicit token_checker(token_options options);
 
   /// Checks a token of at most 8 KiB. Waits only if it needs a key that must be loaded.
   /// Errors: token_invalid and token_expired; keys_unavailable is temporary.
   [[nodiscard]] task<outcome<token>> check(std::string text) const;
 
-  /// Middleware for `nsp::use` that checks `auth.token`, and makes it `socket::data<token>()`. A
-  /// refusal has the error's code as its message. For keys_unavailable it closes the connection, so
-  /// that the client tries again.
+  /// Returns middleware for `nsp::use` that checks `auth.token`, and stores the result as
+  /// `socket::data<token>()`. A refusal has the error's code as its message. For keys_unavailable,
+  /// the middleware closes the connection, so that the client tries again.
   [[nodiscard]] std::function<task<>(socket, next)> for_sockets() const;
-  /// Middleware for routes that checks `Authorization`, and attaches the `token`. Fails with 401,
-  /// or with 503 for keys_unavailable.
+  /// Returns middleware for routes that checks `Authorization`, and attaches the `token` to the
+  /// request. It refuses a request with 401, or with 503 for keys_unavailable.
   [[nodiscard]] http::route_function for_routes() const;
 
  private:
