@@ -1,4 +1,5 @@
-// A history in the memory of several nodes. It drives the `history_node` of one namespace.
+// Keeps the room history of one namespace in the memory of several nodes. It connects the pure
+// `history_node` to the cluster, the clocks and the readers on all lanes.
 //
 // Runs on: the service lane, except for the constructor.
 #pragma once
@@ -14,7 +15,7 @@ namespace gossamer::detail {
 
 class copied_history final : public history_driver, private room_history::history_node::driver {
  public:
-  /// `nodes` may be null.
+  /// `nodes` is null without a cluster.
   copied_history(history_options options, lane_group& lanes,
                  std::shared_ptr<cluster::service_channel> nodes);
 
@@ -24,7 +25,8 @@ class copied_history final : public history_driver, private room_history::histor
   void unwatch(const room_history::unwatch& message) override { core().end_watch(message); }
   void end_calls() override { core_.end_calls(); }
 
-  /// Sets the core's time, and requests a turn for what the caller does to it.
+  /// Returns the `history_node` with its time set, and requests a turn that follows up on the
+  /// caller.
   [[nodiscard]] room_history::history_node& core();
   time_point turn(time_point now) override;
   void on_roster(const cluster::roster& members) override;
@@ -43,11 +45,13 @@ class copied_history final : public history_driver, private room_history::histor
   void on_interrupted(room_history::shard_index shard) override;
   void on_progress_report(const room_history::progress& message) override;
   void on_other_limits(const room_history::shared_limits& peer_limits) override;
-  /// False if the log must wait for a later turn.
+  /// Warns of lost entries, at most once a second. Returns false if a warning must wait.
   [[nodiscard]] bool log_losses(time_point now);
+  /// Tells a lane that it may have missed entries of the shard, so that it fetches them again.
   void interrupt(std::size_t lane, room_history::shard_index shard);
 
-  /// Each lane has got an answer for these shards since it was last told of an interruption.
+  /// For each lane, the shards for which it has got the reply to a fetch since their last
+  /// `interrupt`.
   std::vector<std::bitset<room_history::shard_count>> watched_;
   room_history::history_node core_;
   std::uint64_t logged_lost_ = 0;

@@ -1,5 +1,6 @@
-// Connects the history of one namespace, which runs on the service lane, with the lanes. It is the
-// base of `copied_history` and `stored_history`.
+// Carries calls and fetches from the lanes to the room history of one namespace, which runs on the
+// service lane. It also tells each lane's `lane_readers` when sockets join and leave rooms. It is
+// the base of `copied_history` (in memory) and `stored_history` (in a database).
 //
 // Runs on: any thread, except where marked.
 #pragma once
@@ -34,12 +35,15 @@ class history_driver : public node::service_driver,
   const bool has_store;
   [[nodiscard]] const history_options& options() const { return options_; }
   [[nodiscard]] history_status status() const;
-  /// `done` runs on the caller's lane, or else on the first. After `close` it runs at once.
+  /// Makes a write or a read. `done` runs on the caller's lane, or else on the first lane. After
+  /// `close`, and if the service lane is full, `done` runs at once.
   void call(room_history::request request, room_history::reply_handler done);
-  /// Null unless this history observes the socket's namespace.
+  /// Returns the readers of the current lane, or null unless this history observes the socket's
+  /// namespace.
   [[nodiscard]] lane_readers* readers_of(const socket_core* socket) const;
 
-  /// Ends all calls. Call it while the lanes run, and when it observes the namespace no more.
+  /// Ends all calls. Call it while the lanes run, after the history has stopped observing its
+  /// namespace.
   void close() override;
 
   void on_connected(socket_core& socket) override { current_readers().on_connected(socket); }
@@ -55,7 +59,7 @@ class history_driver : public node::service_driver,
   }
 
  protected:
-  /// No namespace has a comma in its name.
+  /// Ends the service's name if the history uses a store. No namespace has a comma in its name.
   static constexpr std::string_view store_suffix = ",store";
 
   history_driver(history_options options, bool uses_store, lane_group& lanes,
@@ -66,11 +70,12 @@ class history_driver : public node::service_driver,
   virtual void begin_fetch(const room_history::request& request) = 0;
   virtual void unwatch(const room_history::unwatch& message) = 0;
   virtual void end_calls() = 0;
+  /// Counts the cluster's members that do not run this history, for `status`.
   void count_members_without(const cluster::roster& members);
 
   const history_options options_;
-  std::vector<std::shared_ptr<lane_readers>> readers_;  // by lane
-  mutable std::mutex mutex_;                            // guards `status_` and `is_closed_`
+  std::vector<std::shared_ptr<lane_readers>> readers_;  // One object for each lane.
+  mutable std::mutex mutex_;                            // Guards `status_` and `is_closed_`.
   history_status status_;
 
  private:
@@ -82,7 +87,7 @@ class history_driver : public node::service_driver,
   void end_watch(room_history::unwatch message) override;
   [[nodiscard]] bool is_relayed() const override { return true; }
 
-  const lane_group* const lanes_;  // only to compare
+  const lane_group* const lanes_;  // Only compared, to recognise this server's lanes.
   std::atomic<std::uint64_t> fetch_count_{0};
   bool is_closed_ = false;
 };

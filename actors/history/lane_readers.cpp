@@ -18,7 +18,8 @@
 
 namespace gossamer::room_history {
 
-/// Data of a session that is away. Other nodes know it by its name and those of its members.
+/// The positions of a session that is away. The names of this type and its members are a format,
+/// because other nodes read the data by them.
 struct session_readers {
   std::map<std::string, reader_state> rooms;
 };
@@ -45,7 +46,7 @@ struct room_position {
 BOOST_DESCRIBE_STRUCT(room_position, (), (room, position, replaces, original))
 
 struct entry_frames {
-  socketio::frame_set frames;  // empty if clients get no event
+  socketio::frame_set frames;  // Empty if clients get no event for the entry.
   std::string except;
 };
 
@@ -119,7 +120,7 @@ void lane_readers::close() {
   is_closed_ = true;
   cancel();
   const callback_scope scope(*home_);
-  // The coroutines that wait for a replay end with these.
+  // Destroying the readers ends the coroutines that wait for their replays.
   const auto sockets = std::exchange(sockets_, {});
   const auto removed = std::exchange(removed_, {});
 }
@@ -240,7 +241,7 @@ std::optional<std::string> lane_readers::position_of(const socket_core& socket,
   return text_of(*subscriber->state.cursor, room);
 }
 
-// -- the table's host -----------------------------------------------------------------------------
+// -- the set's driver -----------------------------------------------------------------------------
 
 void lane_readers::fetch(room_history::request request) {
   request.lane = static_cast<std::uint8_t>(home_->index());
@@ -269,7 +270,8 @@ void lane_readers::send(const std::string& room, table::cached_entry& cached,
       if (!reader.replays.empty() && (reader.uncharged_bytes += static_cast<std::uint32_t>(
                                           frames.size_bytes())) > uncharged_bytes_max)
         charge_replay(reader);
-      // Sockets share a stored event only while no handler can send another one in between.
+      // Sockets share the event that is stored for recovery only while no handler of outgoing
+      // events can send another event in between.
       if (!event || socket.watches_outgoing)
         event.emplace(nsp.server().recovering, nsp, home_->index(), frames, 0);
       (void)send_now(socket, *event, false);

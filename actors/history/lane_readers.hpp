@@ -1,7 +1,8 @@
-// Drives the `reader_set` of one lane, whose readers are the sockets in rooms with history.
+// Sends the entries of room history to the sockets of one lane. Each socket is a *reader* of each
+// of its rooms that has a history, and the pure `reader_set` decides what a reader gets next.
 //
-// With recovery, an entry is stored for each socket as it is sent. A session that is away gets no
-// entries, but has its positions in its data, and continues from them on any node.
+// With connection state recovery, an entry is stored for each socket as it is sent. A session that
+// is away gets no entries, but has its positions in its data, and continues from them on any node.
 //
 // Runs on: its lane.
 #pragma once
@@ -36,7 +37,7 @@ class lane_readers final : public member_observer,
                            private timer,
                            public std::enable_shared_from_this<lane_readers> {
  public:
-  /// Reaches the node's service. It lives until `close`.
+  /// The way to the history on the service lane. The source must live until `close`.
   class source {
    public:
     virtual void fetch(room_history::request request) = 0;
@@ -45,13 +46,13 @@ class lane_readers final : public member_observer,
    protected:
     ~source() = default;
   };
-  /// `options` lives until `close`. All lanes share `replay_rates`, which counts KiB.
+  /// `options` must live until `close`. All lanes share `replay_rates`, which counts KiB.
   lane_readers(lane& home, source& service, const history_options& options, bool has_store,
                std::shared_ptr<rate_table> replay_rates);
   ~lane_readers() override = default;
 
-  /// Calls `step(table)` on the lane, unless that comes after `close`. `Table` must be the kind
-  /// that it has. Any thread.
+  /// Calls `step` with the `reader_set` on the lane, unless `close` comes first. `Table` must be
+  /// the set's actual type. Runs on: any thread.
   template <class Table, class Step>
   post_result post(Step step, std::size_t cost_bytes = 64, post_kind kind = post_kind::control) {
     return home_->post(
@@ -61,11 +62,12 @@ class lane_readers final : public member_observer,
         cost_bytes, kind);
   }
   [[nodiscard]] lane& home() const { return *home_; }
-  /// Any thread.
+  /// Runs on: any thread.
   [[nodiscard]] std::uint64_t reset_count() const { return reset_count_; }
   void close();
 
-  /// Limits: 64 replays of one socket and room wait.
+  /// Sends the socket the room's entries after `start`, and then calls `done`.
+  /// Limits: at most 64 replays of one socket and room wait.
   void replay(const socket_core& socket, std::string_view room,
               const room_history::reader_state& start, page_handler done);
   [[nodiscard]] std::optional<std::string> position_of(const socket_core& socket,
@@ -82,16 +84,19 @@ class lane_readers final : public member_observer,
   struct socket_reader : table::reader {
     socket_core* socket = nullptr;
     std::vector<page_handler> replays;
-    std::uint32_t uncharged_bytes = 0;  // of these replays
+    /// The replayed bytes that `charge_replay` has not counted yet.
+    std::uint32_t uncharged_bytes = 0;
     time_point paused_until{};
-    room_history::reply_status reset_cause =
-        room_history::reply_status::ok;  // during these replays
+    /// Why the reader has had a reset during the waiting replays, or `ok`.
+    room_history::reply_status reset_cause = room_history::reply_status::ok;
   };
   using by_room = std::map<std::string, socket_reader, std::less<>>;
 
   [[nodiscard]] socket_reader* find(const socket_core& socket, std::string_view room);
   void add(socket_core& socket, std::string_view room, const room_history::reader_state& state);
   void remove(by_room::node_type removed);
+  /// Counts replayed bytes against the rate of the user or connection, and pauses a replay that
+  /// exceeds the rate.
   void charge_replay(socket_reader& subscriber);
   void request_turn();
   void turn(const std::function<void(table&)>& step);
@@ -114,7 +119,8 @@ class lane_readers final : public member_observer,
   const std::shared_ptr<rate_table> replay_rates_;
   const std::unique_ptr<table> table_;
   std::unordered_map<const socket_core*, by_room> sockets_;
-  std::vector<by_room::node_type> removed_;  // until the end of the next turn
+  /// Removed readers live until the end of the next turn, because `table_` may still refer to them.
+  std::vector<by_room::node_type> removed_;
   std::atomic<std::uint64_t> reset_count_{0};
   bool is_turn_requested_ = false;
   bool is_closed_ = false;

@@ -17,15 +17,15 @@ struct decoded_entry {
   std::string except;
 };
 
-/// Empty if the content is no valid event.
+/// Returns the public form of an entry, or nothing if its content is no valid event.
 [[nodiscard]] std::optional<decoded_entry> decode_entry(
     const room_history::entry& stored, std::string_view room,
     const room_history::position& entry_position, const room_history::position& replaces = {},
     const room_history::position& original = {});
-/// Empty if the status is no failure. `cause` is that of a store.
+/// Returns the failure that a status stands for, if any. `cause` describes a fault of the store.
 [[nodiscard]] std::optional<failure> failure_of(room_history::reply_status status,
                                                 const char* cause = nullptr);
-/// A page without entries.
+/// Returns a page without entries, or the failure that the status stands for.
 [[nodiscard]] outcome<history_page> page_of(room_history::reply_status status,
                                             std::string position);
 [[nodiscard]] outcome<history_page> page_of(const room_history::reply& answer,

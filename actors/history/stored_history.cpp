@@ -58,7 +58,8 @@ void stored_history::on_lost(const node_id& peer_id) {
   request_turn();
 }
 
-// A lane that is full misses the push, and learns of the entry from the next comparison.
+// A lane whose queue is full misses the push. It learns of the entry when the room's newest
+// position is next compared with the store.
 void stored_history::deliver(std::uint64_t lanes, const room_history::stored_push& message) {
   for (std::size_t i = 0; i < readers_.size(); ++i) {
     if (((lanes >> i) & 1U) == 0) continue;
@@ -108,7 +109,8 @@ void stored_history::write(std::vector<storage::log_write> writes) {
         });
 }
 
-// Readers have joined by this node's clock, and entries have the times of the database.
+// A reader's time of joining is by this node's clock, but entries have the times of the database.
+// So the query adds the lead of the database's clock.
 void stored_history::read(std::vector<storage::log_range> ranges) {
   query(
       [this, ranges = std::move(ranges)](storage::session& session) mutable {
@@ -130,7 +132,8 @@ std::optional<std::string> stored_history::remove_old(storage::session& session,
   auto rooms = session.rooms(options_.nsp, after, room_history::removal_rooms_max);
   auto next = rooms.size() < room_history::removal_rooms_max ? std::nullopt
                                                              : std::optional(rooms.back().room);
-  // A pattern that is missing from the options must not cost its rooms their entries.
+  // Rooms without a history on this node keep their entries, because their pattern may be missing
+  // from the options by mistake.
   std::erase_if(rooms,
                 [this](const auto& summary) { return !has_history(options_, summary.room); });
   const auto removals = room_history::removals_for(rooms, rules_);

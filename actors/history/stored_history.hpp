@@ -1,5 +1,6 @@
-// A history in the server's store. It drives the `stored_calls` and `stored_feeds` of one
-// namespace. Each node records its rules, and the node with the lowest id deletes old entries.
+// Keeps the room history of one namespace in the server's store, its database. It runs the queries
+// that the pure `stored_calls` and `stored_feeds` ask for. Each node records its limits of size and
+// age in the store, and the node with the lowest id deletes old entries.
 //
 // Runs on: the service lane, except for the constructor.
 #pragma once
@@ -17,7 +18,7 @@ namespace gossamer::detail {
 
 class stored_history final : public history_driver, private room_history::stored_feeds::driver {
  public:
-  /// `nodes` may be null.
+  /// `nodes` is null without a cluster.
   stored_history(history_options options, std::shared_ptr<store_service> store, lane_group& lanes,
                  std::shared_ptr<cluster::service_channel> nodes);
 
@@ -46,14 +47,17 @@ class stored_history final : public history_driver, private room_history::stored
   void on_compared(std::uint64_t lanes, const std::string& room,
                    const room_history::position& newest) override;
 
-  /// Runs `work(session)` on a thread of the store, and then `done(result, fault)` and a turn here.
+  /// Runs `work(session)` on a thread of the store, and then `done(result, fault)` and a turn on
+  /// the service lane.
   template <class Work, class Done>
   void query(Work work, Done done);
   void write(std::vector<storage::log_write> writes);
   void read(std::vector<storage::log_range> ranges);
-  /// Compares the rules with the store, and on the first node deletes one batch of old entries.
+  /// Compares this node's limits with those in the store. The node with the lowest id also deletes
+  /// one batch of old entries.
   void maintain();
-  /// Returns the room after which the next batch begins, or nothing after the last room.
+  /// Deletes one batch of old entries. Returns the room after which the next batch begins, or
+  /// nothing after the last room.
   /// Runs on: a thread of the store.
   [[nodiscard]] std::optional<std::string> remove_old(storage::session& session,
                                                       const std::string& after) const;
@@ -61,7 +65,7 @@ class stored_history final : public history_driver, private room_history::stored
   const std::shared_ptr<store_service> store_;
   room_history::stored_calls calls_;
   room_history::stored_feeds feeds_{*this};
-  room_history::stored_rules rules_;  // Only the query of `maintain` uses it.
+  room_history::stored_rules rules_;  // Only the query of `maintain` uses the rules.
   bool knows_members_ = false;
   bool is_first_node_ = false;
   bool has_ended_calls_ = false;
