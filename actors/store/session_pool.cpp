@@ -15,7 +15,7 @@ bool is_outage(storage::fault kind) {
 }  // namespace
 
 void session_pool::use(const work& action) {
-  // A start, or the loss of a single connection, should fail no call.
+  // Work waits this long for the store, so that a start or a single lost connection fails no call.
   constexpr seconds patience{2};
   std::unique_lock lock(mutex_);
   changed_.wait_until(lock, (outage_ ? outage_began_ : clock::now()) + patience,
@@ -124,7 +124,9 @@ void session_pool::check_server() {
   checked_at_ = clock::now();
 }
 
-// Poolers refuse a surplus connection in many ways, or never answer it, so all of that counts.
+// Limits the pool for a while after a further connection has failed. Poolers refuse a surplus
+// connection in many ways, or never answer, so any `unreachable` may mean that the database is
+// full.
 void session_pool::note_refusal(const storage::error& refusal) {
   const bool may_be_full = refusal.kind == storage::fault::unreachable;
   std::unique_lock lock(mutex_);
@@ -139,7 +141,8 @@ void session_pool::note_refusal(const storage::error& refusal) {
               refusal.what());
 }
 
-// The other sessions of a database that has gone silent would each take a timeout to fail.
+// Counts and logs a failed query. An outage closes all idle sessions, because with a silent
+// database each of them would take a timeout to fail.
 void session_pool::note_error(const storage::error& error) {
   using storage::fault;
   std::unique_lock lock(mutex_);
@@ -176,7 +179,7 @@ void session_pool::probe() try {
     if (log_limiter_.allows("back", clock::now())) log_.info("the store answers again");
     clock_leads_.clear();
     limited_until_ = {};
-    // A login cancels the queries that were given up.
+    // The next probe checks the server, because that login cancels the queries that were given up.
     checked_at_ = {};
   }
   if (clock_leads_.size() == samples_max) clock_leads_.pop_front();
@@ -203,7 +206,7 @@ void session_pool::log_new_warnings() {
 }
 
 void session_pool::shrink_to(std::size_t count) {
-  std::vector<session_ptr> surplus;  // These close after the mutex is released.
+  std::vector<session_ptr> surplus;  // These sessions close after the mutex is released.
   const std::lock_guard lock(mutex_);
   for (; session_count_ > count && !idle_.empty(); --session_count_) {
     surplus.push_back(std::move(idle_.back()));
@@ -212,7 +215,8 @@ void session_pool::shrink_to(std::size_t count) {
   changed_.notify_all();
 }
 
-// Work takes the latest session, so it may never come upon an older one that is lost.
+// Drops the oldest idle sessions whose connections are lost. Work takes the most recently used
+// session, so it might never notice them.
 void session_pool::drop_lost_sessions() {
   for (std::unique_lock lock(mutex_); idle_.size() > 1; ++status_.lost_sessions, --session_count_) {
     auto oldest = std::move(idle_.front());

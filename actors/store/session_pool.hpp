@@ -1,4 +1,4 @@
-// The sessions of a server with its database.
+// Shares a server's connections to its database, the *sessions*, between threads.
 //
 // After a lost connection only `probe` tries the database, so that other work fails quickly instead
 // of waiting for one timeout after the other.
@@ -32,9 +32,9 @@ struct store_status {
   bool is_up = false;
   std::uint64_t queries = 0;
   std::uint64_t errors = 0;
-  /// A database that has been restored has ended its sessions.
+  /// Grows whenever a session is lost, which may mean that the database has been restored.
   std::uint64_t lost_sessions = 0;
-  /// The database's clock is at least so many microseconds ahead of this node's.
+  /// The database's clock is at least this many microseconds ahead of this node's clock.
   std::int64_t clock_lead = 0;
 };
 
@@ -45,11 +45,11 @@ class session_pool {
   session_pool(std::shared_ptr<database> target, logger log)
       : database_(std::move(target)), log_(std::move(log)) {}
 
-  /// Errors: throws `storage::error`, and logs it at a bounded rate.
+  /// Runs `action` with a session. Errors: throws `storage::error`, and logs it at a bounded rate.
   void use(const work& action);
   /// Finds out whether the database can be used.
   void probe();
-  /// The store is that of the cluster, or is not. `use` fails unless it is.
+  /// Records whether this node's store is the one that the cluster uses. If not, `use` fails.
   void set_admitted(bool is_admitted);
   /// Ends all sessions. Call it when no thread uses the pool any more.
   void close();
@@ -59,16 +59,16 @@ class session_pool {
   using session_ptr = std::unique_ptr<storage::session>;
 
   /// Returns an idle session, or null if the pool has none at all and the caller must open one.
-  /// Either must be given to `release`.
+  /// In both cases the caller must call `release` afterwards.
   [[nodiscard]] session_ptr acquire();
-  /// Takes null for a session that is lost.
+  /// Returns a session to the pool. Null stands for a session that is lost.
   void release(session_ptr session);
   void shrink_to(std::size_t count);
   void drop_lost_sessions();
   void run(const work& action);
   void note_error(const storage::error& error);
   void log_new_warnings();
-  // These run on `connector_`.
+  // The next three functions run on the thread of `connector_`.
   void grow();
   void check_server();
   void note_refusal(const storage::error& refusal);
@@ -76,12 +76,12 @@ class session_pool {
   const std::shared_ptr<database> database_;
   const logger log_;
   log_limiter log_limiter_;
-  std::vector<std::string> warnings_;  // Only `probe` uses it.
+  std::vector<std::string> warnings_;  // The warnings that are logged. Only `probe` uses them.
 
-  mutable std::mutex mutex_;  // guards the members below
+  mutable std::mutex mutex_;  // Guards the members below.
   std::condition_variable changed_;
   std::vector<session_ptr> idle_;
-  std::size_t session_count_ = 0;  // It includes the sessions that are in use.
+  std::size_t session_count_ = 0;  // The idle sessions and those in use.
   std::deque<std::thread::id> waiters_;
   bool is_growing_ = false;
   /// Until this time the pool adds no session, and keeps at most `limited_count_`.
@@ -95,7 +95,7 @@ class session_pool {
   std::optional<bool> is_admitted_;
   std::deque<std::int64_t> clock_leads_;
 
-  blocking_pool connector_{1};  // It is the last member, because its thread uses the others.
+  blocking_pool connector_{1};  // The last member, because its thread uses the other members.
 };
 
 }  // namespace gossamer::detail

@@ -108,7 +108,7 @@ void store_service::on_roster(const cluster::roster& members) {
   request_turn();
 }
 
-// A sender that this node has forgotten may have forgotten this node too.
+// A peer whose claim is new here may lack this node's claim too, so that claim is sent again.
 void store_service::on_message(const node_id& sender, bytes message) {
   const auto claim = wire::read_fields<storage::store_claim>(message.view());
   if (claim && claims_.insert_or_assign(sender, *claim).second) informed_peers_.erase(sender);
