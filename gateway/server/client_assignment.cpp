@@ -56,7 +56,9 @@ void client_assignment::report_load(bool withdraws) {
   auto image = socketio::image_of(
       server_core::report_nsp, "load",
       args_builder(own_report.url, own_report.sessions, own_report.ready).view());
-  image.is_volatile = true;  // An old report is useless, so it is not held and its loss is no gap.
+  // An old report is useless. As a volatile event, it does not wait for an unreachable node, and
+  // its loss is not reported.
+  image.is_volatile = true;
   (void)adapter->send(cluster::server_emit{std::move(image)}, cluster::priority::control);
 }
 
@@ -72,7 +74,7 @@ void client_assignment::start_reports() {
 std::optional<std::string> client_assignment::assign_url() {
   const auto view = cluster_.view();
   const auto is_reachable = [&](const std::string& name) {
-    if (name.empty()) return true;  // this node
+    if (name.empty()) return true;  // The empty name stands for this node.
     if (view == nullptr) return false;
     const auto first =
         std::lower_bound(view->members.begin() + 1, view->members.end(), name,

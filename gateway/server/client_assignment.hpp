@@ -1,5 +1,6 @@
-// Names the node that a new client should connect to. It exchanges load reports with the other
-// nodes and serves the route at `options::assign_path`; `node_loads` makes the choice.
+// Spreads clients over a cluster without a load balancer, by naming the node that a new client
+// should connect to. It exchanges load reports with the other nodes and serves the route at
+// `options::assign_path`; `node_loads` makes the choice.
 //
 // Runs on: any thread. The reports of other nodes arrive on the service lane.
 // Limits: a node without a `public_url` is never named, but it can name other nodes.
@@ -37,7 +38,7 @@ class client_assignment {
   void start_reports();
   /// Reports that this node is not ready. All later reports say the same.
   void withdraw() { report_load(true); }
-  /// The `public_url` of a ready node with few clients. Empty if no node is ready.
+  /// Returns the `public_url` of a ready node with few clients, or nothing if no node is ready.
   [[nodiscard]] std::optional<std::string> assign_url();
 
  private:
@@ -50,7 +51,7 @@ class client_assignment {
   delayed_calls& delayed_;
   const std::function<std::size_t()> session_count_;
   bool has_started_ = false;
-  std::mutex mutex_;  // guards the members below
+  std::mutex mutex_;  // It guards the members below.
   node_loads loads_;
   kernel_random random_;
   bool has_withdrawn_ = false;

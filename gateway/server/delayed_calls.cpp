@@ -25,7 +25,7 @@ void delayed_call::start(time_point deadline) {
 }
 
 void delayed_call::cancel() {
-  is_cancelled_ = true;  // a busy lane may run its timers before it hears of this
+  is_cancelled_ = true;  // A busy lane may run its timers before it gets to `drop`.
   const auto on_lane = [self = shared_from_this()] { self->drop(); };
   if (home_->is_current()) return on_lane();
   (void)home_->post(on_lane);
@@ -34,13 +34,14 @@ void delayed_call::cancel() {
 void delayed_call::drop() {
   const auto self = shared_from_this();
   timer::cancel();
-  const auto action = std::exchange(action_, nullptr);  // its destructor may cancel this call
+  // The function is destroyed after the lock is released, because its destructor may call `cancel`.
+  const auto action = std::exchange(action_, nullptr);
   const std::lock_guard lock(holder_->mutex_);
   holder_->waiting_.erase(self);
 }
 
 void delayed_call::on_timer(time_point now) {
-  const auto self = shared_from_this();  // the function may cancel it
+  const auto self = shared_from_this();  // The function may cancel this call, which would free it.
   const auto action = action_;
   if (interval_ == milliseconds(0)) {
     drop();
@@ -113,7 +114,7 @@ void delayed_calls::clear() {
     remaining.swap(waiting_);
   }
   for (const auto& call : remaining) {
-    // A handler of another server may have made the call. Its lane then still runs.
+    // A handler of another server may have added the call, and that server's lane still runs.
     if (call->home_->post([call] { call->drop(); }) == post_result::closed) call->drop();
   }
 }

@@ -1,4 +1,5 @@
-// Functions that a lane calls after a delay. Implements `server::after` and `server::every`.
+// Implements `server::after` and `server::every`: it calls functions on a lane (a thread of the
+// server) after a delay, and makes sure that none begins after the server has stopped.
 #pragma once
 
 #include "actors/table/callback_scope.hpp"
@@ -27,22 +28,27 @@ class delayed_call final : public timer, public std::enable_shared_from_this<del
  public:
   delayed_call(std::shared_ptr<delayed_calls> holder, lane& home, std::function<void()> action,
                milliseconds interval);
-  /// Runs on: its lane.
+  /// Arms the timer. Runs on: the call's lane.
   void start(time_point deadline);
-  /// Any thread.
+  /// Keeps the function from running again. Runs on: any thread.
   void cancel();
   void on_timer(time_point now) override;
 
  private:
   friend class delayed_calls;
+  /// Disarms the timer, destroys the function, and removes this call from its holder.
   void drop();
 
   const std::shared_ptr<delayed_calls> holder_;
-  const std::shared_ptr<lane> home_;  // `cancel` may come after the server has ended
-  turn_taking* const turns_;          // of the calling handler; null if it needs none
+  /// The call keeps its lane alive, because `cancel` may come after the server has ended.
+  const std::shared_ptr<lane> home_;
+  /// Keeps the function from overlapping with `single_lane` handlers, if such a handler has
+  /// scheduled it. Otherwise it is null.
+  turn_taking* const turns_;
   std::atomic<bool> is_cancelled_{false};
-  const milliseconds interval_;   // 0: it runs once
-  std::function<void()> action_;  // empty if cancelled; only the lane uses this and the next
+  const milliseconds interval_;  // With 0, the function runs once.
+  /// The function, which is empty after `drop`. Only the lane uses `action_` and `due_`.
+  std::function<void()> action_;
   time_point due_{};
 };
 
@@ -51,15 +57,15 @@ class delayed_call final : public timer, public std::enable_shared_from_this<del
 class delayed_calls : public std::enable_shared_from_this<delayed_calls> {
  public:
   /// Calls `action` after `delay`, on the lane whose handler calls this, or else on the first lane.
-  /// With an interval, again and again. Null after `close`: the lanes may then be gone.
+  /// With an interval, the call repeats. Returns null after `close`, when the lanes may be gone.
   [[nodiscard]] std::shared_ptr<delayed_call> add(lane_group& lanes, milliseconds delay,
                                                   std::function<void()> action,
                                                   milliseconds interval = milliseconds(0));
-  /// From now on, no waiting call runs. Waits for those that are running: a handler of another
-  /// server may have made them, and their lane is then not ours. False if one still runs at
-  /// `until`.
+  /// Keeps all waiting calls from running, and waits for the running calls. These may be on the
+  /// lane of another server, if a handler of that server has added them. Returns false if a call
+  /// still runs at `until`.
   [[nodiscard]] bool close(time_point until);
-  /// Destroys the calls that wait on that lane. Runs on: `current_lane`.
+  /// Destroys the calls that wait on `current_lane`. Runs on: that lane.
   void clear_lane(const lane& current_lane);
   /// Destroys all remaining calls. Call it when this server no longer uses any lane.
   void clear();
@@ -70,7 +76,8 @@ class delayed_calls : public std::enable_shared_from_this<delayed_calls> {
     delayed_calls& calls;
     ~call_guard() { calls.end_call(); }
   };
-  /// `close` waits until `call_guard` is destroyed.
+  /// Counts a running call, for which `close` waits until a `call_guard` ends it. After `close`, it
+  /// counts nothing and returns false.
   [[nodiscard]] bool begin_call();
   void end_call();
 

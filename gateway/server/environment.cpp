@@ -13,7 +13,7 @@ bool is_service_variable(std::string_view name, std::string_view value) {
                                   value.starts_with("sctp://"))) {
     return true;
   }
-  // NAME_PORT_80_TCP, also with _ADDR, _PORT or _PROTO after it.
+  // The remaining form is NAME_PORT_80_TCP, also with _ADDR, _PORT or _PROTO after it.
   constexpr std::string_view port = "_PORT_";
   for (auto offset = name.find(port); offset != nowhere; offset = name.find(port, offset + 1)) {
     auto rest = name.substr(offset + port.size());

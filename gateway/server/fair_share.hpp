@@ -1,9 +1,11 @@
-// Nodes that share a listening socket: each leaves connections to the others while it has more
-// clients than they have on average. Without that, the process that wakes first would get them all.
-// The counts of the others are late, so while clients arrive, all nodes may seem to have too many.
-// The wait grows with the excess, and the emptiest node then accepts first.
+// Spreads connections evenly over nodes that share a listening socket. Otherwise the process that
+// wakes first would get them all.
 //
-// Pure. Used by one thread at a time.
+// A node waits before it accepts while it has more clients than the other nodes have on average.
+// Their counts arrive late, so during a rush every node may seem to have too many clients. The wait
+// therefore grows with the excess, so that the emptiest node accepts first.
+//
+// Pure. One thread at a time may use an object.
 #pragma once
 
 #include "runtime/base/time.hpp"
@@ -18,17 +20,19 @@ namespace gossamer::detail {
 struct client_counts {
   std::size_t local_clients = 0;
   std::size_t remote_clients = 0;
-  std::size_t other_nodes = 0;  // nodes
+  std::size_t other_nodes = 0;
 };
 
 class fair_share {
  public:
-  /// What other nodes report may be older, so counting more often would not help.
+  /// The clients are counted at most this often, because the counts of other nodes are older
+  /// anyway.
   static constexpr milliseconds count_interval{100};
   static constexpr unsigned ticks_max = 8;
 
   explicit fair_share(std::function<client_counts()> count) : count_(std::move(count)) {}
-  /// Call it before each connection is accepted. 0: take it.
+  /// Returns the number of timer ticks to wait before accepting the next connection. With 0, the
+  /// caller accepts it now, and it counts as a client. An excess of up to 2 % causes no wait.
   [[nodiscard]] unsigned ticks_to_wait(time_point now) {
     if (now - counted_at_ >= count_interval) {
       last_ = count_();

@@ -30,7 +30,8 @@ void handover_wait::leave(const service_list& leaving_services) {
   note_progress();
   deadline_ = std::max(deadline_, clock::now() + std::min(patience_, grace));
   using report = std::promise<std::optional<node::leftover>>;
-  std::vector<std::shared_ptr<report>> reports;  // They outlive a handler that is never called.
+  // This list keeps each promise alive, even if its service drops the handler without calling it.
+  std::vector<std::shared_ptr<report>> reports;
   std::vector<std::future<std::optional<node::leftover>>> results;
   for (const auto& service : leaving_services) {
     results.push_back(reports.emplace_back(std::make_shared<report>())->get_future());

@@ -1,8 +1,8 @@
-// Waits until the services of a stopping server have left, for as long as any of them makes
-// progress.
+// Waits while the services of a stopping server (such as entities and histories) hand their state
+// to other nodes. The wait ends once no service has made progress for the time `patience`.
 //
 // Runs on: a thread that is not a lane.
-// Limits: `timeouts::handover_max`, or `patience` if that is longer.
+// Limits: the whole wait takes at most `timeouts::handover_max`, or `patience` if that is longer.
 #pragma once
 
 #include "runtime/node/service_driver.hpp"
@@ -19,11 +19,12 @@ class handover_wait {
  public:
   handover_wait(lane_group& lanes, service_list services, milliseconds patience, logger log);
 
-  /// Lets these services leave, and logs what nobody has taken. After the deadline they still get a
-  /// second.
+  /// Tells these services to hand over their state, waits for them, and logs what no node has
+  /// taken. If the deadline has passed already, they still get up to a second.
   void leave(const service_list& leaving_services);
   [[nodiscard]] time_point deadline() const { return deadline_; }
-  /// The last copies that nobody has taken.
+  /// Describes the state that is lost, because only this node had it and no other node has taken
+  /// it.
   [[nodiscard]] const std::vector<std::string>& lost() const { return lost_; }
 
  private:

@@ -51,8 +51,8 @@ task<outcome<history_receipt>> write_log(detail::history_driver& driver,
   return early_result<history_receipt>::wait(std::move(result));
 }
 
-// A reply shares its entries with the log, and a page copies them. So the page is made only when
-// its reader runs.
+// A reply shares its entries with the room's log, whereas a page copies them. So this coroutine
+// makes the page only when the caller awaits it.
 task<outcome<history_page>> page_from(task<outcome<room_history::reply>> reading,
                                       std::string room) {
   const auto answer = co_await reading;
@@ -142,7 +142,8 @@ task<outcome<history_receipt>> history_room::append(std::string_view event,
         {"bad_arguments",
          "the event's name is reserved or too long, or its arguments are nested too deeply"});
   room_history::stored_event stored{image.json, std::move(image.attachments), {}};
-  // A client may repeat its request on another socket, so `except` is no part of the digest.
+  // The digest tells a repeated publish from another publish with the same key. It leaves out
+  // `except`, because a client may repeat its request on another socket.
   std::string target = (is_deletion_ ? "deletes " : "") + replaces_.value_or("");
   const std::uint64_t digest =
       key_hash_ == 0 ? 0 : nonzero_hash(target.append(encode(stored).view()));
@@ -201,7 +202,8 @@ task<outcome<history_page>> history_room::replay_since(const socket& client,
 task<outcome<history_page>> history_room::replay_last(const socket& client,
                                                       std::size_t count) const {
   if (auto error = check()) return refused_call<history_page>(*error);
-  // Without a count the member keeps its start, which is its join or that of an earlier replay.
+  // With a count of 0, the socket keeps its starting point, which its join or an earlier replay has
+  // set.
   return replay_log(*driver_, client, room_,
                     {.last = count == 0 ? std::nullopt : std::optional(count)});
 }

@@ -14,7 +14,7 @@
 namespace gossamer {
 namespace {
 
-constexpr int first_passed_fd = 3;  // sd_listen_fds(3)
+constexpr int first_passed_fd = 3;  // Inherited sockets begin at this fd; see sd_listen_fds(3).
 
 std::optional<std::int64_t> number_of(const std::string& name) {
   const auto text = detail::environment_value(name);
@@ -26,7 +26,8 @@ std::optional<std::int64_t> number_of(const std::string& name) {
   throw std::invalid_argument(fmt::format("{} = '{}': must be a number", name, *text));
 }
 
-// The variables may be meant for the parent of this process, which has passed them on.
+// True if the variable holds the id of another process. The related variables were then meant for a
+// parent of this process, which has passed them on.
 bool is_for_other(const std::string& pid_variable) {
   const auto pid = number_of(pid_variable);
   return pid && *pid != ::getpid();

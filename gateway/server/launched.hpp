@@ -1,12 +1,13 @@
-// What a process gets from the one that started it: systemd, or `gossamer cluster`.
+// Takes over what systemd or `gossamer cluster` passes to a process that it starts. These are the
+// parts of the public function `launched` (gossamer/options.hpp) that set no ordinary option.
 #pragma once
 
 #include "gossamer/options.hpp"
 
 namespace gossamer::detail {
 
-/// The part of `launched` that sets no options of the user: the listening socket, and whom to
-/// notify. Errors: as `launched`.
+/// Reads the inherited listening socket, and the supervisor to notify, from the environment.
+/// Errors: throws std::invalid_argument, which names the variable and what is allowed.
 void take_over(notify_options& notify, std::optional<int>& listen_fd);
 
 /// Raises the limit of open fds as far as the system allows, because each client needs one.

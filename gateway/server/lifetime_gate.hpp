@@ -11,8 +11,8 @@ namespace gossamer::detail {
 
 class lifetime_gate {
  public:
-  /// While the result exists, nothing that the lanes use is destroyed. The result is empty if the
-  /// gate is shut. Calls may nest. Release the result soon, because `shut` waits for it.
+  /// Returns a lock that keeps the server's parts from being destroyed. The lock is empty if the
+  /// gate is shut. Calls may nest. Release the lock soon, because `shut` waits for it.
   [[nodiscard]] std::shared_lock<std::shared_mutex> enter() const {
     if (is_shut_) return {};
     std::shared_lock lock(mutex_);

@@ -8,7 +8,7 @@
 
 namespace gossamer::detail {
 
-/// The count includes this node.
+/// The count includes this node. With `only_leaving`, only members that are about to leave count.
 [[nodiscard]] inline std::size_t living_members(const node::cluster_view& view,
                                                 bool only_leaving = false) {
   return static_cast<std::size_t>(

@@ -15,9 +15,9 @@
 namespace gossamer {
 namespace {
 
-// -- what values may be ---------------------------------------------------------------------------
+// -- allowed values -------------------------------------------------------------------------------
 
-// A longer time would leave what clocks can say.
+// Times have a maximum, so that adding them to a clock cannot overflow.
 constexpr allowed_values times{1, std::numeric_limits<std::int32_t>::max(), "milliseconds"};
 constexpr allowed_values times_or_none{0, times.max, times.words};
 constexpr allowed_values write_intervals{0, 20, times.words};
@@ -32,7 +32,7 @@ constexpr allowed_values lane_counts{0, lane_count_max};
 constexpr allowed_values yes_or_no{};
 constexpr allowed_values folder{.words = "a folder"};
 
-// Texts without control characters, which end up in logs and paths.
+// A label ends up in logs and paths, so it must have no blanks and no control characters.
 bool is_label(std::string_view text, std::size_t size_max) {
   return text.size() <= size_max &&
          std::all_of(text.begin(), text.end(),
@@ -109,7 +109,7 @@ constexpr allowed_values route_path{
       return text.empty() || (text.starts_with('/') && http::is_canonical_path(text) &&
                               text.find_first_of("*:") == std::string_view::npos);
     }};
-// Everybody can read it, so it has no user and no password.
+// Checks `public_url`. Every client can read that URL, so it must have no user and no password.
 bool is_web_url(std::string_view text) {
   if (text.find_first_of("@?#") != std::string_view::npos || http::url_encoded(text) != text)
     return false;
@@ -144,8 +144,8 @@ constexpr row<Member> make_row(const char* name, Member member, allowed_values a
   return {name, member, allowed, help, at_least};
 }
 
-// SHARED: a part of the server has an option of this name. OWN: none has; the server uses it, or
-// translates it for a part.
+// A SHARED option is copied to the parts of the server that have an option of the same name. An OWN
+// option is used by the server itself, or converted for a part.
 #define GOSSAMER_MEMBER(name) \
   [](auto& settings) -> decltype((settings.name)) { return settings.name; }
 #define GOSSAMER_OWN_MEMBER(name) \
@@ -212,7 +212,7 @@ constexpr std::tuple table{
     GOSSAMER_SHARED(http_request_body_timeout, times, "time for the body of a request to arrive"),
 };
 
-// Shared options that are no values.
+// These options are copied to the parts too. They have no row, because no single text can set them.
 constexpr std::tuple shared_members{GOSSAMER_MEMBER(log),
                                     GOSSAMER_MEMBER(initial_packet),
                                     GOSSAMER_MEMBER(allow_request),
@@ -230,7 +230,7 @@ constexpr std::tuple shared_members{GOSSAMER_MEMBER(log),
 #undef GOSSAMER_OWN_MEMBER
 #undef GOSSAMER_MEMBER
 
-// -- groups, which may be off ---------------------------------------------------------------------
+// -- groups of options, which may be turned off ---------------------------------------------------
 
 using rows = std::vector<option>;
 

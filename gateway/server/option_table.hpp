@@ -26,53 +26,57 @@ using option_value =
     std::variant<bool*, int*, std::size_t*, milliseconds*, std::string*, std::vector<std::string>*>;
 
 struct allowed_values {
-  std::int64_t min = 0;  // range of a number; for a list, `min` is the least number of texts
+  /// The range of a number. For a list, `min` is the least number of items.
+  std::int64_t min = 0;
   std::int64_t max = 0;
-  std::string_view words{};  // completes "must be ...": the unit of a number, or the whole phrase
-  bool (*accepts)(std::string_view text) = nullptr;  // checks a text, or each one of a list
-  bool is_secret = false;                            // never print the value
-  bool keeps_blanks = false;                         // see `texts_in`
-  /// A list that may be given as one text, and is shown so. Commas do not separate its items.
+  /// The words that complete "must be ...": the unit of a number, or else the whole phrase.
+  std::string_view words{};
+  bool (*accepts)(std::string_view text) = nullptr;  // Checks a text, or each item of a list.
+  bool is_secret = false;                            // If true, the value is never printed.
+  bool keeps_blanks = false;                         // If true, `texts_in` keeps white space.
+  /// True for a list that may be given and shown as one text. Commas do not separate its items.
   bool is_text_or_list = false;
 };
 
 struct option {
-  std::string name;  // path of the member: `path`, `connection_state_recovery.bytes_max`
+  std::string name;  // The member's path, such as `connection_state_recovery.bytes_max`.
   option_value value;
   allowed_values allowed;
   std::string_view help;
-  std::string_view at_least{};  // name of an option; this number must not be smaller
+  std::string_view at_least{};  // The name of another option, whose value is a lower bound.
 };
 
-/// The table for these options. Groups that are off, such as a `cookie` without a value, have no
-/// rows.
+/// Returns the table, whose rows point into `settings`. Groups that are off, such as a `cookie`
+/// without a value, have no rows.
 [[nodiscard]] std::vector<option> all_options(options& settings);
 
-/// Sets the value from texts: one, or any number for a list. False if they are not allowed; the
-/// value is then unspecified.
+/// Sets an option from one text, or from any number of texts for a list. Returns false if the value
+/// is not allowed; the option's value is then unspecified.
 [[nodiscard]] bool set_value(const option& entry, const std::vector<std::string>& texts);
 /// True for a duration or a size, whose text may have a unit: `20s`, `64MiB`.
 [[nodiscard]] bool takes_unit(const option& entry);
-/// The texts in an environment variable, without white space around them unless the option
-/// `keeps_blanks`. Commas separate the items of a list; empty items are left out, so an empty text
-/// is an empty list. With `is_text_or_list`, line breaks separate them.
+/// Splits the value of an environment variable into texts for `set_value`, and strips their white
+/// space unless the option `keeps_blanks`. Commas separate the items of a list, or line breaks with
+/// `is_text_or_list`. Empty items are left out, so an empty value is an empty list.
 [[nodiscard]] std::vector<std::string> texts_in(std::string_view variable, const option& entry);
-/// The value is not allowed: `ping_interval = 'x': must be ...`, for an option that is called
-/// `name` there. Secrets are not repeated.
+/// Returns the error message for texts that `set_value` has refused: `ping_interval = 'x': must be
+/// ...`. `name` is the option as the user has spelled it. The message never repeats a secret.
 [[nodiscard]] std::string wrong_value(std::string_view name, const option& entry,
                                       const std::vector<std::string>& texts);
-/// `GOSSAMER_COOKIE_NAME` for `cookie.name` and `cookie_name`.
+/// Returns an option's environment variable: `GOSSAMER_COOKIE_NAME` for `cookie.name` and
+/// `cookie_name`.
 [[nodiscard]] std::string variable_of(std::string_view name);
 
-/// The number, in milliseconds if it is a time. Empty if the value is not a number.
+/// Returns a numeric value, in milliseconds if it is a time. Returns nothing for other values.
 [[nodiscard]] std::optional<std::int64_t> number_in(const option_value& value);
-/// Completes "must be ...": `1 to 64`, `true or false`.
+/// Returns the words that complete "must be ...", such as `1 to 64` or `true or false`.
 [[nodiscard]] std::string allowed_text(const option& entry);
 [[nodiscard]] bool is_allowed(const option& entry);
-/// Describes the first value that is not allowed: `lanes: must be 0 to 64`. Empty if all are
-/// allowed.
+/// Describes the first value that is not allowed: `lanes: must be 0 to 64`. Returns nothing if all
+/// values are allowed.
 [[nodiscard]] std::optional<std::string> error_in(std::span<const option> entries);
-/// Describes values that are allowed one by one, but not together. Without the group `cluster`.
+/// Describes values that are allowed one by one, but not together. It does not check the group
+/// `cluster`.
 [[nodiscard]] std::optional<std::string> contradiction_in(const options& settings);
 
 /// Copies each option to the parts of a server that have an option of the same name.

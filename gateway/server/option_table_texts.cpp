@@ -1,4 +1,4 @@
-// Option values as texts: in files, flags and environment variables.
+// Sets options from the texts in files, flags and environment variables.
 #include "gateway/server/option_table.hpp"
 #include "runtime/base/plain_text.hpp"
 #include "runtime/base/units.hpp"

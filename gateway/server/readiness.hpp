@@ -1,4 +1,4 @@
-// Whether new clients may come to a server, and how far its start or its stop has got.
+// Decides whether a server is ready for new clients, and tracks the stages of its start and stop:
 //
 //     starting ── mark_serving ── mark_will_drain (only with `drain_delay`) ── mark_draining
 //
@@ -21,6 +21,7 @@ namespace gossamer::detail {
 class readiness {
  public:
   /// `bridge` is null without Redis. Its owner may set it until the server's constructor returns.
+  /// `store_obstacle` returns the reason why the database keeps the server unready, or null.
   readiness(lane_group& lanes, const cluster_side& cluster,
             const std::shared_ptr<redis::bridged_adapter>& bridge,
             std::function<std::size_t()> awaited_count, std::function<const char*()> store_obstacle)
@@ -30,24 +31,27 @@ class readiness {
         awaited_count_(std::move(awaited_count)),
         store_obstacle_(std::move(store_obstacle)) {}
 
-  /// A port for clients is open.
+  /// Notes that a port for clients is open.
   void mark_serving() { serves_ = true; }
-  /// The server is unready, but still accepts clients until load balancers have noticed.
+  /// Makes the server unready, while it still accepts clients until load balancers have noticed.
   void mark_will_drain() { will_drain_ = true; }
-  /// The server accepts no more clients.
+  /// Notes that the server accepts no more clients.
   void mark_draining() { draining_ = true; }
 
   [[nodiscard]] bool serves() const { return serves_; }
   [[nodiscard]] bool is_draining() const { return draining_; }
   /// True from the beginning of `drain_delay` on.
   [[nodiscard]] bool is_stopping() const { return will_drain_ || draining_; }
-  /// The reason why new clients should go to another server. Empty if this server is ready.
+  /// Returns the reason why new clients should go to another server, or an empty text if this
+  /// server is ready.
   [[nodiscard]] std::string not_ready() const;
-  /// True if `cluster_options::members_min` is the only reason, unless this node is a replacement:
-  /// a roll must not go on with a node that stays unready.
+  /// True if the server is unready only because of `cluster_options::members_min`. It is false for
+  /// a node that replaces another node, because a rolling restart must not go on with a node that
+  /// stays unready.
   [[nodiscard]] bool awaits_members() const;
 
-  /// True if the only reason is that copies are still arriving.
+  /// True if the server is unready only because its copies of the cluster's state are still
+  /// arriving.
   [[nodiscard]] bool awaits_copies() const { return not_ready().starts_with(copies_reason); }
   /// Returns when the other nodes know this node, or when the server drains.
   /// Runs on: a thread that is not a lane.
@@ -57,13 +61,14 @@ class readiness {
  private:
   static constexpr std::string_view copies_reason = "the node receives its copies";
 
-  /// `not_ready` without the minimum of members.
+  /// Works like `not_ready`, but ignores the minimum of members and the copies.
   [[nodiscard]] std::string own_obstacle() const;
 
   lane_group& lanes_;
   const cluster_side& cluster_;
   const std::shared_ptr<redis::bridged_adapter>& bridge_;
-  const std::function<std::size_t()> awaited_count_;  // See `service_driver`.
+  /// Returns the number of shards (groups of keys or rooms) whose copies have not arrived yet.
+  const std::function<std::size_t()> awaited_count_;
   const std::function<const char*()> store_obstacle_;
   mutable std::atomic<bool> was_ready_{false};
   std::atomic<bool> will_drain_{false};

@@ -1,5 +1,6 @@
-// A node's part in `gossamer rebalance`. The node that gets the command passes it to all other
-// nodes, and each node closes as many of its clients as the command says.
+// Carries out `gossamer rebalance`, which closes clients of full nodes so that they reconnect
+// elsewhere. The node that gets the command passes it to all other nodes, and each node closes as
+// many of its clients as the command says.
 //
 // Runs on: any thread. The requests of other nodes arrive on the service lane.
 // Limits: other nodes have 2 s to answer. Only clients of the Socket.IO engine are closed.
@@ -30,6 +31,8 @@ class rebalancer {
   void serve(server_core& table, control::inventory& commands);
 
  private:
+  /// Begins to close as many clients as `shed_counts` has for this node. Returns the node's present
+  /// number of clients, or the reason why it is not ready.
   [[nodiscard]] control::node_clients shed_own(const control::clients_by_node& shed_counts);
 
   const cluster_side& cluster_;

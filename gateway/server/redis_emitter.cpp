@@ -38,7 +38,8 @@ struct redis_emitter::choice {
   cluster::selection selection;
   std::vector<std::pair<std::string, bool>> flags;
 
-  /// As keys of an object in JavaScript: each once, at its first place.
+  /// Sets a flag. Like a key of a JavaScript object, a flag that is set again keeps its first
+  /// place.
   void set(std::string_view flag, bool value) {
     const auto entry = std::find_if(flags.begin(), flags.end(),
                                     [&](const auto& pair) { return pair.first == flag; });

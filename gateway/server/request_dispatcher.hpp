@@ -1,4 +1,5 @@
-// Chooses who handles a request: an Engine.IO server, its client files, or the router.
+// Chooses the handler of an HTTP request: an Engine.IO server, the files of the browser client
+// below that server's path, or the program's router.
 #pragma once
 
 #include "actors/table/callback_scope.hpp"
@@ -19,17 +20,17 @@ class request_dispatcher final : public http::route_table {
  public:
   explicit request_dispatcher(http::router& router) : router_(router) {}
 
-  /// Call it before the server listens. `files` may be null.
+  /// Mounts an engine and its client files, which may be null. Call it before the server listens.
   void add(std::shared_ptr<transport::engine> engine, std::shared_ptr<http::static_files> files) {
     mounted_.push_back({std::move(engine), std::move(files)});
   }
-  /// Call it when no connection is left.
+  /// Removes all engines. Call it when no connection is left.
   void clear() { mounted_.clear(); }
   [[nodiscard]] http::route_choice choose(const http::request& head) const override {
     for (const auto& mount : mounted_) {
       if (!head.path().starts_with(mount.engine->path())) continue;
       const auto name = head.path().substr(mount.engine->path().size());
-      const bool is_client = name.starts_with("socket.io.");  // socket.io.min.js and others
+      const bool is_client = name.starts_with("socket.io.");  // An example is socket.io.min.js.
       if (mount.files != nullptr && (is_client || mount.files->has(head))) return {mount.files, 0};
       return {mount.engine, mount.engine->options().max_http_buffer_size};
     }
@@ -41,7 +42,8 @@ class request_dispatcher final : public http::route_table {
   }
 
  private:
-  /// A program's own handler is a callback like a route, so its coroutines return to its lane.
+  /// Runs a program's own request handler in a `callback_scope`, as routes run, so that its
+  /// coroutines continue on the same lane.
   class as_callback final : public http::request_handler {
    public:
     explicit as_callback(std::shared_ptr<http::request_handler> route) : route_(std::move(route)) {}
@@ -50,7 +52,7 @@ class request_dispatcher final : public http::route_table {
     }
     void on_body(std::shared_ptr<http::exchange> incoming) override {
       const callback_scope scope(*lane::current());
-      const auto route = route_;  // an answer may release this object
+      const auto route = route_;  // An answer may destroy `*this` during the call.
       route->on_body(std::move(incoming));
     }
     void on_abort(std::uint64_t number) override { route_->on_abort(number); }

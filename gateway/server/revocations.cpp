@@ -48,7 +48,8 @@ task<unconfirmed_nodes> revoke_at(revocation_driver_ptr driver, std::string user
   co_return co_await revoking;
 }
 
-/// Returns `convert(keys)` for the keys that are revoked.
+/// Finds the revoked keys among `keys`, and returns what `convert` makes of them. Waits once if the
+/// node does not have the list yet.
 template <class T, class Convert>
 task<outcome<T>> covered_at(revocation_driver_ptr driver, std::string user, revocation_keys keys,
                             std::optional<double> iat, Convert convert) {

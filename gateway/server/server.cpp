@@ -123,7 +123,8 @@ task<> server::run_blocking(std::function<void()> work) {
   if (error) throw boost::system::system_error(error);
 }
 
-// It polls, because a notification would cost each turn of each lane, and full queues are rare.
+// This polls the queues. A notification would cost time in each turn of each lane, although full
+// queues are rare.
 error_code server::wait_for_space(milliseconds timeout) const {
   for (const time_point started_at = clock::now();; std::this_thread::sleep_for(milliseconds(1))) {
     const auto gate_lock = parts_->gate.enter();

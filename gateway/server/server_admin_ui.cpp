@@ -1,4 +1,4 @@
-// Starts the admins' server, and connects it with the one that it shows.
+// Serves the Admin UI from a second `gossamer::server`, and connects that with the main server.
 #include "actors/handlers/user_call.hpp"
 #include "gateway/admin_ui/endpoint.hpp"
 #include "gateway/ops/routes.hpp"
@@ -15,13 +15,14 @@ namespace {
 constexpr std::size_t admin_request_bytes_max = 16'384;
 constexpr const char* hosted_admin_ui = "https://admin.socket.io";
 
-// CORS covers neither WebSockets nor JSONP, so any page could otherwise try passwords from an
-// admin's browser.
+// True if a handshake may come from the Admin UI's own page. CORS covers neither WebSockets nor
+// JSONP, so without this check any page could try passwords from an admin's browser.
 bool may_be_admin_page(const handshake_info& request) {
   if (request.query("j")) return false;
   const auto origin = request.header("origin");
   if (!origin || origin == hosted_admin_ui) return true;
-  // A proxy may have replaced Host. No page can set these two fields.
+  // A proxy may have replaced Host, so Sec-Fetch-Site and X-Forwarded-Host count too. No page can
+  // set these two fields.
   if (request.header("sec-fetch-site") == "same-origin") return true;
   return is_origin_of(*origin, request.header("host").value_or("")) ||
          is_origin_of(*origin, request.header("x-forwarded-host").value_or(""));
@@ -45,7 +46,8 @@ options admin_server_options(const options& settings, const admin_ui_options& ui
   admin_settings.events_per_second_max = 50;
   admin_settings.max_http_buffer_size = admin_request_bytes_max;
   admin_settings.connect_timeout = seconds(10);
-  // The hosted copy of the UI needs this. No cookie admits anybody.
+  // The UI at admin.socket.io needs CORS with credentials. That is safe, because no cookie logs an
+  // admin in.
   admin_settings.cors.emplace().origin = http::origin_policy::fixed(hosted_admin_ui);
   admin_settings.cors->credentials = true;
   admin_settings.allow_request = [](const std::shared_ptr<const handshake_info>& request,
@@ -128,7 +130,8 @@ std::optional<bound_address> server::serve_admin_ui(const admin_ui_options& opti
     admins->parts_->waits_for_ports = main_parts.waits_for_ports;
     bound = admins->listen(*options.listen).value();
   } else {
-    // A proxy may use a connection that has moved for the other routes too.
+    // A request for the UI moves its connection to the admins' server. A proxy may reuse that
+    // connection for `/healthz` or `/metrics`, so the admins' server has these routes too.
     ops::add_routes(admins->http(), "", main_parts.metrics);
     for (const char* prefix : {"/admin", "/socket.io/"})
       main_parts.ops_routes.mount(prefix, admin_request_bytes_max,

@@ -1,4 +1,4 @@
-// Running and stopping a server.
+// The methods of `server` that run it and stop it.
 #include "gateway/server/server_parts.hpp"
 #include "gateway/server/signal_wakes.hpp"
 #include "gateway/server/stop_sequence.hpp"
@@ -35,8 +35,8 @@ stop_report server::stop(stop_options options) {
   refuse_on_lane("server::stop", "call it on another thread, or let `run` do it by raise(SIGTERM)");
   detail::wake(parts_->wake_fd);
   const std::lock_guard lock(parts_->stopping);
-  constexpr milliseconds timeout_max =
-      std::chrono::hours(24 * 365);  // clocks cannot represent any time
+  // The timeout is capped, so that adding it to the clock cannot overflow.
+  constexpr milliseconds timeout_max = std::chrono::hours(24 * 365);
   const auto timeout = std::clamp(options.at_most, milliseconds(0), timeout_max);
   if (!parts_->stopped) parts_->stopped = parts::stop_sequence(parts_, timeout).run();
   return *parts_->stopped;

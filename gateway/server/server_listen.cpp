@@ -1,4 +1,4 @@
-// Opening a server's ports.
+// The methods of `server` that open its ports.
 #include "gateway/http/fresh_tls.hpp"
 #include "gateway/server/server_parts.hpp"
 
@@ -59,7 +59,8 @@ result<bound_address> server::listen(listen_options address) {
     options.tls = std::move(*context);
   }
   if (const auto joined = parts_->cluster->join(); !joined) return joined.error();
-  // Clients of a shared port go on at any node, so all nodes must know their sessions' tag.
+  // On a shared port, a client's next request may reach any node. So all nodes must first know the
+  // tag by which session ids name this node.
   if (address.fd) {
     parts_->port_share.watch_staying_clients();
     parts_->ready.await_others();
@@ -67,7 +68,7 @@ result<bound_address> server::listen(listen_options address) {
   // The server may have begun to stop in the meantime.
   const std::lock_guard lock(parts_->listening);
   if (parts_->ready.is_draining()) return make_error_code(errc::server_stopped);
-  parts_->connect_redis();  // before the first client can emit
+  parts_->connect_redis();  // This must happen before the first client can emit.
   auto bound = parts_->http_server->listen(options);
   if (!bound) {
     parts_->settings.log.error("cannot listen address={} port={} reason={}", options.address,

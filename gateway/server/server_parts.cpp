@@ -43,7 +43,8 @@ std::shared_ptr<transport::middleware_list> middlewares(const options& settings)
   return list;
 }
 
-/// Without `client_dir` there are no files, and requests for them get 404.
+/// Loads the files of the browser client. Without `client_dir` there are none, and requests for
+/// them get 404.
 std::shared_ptr<http::static_files> client_files(const options& settings, std::string_view path) {
   auto files = std::make_shared<http::static_files>();
   if (settings.cors) files->allow(*settings.cors);
@@ -102,7 +103,8 @@ void refuse_on_lane(const char* call, const char* advice) {
       call, advice));
 }
 
-// `hand_on` copies the options that a part has under the same name. The others are converted here.
+// `copy_shared_options` sets the options that a part has under the same name. The other options are
+// converted here.
 part_options::part_options(const options& settings) {
   copy_shared_options(settings, *this);
   set_buffer_limits(settings, http);
@@ -114,7 +116,8 @@ part_options::part_options(const options& settings) {
             kernel_random().next()});
   }
   if (settings.polled) lanes.drive = lane_drive::polled;
-  // A socket of revision 3 has the id of its session, which `generate_id` may have made.
+  // A socket of Engine.IO revision 3 has the id of its session. If `generate_id` has made that id,
+  // it does not tell the socket's lane.
   sockets.ids_name_lanes = !(settings.allow_eio3 && settings.generate_id);
   const auto offers = [&](std::string_view name) {
     return std::find(settings.transports.begin(), settings.transports.end(), name) !=
@@ -177,7 +180,8 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options server_
     };
   }
   add_engine(options, core.sessions());
-  // These come last, because only a stop ends a service.
+  // The services start last, because only a stop ends them, and no stop follows if the constructor
+  // throws.
   registry.watch_clocks();
   traces = std::make_shared<tracing::trace_service>(
       core.table(),
@@ -209,7 +213,8 @@ void server::parts::open_single_control() {
                          false);
 }
 
-// Delayed calls end before the engines do.
+// The reporter tells of lost messages in delayed calls. These may use the engines, because delayed
+// calls end before the engines do.
 std::shared_ptr<detail::gap_reporter> server::parts::make_gap_reporter() {
   return std::make_shared<detail::gap_reporter>(
       settings.log,
@@ -263,7 +268,7 @@ std::shared_ptr<cluster::adapter> server::parts::with_redis(
   return bridge;
 }
 
-// The node of the cluster has started, so it knows its keys.
+// The cluster's node has started before this call, so the names of its keys are known.
 void server::parts::connect_redis() {
   if (bridge == nullptr) return;
   const auto keys = [nodes = cluster] {
@@ -297,7 +302,8 @@ void server::parts::add_engine(transport::engine_options options, session_accept
   dispatcher.add(engines.back(), std::move(files));
 }
 
-// Only request handlers call these functions, and `end` comes after the last connection.
+// The returned functions may use the parts freely: only request handlers call them, and `end` comes
+// after the last connection.
 ops::sources server::parts::ops_sources() {
   return {runtime->lanes(),
           core.table(),
@@ -343,7 +349,8 @@ bool server::parts::is_empty() const {
          ops_http->stats().connections() == 0;
 }
 
-// Runs on the lane, because it still serves others and only it may destroy its objects.
+// Destroys this server's objects on a lane that goes on running. It runs on that lane, because only
+// a lane may destroy its own objects.
 void server::parts::clear_lane(lane& current_lane) {
   delayed->clear_lane(current_lane);
   for (const auto& engine : engines) engine->clear_lane(current_lane);

@@ -1,5 +1,5 @@
-// Owns the parts of a server and connects them. Only the sources of class server and its stop
-// sequence include this.
+// Owns the parts of a server, connects them, and destroys them when that is safe. Only the sources
+// of class server and its stop sequence include this. A lane is one of the server's threads.
 //
 //     stop ── no more clients ── sessions and connections closed ── handover ── actors, lanes end
 //        finished in time: everything that the lanes used is destroyed (`end`)
@@ -47,7 +47,7 @@ class reporter;
 struct part_options {
   explicit part_options(const options& settings);
   lane_options lanes;
-  transport::engine_options engine;  // its middlewares are added later
+  transport::engine_options engine;  // The engine's middlewares are added later.
   detail::socketio_options sockets;
   http::server_options http;
 };
@@ -61,11 +61,13 @@ struct server::parts {
   ~parts();
 
   void add_engine(transport::engine_options options, session_acceptor& acceptor);
-  /// The sum of all engines.
+  /// Adds up the statistics of all Engine.IO servers.
   [[nodiscard]] transport::engine_stats engine_stats() const;
-  /// Opens the connections to Redis, if the options name a Redis server. Hold `listening`.
+  /// Opens the connections to Redis, if the options name a Redis server. The caller holds
+  /// `listening`.
   void connect_redis();
-  /// Opens the control socket, if the server has a folder for it but no cluster. Hold `listening`.
+  /// Opens the control socket, if the server has a folder for it but no cluster. The caller holds
+  /// `listening`.
   void open_single_control();
 
   const options settings;
@@ -75,38 +77,40 @@ struct server::parts {
   std::unique_ptr<detail::runtime_side> runtime;
   detail::blocking_pool blocking{settings.blocking_threads};
   const std::shared_ptr<detail::cluster_side> cluster;
-  std::shared_ptr<redis::bridged_adapter> bridge;            // null without Redis
-  std::shared_ptr<forwarding::session_forwarder> forwarder;  // null without a cluster
+  std::shared_ptr<redis::bridged_adapter> bridge;            // Null without Redis.
+  std::shared_ptr<forwarding::session_forwarder> forwarder;  // Null without a cluster.
   const std::shared_ptr<detail::gap_reporter> gaps = make_gap_reporter();
   detail::socketio_server core;
   http::application routes = http::routing::outermost_application(settings.log);
   detail::request_dispatcher dispatcher;
-  // These exist until `end`.
+  // The two HTTP servers, the engines and their middlewares exist until `end`.
   std::optional<http::server> http_server;
   http::router ops_routes;
   std::optional<http::server> ops_http;
   std::vector<std::shared_ptr<transport::engine>> engines;
-  /// Those of the first engine, without CORS.
+  /// The middlewares for the engines of `mount_engine`. They equal the main engine's, without CORS.
   std::shared_ptr<transport::middleware_list> mounted_middlewares =
       std::make_shared<transport::middleware_list>();
 
   const std::shared_ptr<ops::metrics> metrics;
-  std::mutex listening;  // held while ports are opened or closed
+  std::mutex listening;  // It is held while ports are opened or closed.
   std::optional<bound_address> ops_bound;
-  /// In a roll in place, the earlier process still has the ports.
+  /// True if this process replaces another on its host, which still has the ports open.
   bool waits_for_ports = !settings.cluster.spare_listen.empty();
-  std::unique_ptr<server> admins;  // from `serve_admin_ui` until the operators' port closes
+  /// The server of the Admin UI. It exists from `serve_admin_ui` until the operators' port closes.
+  std::unique_ptr<server> admins;
   std::shared_ptr<admin_ui::reporter> admin_reports;
   std::shared_ptr<tracing::trace_service> traces;
   control::application_hooks application;
-  std::optional<control::control_socket> single_control;  // without a cluster, once it listens
+  /// The control socket of a server without a cluster. It exists once the server listens.
+  std::optional<control::control_socket> single_control;
 
-  const int wake_fd;  // readable after the first `stop` or signal
+  const int wake_fd;  // It becomes readable at the first `stop` or signal.
   std::mutex stopping;
   std::optional<stop_report> stopped;
 
-  // These refer to the members above. They exist as long as the parts do, also after `end`, because
-  // a lane may still call them after an unclean stop.
+  // The members below refer to the members above. They exist as long as the parts do, also after
+  // `end`, because a lane may still call them after an unclean stop.
   detail::lifetime_gate gate;
   detail::readiness ready{runtime->lanes(), *cluster, bridge,
                           [this] { return registry.awaited_count(); },
@@ -124,6 +128,7 @@ struct server::parts {
   void enter_cluster();
   [[nodiscard]] control::inventory inventory();
   [[nodiscard]] std::shared_ptr<detail::gap_reporter> make_gap_reporter();
+  /// Returns the adapter `nodes`, which may be null, wrapped in the Redis bridge if Redis is set.
   [[nodiscard]] std::shared_ptr<cluster::adapter> with_redis(
       std::shared_ptr<cluster::adapter> nodes);
   [[nodiscard]] ops::sources ops_sources();

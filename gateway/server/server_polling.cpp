@@ -1,4 +1,4 @@
-// A server whose clients' lanes run on the program's thread.
+// The methods of a polled `server`, whose handlers run on the program's own thread.
 #include "gateway/server/server_inside.hpp"
 #include "gateway/server/server_parts.hpp"
 #include "gossamer/server.hpp"
@@ -27,7 +27,8 @@ bool woken(int fd) {
   return ::poll(&entry, 1, 0) == 1;
 }
 
-constexpr milliseconds slice{5};  // the longest poll before the time or the wake fd is checked
+// The longest time in `poll` before the deadline or the wake fd is checked again.
+constexpr milliseconds slice{5};
 
 }  // namespace
 
@@ -56,8 +57,9 @@ int server::poll_fd() {
   return internals.engine == nullptr ? -1 : internals.lanes->poll_fd();
 }
 
-// Another thread may stop the server meanwhile, so nothing of it is used outside of `poll` and
-// `poll_fd`. The wake fd lives as long as this object.
+// Serves until `stop` or a signal makes the wake fd readable. Another thread may stop the server
+// meanwhile, so its parts are used only through `poll` and `poll_fd`. The wake fd lives as long as
+// this object.
 void server::wait_for_wake() {
   while (!woken(parts_->wake_fd)) {
     if (!poll(slice)) wait_readable(poll_fd(), parts_->wake_fd, std::nullopt);

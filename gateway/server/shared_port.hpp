@@ -1,5 +1,6 @@
-// A server's part in a listening socket that other nodes have too. It counts the clients of this
-// node and of the others, and `fair_share` decides from these counts who accepts a connection.
+// Keeps a node from taking more than its share of a listening socket that other nodes have too. It
+// counts the clients of all nodes, and `fair_share` decides from these counts who accepts a
+// connection.
 //
 // Runs on: any thread, except where marked.
 // Limits: the counts of other nodes are up to 300 ms old.
@@ -21,7 +22,7 @@ class shared_port {
   /// Subscribes to the number of clients on the nodes that do not drain. Call it before the socket
   /// accepts connections.
   void watch_staying_clients();
-  /// How many ticks this node leaves the next connection to the other nodes.
+  /// Returns for how many timer ticks this node leaves the next connection to the other nodes.
   /// Runs on: the service lane.
   [[nodiscard]] unsigned ticks_for_others() { return share_.ticks_to_wait(clock::now()); }
   [[nodiscard]] client_counts count_clients() const;
@@ -30,7 +31,8 @@ class shared_port {
   const server_core& table_;
   const cluster_side& cluster_;
   fair_share share_{[this] { return count_clients(); }};
-  std::atomic<cluster::adapter::count> staying_clients_;  // of the other nodes; null if not watched
+  /// The number of clients on other nodes that do not drain. Null before `watch_staying_clients`.
+  std::atomic<cluster::adapter::count> staying_clients_;
 };
 
 }  // namespace gossamer::detail

@@ -13,9 +13,10 @@
 namespace gossamer::detail {
 namespace {
 
-// Atomics, because the signal handler reads them. An entry is an fd plus 1, or one of these.
+// These variables are atomic, because the signal handler reads them. A slot holds an fd plus 1,
+// `free_slot` or `reserved_slot`.
 constexpr int free_slot = 0;
-constexpr int reserved_slot = -1;  // a signal_wake is being constructed in it
+constexpr int reserved_slot = -1;  // The slot's signal_wake is being constructed.
 std::array<std::atomic<int>, 64> wake_slots{};
 std::atomic<int> remembering_count{0};
 std::atomic<bool> has_signal{false};
@@ -28,7 +29,7 @@ struct handlers_before {
 };
 
 handlers_before& saved_handlers() {
-  // Never destroyed, because a static server may end after other static objects.
+  // This object is never destroyed, because a static server may end after other static objects.
   static auto& handlers = *new handlers_before;
   return handlers;
 }
@@ -40,7 +41,7 @@ handlers_before& saved_handlers() {
   (void)std::signal(signal_number, SIG_DFL);
   pthread_sigmask(SIG_UNBLOCK, &mask, nullptr);
   (void)std::raise(signal_number);
-  ::_exit(128 + signal_number);  // process 1 of a container outlives the line above
+  ::_exit(128 + signal_number);  // Process 1 of a container survives the raised signal.
 }
 
 void on_signal(int signal_number) {

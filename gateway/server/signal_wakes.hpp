@@ -5,15 +5,15 @@
 
 namespace gossamer::detail {
 
-/// While it exists, either signal makes `fd`, an eventfd, readable. A signal wakes all that exist.
-/// The last one to be destroyed restores the previous signal handlers.
+/// While this object exists, either signal makes `fd`, an eventfd, readable. A signal wakes all
+/// such objects. Destroying the last object restores the previous signal handlers.
 /// Runs on: any thread.
-/// Limits: 64 at once.
-/// Errors: one more throws std::runtime_error.
+/// Limits: 64 objects may exist at once.
+/// Errors: the constructor throws std::runtime_error beyond that limit.
 class signal_wake {
  public:
-  /// While one `remembers`, later ones are woken by an earlier signal, and a second signal ends the
-  /// process.
+  /// While an object of the kind `remembers` exists, a signal also wakes objects that are made
+  /// later, and a second signal ends the process.
   enum kind : bool { forgets, remembers };
   explicit signal_wake(int fd, kind mode = forgets);
   signal_wake(const signal_wake&) = delete;
@@ -25,7 +25,7 @@ class signal_wake {
   std::size_t slot_ = 0;
 };
 
-/// Makes an eventfd readable. Any thread; safe in a signal handler.
+/// Makes an eventfd readable. It is safe on any thread, and in a signal handler.
 void wake(int fd) noexcept;
 
 }  // namespace gossamer::detail

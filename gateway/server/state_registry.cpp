@@ -21,7 +21,8 @@ namespace {
 
 constexpr std::size_t entity_types_max = 1024;
 
-// Members that are down, but may return, are not in the roster.
+// Returns the names of the nodes that have not confirmed a revocation. The service knows nothing of
+// members that are down but may return, so they are added to `missing` from the cluster's status.
 std::vector<std::string> missing_names(const cluster_handle& members,
                                        const std::vector<node_id>& missing) {
   std::vector<std::string> names = members.status().missing;
@@ -197,16 +198,16 @@ std::size_t state_registry::awaited_count() const {
   return sum;
 }
 
-// Entities move while the clients drain. Sessions move when their clients come back, and the rest
-// at the end.
+// Entities move while the clients drain. A session moves when its client reconnects to another
+// node, and the remaining sessions move in `finish_handover`.
 void state_registry::begin_handover() {
   if (table_.recovering != nullptr && table_.recovering->service() != nullptr)
     table_.recovering->service()->begin_leave();
   for (const auto& service : services()) service->begin_leave();
 }
 
-// The hooks of entities and key owners may still use the other services, so those leave last. The
-// node closes the services of sessions and keys.
+// Entities, sessions and owned keys leave first, because the hooks of entities and key owners may
+// still use the other services. The services of sessions and keys are closed later, by the node.
 state_registry::handover_report state_registry::finish_handover(milliseconds timeout) {
   service_list all_services = services();
   const auto entities_end = std::stable_partition(
@@ -225,12 +226,12 @@ state_registry::handover_report state_registry::finish_handover(milliseconds tim
   wait.leave(first);
   auto unsaved = save_entities(std::max(wait.deadline(), clock::now() + timeout));
   wait.leave(last);
-  // Nothing is added any more, so this needs no lock.
+  // No history can be added any more, so `observed_` needs no lock.
   for (const nsp_ref& nsp : observed_) {
     if (const nsp_use pinned_nsp(nsp); pinned_nsp) nsp.core->observer = nullptr;
   }
   for (const auto& service : last) service->close();
-  files_.clear();  // The end of a file saves the last changes.
+  files_.clear();  // The destructor of a revocation_file saves its last changes.
   return {std::move(unsaved), wait.lost()};
 }
 

@@ -1,5 +1,6 @@
-// The entity types, presences, histories and revocations of a server, and the handover of its
-// entities, sessions and keys to other nodes when it stops.
+// Keeps a server's services, which share state with other nodes: its entity types, presences,
+// histories and revocations. When the server stops, the registry hands its entities, sessions and
+// owned keys over to other nodes, in the right order.
 //
 // Runs on: any thread, except where marked.
 // Owns: the drivers of these services, together with the program's handles.
@@ -42,44 +43,51 @@ class state_registry {
         handover_time_(handover_time),
         log_(log) {}
 
+  /// Starts the service for a type of entities.
   /// Errors: throws std::invalid_argument if the name is taken or the limit is reached, and
   /// std::logic_error once the server drains.
   [[nodiscard]] std::shared_ptr<entity_driver> add_entities(entity_definition type);
+  /// Starts the service for a presence.
   /// Errors: as `add_entities`; also std::invalid_argument for a bad `name` or `linger`.
   [[nodiscard]] std::shared_ptr<presence_driver> add_presence(std::string name,
                                                               const presence_options& options);
-  /// Call it once, when the server has its node, and before the other functions.
+  /// Starts comparing this node's wall clock with those of other nodes. Call it once, when the
+  /// server has its node, and before the other functions.
   void watch_clocks();
-  /// The same, if the options have a store. See `store_service`.
+  /// Starts the service for the database in `settings.store`. Call it once, before any `add_`
+  /// function. `stop_server` is called if the cluster has another database.
   void open_store(const options& settings, ops::metrics& metrics,
                   std::function<void()> stop_server);
+  /// Returns the reason why the database keeps the server unready, or null.
   [[nodiscard]] const char* store_obstacle() const;
-  /// How far the member that differs most is ahead of this node.
+  /// Returns how far the wall clock that differs most from this node's is ahead of it.
   [[nodiscard]] duration clock_skew() const;
-  /// Errors: as the constructor of `revocations`.
+  /// Starts the service for a list of revocations. Errors: as the constructor of `revocations`.
   [[nodiscard]] std::shared_ptr<revocation_driver> add_revocations(
       const revocation::list_kind& kind, std::size_t users_max, cluster_handle members,
       const std::string& state_dir);
-  /// Errors: as the constructor of `history`. The options must be valid.
+  /// Starts the history of a namespace. The options must be valid.
+  /// Errors: as the constructor of `history`.
   [[nodiscard]] std::shared_ptr<history_driver> add_history(const nsp_ref& nsp,
                                                             history_options options,
                                                             ops::metrics& metrics);
   [[nodiscard]] std::vector<std::shared_ptr<entity_driver>> entity_types() const;
-  /// See `service_driver::awaited_count`.
+  /// Returns the number of shards (groups of keys or rooms) whose copies the starting node still
+  /// waits for.
   [[nodiscard]] std::size_t awaited_count() const;
 
   /// Takes no more sessions from other nodes, and begins to move the entities and histories away.
   void begin_handover();
   struct handover_report {
-    std::vector<std::string> unsaved;  // `entities NAME` for each type that was not saved whole
-    std::vector<std::string> lost;     // See `handover_wait`.
+    std::vector<std::string> unsaved;  // `entities NAME` for each type that was not fully saved.
+    std::vector<std::string> lost;     // The state that only this node had, and that no node took.
   };
   /// Lets all services leave, and closes them. The entities that nobody has taken get at least
   /// `timeout` to be saved. Runs on: a thread that is not a lane.
   [[nodiscard]] handover_report finish_handover(milliseconds timeout);
 
  private:
-  /// Call it with the mutex.
+  /// Returns the services of the type Driver. The caller holds `mutex_`.
   template <class Driver>
   [[nodiscard]] std::vector<std::shared_ptr<Driver>> all_of_kind() const;
   [[nodiscard]] service_list services() const;
@@ -91,11 +99,11 @@ class state_registry {
   blocking_pool& blocking_;
   const milliseconds handover_time_;
   const logger& log_;
-  std::shared_ptr<store_service> store_;  // constant once the server is made
-  mutable std::mutex mutex_;              // guards the members below
+  std::shared_ptr<store_service> store_;  // It is constant once the server is made.
+  mutable std::mutex mutex_;              // It guards the members below.
   service_list services_;
   std::shared_ptr<clock_service> clocks_;
-  std::vector<nsp_ref> observed_;  // by the histories
+  std::vector<nsp_ref> observed_;  // The namespaces that have a history as their observer.
   std::vector<std::shared_ptr<revocation_file>> files_;
 };
 

@@ -20,8 +20,8 @@ namespace {
 // cause.
 constexpr milliseconds reported_hold_min{100};
 
-// Does not wait for a lane that is late: that lane closes its connections later, at the latest when
-// it ends.
+// Closes all connections of an HTTP server, and waits for that until `until`. A lane that is late
+// closes its connections afterwards, at the latest when it ends.
 void close_and_wait(lane_group& lanes, http::server& http_server, milliseconds timeout,
                     time_point until) {
   const auto closed = std::make_shared<std::promise<void>>();
@@ -76,7 +76,8 @@ void server::parts::stop_sequence::stop_listening() {
   parts_.http_server->stop_listening();
 }
 
-// The clients go elsewhere, so this ends early if there is no other node, or no client.
+// Closes the clients gradually, so that other nodes can take them. It ends early if no other node
+// stays, or no client is left.
 void server::parts::stop_sequence::drain() {
   if (parts_.settings.drain_time.count() == 0) return;
   constexpr milliseconds step{50};
@@ -109,13 +110,15 @@ void server::parts::stop_sequence::close_sessions() {
   const auto time_left = std::chrono::duration_cast<milliseconds>(until - clock::now());
   close_and_wait(parts_.runtime->lanes(), *parts_.http_server, std::max(time_left, milliseconds(1)),
                  until + milliseconds(500));
-  // Clients at other nodes get the same time for their last messages.
+  // Clients that reach their sessions through other nodes get the same time for their last
+  // messages.
   while (parts_.forwarder != nullptr && !parts_.forwarder->is_idle() && clock::now() < until) {
     parts_.runtime->lanes().wait_until(clock::now() + milliseconds(5));
   }
 }
 
-// Called after the clients have gone, so that operators can see until then that the server drains.
+// Closes the operators' ports. This comes after the clients have gone, so that operators can see
+// until then that the server drains.
 void server::parts::stop_sequence::close_ops() {
   {
     const std::lock_guard lock(parts_.listening);
@@ -127,7 +130,7 @@ void server::parts::stop_sequence::close_ops() {
   parts_.traces->close();
   if (parts_.admins == nullptr) return;
   parts_.admin_reports->close();
-  // After an unclean stop, a handler may still use the server.
+  // After an unclean stop, a handler may still use the admins' server, so it is never freed.
   if (!parts_.admins->stop({seconds(1)}).clean)
     leave_for_ever(std::shared_ptr<server>(std::move(parts_.admins)));
   parts_.admins.reset();
@@ -137,8 +140,8 @@ void server::parts::stop_sequence::leave_cluster(time_point until) {
   parts_.cluster->leave();
   parts_.cluster->end(std::max(until, clock::now() + timeouts::goodbye()));
   parts_.core.stopped();
-  // Other servers may keep the node in the cluster. Clients at the wrong node then hear that their
-  // sessions have ended.
+  // Other servers of this process may keep the node in the cluster. Closing the forwarder then
+  // tells clients whose requests arrive at other nodes that their sessions have ended.
   if (parts_.forwarder != nullptr) parts_.forwarder->close();
   if (parts_.bridge != nullptr) parts_.bridge->close(clock::now() + timeouts::redis_flush());
 }
@@ -151,7 +154,8 @@ stop_report server::parts::stop_sequence::end_lanes(const std::vector<std::strin
     (void)parts_.end();
     return {.clean = unsaved.empty(), .handlers = unsaved};
   }
-  // `end` runs once no lane runs any more: for lanes that stay, long after this function.
+  // `end` runs once all lanes have ended. If the program's own actor system keeps the lanes, that
+  // is long after this function.
   auto leftover = parts_.runtime->stop(timeout_, [self = owner_] { return self->end(); });
   if (lanes_stay) {
     for (auto& hanging_lane : hanging_lanes(parts_.runtime->lanes(), reported_hold_min)) {
@@ -161,7 +165,8 @@ stop_report server::parts::stop_sequence::end_lanes(const std::vector<std::strin
   if (!calls_ended) leftover.handlers.emplace_back("after");
   if (!blocking_ended) leftover.handlers.emplace_back("blocking");
   leftover.handlers.insert(leftover.handlers.end(), unsaved.begin(), unsaved.end());
-  if (lanes_stay) parts_.cluster->disconnect();  // another server may take its scope
+  // This frees the server's scope in the cluster, so that another server may take it.
+  if (lanes_stay) parts_.cluster->disconnect();
   stop_report report{false, 0, leftover.deliveries, leftover.actors, leftover.handlers};
   if (parts_.gate.is_shut()) {
     report.clean = leftover.clean();
@@ -177,8 +182,8 @@ stop_report server::parts::stop_sequence::end_lanes(const std::vector<std::strin
   return report;
 }
 
-// Three passes: a queued delivery may queue another one, and a namespace that ends passes through
-// the lanes twice.
+// The lanes work through their queues three times, because a queued delivery may queue another, and
+// the end of a namespace passes through the lanes twice.
 bool server::parts::stop_sequence::leave_lanes(time_point until) {
   auto& lanes = parts_.runtime->lanes();
   parts_.core.table().retire_all();

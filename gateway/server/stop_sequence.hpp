@@ -1,4 +1,5 @@
-// Drains and stops a server, step by step.
+// Stops a server step by step. To drain is to close the clients gradually, and the handover moves
+// sessions and entities to other nodes.
 //
 //     unready ── no new clients ── drain ── sessions and connections closed ── handover
 //       ── the cluster is left ── delayed and blocking calls end ── actors and lanes end
@@ -7,7 +8,7 @@
 // `server::stop`, so whatever a lane may call later belongs to the parts: see server_parts.hpp.
 //
 // Runs on: the thread that calls `server::stop`, which is not a lane.
-// Limits: each step has a deadline of its own. `at_most` does not bound their sum.
+// Limits: each step has a deadline of its own. `timeout` does not bound their sum.
 // Errors: whatever has not ended by its deadline is named in the report, and is not destroyed.
 #pragma once
 
@@ -25,7 +26,7 @@ class server::parts::stop_sequence {
   stop_sequence(const std::shared_ptr<parts>& owner, milliseconds timeout)
       : owner_(owner), parts_(*owner), timeout_(timeout) {}
 
-  /// Call it at most once for a server.
+  /// Takes all steps. Call it at most once for a server.
   [[nodiscard]] stop_report run();
   /// Takes only the steps up to the handover, so that the server can still send to other nodes. A
   /// later sequence ends the server.
@@ -38,9 +39,10 @@ class server::parts::stop_sequence {
   void close_sessions();
   void close_ops();
   void leave_cluster(time_point until);
-  /// `unsaved` names the entity types that were not saved, for the report.
+  /// Ends the delayed calls, the blocking calls and the server's use of its lanes, and builds the
+  /// report. `unsaved` names the entity types that were not saved.
   [[nodiscard]] stop_report end_lanes(const std::vector<std::string>& unsaved);
-  /// Removes the server from lanes that keep running. False if that is not done by `until`.
+  /// Removes the server from lanes that keep running. Returns false if it is not done by `until`.
   [[nodiscard]] bool leave_lanes(time_point until);
 
   const std::shared_ptr<parts>& owner_;

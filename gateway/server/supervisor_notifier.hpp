@@ -32,7 +32,8 @@ class supervisor_notifier {
   void start();
   /// Sends a notice at once. Does nothing before `start`.
   void notify();
-  /// The same, and all notices from now on say that last copies are lost.
+  /// Sends a notice at once. It and all later notices say that the stop has lost state which only
+  /// this node had.
   void notify_loss() {
     has_lost_copies_ = true;
     notify();
@@ -49,7 +50,7 @@ class supervisor_notifier {
   delayed_calls& delayed_;
   const std::function<std::size_t()> session_count_;
   std::atomic<bool> has_lost_copies_{false};
-  std::mutex mutex_;  // guards the members below
+  std::mutex mutex_;  // It guards the members below.
   ops::service_notices notices_;
   bool has_started_ = false;
 };
