@@ -16,10 +16,11 @@ using entities::call_ticket;
 
 namespace {
 
-/// A far timer compares the wall clock again after this time, in case that has been set.
+/// A distant timer reads the wall clock again after this time, in case the clock has been set.
 constexpr std::uint64_t wall_check_microseconds = 60'000'000;
 
-/// Lets the tasks that the awaiting one starts know their handler, without suspending it.
+/// Awaiting this stores the handler's run in the awaiting task, which does not suspend. The tasks
+/// that it starts can then find their handler.
 struct enter_run {
   entity_run* run;
   bool await_ready() const noexcept { return false; }
@@ -36,6 +37,7 @@ task<std::optional<args>> within(entity_run* run, task<std::optional<args>> hand
   co_return co_await handler;
 }
 
+// In a shard that will move, only calls that another entity's handler awaits may start.
 bool may_start(const entities::entity_call& call, const entity_home::shard_status& status) {
   return !status.is_reassigned || !call.callers.empty();
 }
@@ -67,7 +69,7 @@ void entity_actor::on_timer(time_point) {
     case activity::none:
       if (awaits_idleness_) return stop_when_idle();
       return proceed();
-    case activity::store: return save();  // no thread was free
+    case activity::store: return save();  // The last attempt found no free thread.
     case activity::copy: return resume([this] { end_write(call_status::unknown); });
     case activity::coroutine:
       if (!table_.is_closing() && home().now() < busy_since_ + time_to_move()) return arm_timer();
@@ -90,7 +92,8 @@ void entity_actor::proceed() {
   end();
 }
 
-// After `wrong_term` their callers send them to the next owner, in the same order.
+// Refuses the waiting calls that have timed out, or that cannot run before the shard or the table
+// stops. After `wrong_term`, callers send their calls to the next owner, in the same order.
 void entity_actor::return_calls() {
   for (; !waiting_.empty() && waiting_.front().until <= home().now(); waiting_.pop_front())
     type_->on_executed(waiting_.front().ticket, call_status::unavailable, {});
@@ -104,7 +107,8 @@ void entity_actor::return_calls() {
   });
 }
 
-// False if nothing more can run now. Timers and calls take turns, so that neither kind starves.
+// Runs the start hook, one due timer or one waiting call. Returns false if nothing more can run
+// now. Timers and calls take turns, so that neither kind starves.
 bool entity_actor::run_next(std::uint64_t wall) {
   if (state_.is_erased() || !is_ready()) return false;
   const auto next = std::ranges::find_if(
@@ -134,7 +138,8 @@ bool entity_actor::run_next(std::uint64_t wall) {
   return false;
 }
 
-// False if earlier calls must be saved and answered first, so that they wait for no coroutine.
+// Runs or starts the handler of a request. Returns false without starting a coroutine if earlier
+// calls must first be saved and answered, so that their answers wait for no coroutine.
 bool entity_actor::run(run_cause cause, const bytes& request, const call_ticket& ticket,
                        std::uint64_t wall) {
   auto decoded = read_request(request).value_or(entity_request());
@@ -191,6 +196,7 @@ void entity_actor::start_coroutine(const std::shared_ptr<handler_run>& new_run) 
       [on_end](const std::exception_ptr& exception) { on_end(std::nullopt, exception); });
 }
 
+// Applies what a handler has left: its answer, its timers, and its wish to stop or be erased.
 void entity_actor::finish(handler_run& ended_run, const std::optional<args>& answer,
                           const std::exception_ptr& exception) {
   const std::string& event = ended_run.request.event;
@@ -215,10 +221,11 @@ void entity_actor::finish(handler_run& ended_run, const std::optional<args>& ans
   wants_stop_ |= ended_run.wants_stop();
   if (!ended_run.wants_erase()) return;
   if (ended_run.cause == run_cause::start)
-    refuse_waiting();  // They would start it again and again.
+    refuse_waiting();  // Waiting calls would start the entity again and again.
   erase_state(entity_stop::erased);
 }
 
+// Stops waiting for a coroutine that takes too long, and returns to the state from before it.
 void entity_actor::abandon() {
   GOSSAMER_CHECK(coroutine_ != nullptr);
   const auto ended_run = std::exchange(coroutine_, nullptr);
@@ -231,7 +238,7 @@ void entity_actor::abandon() {
   if (ended_run->cause == run_cause::start && start_cause_ == entity_start::created)
     return state_.drop();
   if (ended_run->cause == run_cause::timer) {
-    // It fires again, but after the other timers that are due.
+    // The timer fires again, but after the other timers that are due.
     entities::entity_timer repeated_timer = state_.timers.next();
     repeated_timer.due = home().read_wall_clock();
     (void)state_.timers.set(std::move(repeated_timer));
@@ -259,13 +266,16 @@ void entity_actor::run_stop_hook(entity_stop reason) {
   }
 }
 
-// The move itself delays a handler that awaits another entity, so that handler gets more time.
+// Returns how long a busy entity may hold up a move or a stop. The move itself delays a handler
+// that awaits another entity, so that handler gets more time.
 duration entity_actor::time_to_move() const {
   const bool is_delayed =
       coroutine_ != nullptr && coroutine_->has_awaited() && !table_.is_closing();
   return std::min(type().limits.move_timeout * (is_delayed ? 2 : 1), type().limits.timeout);
 }
 
+// Sets the actor's one timer: to the timeout of its activity if it is busy, and otherwise to its
+// next load, entity timer, save or idle stop.
 void entity_actor::arm_timer() {
   if (busy_with_ == activity::store) return;
   cancel();
@@ -282,7 +292,7 @@ void entity_actor::arm_timer() {
   }
   if (!may_act()) return;
   if (!state_.exists() && state_.wants_load) return home().arm(*this, retry_at_);
-  // Without a state it only remembers the fence that has failed.
+  // An entity without a state lives on only to remember the fence of its failed save.
   const duration default_idle = type().save ? default_idle_time : duration::zero();
   const duration idle_time = !state_.exists()    ? limits.timeout
                              : limits.idle_after ? *limits.idle_after

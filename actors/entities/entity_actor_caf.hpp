@@ -1,11 +1,15 @@
-// The actor of one entity. Its three source files run the handlers and timers, keep the state, and
-// find cycles of calls.
+// Runs the handlers of one entity, the one actor of a key, one at a time on the entity's state. Its
+// three source files run the handlers and timers, keep the state, and find cycles of calls.
+//
+// An entity is *busy* while it waits for a coroutine handler, for the store, or for its copies on
+// other nodes. A *nested* call is one that another entity's handler awaits. entity_table.hpp
+// explains shards, terms and fences.
 //
 // A coroutine that takes too long is *abandoned*: it keeps the state that it works on, and the
-// entity continues with a snapshot from before it.
+// entity continues with a snapshot from before the coroutine.
 //
-// Runs on: its lane; the store's hooks on the blocking pool. Each public function that is not
-// constant may destroy it.
+// Runs on: its lane; the store's hooks run on the blocking pool. Each public function that is not
+// constant may destroy the actor.
 #pragma once
 
 #include "actors/entities/entity_run.hpp"
@@ -25,21 +29,22 @@ using entities::moved_entity;
 class entity_home {
  public:
   struct shard_status {
-    std::uint64_t term = 0;      // 0: it is not served here
-    bool is_restored = false;    // from its copies
-    bool is_blocked = false;     // Its copies cannot be had, so calls fail.
-    bool is_reassigned = false;  // It will move, so only nested calls start.
+    std::uint64_t term = 0;      // 0 while this node does not serve the shard.
+    bool is_restored = false;    // The shard's states have been read from its copies.
+    bool is_blocked = false;     // The shard's copies cannot be reached, so calls fail.
+    bool is_reassigned = false;  // The shard will move, so only nested calls start.
     bool is_stopping = false;
-    time_point ending_since = time_point::max();  // It stops, or the table closes.
+    /// When the shard began to stop, or the table to close.
+    time_point ending_since = time_point::max();
     std::size_t busy_count = 0;
     std::size_t coroutine_count = 0;
   };
   [[nodiscard]] virtual shard_status& status_of(shards::shard_index shard) = 0;
-  /// Hands the shard over if it waits only for that.
+  /// Hands a stopping shard over to its next owner if none of its entities is busy.
   virtual void settle(shards::shard_index shard) = 0;
   virtual void remove(shards::shard_index shard, std::string_view key) = 0;
   [[nodiscard]] virtual bool is_closing() const = 0;
-  std::size_t uncalled_hook_count = 0;  // loads and saves for which no call waited
+  std::size_t uncalled_hook_count = 0;  // The running loads and saves for which no call waited.
   log_limiter limiter;
 
  protected:
@@ -64,24 +69,27 @@ class entity_actor final : public lean_actor,
   [[nodiscard]] const char* name() const override { return "entity"; }
   [[nodiscard]] const std::string& key() const override { return key_; }
   void call(const entities::call_ticket& ticket, entities::entity_call incoming);
-  /// Answers whether this entity waits, perhaps through others, for the first one of `path`.
+  /// Answers whether this entity waits, perhaps through others, for the first entity of `path`.
   void probe(const entities::call_ticket& ticket, std::vector<std::string> path);
-  /// Does what it can do now.
+  /// Runs the calls and timers that may run now, saves or copies their changes, and ends the entity
+  /// if it should stop.
   void proceed();
-  /// Takes the state of another node, unless its own one must stay.
+  /// Takes a state that has moved in from another node, unless the present state must stay.
   void adopt(moved_entity moved);
-  /// Takes the state that the copies have, unless it has that or is writing a newer one.
+  /// Takes the state from the copies, unless the entity already has it or is writing a newer one.
   void restore(entities::record_value value);
   void on_copied(entities::write_result result);
-  /// Fails its calls, because the shard is blocked.
+  /// Fails the entity's calls, because the copies of its shard cannot be reached.
   void block();
-  /// Saves what is unsaved, and forgets the state.
+  /// Saves unsaved changes and forgets the state, so that the next use loads it from the store.
   void reload();
-  /// Loads the state for its timers, if it has none.
+  /// Loads the state, if the entity has none, so that its stored timers can fire.
   void wake();
-  /// Empty if it has no state. Only while it is not busy.
+  /// Ends the entity, and returns the state for its next owner, if any. The entity must not be
+  /// busy.
   [[nodiscard]] std::optional<moved_entity> leave();
   void stop_when_idle();
+  /// Ends the entity at once, without saving.
   void end();
 
  private:
@@ -91,7 +99,7 @@ class entity_actor final : public lean_actor,
   struct waiting_call {
     entities::call_ticket ticket;
     entities::entity_call call;
-    time_point until;  // Its caller has given up by then.
+    time_point until;  // The caller has given up by this time.
   };
   struct held_answer {
     entities::call_ticket ticket;
@@ -105,7 +113,7 @@ class entity_actor final : public lean_actor,
     entities::call_ticket ticket;
     entity_request request;
     std::shared_ptr<const entity_handler> handler;
-    // A coroutine may outlive the entity, so it keeps these.
+    // A coroutine may outlive the entity, so its run keeps the following objects alive.
     std::shared_ptr<void> state;
     std::shared_ptr<entity_table::owner> kept_type;
     caf::strong_actor_ptr kept_actor;
@@ -126,7 +134,7 @@ class entity_actor final : public lean_actor,
     return is_ready() && !shard().is_reassigned && !wants_stop_ && !table_.is_closing();
   }
   void set_busy(activity next_activity);
-  /// Ends the activity with `step`, and continues. May destroy this.
+  /// Ends the busy period, calls `step`, and continues with waiting work. It may destroy the actor.
   template <class Step>
   void resume(const Step& step) {
     const auto pinned_type = type_;
@@ -139,7 +147,7 @@ class entity_actor final : public lean_actor,
   }
   void warn(std::string_view problem, std::string_view reason) const;
 
-  // Handlers and timers.
+  // These functions run handlers and timers.
   [[nodiscard]] bool run_next(std::uint64_t wall);
   [[nodiscard]] bool run(run_cause cause, const bytes& request, const entities::call_ticket& ticket,
                          std::uint64_t wall);
@@ -154,7 +162,7 @@ class entity_actor final : public lean_actor,
   void answer_held(std::optional<entities::call_status> forced_status = std::nullopt);
   void refuse_waiting();
 
-  // The state.
+  // These functions load, save and copy the state.
   [[nodiscard]] bool make_state();
   [[nodiscard]] bool read_moved();
   [[nodiscard]] bool has_value() const override { return value_ != nullptr; }
@@ -174,7 +182,7 @@ class entity_actor final : public lean_actor,
   template <class Work>
   [[nodiscard]] bool run_in_pool(Work work);
 
-  // Cycles.
+  // These functions find entities that wait for each other.
   void look_for_cycle();
   using cycle_handler = std::function<void(const bytes& cycle)>;
   void follow_wait(std::vector<std::string> path, const cycle_handler& done);
@@ -185,7 +193,7 @@ class entity_actor final : public lean_actor,
 
   const std::string key_;
   entity_home& table_;
-  std::shared_ptr<entity_table::owner> type_;  // owns the table; null after the end
+  std::shared_ptr<entity_table::owner> type_;  // The type, which owns the table. Null after `end`.
   const shards::shard_index shard_;
   activity busy_with_ = activity::none;
   entity_start start_cause_ = entity_start::created;
@@ -196,13 +204,15 @@ class entity_actor final : public lean_actor,
   bool runs_uncalled_hook_ = false;
   bool awaits_idleness_ = false;
   time_point busy_since_;
-  time_point retry_at_;                     // of what runs without a call
-  time_point save_at_ = time_point::max();  // of answered changes, while timers prevent a stop
+  /// Timers, loads and the start hook do not run without a call before this time.
+  time_point retry_at_;
+  /// When to save the changes of answered calls, if timers keep the entity from stopping.
+  time_point save_at_ = time_point::max();
   std::shared_ptr<void> value_;
   entities::entity_state state_;
   std::shared_ptr<handler_run> coroutine_;
   std::list<waiting_call> waiting_;
-  std::vector<held_answer> held_answers_;  // until the state is saved or copied
+  std::vector<held_answer> held_answers_;  // These answers wait until the state is saved or copied.
 };
 
 }  // namespace gossamer::detail

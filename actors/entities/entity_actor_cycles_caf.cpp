@@ -31,8 +31,9 @@ void entity_actor::probe(const entities::call_ticket& ticket, std::vector<std::s
   });
 }
 
-// `done` gets nothing unless the handler still awaits the same call, whose answer may have been on
-// its way.
+// Adds this entity to `path`, and sends the probe on to the entity that its handler awaits. `done`
+// gets the encoded cycle, or no bytes if there is none. A cycle counts only if the handler still
+// awaits the same call afterwards, because that call's answer may have been on its way.
 void entity_actor::follow_wait(std::vector<std::string> path, const cycle_handler& done) {
   constexpr std::size_t length_max = 64;
   const auto awaited = coroutine_ == nullptr ? nullptr : coroutine_->awaited();

@@ -1,4 +1,7 @@
 // Where the state of an entity comes from and goes to: other nodes, the store, and the copies.
+//
+// A *fence* is a growing number that loads and saves carry. The store refuses a save whose fence is
+// below that of a later load.
 #include "actors/entities/entity_actor_caf.hpp"
 #include "actors/handlers/user_call.hpp"
 #include "runtime/base/check.hpp"
@@ -11,7 +14,8 @@ namespace gossamer::detail {
 
 using entities::call_status;
 
-// False if no handler can run now.
+// Gives the entity a typed state, by decoding, loading or creating it. Returns false if no handler
+// can run now.
 bool entity_actor::make_state() {
   if (!read_moved()) {
     if (!type().load || state_.is_unsaved()) {
@@ -32,7 +36,8 @@ bool entity_actor::make_state() {
   return true;
 }
 
-// A state that this program cannot read stays as it is, and moves on to one that can.
+// Decodes a state that is still JSON, and returns false if that fails. Such a state stays as it is,
+// so that it can move on to a node whose program can read it.
 bool entity_actor::read_moved() {
   const moved_entity* const moved = state_.unread();
   if (moved == nullptr) return true;
@@ -65,15 +70,17 @@ void entity_actor::erase_state(entity_stop reason) {
   if (!holds_answers()) end_write();
 }
 
+// Returns true if answers must wait until the changes are saved or copied.
 bool entity_actor::holds_answers() const {
   return state_.is_unsaved() &&
          (type_->has_copies() ||
           (type().save && (type().limits.saves_before_answer || state_.is_erased())));
 }
 
+// Sends the answers that need not wait, and begins a save or a copy if one is due.
 void entity_actor::persist() {
   const bool is_stopping = wants_stop_ && waiting_.empty();
-  // Without a store, a stop ends the state, and so its copies.
+  // Without a store, an entity that stops loses its state, so its copies are erased too.
   if (is_stopping && type_->has_copies() && !table_.is_closing() && !state_.is_erased() &&
       state_.exists() && (state_.has_record() || state_.is_unsaved()))
     erase_state(entity_stop::idle);
@@ -89,14 +96,15 @@ void entity_actor::persist() {
   if (is_holding || is_stopping || is_save_due) {
     if (read_moved()) save();
   } else if (!state_.timers.empty()) {
-    // Timers can keep the entity from ever stopping, so it saves as soon as an idle one would.
+    // Timers can keep the entity from ever stopping, so it saves when an idle entity would stop.
     const duration idle_time = type().limits.idle_after.value_or(milliseconds(0));
     save_at_ =
         std::min(save_at_, home().now() + (idle_time.count() != 0 ? idle_time : default_idle_time));
   }
 }
 
-// The state is saved or copied, or the entity cannot wait for its copy any longer.
+// Sends the held answers once the state is saved or copied. With `forced_status`, the entity cannot
+// wait for its copy any longer, and the calls get that status.
 void entity_actor::end_write(std::optional<call_status> forced_status) {
   answer_held(forced_status);
   if (state_.end_write(!forced_status)) wants_stop_ = waiting_.empty();
@@ -129,7 +137,8 @@ std::optional<moved_entity> entity_actor::leave() {
 
 // -- the store ------------------------------------------------------------------------------------
 
-// `work` runs on a thread of the pool, and returns what the lane must do then.
+// Runs `work` on the blocking pool, and then the function that it returns on the entity's lane.
+// Returns false if the pool refuses the work.
 template <class Work>
 bool entity_actor::run_in_pool(Work work) {
   const auto error = type_->run_blocking([this, work, lane = home().shared_from_this(),
@@ -144,10 +153,10 @@ bool entity_actor::run_in_pool(Work work) {
 void entity_actor::load(std::uint64_t fence) {
   GOSSAMER_CHECK(!state_.exists());  // A load must not overwrite a state.
   if (fence <= state_.fence())
-    return refuse_waiting();  // a write with the old one may still arrive
+    return refuse_waiting();  // A failed save with the old fence may still reach the store.
   const auto work = [this, type = type_, fence]() -> std::function<void()> {
     try {
-      const socketio::lossless_scope lossless;  // `to_json` in `save` has written NaN as null
+      const socketio::lossless_scope lossless;  // `to_json` in `save` has written NaN as null.
       std::string text;
       const auto loaded = type->definition().load(key_, fence, text);
       const auto timers = entities::entity_timers::from_text(text);
@@ -198,7 +207,7 @@ void entity_actor::on_saved(save_result outcome, const std::string& error) {
   if (outcome == save_result::saved) return end_write();
   warn("was not saved", error);
   const bool has_answered = !holds_answers();
-  // Its calls are answered, so it keeps the state and tries again when it is idle.
+  // The calls are already answered, so the entity keeps its state and saves again when it is idle.
   if (outcome == save_result::threw && has_answered && !table_.is_closing()) {
     wants_stop_ = must_reload_ = false;
     return;
@@ -223,7 +232,8 @@ void entity_actor::wake() {
   proceed();
 }
 
-// No write of this entity is under way, so it may load with the same fence again.
+// Saves the state if necessary, and then forgets it. No write of this entity is under way then, so
+// the entity may load with the same fence again.
 void entity_actor::forget_state() {
   if (state_.is_unsaved() && read_moved()) return save();
   must_reload_ = false;

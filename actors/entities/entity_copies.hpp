@@ -1,4 +1,5 @@
-// The copies of one entity type on this node: runs `record_node` on the service lane.
+// Keeps the states of one entity type on several nodes, so that they survive a crash. It connects
+// the pure `record_node` to the cluster and to the type's tables of entities.
 //
 // Runs on: the service lane, except where marked.
 #pragma once
@@ -18,17 +19,17 @@ class entity_driver;
 
 class entity_copies final : public node::service_driver, private entities::record_node::driver {
  public:
-  /// Any thread. `type` must live until `close`.
+  /// `type` must live until `close`. Runs on: any thread.
   entity_copies(entity_driver& type, lane_group& lanes,
                 std::shared_ptr<cluster::service_channel> nodes);
 
-  /// The core, whose `tick` follows.
+  /// Returns the `record_node`, and requests a turn in which its `tick` follows up on the caller.
   [[nodiscard]] entities::record_node& core();
   void on_begin_leave() override;
   [[nodiscard]] bool has_left() const override { return core_.copies().has_left(); }
   [[nodiscard]] std::size_t last_item_count() const { return core_.copies().last_item_count(); }
   void close() override;
-  // See `shard_replication`. Any thread.
+  // Any thread may read these counts of shards, which `shard_replication` describes.
   std::atomic<std::size_t> underreplicated_count{0};
   std::atomic<std::size_t> confined_count{0};
   std::atomic<std::uint64_t> emptied_count{0};
@@ -51,7 +52,7 @@ class entity_copies final : public node::service_driver, private entities::recor
   void on_written(shards::shard_index shard, entities::write_result result) override;
   void restore(shards::shard_index shard, std::vector<entities::record_value> records) override;
 
-  entity_driver* type_;  // null after `close`
+  entity_driver* type_;  // Null after `close`.
   entities::record_node core_;
   log_limiter limiter_;
   bool is_leaving_ = false;

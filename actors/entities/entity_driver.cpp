@@ -20,7 +20,8 @@ namespace {
 
 constexpr std::size_t name_bytes_max = 256;
 constexpr milliseconds due_keys_interval{2'000};
-/// A node needs this long to rejoin, and to read what the others have changed.
+/// Timers wait this long after the process has stood still. The node needs that time to rejoin, and
+/// to read what other nodes have changed.
 constexpr seconds hold_after_pause{6};
 
 struct encoded_request {
@@ -147,9 +148,10 @@ bool entity_driver::has_left() const {
          (!has_copies() || copies_->has_left());
 }
 
+// Describes what a stopping node has not handed over yet, and whether stopping now would lose it.
 std::optional<node::leftover> entity_driver::left_over() const {
   const std::string description = "entities of " + type_.name;
-  // Nodes that keep no copies take the entities nevertheless.
+  // Peers that keep no copies still take the entities, which are then not lost.
   const bool has_given_all =
       entities == 0 && has_left() && core_.owners().roster().any(cluster::service_state::present);
   if (!type_.save && !has_given_all && core_.owners().roster().others_stay()) {
@@ -163,8 +165,9 @@ std::optional<node::leftover> entity_driver::left_over() const {
   return node::leftover{description};
 }
 
-// By way of the service lane, so that the tables have all calls that it has accepted. They begin to
-// save at once. Entities that are still on their way are saved when they arrive.
+// The request goes through the service lane, so that the tables first get all calls that this lane
+// has accepted. The tables begin to save at once. Entities that are still on their way are saved
+// when they arrive.
 void entity_driver::save_all(std::function<void()> done) {
   is_closed_ = true;
   post_to_service([this, done = std::move(done)](time_point now) {
@@ -195,7 +198,7 @@ void entity_driver::close() {
     when_settled_ = nullptr;
   });
   end_turns();
-  decltype(handlers_) old_handlers;  // after the lock
+  decltype(handlers_) old_handlers;  // The handlers are destroyed after the lock's release.
   const std::lock_guard lock(mutex_);
   old_handlers.swap(handlers_);
 }
@@ -217,7 +220,8 @@ std::shared_ptr<const entity_handler> entity_driver::handler(std::string_view ev
 }
 
 error_code entity_driver::call(entities::entity_call outgoing, reply_handler done) {
-  // The handlers of a type that is still leaving may call one that has left.
+  // A call from an entity's handler is accepted until `close`, because a type that is still leaving
+  // may call a type that has left.
   if (outgoing.callers.empty() ? is_closed_ : is_cleared_) return errc::server_stopped;
   lane* const calling_lane = acting_lane();
   const std::size_t cost = post_cost + outgoing.key.size() + outgoing.request.size();
@@ -272,7 +276,8 @@ bool entity_driver::may_fire_timers(time_point now) const {
          !(is_leaving_ && type_.stores_timers);
 }
 
-// It looks ahead, so that the entities have loaded when their timers are due.
+// Asks the store for the entities whose timers are due, and wakes them. The query looks ahead, so
+// that the entities have loaded in time.
 void entity_driver::find_due_keys() {
   find_due_at_ = time_point::max();
   if (is_closed_) return;
@@ -362,7 +367,8 @@ void entity_driver::reload(shard_index shard) {
 
 error_code entity_driver::run_blocking(std::function<void()> work) {
   if (!is_stepped_) return run_blocking_(std::move(work));
-  // A test's virtual time must not pass while its store works, unless the test holds the store.
+  // A test's virtual time must not pass while its store works. The wait is bounded, because a test
+  // may block its store on purpose.
   const auto packaged_work = std::make_shared<std::packaged_task<void()>>(std::move(work));
   const auto completion = packaged_work->get_future();
   const error_code error = run_blocking_([packaged_work] { (*packaged_work)(); });

@@ -1,10 +1,12 @@
-// One entity type of a server: runs `sharding` on the service lane, and gives each shard to a lane.
+// Brings the calls for one entity type to their entities, on whichever node and lane these live.
+// Keys are divided into *shards*. The pure `sharding` decides on the service lane which node serves
+// a shard, and each lane has an `entity_table` for its part of the shards.
 //
-//     caller's lane ──> service lane ══> the owner's service lane ──> the shard's lane:
-//     entity_table
+//     caller's lane ──> service lane ══> the owner's service lane ──> the shard's entity_table
 //
 // Runs on: any thread, except where marked.
-// Owns: the tables. It lives until `close`, and then as long as the application has a handle.
+// Owns: the tables. The driver lives until `close`, and then as long as the application has a
+// handle.
 #pragma once
 
 #include "actors/entities/entity_copies.hpp"
@@ -29,12 +31,13 @@ class entity_driver final : public node::service_driver,
  public:
   using blocking_runner = std::function<error_code(std::function<void()>)>;
 
-  /// `nodes` may be null. Errors: throws std::invalid_argument for a bad name or option.
+  /// `nodes` is null without a cluster.
+  /// Errors: throws std::invalid_argument for a bad name or option.
   entity_driver(entity_definition type, lane_group& lanes,
                 const std::shared_ptr<cluster::service_channel>& nodes,
                 blocking_runner run_blocking);
   ~entity_driver() override = default;
-  /// Call it once, before the rest.
+  /// Creates the tables and starts the service. Call it once, before all other functions.
   void start();
 
   void add_handler(std::string_view event, entity_handler handler);
@@ -43,11 +46,12 @@ class entity_driver final : public node::service_driver,
   /// Refuses calls, stops the entities, also those that are on their way here, and then calls
   /// `done` on some lane.
   void save_all(std::function<void()> done);
-  /// Ends what is left, and destroys the handlers. Call it while the lanes run.
+  /// Ends the remaining entities without saving, and destroys the handlers. Call it while the lanes
+  /// run.
   void close() override;
 
   [[nodiscard]] const entity_definition& definition() const override { return type_; }
-  /// Null with one copy, and without a cluster.
+  /// Returns null if the type has only one copy, or the server has no cluster.
   [[nodiscard]] const entity_copies* copies() const { return copies_.get(); }
 
  private:
@@ -61,6 +65,7 @@ class entity_driver final : public node::service_driver,
   /// Calls `step(now)` on the service lane.
   template <class Step>
   void post_to_service(Step step);
+  /// Calls `step(table)` on the lane that has the shard's entities.
   template <class Step>
   void post_to_table(shards::shard_index shard, std::size_t cost_bytes, Step step) {
     const std::size_t index = shard % lanes_.size();
@@ -94,7 +99,7 @@ class entity_driver final : public node::service_driver,
   void on_finished(std::uint64_t number, entities::call_status status, bytes values) override;
   [[nodiscard]] std::uint64_t wall_microseconds() override;
 
-  // For the tables.
+  // The tables call these functions of `entity_table::owner`.
   [[nodiscard]] std::shared_ptr<const entity_handler> handler(
       std::string_view event) const override;
   [[nodiscard]] error_code run_blocking(std::function<void()> work) override;
@@ -107,9 +112,9 @@ class entity_driver final : public node::service_driver,
   [[nodiscard]] bool may_fire_timers(time_point now) const override;
 
   const entity_definition type_;
-  std::shared_ptr<entity_copies> copies_;  // null with one copy, and without a cluster
+  std::shared_ptr<entity_copies> copies_;  // Null with one copy, or without a cluster.
   std::vector<std::shared_ptr<lane>> lanes_;
-  std::vector<std::unique_ptr<entity_table>> tables_;  // by lane
+  std::vector<std::unique_ptr<entity_table>> tables_;  // One table for each lane.
   const blocking_runner run_blocking_;
   const bool is_stepped_;
   std::atomic<time_point> timers_held_until_{};
@@ -120,14 +125,14 @@ class entity_driver final : public node::service_driver,
   mutable std::shared_mutex mutex_;
   std::map<std::string, std::shared_ptr<const entity_handler>, std::less<>> handlers_;
 
-  // Only on the service lane, once started.
+  // After `start`, only the service lane uses the members below.
   bool has_peers_ = false;
   time_point find_due_at_ = time_point::max();
   entities::sharding core_;
   std::unordered_map<std::uint64_t, caller> callers_;
   std::uint64_t last_call_ = 0;
   bool closes_when_left_ = false;
-  std::function<void()> when_settled_;  // once no shard moves from or to this node
+  std::function<void()> when_settled_;  // Runs once no shard moves from or to this node.
 };
 
 }  // namespace gossamer::detail

@@ -33,7 +33,8 @@ result<args> result_of(call_status status, const bytes& answer) {
   return std::move(decoded->values);
 }
 
-/// Finds the handler that waits for the awaiting task, without suspending that.
+/// Awaiting this returns the run of the entity handler within which the task runs, or null. The
+/// task does not suspend.
 struct enclosing_run {
   entity_run* run = nullptr;
   bool await_ready() const noexcept { return false; }

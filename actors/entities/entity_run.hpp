@@ -1,6 +1,7 @@
-// One run of an entity's handler: the `entity` that it gets, and the call that it awaits.
+// One run of an entity's handler. It implements the `entity&` that the handler gets, and records
+// which entity the handler awaits, so that cycles of calls can be found.
 //
-// Runs on: the handler's thread, which a coroutine may change. Any thread for the awaited call.
+// Runs on: the handler's thread, which a coroutine may change. Any thread may use the awaited call.
 #pragma once
 
 #include "actors/entities/entity_table.hpp"
@@ -14,11 +15,11 @@ namespace gossamer::detail {
 
 class entity_actor;
 
-/// `account("ada")`, for `entity_call::callers`.
+/// Returns an entity's name for `entity_call::callers`, such as `account("ada")`.
 [[nodiscard]] std::string name_of(const entity_table::owner& type, const std::string& key);
 /// Reads the answer of a `call_status::cycle`, and shows it as `a -> b -> a`.
 [[nodiscard]] std::string cycle_text(const bytes& answer);
-/// Calls an entity, and tells the handler that awaits the task, if there is one.
+/// Calls an entity. If an entity's handler awaits the task, its run records the call meanwhile.
 [[nodiscard]] task<result<args>> await_entity(std::shared_ptr<entity_table::owner> type,
                                               std::string key, std::string event, args values);
 
@@ -29,14 +30,14 @@ class entity_run : public entity {
     std::string key;
   };
 
-  /// All references must outlive this.
+  /// All arguments must outlive the run.
   entity_run(entity_actor& running_actor, const std::string& key,
              const entity_table::owner& shared_type, const lane& home_lane)
       : entity(key), actor(running_actor), type(shared_type), home(home_lane) {}
 
   [[nodiscard]] bool wants_stop() const { return wants_stop_; }
   [[nodiscard]] bool wants_erase() const { return wants_erase_; }
-  /// Null unless the handler waits for an entity. Each call has its own object.
+  /// Returns the call that the handler waits for, or null. Each call has its own object.
   [[nodiscard]] std::shared_ptr<const awaited_call> awaited() const {
     const std::lock_guard lock(mutex_);
     return awaited_;

@@ -30,7 +30,8 @@ class lane_table final : public entity_table, public entity_home {
       if (actor == nullptr) return type->on_executed(ticket, call_status::done, {});
       return actor->probe(ticket, std::move(call.callers));
     }
-    // A shard takes late calls only while its own coroutines, which may wait for them, delay it.
+    // A late call comes from an entity's handler after the shard has begun to stop. The shard takes
+    // it only while its own coroutines, which may be waiting for that call, delay the stop.
     if (ticket.is_late && (!state.is_stopping || state.coroutine_count == 0))
       return type->on_executed(ticket, call_status::wrong_term, {});
     const bool is_full = type->entities >= type->definition().limits.entities_max &&
@@ -67,7 +68,7 @@ class lane_table final : public entity_table, public entity_home {
   void suspend(shard_index shard, bool is_blocked) override {
     shard_entities& state = shards_[shard];
     state.is_restored = false;
-    // A shard that stops is not watched, so no call of `block` can hand it over.
+    // A stopping shard is never suspended, so `block` cannot cause a handover during this loop.
     if (!std::exchange(state.is_blocked, is_blocked) && is_blocked)
       for_each_in(state, [](entity_actor& actor) { actor.block(); });
   }
@@ -120,7 +121,7 @@ class lane_table final : public entity_table, public entity_home {
     GOSSAMER_CHECK(count_ == 0);
   }
 
-  // For the entities.
+  // The entities call these functions of `entity_home`.
   [[nodiscard]] shard_status& status_of(shard_index shard) override { return shards_[shard]; }
   void settle(shard_index shard) override;
   void remove(shard_index shard, std::string_view key) override {
@@ -133,7 +134,8 @@ class lane_table final : public entity_table, public entity_home {
 
  private:
   struct shard_entities : shard_status {
-    std::unordered_map<std::string_view, entity_actor*> entities;  // by their own keys
+    // Each key is a view of its actor's own string.
+    std::unordered_map<std::string_view, entity_actor*> entities;
   };
 
   [[nodiscard]] entity_actor* find(shard_index shard, const std::string& key) const {
@@ -150,7 +152,7 @@ class lane_table final : public entity_table, public entity_home {
     ++type->entities;
     return actor;
   }
-  /// `visit` may end its entity.
+  /// Calls `visit` for each entity of the shard. `visit` may end the entity that it gets.
   template <class Visit>
   void for_each_in(shard_entities& shard, const Visit& visit) {
     std::vector<entity_actor*> actors;
@@ -176,7 +178,8 @@ class lane_table final : public entity_table, public entity_home {
   std::function<void()> when_empty_;
 };
 
-// Calls share the store's threads, and must not wait behind all timers of an outage.
+// Loads a few of the entities whose stored timers are due. Calls share the store's threads, and
+// must not wait behind all timers that have become due during an outage.
 void lane_table::wake_some() {
   constexpr std::size_t hooks_max = 16;
   while (!due_.empty() && uncalled_hook_count < hooks_max) {
@@ -192,6 +195,7 @@ void lane_table::wake_some() {
   }
 }
 
+// Once no entity of a stopping shard is busy, ends them all and encodes them for the next owner.
 void lane_table::settle(shard_index shard) {
   wake_some();
   shard_entities& state = shards_[shard];
