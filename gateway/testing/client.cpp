@@ -92,7 +92,7 @@ void client_core::on_event(const socketio::packet& packet) {
   }
   const auto handler = handlers.find(incoming.name);
   if (handler == handlers.end()) return events.push_back(std::move(incoming));
-  const auto call = handler->second;  // it may change the handlers
+  const auto call = handler->second;  // This is a copy, because the call may replace the handler.
   call(incoming);
 }
 
@@ -243,12 +243,12 @@ void client::thaw() {
 
 namespace {
 
-/// Moves the sockets of a connection that has ended, or is ended now, to a new one.
+/// Moves the sockets of a client's old connection to `new_wire`, and ends the old connection.
 void connect_again(const std::shared_ptr<detail::client_core>& core,
                    const std::shared_ptr<detail::wire>& new_wire) {
   const auto old_wire = core->connection();
   if (old_wire == nullptr) {
-    new_wire->add(core);  // Its server has ended, with its connection.
+    new_wire->add(core);  // The old connection was destroyed together with its server.
   } else {
     old_wire->close(true, "transport close");
     for (const auto& socket : old_wire->sockets()) {

@@ -1,4 +1,5 @@
-// One socket of a test's client. Implements `client`.
+// Implements `testing::client`: it holds the state of one socket of a test's client, and the events
+// that it has received. A `wire` is the connection, which several sockets may share.
 //
 // Runs on: the test's thread.
 #pragma once
@@ -25,17 +26,18 @@ class client_core : public std::enable_shared_from_this<client_core> {
     wire_ = connection;
     options_ = connection->options();
   }
-  /// Those of its latest connection.
+  /// Returns the options of the socket's latest connection.
   [[nodiscard]] const connect_options& options() const { return options_; }
   [[nodiscard]] std::shared_ptr<wire> connection() const { return wire_.lock(); }
-  /// Errors: std::logic_error if it is not connected.
+  /// Returns the connection. Errors: throws std::logic_error if the socket is not connected.
   [[nodiscard]] wire& connected_wire() const;
   [[nodiscard]] const std::string& nsp() const { return nsp_; }
   [[nodiscard]] socketio::packet_address address() const;
 
-  // -- from the connection ----------------------------------------------------------------------
+  // -- calls from the connection ----------------------------------------------------------------
 
-  void join();  // call it when the connection is open
+  /// Sends the CONNECT packet for the namespace. Call it when the connection is open.
+  void join();
   void on_packet(const socketio::packet& packet);
   void on_end(const std::string& reason);
 
@@ -43,7 +45,7 @@ class client_core : public std::enable_shared_from_this<client_core> {
 
   bool connected = false;
   bool recovered = false;
-  bool has_left = false;  // the client itself disconnected
+  bool has_left = false;  // True if the client itself has left the namespace.
   std::string id;
   std::optional<connect_refusal> refusal;
   std::optional<std::string> disconnect_reason;
@@ -59,8 +61,8 @@ class client_core : public std::enable_shared_from_this<client_core> {
 
   const std::string nsp_;
   const boost::json::value auth_;
-  std::string pid_;     // the id of its session for recovery; empty if that is off
-  std::string offset_;  // of the last event, for recovery
+  std::string pid_;     // The session's private id for recovery. It is empty if recovery is off.
+  std::string offset_;  // The last event's offset, from which recovery continues.
   std::weak_ptr<wire> wire_;
   connect_options options_;
 };

@@ -1,4 +1,5 @@
-// Implements `world`: its clock, its servers and the connections of its clients.
+// Implements `testing::world`: it holds the virtual clock, the servers and the clients'
+// connections. It runs the servers' lanes (event loops) one after the other, without threads.
 //
 // Runs on: the test's thread.
 #pragma once
@@ -23,13 +24,13 @@ class environment : public std::enable_shared_from_this<environment> {
   /// Returns the lanes of a server, or null after they have ended.
   using lanes_of = std::function<lane_group*()>;
 
-  /// Options for the lanes of a new server.
+  /// Returns the options for the lanes of a new server.
   [[nodiscard]] lane_options lanes(std::size_t count);
   [[nodiscard]] time_point now() const { return clock_->now(); }
 
   void add(const void* server, lanes_of lanes) { servers_.push_back({server, std::move(lanes)}); }
   [[nodiscard]] memory_network& network() const { return *network_; }
-  /// Call it after the server has ended.
+  /// Forgets a server and the connections to it. Call it after the server has ended.
   void remove(const void* server);
   void add(std::shared_ptr<wire> connection) { wires_.push_back(std::move(connection)); }
 
@@ -49,7 +50,7 @@ class environment : public std::enable_shared_from_this<environment> {
   std::vector<server_entry> servers_;
   std::vector<std::shared_ptr<wire>> wires_;
   const std::shared_ptr<memory_network> network_ = std::make_shared<memory_network>();
-  int idle_waits_ = 0;  // calls of `run_nodes_for` since a node last sent something
+  int idle_waits_ = 0;  // The calls of `run_nodes_for` since a node last sent something.
   std::uint64_t last_seed_ = 0;
   bool running_ = false;
 };

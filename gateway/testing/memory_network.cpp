@@ -50,11 +50,12 @@ class memory_network::endpoint final : public node::node_network {
     name_ = config.name;
     config.endpoint = address_;
     config.wall_microseconds = wall_microseconds();
-    // Time may stand still, and a later node must have a later epoch.
+    // A node that starts later must have a higher boot epoch, even if virtual time has stood still.
     config.epoch = config.wall_microseconds + network_->last_number_;
     for (const auto& [peer_address, peer] : network_->endpoints_)
       config.seeds.push_back(peer_address);
-    // A test may join a room at one server and emit at another before the world has run.
+    // Broadcasts go to all nodes, because a test may join a room at one server and emit at another
+    // before the news of the join has spread.
     settings.filters_by_room = false;
   }
   void start(node::cluster_node& owner) override {
@@ -75,7 +76,7 @@ class memory_network::endpoint final : public node::node_network {
   }
   // One thread runs all lanes, so none of them can stall alone.
   void lanes_changed(bool, bool) override {}
-  // There are no keys, and no connections with counters.
+  // This network has nothing to report, because it has no keys and no connections with counters.
   void describe(node::cluster_view&) const override {}
 
   void transmit(const membership::actions& orders) override {
@@ -94,7 +95,7 @@ class memory_network::endpoint final : public node::node_network {
            peer.node_->core().receive_batch(peer.now(), source, target, batch);
          });
   }
-  // Only a node that has ended falls silent, and membership finds that out by itself.
+  // No link needs closing: only a node that has ended falls silent, and membership notices that.
   void close_link(const membership::member_record&, error_code) override {}
 
  private:
@@ -107,7 +108,8 @@ class memory_network::endpoint final : public node::node_network {
     });
   }
 
-  /// Calls `action` with the endpoint at this address, on its service lane, unless it has ended.
+  /// Calls `action` with the endpoint at `destination`, on that endpoint's service lane. Does
+  /// nothing if the endpoint has ended.
   template <class What>
   void post(const address& destination, What action) {
     const auto entry = network_->endpoints_.find(destination);

@@ -20,16 +20,16 @@ namespace gossamer::testing::detail {
 
 class memory_network final : public std::enable_shared_from_this<memory_network> {
  public:
-  /// The options of a node in this network: those of the test, without what concerns sockets and
-  /// files, and with a name that no other node has.
+  /// Returns the options for a node in this network. It leaves out the test's options that concern
+  /// sockets and files, and chooses a name that no other node has.
   [[nodiscard]] cluster_options adapted(cluster_options test_options);
   [[nodiscard]] node::network_factory factory();
 
   /// Asks each node to do its periodic work now; see `node::cluster_node::catch_up`.
   void catch_up();
-  /// How many packets and batches were sent so far.
+  /// Returns the number of packets and batches that the nodes have sent so far.
   [[nodiscard]] std::uint64_t sent() const { return sent_; }
-  /// The lanes of the nodes that run.
+  /// Returns the lanes of all running nodes.
   [[nodiscard]] std::vector<lane_group*> lanes() const;
 
  private:

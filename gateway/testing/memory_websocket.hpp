@@ -1,8 +1,8 @@
 // The server's end of an in-memory WebSocket. What a session sends waits here until the client
 // takes it.
 //
-// Runs on: the session's lane, which the test's thread drives. `taken`, `set_taking` and `ended`
-// run on that thread, outside the lane.
+// Runs on: the session's lane, which the test's thread drives. `take_frames`, `set_taking` and
+// `ended` run on that thread, outside the lane.
 #pragma once
 
 #include "gateway/transport/websocket_stream.hpp"
@@ -29,12 +29,12 @@ class memory_websocket final : public transport::websocket_stream,
 
   // -- the client's end -------------------------------------------------------------------------
 
-  /// Returns what has arrived since the last call.
+  /// Returns the frames that have arrived for the client since the last call.
   [[nodiscard]] std::vector<shared_frame> take_frames();
-  /// False: the client takes nothing more, and frames wait as for a full socket.
+  /// Sets whether the client reads. While it does not, frames wait as they would for a full socket.
   void set_taking(bool is_taking);
   [[nodiscard]] bool ended() const { return has_ended_; }
-  /// Bytes from the client. Runs on: the lane.
+  /// Passes bytes from the client to the session. Runs on: the lane.
   void receive(std::string data);
   /// Breaks the connection. Runs on: the lane.
   void break_off();
@@ -56,17 +56,18 @@ class memory_websocket final : public transport::websocket_stream,
   void flush() override;
   void give_up();
 
-  const std::shared_ptr<lane> home_;  // a test may keep its client longer than the server
+  /// The WebSocket keeps its lane alive, because a test may keep a client longer than its server.
+  const std::shared_ptr<lane> home_;
   connection_slot slot_;
-  std::vector<shared_frame> queue_;  // from the session
+  std::vector<shared_frame> queue_;  // The session's frames that are not flushed yet.
   std::size_t queued_bytes_ = 0;
-  std::vector<shared_frame> arrived_;  // for the client to take
-  std::string unread_;                 // from the client, while held
+  std::vector<shared_frame> arrived_;  // The flushed frames, which the client may take.
+  std::string unread_;                 // The client's bytes that wait until `release`.
   time_point last_progress_{};
   bool is_taking_ = true;
   bool is_blocked_ = false;
   bool is_held_ = false;
-  bool is_ending_ = false;  // ends once the queue is empty
+  bool is_ending_ = false;  // If true, the connection ends once `queue_` is empty.
   bool has_ended_ = false;
 };
 

@@ -60,7 +60,7 @@ server::server(const world& test_world, own_lanes&& lanes, const options& settin
   world_.environment_->add(this, [this] { return inside().lanes; });
   if (!is_node) return;
   try {
-    world_.run();  // so that all nodes know each other
+    world_.run();  // Afterwards, all nodes know each other.
   } catch (const std::logic_error&) {
     world_.environment_->remove(this);  // The destructor of this class will not run.
     throw;
@@ -70,9 +70,9 @@ server::server(const world& test_world, own_lanes&& lanes, const options& settin
 server::~server() {
   try {
     (void)stop();
-    world_.run();  // so that clients see the end
+    world_.run();  // This lets the clients see that the server has ended.
   } catch (const std::logic_error&) {
-    // The world does not come to rest, which a destructor cannot report.
+    // `run` has found work that never ends, which a destructor cannot report.
   }
   world_.environment_->remove(this);
 }

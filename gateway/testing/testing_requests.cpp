@@ -1,4 +1,4 @@
-// HTTP requests to a server for tests.
+// Passes a test's HTTP requests to the routes of a `testing::server`, without a connection.
 #include "gateway/http/static_files.hpp"
 #include "gateway/routing/dispatch.hpp"
 #include "gateway/server/server_inside.hpp"
@@ -67,7 +67,7 @@ pending_response server::start_request(std::string_view method, std::string_view
   if (lanes == nullptr) detail::fail("the server has stopped");
   pending_response pending;
   const auto home = lanes->at(0).shared_from_this();
-  // A route may answer on any thread.
+  // A route may answer on any thread, so the response is posted to the lane that the test runs.
   const auto done = [home, slot = pending.answer_,
                      is_head = method == "HEAD"](http::response answer) {
     if (is_head) answer = {answer.status, answer.close, false, answer.headers, {}, {}};

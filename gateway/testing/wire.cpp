@@ -164,11 +164,12 @@ void wire::on_frame(const shared_frame& frame) {
       if (target_.parser == nullptr) return on_packet(decoder_.on_binary(std::move(content)));
       return on_packet(socketio::decode_binary(*target_.parser, content, memory_));
     }
-    case frame_kind::raw: return;  // the 101, and the close frame before the end
+    // Raw frames are the HTTP 101 response and the close frame, which need no reaction.
+    case frame_kind::raw: return;
   }
 }
 
-// An Engine.IO packet.
+// Handles an Engine.IO packet: open (0), ping (2) or message (4).
 void wire::on_text(std::string_view message) {
   const auto rest = message.substr(1);
   switch (message.front()) {
@@ -188,13 +189,14 @@ void wire::on_text(std::string_view message) {
 
 socketio::decoder_options wire::decoding() const {
   socketio::decoder_options options;
-  options.attachments_max = std::numeric_limits<std::size_t>::max();  // no limit for the server
+  // The server may send any number of attachments.
+  options.attachments_max = std::numeric_limits<std::size_t>::max();
   return options;
 }
 
 void wire::on_packet(result<std::optional<socketio::packet>> packet) {
   if (!packet) fail("cannot decode a packet of the server: " + packet.error().message());
-  if (!*packet) return;  // attachments follow
+  if (!*packet) return;  // The packet still lacks attachments.
   for (const auto& core : std::vector(cores_)) {
     if (core->nsp() == (*packet)->nsp) core->on_packet(**packet);
   }

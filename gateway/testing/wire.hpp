@@ -1,5 +1,5 @@
-// One connection of a test's client. Speaks the client's side of Engine.IO and Socket.IO. The
-// environment owns it.
+// One connection of a test's client, which speaks the client's side of Engine.IO and Socket.IO. It
+// carries one `client_core` for each namespace. The test's `environment` owns it.
 //
 // Runs on: the test's thread.
 #pragma once
@@ -23,9 +23,9 @@ class environment;
 /// The server at the other end of a connection.
 struct destination {
   const void* server = nullptr;
-  lane_group* lanes = nullptr;                     // null after they have ended
-  transport::engine* engine = nullptr;             // null after the server has ended
-  std::shared_ptr<const gossamer::parser> parser;  // null: the default one
+  lane_group* lanes = nullptr;                     // Null after the lanes have ended.
+  transport::engine* engine = nullptr;             // Null after the server has ended.
+  std::shared_ptr<const gossamer::parser> parser;  // Null means the default format.
 };
 
 class wire : public std::enable_shared_from_this<wire> {
@@ -35,7 +35,8 @@ class wire : public std::enable_shared_from_this<wire> {
   /// Opens the connection. Its sockets then join their namespaces.
   void open();
   void add(const std::shared_ptr<client_core>& core);
-  /// Reads what has arrived. False if there was nothing.
+  /// Handles the frames that have arrived, and the end of the connection. Returns false if there
+  /// was nothing to do.
   bool read_frames();
 
   [[nodiscard]] bool leads_to(const void* server) const { return target_.server == server; }
@@ -51,7 +52,7 @@ class wire : public std::enable_shared_from_this<wire> {
   void close(bool breaks, std::string_view reason);
   void set_frozen(bool is_frozen);
   void run();
-  /// A new connection to the same server.
+  /// Makes a new connection to the same server, with the same options.
   [[nodiscard]] std::shared_ptr<wire> another() const;
 
  private:

@@ -11,7 +11,8 @@ namespace gossamer::testing {
 namespace detail {
 namespace {
 
-// After so many turns at the same time, a world is assumed never to come to rest.
+// If the lanes are still busy after this many turns at one virtual time, their work is taken to be
+// endless.
 constexpr std::size_t turns_max = 2'000;
 
 struct running_mark {
@@ -47,7 +48,7 @@ void environment::remove(const void* server) {
                 [&](const std::shared_ptr<wire>& entry) { return entry->leads_to(server); });
 }
 
-// Servers on one actor system share their lanes.
+// Returns each group of lanes once, although servers on one actor system share a group.
 std::vector<lane_group*> environment::groups() const {
   std::vector<lane_group*> lane_groups;
   for (const auto& entry : servers_) {
@@ -60,7 +61,7 @@ std::vector<lane_group*> environment::groups() const {
   return lane_groups;
 }
 
-// Runs one turn of all lanes and connections. False if there was nothing to do.
+// Runs one turn of all lanes and connections. Returns false if there was nothing to do.
 bool environment::step() {
   bool is_busy = false;
   for (auto* const lanes : groups()) is_busy = lanes->poll(duration::zero()) || is_busy;
@@ -69,10 +70,11 @@ bool environment::step() {
   return is_busy;
 }
 
-// A node that stops waits for the other nodes, which the same thread must run. If they have nothing
-// to say for a while, it waits for one of its timers, and time passes as it would in reality.
+// Runs all nodes while the stopping node with the lanes `waiting` waits for them, because there is
+// only one thread. Returns true if a node has sent something. If the nodes stay silent for a while,
+// the stopping node must be waiting for a timer, so virtual time passes as real time would.
 bool environment::run_nodes_for(const lane_group& waiting) {
-  constexpr int idle_waits_max = 50;  // of about 1 ms each
+  constexpr int idle_waits_max = 50;  // Each wait takes about 1 ms of real time.
   const auto nodes = network_->lanes();
   if (std::ranges::find(nodes, &waiting) == nodes.end()) return false;
   const auto sent = network_->sent();
@@ -93,7 +95,7 @@ bool environment::run_nodes_for(const lane_group& waiting) {
 
 // The world is at rest when nothing is left to do, and the nodes' periodic work has sent nothing.
 void environment::run() {
-  if (running_) return;  // called in a handler: the outer call continues
+  if (running_) return;  // A handler has called this, and the outer call will do the work.
   const running_mark mark(running_);
   idle_waits_ = 0;
   std::optional<std::uint64_t> sent_before;

@@ -1,4 +1,5 @@
-// For tests of programs that use gossamer: in-memory clients and virtual time, no port, no thread.
+// Lets a test run a gossamer program with in-memory clients and virtual time, without ports or
+// threads.
 //
 //     TEST(Chat, SendsAMessageToTheOtherClients) {
 //       gossamer::testing::server io;
@@ -10,17 +11,18 @@
 //     }
 //
 // Everything runs on the calling thread: whatever a client does, the server has answered when the
-// call returns, and nothing else ever happens by itself. Time stands still until `advance`; pings,
-// timeouts of acks and of joining, `server::after`, the age of recovery and CAF's own timeouts come
-// then, in order, each at its time. The same calls have the same outcome each time, ids included.
+// call returns, and nothing else ever happens by itself. Time stands still until `advance`, which
+// runs pings, the timeouts of acks and of joining, `server::after`, the expiry of recovery and
+// CAF's own timeouts, each at its time. The same calls always have the same outcome, ids included.
 //
-// A client speaks Engine.IO 4 over a WebSocket whose other end is memory: from the session upwards
-// it is the real server. What is below (HTTP's framing, engine middleware, polling, TLS,
-// compression) is not there, and `listen` returns errc::not_supported. `allow_request` is asked.
+// A client speaks Engine.IO 4 over a WebSocket in memory. From the session upwards, the server is
+// the real one. The layers below (HTTP's framing, engine middleware, polling, TLS, compression) are
+// left out, and `listen` returns errc::not_supported. `allow_request` is called.
 //
-// Runs on: one thread, the test's, which must be no lane: not inside handlers. Functions that a
-// test gives to `on` may use clients.
-// Errors: std::logic_error where a test expects what is not there; the text says what was.
+// Runs on: the test's thread, and not inside the server's handlers. Functions that a test gives to
+// `client::on` may use clients.
+// Errors: throws std::logic_error if a test expects something that has not happened. The message
+// says what happened instead.
 #pragma once
 
 #if __cplusplus < 202002L
@@ -60,24 +62,27 @@ struct answer_state;
 class wire;
 }  // namespace detail
 
-/// Time, and the servers that live in it. A cheap handle: copies are the same world.
+/// A virtual clock, and the servers that run by it. Copies of this cheap handle are the same world.
 class world {
  public:
   world();
 
-  /// Until nothing is left to be done at this time. Clients call it themselves; needed after the
-  /// test has called the server (`io.emit(...)`) or sent something to an actor.
-  /// Errors: std::logic_error if it does not come to rest, e.g. a handler that posts itself again.
+  /// Runs the servers until nothing is left to do at the present time. Clients call it themselves.
+  /// A test must call it after it has called the server (`io.emit(...)`) or sent a message to an
+  /// actor.
+  /// Errors: throws std::logic_error if the work never ends, as with a handler that posts itself
+  /// again.
   void run();
-  /// Lets time pass, and what is due on the way happen.
+  /// Moves the clock forward, and runs everything that becomes due on the way.
   void advance(std::chrono::nanoseconds interval);
   [[nodiscard]] std::chrono::steady_clock::time_point now() const;
-  /// Runs until `condition()` is true: for a test with threads or detached actors of its own. False
-  /// if it has not come true after this much of the real time.
+  /// Runs until `condition()` is true, for a test with threads or detached actors of its own.
+  /// Returns false if the condition is still false after `timeout` of real time.
   [[nodiscard]] bool run_until(const std::function<bool()>& condition,
                                std::chrono::milliseconds timeout = std::chrono::seconds(10));
 
-  /// For an actor system of the program's own, in this world; instead of gossamer::configure.
+  /// Prepares the program's own actor system for this world. Use it in place of
+  /// gossamer::configure.
   void configure(caf::actor_system_config& config, std::size_t lanes = 1);
 
  private:
@@ -85,29 +90,33 @@ class world {
   std::shared_ptr<detail::environment> environment_;
 };
 
-/// What a client says when it comes.
+/// The handshake and the behaviour of a new client.
 struct connect_options {
   std::string nsp = "/";
-  boost::json::value auth = nullptr;  // null: none; else an object
+  boost::json::value auth = nullptr;  // An object, or null to send no auth payload.
   std::vector<std::pair<std::string, std::string>> headers{};
-  std::string query{};  // behind `?EIO=4&transport=websocket`, e.g. `&token=1`
-  /// False: pings are not answered, so that the server misses the client after a while.
+  std::string query{};  // It is appended to `?EIO=4&transport=websocket`, as in `&token=1`.
+  /// If false, the client does not answer pings, so that the server closes it after the ping
+  /// timeout.
   bool answers_pings = true;
-  std::optional<std::size_t> lane{};  // which of the server's lanes; nothing: in turn
+  /// The index of the server's lane (event loop) that gets the client. By default, the lanes take
+  /// turns.
+  std::optional<std::size_t> lane{};
 };
 
-/// The rest of an HTTP request.
+/// The header fields and the body of an HTTP request.
 struct request_options {
   std::vector<std::pair<std::string, std::string>> headers{};
   std::string body{};
-  std::optional<boost::json::value> json{};  // the body instead, with its Content-Type
+  std::optional<boost::json::value> json{};  // If set, it replaces `body` and adds a Content-Type.
 };
 
 /// The answer of a route, which may come when time has passed or a client has answered.
 class pending_response {
  public:
   [[nodiscard]] bool arrived() const { return answer_->has_value(); }
-  /// Its whole content is in `body`. Errors: std::logic_error if it has not arrived.
+  /// Returns the response, with its whole content in `body`.
+  /// Errors: throws std::logic_error if the response has not arrived.
   [[nodiscard]] http::response get() const;
 
  private:
@@ -116,21 +125,23 @@ class pending_response {
       std::make_shared<std::optional<http::response>>();
 };
 
-/// A gossamer::server without port and threads. Of the options `lanes` is 1 unless told otherwise,
-/// so that handlers never run at the same time anyway; more lanes are run one after the other.
+/// A gossamer::server without ports and threads. The option `lanes` defaults to 1. Several lanes
+/// run one after the other, so handlers never run at the same time.
 class server : public gossamer::server {
  public:
   explicit server(const options& settings = {});
-  /// One of several servers with the same time. Those with `cluster.listen` (any text) are nodes of
-  /// one cluster, which runs the same code as in production over a network in memory. They share
-  /// rooms, server events, named actors, entities, presence and recoverable sessions. A node that
-  /// stops hands its entities and sessions over; time passes while it waits for one of its timers.
+  /// Makes one of several servers with the same clock. Servers with `cluster.listen` (any text) are
+  /// nodes of one cluster, which runs the same code as in production over a network in memory. They
+  /// share rooms, server events, named actors, entities, presence and recoverable sessions. A node
+  /// that stops hands its entities and sessions over; time passes while it waits for one of its
+  /// timers.
   explicit server(const world& test_world, const options& settings = {});
-  /// On the program's own actor system, configured by `world::configure`, which must outlive it.
+  /// Uses the program's own actor system, which `world::configure` has prepared. The system must
+  /// outlive the server.
   server(const world& test_world, caf::actor_system& system, const options& settings = {});
   ~server();
 
-  /// A client that has connected, or was refused: see `connected` and `refused`.
+  /// Connects a new client. Its `connected` and `refused` say whether the server has admitted it.
   [[nodiscard]] client connect(const connect_options& options = {});
 
   /// Calls the routes of `http()`, as a request such as `GET`, `/users/7?full=1` would. It waits up
@@ -138,7 +149,7 @@ class server : public gossamer::server {
   /// 501. Errors: std::logic_error if there is no answer by then.
   http::response request(std::string_view method, std::string_view target,
                          const request_options& options = {});
-  /// The same without waiting.
+  /// Works like `request`, but does not wait for the response.
   [[nodiscard]] pending_response start_request(std::string_view method, std::string_view target,
                                                const request_options& options = {});
 
@@ -162,13 +173,13 @@ class event {
   std::string name;
   args arguments;
 
-  /// One argument as a T. Errors: std::logic_error if it is not there or is no T.
+  /// Returns one argument as a T. Errors: throws std::logic_error if it is missing or not a T.
   template <class T>
   [[nodiscard]] T get(std::size_t index = 0) const;
   [[nodiscard]] std::size_t size() const { return arguments.size(); }
-  /// Does the server wait for an answer?
+  /// True if the server waits for an answer.
   [[nodiscard]] bool wants_answer() const { return id_.has_value(); }
-  /// Answers. Errors: std::logic_error if nobody waits for it.
+  /// Answers the event. Errors: throws std::logic_error if the server has not asked for an answer.
   template <class... Ts>
   void answer(const Ts&... values) const;
 
@@ -182,9 +193,9 @@ class event {
 class pending_answer {
  public:
   [[nodiscard]] bool arrived() const;
-  /// Errors: std::logic_error if it has not arrived.
+  /// Returns the answer's values. Errors: throws std::logic_error if the answer has not arrived.
   [[nodiscard]] args arguments() const;
-  /// Its first value as a T. Errors: as `arguments`, and if it is no T.
+  /// Returns one value of the answer as a T. Errors: as `arguments`, and if the value is not a T.
   template <class T>
   [[nodiscard]] T get(std::size_t index = 0) const;
 
@@ -193,38 +204,41 @@ class pending_answer {
   std::shared_ptr<detail::answer_state> state_;
 };
 
-/// Why the server refused a client, as its `connect_error` says.
+/// The content of the `connect_error` with which the server has refused a client.
 struct connect_refusal {
   std::string message;
-  boost::json::value data;  // null if there is none
+  boost::json::value data;  // Null if the refusal has no data.
 };
 
-/// One socket of a client. A cheap handle: copies are the same client. Lives until the server ends;
-/// dropping the handle closes nothing. Destroy it before its server or after, as you like.
+/// One socket of a client. Copies of this cheap handle are the same client, which lives until the
+/// server ends. Destroying a handle closes nothing, and is allowed before and after the server's
+/// end.
 class client {
  public:
   // -- state ------------------------------------------------------------------------------------
 
   [[nodiscard]] bool connected() const;
-  /// Errors: std::logic_error if it never was connected.
+  /// Returns the socket's id. Errors: throws std::logic_error if the client was never connected.
   [[nodiscard]] std::string id() const;
   [[nodiscard]] std::optional<connect_refusal> refused() const;
-  /// Why it is not connected any more, in the words of Socket.IO's own client: `io server
-  /// disconnect`, `io client disconnect`, `transport close`. Nothing if it is, or never was.
+  /// Returns the reason for the disconnect, in the words of Socket.IO's own client: `io server
+  /// disconnect`, `io client disconnect` or `transport close`. Returns nothing if the client is
+  /// connected, or has never been.
   [[nodiscard]] std::optional<std::string> disconnect_reason() const;
-  /// Did it come back with its session (connection_state_recovery)?
+  /// True if the client has got its session back by `connection_state_recovery`.
   [[nodiscard]] bool recovered() const;
 
   // -- to the server ----------------------------------------------------------------------------
 
-  /// Values of any kind that `socket.emit` takes, `gossamer::bytes` among them.
-  /// Errors: std::logic_error if it is not connected or the name is reserved.
+  /// Sends an event with any values that `socket.emit` takes, including `gossamer::bytes`.
+  /// Errors: throws std::logic_error if the client is not connected or the name is reserved.
   template <class... Ts>
   void emit(std::string_view name, const Ts&... values);
-  /// Asks for an answer, which may come at once or when time has passed.
+  /// Sends an event and asks for an answer, which may come at once or when time has passed.
   template <class... Ts>
   [[nodiscard]] pending_answer emit_with_ack(std::string_view name, const Ts&... values);
-  /// Asks, and expects an answer of type T at once. Errors: std::logic_error if there is none.
+  /// Sends an event, and returns its answer as a T.
+  /// Errors: throws std::logic_error unless such an answer comes at once.
   template <class T, class... Ts>
   [[nodiscard]] T ask(std::string_view name, const Ts&... values) {
     return emit_with_ack(name, values...).template get<T>();
@@ -234,40 +248,42 @@ class client {
                            const std::type_identity_t<Arguments>&... values) {
     return ask<Answer>(contract.name, values...);
   }
-  /// Bytes of a Socket.IO packet as they are, e.g. `2["event"]`: for what no client would send.
+  /// Sends a Socket.IO packet such as `2["event"]` unchecked, to test what no real client would
+  /// send.
   void send_raw(std::string_view packet);
 
   // -- from the server, in order ----------------------------------------------------------------
 
-  /// The next event, which must have this name. Errors: std::logic_error if there is none, or
-  /// another one: the text says which.
+  /// Takes the next event, which must have this name.
+  /// Errors: throws std::logic_error if no event waits, or if the next event has another name. The
+  /// message says which.
   event expect(std::string_view name);
-  /// The next event, if there is one.
+  /// Takes the next event, if one has arrived.
   std::optional<event> next();
-  /// How many there are that nobody has taken.
+  /// Returns the number of events that have arrived and that the test has not taken yet.
   [[nodiscard]] std::size_t waiting() const;
   void forget_events();
   /// From now on events of this name go to `handler` as they come, not to `expect`.
   void on(std::string name, const plain_function<void(const event&)>& handler);
 
-  // -- the end, and after it --------------------------------------------------------------------
+  // -- disconnecting and reconnecting -----------------------------------------------------------
 
-  /// Leaves its namespace, as `socket.disconnect()` of a client does.
+  /// Leaves the namespace, as `socket.disconnect()` of a real client does.
   void disconnect();
   /// Closes the connection, with all namespaces.
   void close();
-  /// The connection breaks.
+  /// Breaks the connection, without a close frame.
   void drop();
-  /// From now on the client takes nothing and says nothing, but its connection is there: pings stay
-  /// without answer, what is sent to it waits, volatile events are dropped. `thaw` ends it.
+  /// Stops the client's reading and answering until `thaw`, but keeps its connection open. Pings
+  /// get no answer, packets for the client wait, and volatile events are dropped.
   void freeze();
   void thaw();
-  /// Connects again, by a new connection, as the client would: with its session if the server keeps
-  /// them. Errors: std::logic_error if it is connected.
+  /// Opens a new connection, as a real client would. With `connection_state_recovery`, the client
+  /// asks for its session. Errors: throws std::logic_error if the client is connected.
   void reconnect();
-  /// The same, to another server of the same world, as a load balancer may choose one.
+  /// Reconnects to another server of the same world, as a load balancer may make a client do.
   void reconnect(server& target);
-  /// Another namespace on the same connection.
+  /// Joins another namespace on the same connection, and returns the new socket.
   [[nodiscard]] client join(std::string nsp, boost::json::value auth = nullptr);
 
  private:
@@ -276,7 +292,7 @@ class client {
   std::shared_ptr<detail::client_core> core_;
 };
 
-// -- what the templates call ----------------------------------------------------------------------
+// -- the implementation of the templates above ----------------------------------------------------
 
 namespace detail {
 
