@@ -55,7 +55,7 @@ presence_driver::presence_driver(std::string name, milliseconds linger,
 }
 
 void presence_driver::close() {
-  std::vector<change_handler> old_handlers;  // after the lock
+  std::vector<change_handler> old_handlers;  // The handlers are destroyed after the lock's release.
   const std::lock_guard lock(mutex_);
   is_closed_ = true;
   old_handlers.swap(handlers_);
@@ -172,7 +172,7 @@ time_point presence_driver::turn(time_point now) {
   if (limiter_.wake() <= now) core_.want_publication();
   auto effects = core_.tick(now);
   const auto publication = effects.published ? publication_of(*effects.published, now) : nullptr;
-  // A publication that the limiter has asked for is part of the tracker's time.
+  // If the limiter is overdue, the tracker already plans a publication, so only its time counts.
   const time_point due =
       limiter_.wake() <= now ? core_.wake() : std::min(core_.wake(), limiter_.wake());
   lock.unlock();
@@ -207,7 +207,8 @@ void presence_driver::publish(const std::shared_ptr<const presence_publication>&
           if (part.subscribers.push(publication)) send_slices(part);
         },
         publication->size_bytes, post_kind::data);
-    // The number of the next publication tells the lane what it has missed.
+    // A full lane misses this publication, and notices that from the number of the next
+    // publication.
     if (posted == post_result::full) change([this] { core_.want_publication(); });
   }
 }
@@ -247,7 +248,7 @@ void presence_driver::on_roster(const cluster::roster& members) {
 
 void presence_driver::on_message(const node_id& sender, bytes message) {
   auto decoded = room_presence::decode_presence_message(message.view());
-  // One turn follows all messages that have come together, because it looks at each peer.
+  // A turn looks at each peer, so messages that arrive together share one turn.
   if (decoded) change([&] { core_.receive(sender, std::move(*decoded), service_lane().now()); });
 }
 

@@ -1,4 +1,6 @@
-// One presence of a server: drives its `tracker`, and knows the user of each socket.
+// Implements one `gossamer::presence`, which lists the users in each room across all nodes. It
+// knows the user of each socket, and drives the pure `tracker`. A *publication* is one batch of
+// changes and lists for the subscribed sockets.
 //
 //     a socket's lane ── track, subscribe ──> tracker, under the mutex <══ the service lane, nodes
 //     all lanes: subscribers <── publications ── the service lane ──> the first lane: handlers
@@ -29,15 +31,15 @@ class presence_driver final : public node::service_driver {
  public:
   using change_handler = std::function<void(const presence_change&)>;
 
-  /// `nodes` may be null.
+  /// `nodes` is null without a cluster.
   presence_driver(std::string name, milliseconds linger, std::size_t snapshot_users_max,
                   bool sends_updates, lane_group& lanes,
                   std::shared_ptr<cluster::service_channel> nodes);
-  /// Nothing is sent or published any more. Call it while the lanes run.
+  /// Stops sending and publishing. Call it while the lanes run.
   void close() override;
   [[nodiscard]] const std::string& name() const { return name_; }
 
-  // <gossamer/presence.hpp> describes these.
+  // <gossamer/presence.hpp> describes the following functions.
   error_code track(const socket_ref& socket_handle, std::string_view room, std::string_view user,
                    std::string_view info);
   error_code update(const socket_ref& socket_handle, std::string_view room, std::string_view info);
@@ -47,19 +49,20 @@ class presence_driver final : public node::service_driver {
   void add_handler(change_handler handler);
 
  private:
-  /// The user of a socket by room; empty where it has only subscribed.
+  /// A socket's user in each of its rooms. The user is empty where the socket has only subscribed.
   using socket_rooms = std::map<std::string, std::string, std::less<>>;
   struct lane_part {
     std::shared_ptr<lane> home;
-    std::unordered_map<std::uint32_t, socket_rooms> sockets{};  // by slot, until the disconnect
+    /// The rooms of each socket by its slot, until the socket disconnects.
+    std::unordered_map<std::uint32_t, socket_rooms> sockets{};
     presence_subscribers subscribers{};
   };
 
   [[nodiscard]] lane_part& part_of(const socket_ref& socket_handle);
-  /// Null unless the socket is connected.
+  /// Returns the socket's rooms, and registers a new socket. Returns null unless it is connected.
   [[nodiscard]] socket_rooms* enter(const socket_ref& socket_handle);
   void end_entry(const socket_ref& socket_handle, const std::string& room, const std::string& user);
-  /// Calls `step()` under the mutex, and has the service lane follow up.
+  /// Calls `step()` under the mutex, and requests a turn of the service lane.
   template <class Step>
   void change(Step step);
   [[nodiscard]] presence_subscribers::list_request list_request();
@@ -68,7 +71,7 @@ class presence_driver final : public node::service_driver {
 
   // Run on: the service lane.
   time_point turn(time_point now) override;
-  /// Call it under the mutex.
+  /// Builds the next publication. Call it under the mutex.
   [[nodiscard]] std::shared_ptr<const presence_publication> publication_of(
       const std::vector<presence_change>& changes, time_point now);
   void publish(const std::shared_ptr<const presence_publication>& publication);

@@ -92,7 +92,7 @@ void presence_subscribers::ask_for_all_lists(const list_request& request_list) {
   }
 }
 
-// A publication that waits alone may have any size.
+// The bytes of the publication that is being sent do not count, so a single one may have any size.
 bool presence_subscribers::is_backlogged() const {
   return waiting_.size() > waiting_max ||
          waiting_bytes_ - waiting_.front()->size_bytes > waiting_bytes_max;

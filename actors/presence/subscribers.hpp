@@ -1,7 +1,7 @@
-// The sockets of one lane that get the events of presence.
+// Sends the lists of present users, and their changes, to the subscribed sockets of one lane.
 //
-// Publications are numbered. A socket gets the list from the first publication after it has
-// subscribed, and the changes from the later ones.
+// A *publication* is one numbered batch of lists and changes. A socket gets its room's list from
+// the first publication after it has subscribed, and the changes from later publications.
 //
 // A large room takes many writes, so a turn of the lane sends only a slice of the events.
 //
@@ -31,14 +31,15 @@ namespace gossamer::detail {
 struct presence_publication {
   std::uint64_t number = 0;
   std::vector<presence_change> diffs;
-  std::vector<presence_list> lists;          // of the rooms with new subscribers
-  std::vector<presence_list> renewed_lists;  // for the earlier subscribers, instead of a difference
-  std::size_t size_bytes = 0;                // in memory
+  std::vector<presence_list> lists;  // The lists of the rooms with new subscribers.
+  /// The lists that earlier subscribers get instead of a difference.
+  std::vector<presence_list> renewed_lists;
+  std::size_t size_bytes = 0;  // The publication's size in memory.
 };
 
 class presence_subscribers {
  public:
-  /// A slice has so many events. An event counts once more for each `bytes_per_event`.
+  /// The events that one turn sends. An event counts once more for each `bytes_per_event`.
   static constexpr std::size_t events_per_slice = 1000;
   static constexpr std::size_t bytes_per_event = 4096;
   static constexpr std::size_t waiting_max = 64;
@@ -47,36 +48,39 @@ class presence_subscribers {
   /// Asks for the list of a room, and returns the number of the publication that will have it.
   using list_request = std::function<std::uint64_t(std::string_view room)>;
 
-  /// Does nothing for a socket that has subscribed.
+  /// Subscribes the socket to the room, unless it has already subscribed.
   void add(const socket_ref& socket_handle, std::string_view room,
            const list_request& request_list);
   void remove(const socket_ref& socket_handle, std::string_view room);
-  /// True if no other publication waits. The caller then begins to call `send_slice`.
+  /// Queues a publication. Returns true if no other waits; the caller then begins to call
+  /// `send_slice`.
   [[nodiscard]] bool push(std::shared_ptr<const presence_publication> publication);
-  /// True if another call must follow, in a later turn. If a publication is missing, all sockets
-  /// get their lists again. Call it in a callback scope.
+  /// Sends some waiting events, and returns true if another call must follow in a later turn. If a
+  /// publication is missing, all sockets get their lists again. Call it in a callback scope.
   [[nodiscard]] bool send_slice(const list_request& request_list);
 
  private:
   struct subscriber {
     socket_ref socket_handle;
-    std::uint64_t first_publication = 0;  // publication
+    /// The number of the publication that has the socket's list.
+    std::uint64_t first_publication = 0;
   };
   /// A difference or a list, on its way to the subscribers of one room.
   struct outgoing_event {
-    std::string_view room;  // in the publication
+    std::string_view room;  // A view into the publication.
     std::string_view name;
     std::vector<subscriber> receivers;
     std::string json{};
     std::size_t next = 0;
     nsp_ref encoded_for{};
-    socketio::frame_set frames{};  // empty if the event cannot be encoded
+    socketio::frame_set frames{};  // Empty if the event cannot be encoded.
   };
 
-  /// The room's sockets whose first publication has this number, or else an earlier one.
+  /// Returns the room's subscribers whose first publication has this number if `are_new`, and
+  /// otherwise those with an earlier first publication.
   [[nodiscard]] std::vector<subscriber> receivers_of(std::string_view room, std::uint64_t number,
                                                      bool are_new) const;
-  /// The event with this index in the publication, or nothing after the last one.
+  /// Returns the publication's event with this index, or nothing if the index is past the end.
   [[nodiscard]] std::optional<outgoing_event> event_of(const presence_publication& publication,
                                                        std::size_t index) const;
   void send_next(outgoing_event& event) const;
@@ -86,10 +90,10 @@ class presence_subscribers {
   std::map<std::string, std::unordered_map<std::uint32_t, subscriber>, std::less<>> rooms_;
   std::deque<std::shared_ptr<const presence_publication>> waiting_;
   std::size_t waiting_bytes_ = 0;
-  // These belong to the first waiting publication.
+  // The next two members say how far the first waiting publication has been sent.
   std::optional<outgoing_event> current_;
   std::size_t next_index_ = 0;
-  std::uint64_t last_ = 0;  // the number of the publication before it
+  std::uint64_t last_ = 0;  // The number of the last finished publication.
 };
 
 }  // namespace gossamer::detail
