@@ -28,7 +28,7 @@ std::int32_t base64_value_of(char character) {
   return digit_values[static_cast<unsigned char>(character)];
 }
 
-// Decodes up to four characters. False if one is not in an alphabet.
+// Decodes up to four characters. Returns false if a character is in neither alphabet.
 bool decode_group(std::string_view group, char* output) {
   std::uint32_t bits = 0;
   for (const char character : group) {

@@ -7,7 +7,7 @@
 
 namespace gossamer {
 
-/// Prints the condition and its place to stderr, and aborts. Any thread.
+/// Prints the condition and its place to stderr, and aborts. Runs on: any thread.
 [[noreturn]] void check_failed(const char* condition, const char* file, int line) noexcept;
 
 }  // namespace gossamer

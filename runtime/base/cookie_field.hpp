@@ -1,5 +1,5 @@
-// Reads a request's `Cookie` field (RFC 6265). It takes what browsers send, and skips what is no
-// pair.
+// Reads a request's `Cookie` field (RFC 6265). It takes what browsers send, and skips parts that
+// are not `name=value` pairs.
 //
 // Pure.
 #pragma once
@@ -10,11 +10,11 @@
 
 namespace gossamer {
 
-/// The value of the first cookie of that name (names are case-sensitive), without its quotes,
-/// percent-decoded if that gives UTF-8.
+/// Returns the value of the first cookie with this case-sensitive name, without its quotes. The
+/// value is percent-decoded if that gives valid UTF-8.
 [[nodiscard]] std::optional<std::string> find_cookie(std::string_view field, std::string_view name);
 
-/// Takes the next pair off the front; false at the end.
+/// Takes the next cookie off the front of `rest`. Returns false if no cookie is left.
 [[nodiscard]] bool take_cookie(std::string_view& rest, std::string_view& name,
                                std::string_view& value);
 

@@ -1,4 +1,4 @@
-// The error category of a folder's `enum class errc`.
+// Makes the Boost error category for a folder's `enum class errc`, from a name and a function.
 //
 //     static const category_of<errc> instance("gossamer.rooms", text_of);
 #pragma once
@@ -10,7 +10,8 @@
 
 namespace gossamer {
 
-// Boost's base class has a protected, non-virtual destructor, so no code can delete through it.
+// The warning does not apply: the base class's destructor is protected, so no code can delete
+// through it.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wnon-virtual-dtor"
 template <class Errc>

@@ -1,6 +1,7 @@
-// Writes and reads the fields of a service's messages. One function describes a message for both:
+// Writes and reads the messages that services, such as entities, exchange between nodes. One
+// function lists a message's fields for both directions:
 //
-//     template <class Io> void fields(Io& io, find& m) { io(m.number, m.nsp); }
+//     template <class Io> void fields(Io& io, find& message) { io(message.number, message.nsp); }
 //
 // Integers are varints, texts and lists have their length in front, and a message begins with its
 // place in its variant. Bytes after the known fields are ignored, so later releases can add fields
@@ -52,7 +53,7 @@ class field_writer {
       put(value.size());
       for (const auto& item : value) put(item);
     } else {
-      fields(*this, const_cast<T&>(value));  // only reads it
+      fields(*this, const_cast<T&>(value));  // The cast is safe, because a writer changes nothing.
     }
   }
 };
@@ -110,7 +111,7 @@ template <class T>
   return bytes(writer.text);
 }
 
-/// Empty if the input is malformed.
+/// Reads the fields of a T. Returns nothing if the input is malformed.
 template <class T>
 [[nodiscard]] std::optional<T> read_fields(std::string_view input) {
   field_reader reader(input);
@@ -126,7 +127,8 @@ template <class... Ts>
   return bytes(writer.text);
 }
 
-/// Empty if the input is malformed, or of an unknown kind.
+/// Reads the alternative of Variant whose index is the input's first byte. Returns nothing if the
+/// input is malformed, or the index is unknown.
 template <class Variant, std::size_t Index = 0>
 [[nodiscard]] std::optional<Variant> read_message(std::string_view input) {
   if constexpr (Index == std::variant_size_v<Variant>) {

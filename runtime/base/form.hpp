@@ -1,4 +1,5 @@
-// Percent escapes (RFC 3986, 2.1) and `application/x-www-form-urlencoded` as WHATWG URL reads it.
+// Decodes percent escapes (RFC 3986, 2.1), and `application/x-www-form-urlencoded` as WHATWG URL
+// reads it.
 #pragma once
 
 #include <optional>
@@ -7,7 +8,7 @@
 
 namespace gossamer {
 
-/// The value of a hexadecimal digit; -1 for every other character.
+/// Returns the value of a hexadecimal digit, or -1 for any other character.
 [[nodiscard]] constexpr int hex_value(char character) {
   if (character >= '0' && character <= '9') return character - '0';
   if (character >= 'a' && character <= 'f') return character - 'a' + 10;
@@ -18,7 +19,7 @@ namespace gossamer {
 /// Decodes `+` to a space and %XX to a byte. Leaves an invalid escape unchanged. The result may be
 /// invalid UTF-8.
 [[nodiscard]] std::string form_decoded(std::string_view raw);
-/// Empty if a `%` lacks its two hexadecimal digits.
+/// Decodes %XX to a byte. Returns nothing if a `%` lacks its two hexadecimal digits.
 [[nodiscard]] std::optional<std::string> percent_decoded(std::string_view text);
 
 }  // namespace gossamer

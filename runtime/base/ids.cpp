@@ -27,9 +27,10 @@ unsigned value_of(char character) {
   return static_cast<unsigned>(std::max<int>(values[static_cast<unsigned char>(character)], 0));
 }
 
-constexpr std::size_t random_characters = 16;  // 96 bits
-constexpr std::size_t tag_offset = 16;         // 3 characters
-constexpr std::size_t lane_offset = 19;        // 1 character
+// An id has 16 random characters (96 bits), then 3 for the node's tag, and 1 for the lane.
+constexpr std::size_t random_characters = 16;
+constexpr std::size_t tag_offset = 16;
+constexpr std::size_t lane_offset = 19;
 
 }  // namespace
 

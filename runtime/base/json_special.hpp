@@ -11,8 +11,8 @@ namespace gossamer {
 
 enum class json_stops { special, special_or_multibyte };
 
-/// The first quote, backslash or control character, or also the first byte over 0x7f; `end` if
-/// there is none.
+/// Returns the position of the first quote, backslash or control character, or else `end`. With
+/// `special_or_multibyte`, it also stops at a byte over 0x7f.
 template <json_stops stops = json_stops::special>
 [[nodiscard]] const char* find_json_special(const char* cursor, const char* end) {
   constexpr std::uint64_t ones = 0x0101010101010101U;
@@ -28,6 +28,7 @@ template <json_stops stops = json_stops::special>
     if (matches != 0) return cursor + __builtin_ctz(static_cast<unsigned>(matches));
   }
 #endif
+  // This loop tests 8 bytes at once. If one of them matches, the last loop finds which.
   while (end - cursor >= 8) {
     std::uint64_t word = 0;
     std::memcpy(&word, cursor, 8);

@@ -32,7 +32,8 @@ void append_escaped_ascii(std::string& output, char character) {
   }
 }
 
-// Length of the UTF-8 or WTF-8 sequence at the start of `text`, 0 if there is none.
+// Returns the length of the multibyte UTF-8 or WTF-8 sequence at the start of `text`, or 0 if it is
+// invalid.
 std::size_t sequence_length(std::string_view text) {
   const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
   const unsigned lead = byte(0);
@@ -41,14 +42,14 @@ std::size_t sequence_length(std::string_view text) {
   for (std::size_t i = 1; i < length; ++i) {
     if ((byte(i) & 0xc0U) != 0x80U) return 0;
   }
-  if (lead == 0xe0 && byte(1) < 0xa0) return 0;  // overlong
-  if (lead == 0xf0 && byte(1) < 0x90) return 0;  // overlong
-  if (lead == 0xf4 && byte(1) > 0x8f) return 0;  // beyond U+10FFFF
+  if (lead == 0xe0 && byte(1) < 0xa0) return 0;  // The form is overlong.
+  if (lead == 0xf0 && byte(1) < 0x90) return 0;  // The form is overlong.
+  if (lead == 0xf4 && byte(1) > 0x8f) return 0;  // The code point is beyond U+10FFFF.
   return length;
 }
 
-// Length of the invalid bytes at the start of `text` that one U+FFFD replaces, as in all browsers
-// (Unicode 15, 3.9: maximal subparts).
+// Returns the number of invalid bytes at the start of `text` that one U+FFFD replaces, as in all
+// browsers (Unicode 15, 3.9: maximal subparts).
 std::size_t broken_length(std::string_view text) {
   const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
   const unsigned lead = byte(0);
@@ -68,7 +69,7 @@ std::size_t append_multibyte(std::string& output, std::string_view text) {
     return broken_length(text);
   }
   const auto byte = [&](std::size_t i) { return static_cast<unsigned char>(text[i]); };
-  if (byte(0) == 0xed && byte(1) >= 0xa0) {  // a surrogate
+  if (byte(0) == 0xed && byte(1) >= 0xa0) {  // The sequence is a surrogate.
     append_unicode_escape(output, 0xd000U | ((byte(1) & 0x3fU) << 6U) | (byte(2) & 0x3fU));
   } else {
     output += text.substr(0, length);

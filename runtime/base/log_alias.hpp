@@ -1,5 +1,5 @@
-// What a log shows in place of a session id, with which a reader could act as that client. The
-// socket id of a client of Engine.IO revision 3 is such an id too. Pure.
+// Keeps session ids out of logs, because whoever reads such an id can act as its client. The socket
+// id of a client of Engine.IO revision 3 is a session id too. Pure.
 #pragma once
 
 #include "runtime/base/siphash.hpp"
@@ -9,7 +9,7 @@
 
 namespace gossamer {
 
-/// The same for one id on all nodes.
+/// Returns a short hash to log in place of the id. All nodes compute the same hash.
 [[nodiscard]] inline std::string log_alias(std::string_view id) {
   return fmt::format("~{:08x}", siphash({}, id) >> 32U);
 }

@@ -1,4 +1,5 @@
-// Users' text as the value of a `name=value` field, in a log or on a terminal. Pure.
+// Quotes users' text for a `name=value` field in a log or on a terminal, so that the text cannot
+// fake other fields or control the terminal. Pure.
 #pragma once
 
 #include "gossamer/json_string.hpp"
@@ -11,7 +12,8 @@
 
 namespace gossamer {
 
-/// Takes valid JSON. Terminals also obey U+007F to U+009F, which JSON allows in its strings.
+/// Removes the line breaks from valid JSON, and escapes U+007F to U+009F. JSON allows these
+/// characters in strings, but terminals obey them.
 [[nodiscard]] inline std::string without_controls(std::string json) {
   std::erase_if(json, [](char c) { return c == '\r' || c == '\n'; });
   for (auto offset = json.find('\x7f'); offset != std::string::npos;
@@ -25,7 +27,8 @@ namespace gossamer {
   return json;
 }
 
-/// The text itself if it is one word, and otherwise a JSON string without control characters.
+/// Returns the text itself if it is one plain word, and otherwise a JSON string without control
+/// characters.
 [[nodiscard]] inline std::string log_field(std::string_view text) {
   const auto is_plain = [](char character) {
     return character > ' ' && character < 0x7f && character != '"' && character != '=' &&

@@ -1,4 +1,4 @@
-// Compares the HTTP fields Origin and Host. Pure.
+// Tells whether a request comes from a page of the same host, by its fields Origin and Host. Pure.
 #pragma once
 
 #include "gossamer/ascii.hpp"
@@ -8,7 +8,7 @@
 
 namespace gossamer {
 
-/// True if a page of this origin is on this host and port, by either scheme.
+/// True if `origin` names the same host and port as `host`, whether its scheme is http or https.
 [[nodiscard]] inline bool is_origin_of(std::string_view origin, std::string_view host) {
   const auto scheme_end = origin.find("://");
   if (scheme_end == std::string_view::npos || host.empty()) return false;

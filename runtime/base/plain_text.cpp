@@ -6,7 +6,8 @@
 namespace gossamer {
 namespace {
 
-// iconv would load a module of glibc, which the relocatable archive does not find on other systems.
+// This avoids iconv, which loads a module of glibc that gossamer's relocatable archive does not
+// find on other systems.
 std::optional<std::string> from_utf16(std::string_view bytes, bool is_big_endian) {
   if (bytes.size() % 2 != 0) return std::nullopt;
   std::u16string units;

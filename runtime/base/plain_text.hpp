@@ -1,4 +1,4 @@
-// Text as people's editors and shells save it.
+// Evens out the ways in which editors and shells save text: encodings, line ends and white space.
 //
 // Pure.
 #pragma once
@@ -9,14 +9,15 @@
 
 namespace gossamer {
 
-/// The content of a file in UTF-8, without a byte order mark. UTF-16 is converted if it has one.
-/// Anything else stays as it is; so do line ends.
+/// Returns a file's content without a byte order mark. UTF-16 with such a mark is converted to
+/// UTF-8. Other content, and all line ends, stay as they are.
 [[nodiscard]] std::string plain_text(std::string_view content);
 
-/// The text with LF and with CRLF at the ends of its lines, but not the spelling that it has.
+/// Returns the text once with LF and once with CRLF line ends, but leaves out a variant that equals
+/// `text`.
 [[nodiscard]] std::vector<std::string> with_other_line_ends(std::string_view text);
 
-/// Without white space, line ends included, at either end.
+/// Returns the text without white space and line ends at either end.
 [[nodiscard]] constexpr std::string_view stripped(std::string_view text) {
   constexpr std::string_view blanks = " \t\r\n";
   const auto first = text.find_first_not_of(blanks);

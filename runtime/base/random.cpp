@@ -9,8 +9,8 @@ namespace gossamer {
 
 std::uint64_t random_source::below(std::uint64_t bound) {
   GOSSAMER_CHECK(bound != 0);
-  const std::uint64_t threshold =
-      (0 - bound) % bound;  // draws below this would favour small numbers
+  // Draws below the threshold are rejected, because they would favour small results.
+  const std::uint64_t threshold = (0 - bound) % bound;
   for (;;) {
     const std::uint64_t drawn = next();
     if (drawn >= threshold) return drawn % bound;

@@ -7,19 +7,19 @@
 
 namespace gossamer {
 
-/// Where random bits come from. One object is used by one thread at a time.
+/// A source of random bits. One thread at a time may use an object.
 class random_source {
  public:
   virtual ~random_source() = default;
 
-  /// 64 uniform random bits.
+  /// Returns 64 uniform random bits.
   virtual std::uint64_t next() = 0;
 
-  /// A uniform number in [0, bound); `bound` must not be 0.
+  /// Returns a uniform number in [0, bound). `bound` must not be 0.
   std::uint64_t below(std::uint64_t bound);
 };
 
-/// The kernel's generator, buffered. Unpredictable: fit for ids, keys and nonces.
+/// The kernel's generator, with a buffer. It is unpredictable, so it suits ids, keys and nonces.
 class kernel_random final : public random_source {
  public:
   std::uint64_t next() override;
@@ -30,7 +30,7 @@ class kernel_random final : public random_source {
 };
 
 /// xoshiro256** seeded by splitmix64: the same seed gives the same numbers on every machine.
-/// Predictable: never for ids or keys of a running node.
+/// It is predictable, so never use it for the ids or keys of a running node.
 class seeded_random final : public random_source {
  public:
   explicit seeded_random(std::uint64_t seed);

@@ -1,4 +1,5 @@
-// Patterns of rooms, as in options and tokens: a name, or a prefix with `*` after it.
+// Matches rooms against the patterns in options and tokens. A pattern is a name, or a prefix with
+// `*` after it.
 //
 // Pure.
 #pragma once

@@ -41,7 +41,7 @@ shared_frame shared_frame::make(frame_kind kind, std::initializer_list<std::stri
   GOSSAMER_CHECK(size <= std::numeric_limits<std::uint32_t>::max());
 
   shared_frame frame;
-  // One allocation for the counter, the header and the payload.
+  // One allocation holds the reference count, the header and the payload.
   frame.rep_ = new (::operator new(sizeof(rep) + size)) rep;
   frame.rep_->size = static_cast<std::uint32_t>(size);
   frame.rep_->header_size = static_cast<std::uint8_t>(header_size);
@@ -72,11 +72,11 @@ shared_frame::filling::~filling() {
 
 void shared_frame::release() noexcept {
   if (rep_ == nullptr) return;
-  // The only owner needs no locked instruction.
+  // A sole owner skips the atomic decrement, which is a costly locked instruction.
   if (rep_->references.load(std::memory_order_acquire) == 1 ||
       rep_->references.fetch_sub(1, std::memory_order_acq_rel) == 1) {
     shared_frame compressed;
-    compressed.rep_ = rep_->second;  // drops this frame's reference
+    compressed.rep_ = rep_->second;  // Its destructor releases the compressed form.
     rep_->~rep();
     ::operator delete(rep_);
   }

@@ -1,4 +1,5 @@
-// SipHash-2-4 (Aumasson, Bernstein 2012). Pure.
+// Computes SipHash-2-4 (Aumasson, Bernstein 2012), a keyed hash that is equal on all machines.
+// Pure.
 #pragma once
 
 #include <array>

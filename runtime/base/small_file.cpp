@@ -21,7 +21,8 @@ unique_fd open_file(const std::string& path, int flags) {
   return unique_fd(::open(path.c_str(), flags | O_CLOEXEC, 0644));
 }
 
-// `size_hint` only saves allocations: files in /proc report a size of 0.
+// `size_hint` only saves allocations. It cannot end the reading, because files in /proc report a
+// size of 0.
 result<std::string> read_to_end(int fd, std::size_t bytes_max, std::size_t size_hint) {
   std::string content;
   content.reserve(std::min(size_hint, bytes_max));
@@ -81,7 +82,7 @@ result<void> replace_file(const std::string& path, std::string_view content) {
   const std::string new_path = path + ".new";
   if (const auto written = write_new(new_path, content); !written) return written;
   if (::rename(new_path.c_str(), path.c_str()) != 0) return last_error();
-  // The new name is in the folder, which has to be written too.
+  // The rename has changed the folder, so the folder must be synced to disk too.
   const unique_fd folder = open_file(path.substr(0, path.rfind('/') + 1), O_RDONLY | O_DIRECTORY);
   if (!folder || ::fsync(folder.get()) != 0) return last_error();
   return {};

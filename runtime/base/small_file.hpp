@@ -12,8 +12,8 @@
 
 namespace gossamer {
 
-/// Errors: also `file_too_large`, and `invalid_argument` if the path is not an ordinary file. Never
-/// waits for the writer of a pipe.
+/// Reads a whole file of at most `bytes_max`. Never waits for the writer of a pipe.
+/// Errors: also `file_too_large`, and `invalid_argument` if the path is not an ordinary file.
 [[nodiscard]] result<std::string> read_small_file(const std::string& path, std::size_t bytes_max);
 
 /// Like `read_small_file`, but also reads a pipe, such as a shell's `<(...)`, and waits for its
@@ -22,7 +22,8 @@ namespace gossamer {
     const std::string& path, std::size_t bytes_max = std::numeric_limits<std::size_t>::max());
 
 inline constexpr std::size_t text_file_bytes_max = std::size_t{1} << 20U;
-/// Reads a file or a pipe as `plain_text`. Errors: throws std::runtime_error with the reason.
+/// Reads a file or a pipe, and converts it with `plain_text`.
+/// Errors: throws std::runtime_error with the reason.
 [[nodiscard]] std::string read_text_file(const std::string& path);
 
 /// Replaces the content of a file, or makes the file. After a crash the file has either the old
@@ -31,7 +32,8 @@ inline constexpr std::size_t text_file_bytes_max = std::size_t{1} << 20U;
 /// may replace a file at a time.
 [[nodiscard]] result<void> replace_file(const std::string& path, std::string_view content);
 
-/// A number that changes when the file is changed, replaced, made or removed. Does not open it.
+/// Returns a number that changes when the file is changed, replaced, made or removed. Does not open
+/// the file.
 [[nodiscard]] std::size_t file_stamp(const std::string& path);
 
 }  // namespace gossamer

@@ -8,8 +8,9 @@
 
 namespace gossamer {
 
-/// The system's file of authorities. Null if there is none, or if one of the library's own
-/// `defaults` exists, so that a library that fits the system trusts nothing further.
+/// Returns the path of the system's file of authorities. Returns null if there is no such file, or
+/// if one of the library's own `defaults` exists, so that a library that fits the system trusts
+/// nothing further.
 [[nodiscard]] inline const char* authorities_instead_of(
     std::initializer_list<const char*> defaults) {
   for (const char* const path : defaults) {
@@ -18,7 +19,7 @@ namespace gossamer {
   for (const char* const file : {
            "/etc/ssl/certs/ca-certificates.crt",                 // Debian, Ubuntu, Arch
            "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem",  // Fedora, Red Hat
-           "/etc/pki/tls/certs/ca-bundle.crt",                   // their earlier releases
+           "/etc/pki/tls/certs/ca-bundle.crt",                   // older Fedora and Red Hat
            "/etc/ssl/ca-bundle.pem",                             // SUSE
            "/etc/ssl/cert.pem",
        }) {
@@ -27,7 +28,8 @@ namespace gossamer {
   return nullptr;
 }
 
-/// The same for OpenSSL, where the result takes the place of the folder. SSL_CERT_DIR replaces it.
+/// Returns the file that OpenSSL should trust in place of its default folder, or null. It is always
+/// null if SSL_CERT_DIR names a folder.
 [[nodiscard]] inline const char* authorities_for_openssl(const char* default_file,
                                                          const char* default_folder) {
   if (std::getenv("SSL_CERT_DIR") != nullptr) return nullptr;

@@ -1,6 +1,8 @@
-// The time types of gossamer. Time comes from a steady clock and is passed as an argument.
+// Brings in gossamer's time types, and reads the wall clock where a time must mean the same outside
+// this process, as in log lines, HTTP dates and a node's boot epoch.
 //
-// Pure parts never read a clock. Only log lines, HTTP dates and the boot epoch use the wall clock.
+// All other time comes from a steady clock. Pure parts get it as an argument, and never read a
+// clock.
 #pragma once
 
 #include "gossamer/chrono.hpp"

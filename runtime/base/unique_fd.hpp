@@ -1,4 +1,4 @@
-// The owner of a file descriptor.
+// Owns a file descriptor, so that it is closed on every path.
 #pragma once
 
 #include "gossamer/result.hpp"
@@ -23,7 +23,7 @@ class unique_fd {
     if (fd_ >= 0) ::close(fd_);
   }
 
-  /// -1 if it owns none.
+  /// Returns the fd, or -1 if this object owns none.
   [[nodiscard]] int get() const noexcept { return fd_; }
   [[nodiscard]] explicit operator bool() const noexcept { return fd_ >= 0; }
   /// Gives up the fd without closing it.
@@ -33,7 +33,7 @@ class unique_fd {
   int fd_ = -1;
 };
 
-/// Why the last system call failed.
+/// Returns `errno` as an error_code.
 [[nodiscard]] inline error_code last_error() noexcept {
   return {errno, boost::system::system_category()};
 }

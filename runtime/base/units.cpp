@@ -18,7 +18,7 @@ std::optional<std::int64_t> read_with_unit(std::string_view text,
   text.remove_prefix(digits.size());
   if (text.size() > 1 && text.front() == ' ') text.remove_prefix(1);
   const auto* const unit = std::ranges::find(units, text, &named_unit::name);
-  // Without a unit, `1.000` may well mean a thousand.
+  // A number without a unit must have no decimal point, because `1.000` may well mean a thousand.
   if ((unit == units.end() && !text.empty()) || digits.empty() || digits.size() > digits_max ||
       digits.ends_with('.') || std::ranges::count(digits, '.') > (text.empty() ? 0 : 1))
     return std::nullopt;

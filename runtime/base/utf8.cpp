@@ -28,8 +28,8 @@ constexpr bool continues(std::uint8_t byte) {
   return (byte & 0xc0U) == 0x80;
 }
 
-/// Length of the code point above 0x7f at `cursor`, or 0 if it is invalid. At least four bytes must
-/// be readable.
+/// Returns the length of the multibyte code point at `cursor`, or 0 if it is invalid. At least four
+/// bytes must be readable.
 std::size_t whole_code_point(const char* cursor) {
   const auto byte = [cursor](std::size_t i) { return static_cast<std::uint8_t>(cursor[i]); };
   const std::uint8_t lead = byte(0);
@@ -37,17 +37,20 @@ std::size_t whole_code_point(const char* cursor) {
   if (!continues(byte(1))) return 0;
   if (lead < 0xe0) return lead >= 0xc2 ? 2 : 0;
   if (lead < 0xf0) {
-    const unsigned top = (lead & 0x0fU) << 6U | second;  // the code point without its last 6 bits
-    const bool is_valid =
-        top >= 0x20 && (top < 0x360 || top > 0x37f);  // not overlong, no surrogate
+    // `top` is the code point without its last 6 bits. The ranges exclude overlong forms and
+    // surrogates.
+    const unsigned top = (lead & 0x0fU) << 6U | second;
+    const bool is_valid = top >= 0x20 && (top < 0x360 || top > 0x37f);
     return is_valid && continues(byte(2)) ? 3 : 0;
   }
-  const unsigned top = (lead & 0x0fU) << 6U | second;  // without its last 12 bits
+  // Here, `top` is the code point without its last 12 bits.
+  const unsigned top = (lead & 0x0fU) << 6U | second;
   const bool is_valid = top >= 0x10 && top <= 0x10f;
   return is_valid && continues(byte(2)) && continues(byte(3)) ? 4 : 0;
 }
 
-/// Skips valid code points that end before `end`. Stops at the first one that needs a closer look.
+/// Skips valid code points. Stops at an invalid one, and at a multibyte one in the last three
+/// bytes.
 const char* skip_whole(const char* cursor, const char* end) {
   while (cursor != end) {
     if (static_cast<std::uint8_t>(*cursor) < 0x80) {
@@ -62,27 +65,27 @@ const char* skip_whole(const char* cursor, const char* end) {
   return cursor;
 }
 
-/// What must follow the first byte of a code point above 0x7f: how many bytes, and the range of the
-/// first of them.
+/// Describes the bytes that must follow the first byte of a multibyte code point: their count, and
+/// the range of the second byte.
 struct follow {
-  std::uint8_t count;  // 0: no code point begins with this byte
+  std::uint8_t count;  // The count is 0 if no code point begins with that first byte.
   std::uint8_t low;
   std::uint8_t high;
 };
 
 follow follow_of(std::uint8_t first) {
-  if (first < 0xc2) return {0, 0, 0};  // a continuation byte, or the start of an overlong form
+  if (first < 0xc2) return {0, 0, 0};  // The byte is a continuation, or starts an overlong form.
   if (first < 0xe0) return {1, 0x80, 0xbf};
-  if (first == 0xe0) return {2, 0xa0, 0xbf};  // below is overlong
-  if (first == 0xed) return {2, 0x80, 0x9f};  // above are surrogates
+  if (first == 0xe0) return {2, 0xa0, 0xbf};  // A lower second byte would be overlong.
+  if (first == 0xed) return {2, 0x80, 0x9f};  // A higher second byte would be a surrogate.
   if (first < 0xf0) return {2, 0x80, 0xbf};
-  if (first == 0xf0) return {3, 0x90, 0xbf};  // below is overlong
+  if (first == 0xf0) return {3, 0x90, 0xbf};  // A lower second byte would be overlong.
   if (first < 0xf4) return {3, 0x80, 0xbf};
-  if (first == 0xf4) return {3, 0x80, 0x8f};  // above is over U+10FFFF
+  if (first == 0xf4) return {3, 0x80, 0x8f};  // A higher second byte would exceed U+10FFFF.
   return {0, 0, 0};
 }
 
-/// Length of the code point, or of the maximal invalid part, at the start of `text`.
+/// One code point, or one maximal run of invalid bytes, at the start of a text.
 struct step {
   std::size_t size;
   bool valid;

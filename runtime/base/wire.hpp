@@ -1,5 +1,5 @@
-// Fields of messages between nodes, written to a string and read from a view: varints, fixed
-// integers, short strings.
+// Writes the fields of messages between nodes to a string, and reads them from a view: varints,
+// fixed integers and short strings.
 //
 // Errors: functions neither throw nor return errors. `reader::failed()` is true after a bad field.
 #pragma once
@@ -18,7 +18,8 @@ inline void put_u8(std::string& output, std::uint8_t value) {
   output.push_back(static_cast<char>(value));
 }
 
-/// Big-endian, in at most 8 bytes. The fields of cluster messages are little-endian instead.
+/// Appends the lowest `bytes` bytes of `value`, at most 8, in big-endian order. The messages of
+/// runtime/cluster use little-endian instead.
 inline void put_fixed(std::string& output, std::uint64_t value, unsigned bytes) {
   std::array<char, 8> buffer{};
   for (unsigned i = 0; i < buffer.size(); ++i)
@@ -31,7 +32,7 @@ inline void put_node_id(std::string& output, const node_id& id) {
   put_fixed(output, id.low, 8);
 }
 
-/// LEB128: seven bits a byte, lowest first.
+/// Appends `value` as LEB128: seven bits in each byte, lowest first.
 inline void put_varint(std::string& output, std::uint64_t value) {
   for (; value >= 0x80; value >>= 7U) put_u8(output, static_cast<std::uint8_t>(value | 0x80U));
   put_u8(output, static_cast<std::uint8_t>(value));
@@ -67,7 +68,8 @@ class reader {
     const std::uint64_t high = fixed(8);
     return {high, fixed(8)};
   }
-  /// Refuses values over `max`, and encodings longer than ten bytes.
+  /// Reads a LEB128 number. Fails for a value over `max`, and for an encoding longer than ten
+  /// bytes.
   std::uint64_t varint(std::uint64_t max) {
     std::uint64_t value = 0;
     for (unsigned shift = 0; shift < 70; shift += 7) {

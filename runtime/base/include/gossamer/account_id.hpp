@@ -1,4 +1,5 @@
-// Whom a node charges for the resources that its clients share: a user, or else an address.
+// Identifies an account: the user, or else the client address, that a node charges for the
+// resources that its clients share. See docs/fairness.md.
 #pragma once
 
 #include <cstdint>

@@ -1,4 +1,5 @@
-// Letters, digits and blanks of ASCII, whatever the locale. Other bytes are none of them.
+// Classifies and converts ASCII letters, digits and blanks, whatever the locale. A byte over 0x7f
+// is in none of these classes.
 #pragma once
 
 #include <algorithm>
@@ -26,19 +27,18 @@ namespace gossamer {
   return is_digit(character) || (lower_case(character) >= 'a' && lower_case(character) <= 'z');
 }
 
-/// May it stand in a token of HTTP (RFC 9110, 5.6.2)?
+/// True if the character is allowed in a token of HTTP (RFC 9110, 5.6.2).
 [[nodiscard]] constexpr bool is_token_char(char character) {
   return is_alphanumeric(character) ||
          std::string_view("!#$%&'*+-.^_`|~").find(character) != std::string_view::npos;
 }
 
-/// Are both equal but for the case of letters?
 [[nodiscard]] constexpr bool equal_ignoring_case(std::string_view a, std::string_view b) {
   return std::equal(a.begin(), a.end(), b.begin(), b.end(),
                     [](char x, char y) { return lower_case(x) == lower_case(y); });
 }
 
-/// Without spaces and tabs at either end.
+/// Returns the text without spaces and tabs at either end.
 [[nodiscard]] constexpr std::string_view trimmed(std::string_view text) {
   while (text.starts_with(' ') || text.starts_with('\t')) text.remove_prefix(1);
   while (text.ends_with(' ') || text.ends_with('\t')) text.remove_suffix(1);

@@ -10,7 +10,7 @@
 
 namespace gossamer {
 
-/// A value whose copies share the same immutable bytes. Any thread.
+/// A value whose copies share the same immutable bytes. Any thread may use it.
 class bytes {
  public:
   bytes() = default;
@@ -25,7 +25,7 @@ class bytes {
   }
   ~bytes() { release(); }
 
-  /// `size` bytes that `fill(char*)` writes once, before the value is returned.
+  /// Allocates `size` bytes, and lets `fill(char*)` write them before they become immutable.
   template <class Fill>
   [[nodiscard]] static bytes filled(std::size_t size, Fill&& fill) {
     bytes buffer = uninitialized(size);

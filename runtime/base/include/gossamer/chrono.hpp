@@ -1,4 +1,4 @@
-// The time types of gossamer, all of a steady clock.
+// Short names for gossamer's time types, which all belong to the steady clock.
 #pragma once
 
 #include <chrono>

@@ -2,7 +2,8 @@
 //
 // A session id or socket id is 120 bits in the URL alphabet of base64 (A-Z a-z 0-9 - _), as
 // clients, proxies and sticky-session modules expect it: 96 random bits, 18 bits node tag, 6 bits
-// lane. Tag and lane are hints where to look first. They never replace the look-up.
+// lane. The tag and the lane only hint where to look for the session or socket first, and never
+// replace the look-up.
 #pragma once
 
 #include <array>
@@ -18,7 +19,7 @@ namespace gossamer {
 
 class random_source;
 
-/// The number of a lane in its node, 0 to 63.
+/// The number of a lane, which is one of a node's threads: 0 to 63.
 enum class lane_index : std::uint8_t {};
 inline constexpr std::size_t lane_count_max = 64;
 
@@ -34,7 +35,7 @@ struct node_id {
   std::uint64_t high = 0;
   std::uint64_t low = 0;
   auto operator<=>(const node_id&) const = default;
-  /// 32 lower-case hexadecimal digits.
+  /// Returns the id as 32 lower-case hexadecimal digits.
   [[nodiscard]] std::string text() const;
 };
 
@@ -46,7 +47,8 @@ class short_id {
   short_id() = default;
   [[nodiscard]] std::string_view text() const { return {characters_.data(), length}; }
   [[nodiscard]] std::string string() const { return std::string(text()); }
-  /// The node and lane that made the id, if gossamer made it.
+  /// These two return the node and the lane that made the id. They mean nothing for an id that
+  /// gossamer did not make.
   [[nodiscard]] node_tag tag() const;
   [[nodiscard]] lane_index lane() const;
   auto operator<=>(const short_id&) const = default;
@@ -67,7 +69,7 @@ class session_id : public short_id {
  public:
   session_id() = default;
   session_id(random_source& random, node_tag tag, lane_index lane) : short_id(random, tag, lane) {}
-  /// Empty if `text` does not look like an id.
+  /// Returns the id with this text, or nothing if the text has the wrong length or alphabet.
   [[nodiscard]] static std::optional<session_id> parse(std::string_view text);
 
  private:
@@ -85,7 +87,7 @@ class socket_id : public short_id {
   explicit socket_id(std::string_view text) : short_id(text) {}
 };
 
-/// Hash of an id for unordered containers: its random part.
+/// Hashes an id for unordered containers, by its first characters, which are random.
 struct short_id_hash {
   std::size_t operator()(const short_id& id) const noexcept;
 };

@@ -1,6 +1,6 @@
-// Strings in JSON text. Text inside the program is UTF-8 with one exception: an unpaired surrogate,
-// which JavaScript strings may contain, is stored as its three bytes in WTF-8. Writing converts it
-// back to `\udXXX`.
+// Writes text as a JSON string. Text inside the program is UTF-8 with one exception: an unpaired
+// surrogate, which JavaScript strings may contain, is stored as its three bytes in WTF-8. Writing
+// converts it back to `\udXXX`.
 #pragma once
 
 #include <string>

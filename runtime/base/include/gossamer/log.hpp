@@ -1,5 +1,5 @@
-// Log lines: one line per change of state, as key=value, written to a sink that the program
-// chooses.
+// Writes log lines to a sink that the program chooses. gossamer logs one line for each change of
+// state, with fields as key=value.
 //
 // gossamer has no global logger; each server gets its own. Log the type and size of a payload,
 // never its content. A control character in a line is written as `\x0a`, so that a client's text
@@ -15,6 +15,7 @@
 
 namespace gossamer {
 
+/// The levels are an ordered scale. A logger writes the lines of its own level and above.
 enum class log_level : std::uint8_t { debug, info, warn, error, off };
 
 /// Writes one finished line. It is called on any thread, on several at once, and must not block for
@@ -22,13 +23,13 @@ enum class log_level : std::uint8_t { debug, info, warn, error, off };
 /// stderr.
 using log_sink = std::function<void(log_level, std::string_view line)>;
 
-/// A level and a sink. Any thread. Copies share the sink. Never throws.
+/// A level and a sink, which copies share. Any thread may use a logger, and logging never throws.
 class logger {
  public:
-  /// Logs nothing.
+  /// Makes a logger that logs nothing.
   logger() = default;
   logger(log_level level, log_sink sink);
-  /// The same, for programs that want to turn logging off.
+  /// Returns a logger that logs nothing, for programs that want to turn logging off.
   [[nodiscard]] static logger none() { return {}; }
 
   [[nodiscard]] bool enabled(log_level level) const noexcept {
@@ -63,11 +64,12 @@ class logger {
   std::shared_ptr<const log_sink> sink_;
 };
 
-/// A sink that writes `LEVEL line` to stderr. It neither waits for the reader nor raises SIGPIPE:
-/// up to 1 MiB wait, and further lines are dropped.
+/// Returns a sink that writes `LEVEL line` to stderr. It neither waits for the reader nor raises
+/// SIGPIPE: up to 1 MiB of lines are queued, and further lines are dropped.
 [[nodiscard]] log_sink stderr_sink();
 
-/// The logger of a program that does not set one: warnings and errors on stderr.
+/// Returns the logger that applies unless a program sets another. It writes warnings and errors to
+/// stderr.
 [[nodiscard]] logger default_logger();
 
 }  // namespace gossamer

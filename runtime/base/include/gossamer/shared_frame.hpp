@@ -1,4 +1,5 @@
-// The bytes of one message to clients: encoded once, shared by all receivers, immutable.
+// Holds the immutable bytes of one message to clients, so that a broadcast is encoded once and
+// shared by all receivers.
 //
 // Layout in one allocation:
 //
@@ -22,7 +23,7 @@ namespace gossamer {
 
 enum class frame_kind : std::uint8_t { text, binary, raw };
 
-/// A counted pointer to an immutable frame. Any thread. A default-constructed one is empty.
+/// A counted pointer to an immutable frame, for any thread. By default it is empty.
 class shared_frame {
  public:
   shared_frame() = default;
@@ -47,18 +48,18 @@ class shared_frame {
   [[nodiscard]] std::string_view wire() const { return {rep_->data(), rep_->size}; }
   [[nodiscard]] std::string_view payload() const { return wire().substr(rep_->header_size); }
   [[nodiscard]] std::size_t size_bytes() const { return rep_ == nullptr ? 0 : rep_->size; }
-  /// The memory of this pointer, with its share of the frame. The shares of all pointers add up to
-  /// the frame's size.
+  /// Returns the memory of this pointer, plus an equal share of the frame's memory. So the results
+  /// for all pointers to a frame count that frame once.
   [[nodiscard]] std::size_t share_bytes() const {
     return rep_ == nullptr ? 0
                            : sizeof *this + (sizeof *rep_ + rep_->size) /
                                                 rep_->references.load(std::memory_order_relaxed);
   }
 
-  /// The compressed form of this frame. The first call makes it by `make(const shared_frame&)`,
-  /// which returns an empty frame if compression does not help. Other threads wait meanwhile, and
-  /// later calls return the same form. If there is no compressed form, or the frame is
-  /// `plain_only`, this returns the frame itself.
+  /// Returns the compressed form of this frame. The first call makes it by `make(const
+  /// shared_frame&)`, which returns an empty frame if compression does not help. Other threads wait
+  /// meanwhile, and later calls return the same form. If there is no compressed form, or the frame
+  /// is `plain_only`, this returns the frame itself.
   template <class Make>
   [[nodiscard]] shared_frame smaller(Make&& make) const {
     if (rep_->stage.load(std::memory_order_acquire) < made && begin_smaller()) {
@@ -77,7 +78,7 @@ class shared_frame {
   friend bool operator==(const shared_frame& a, const shared_frame& b) { return a.rep_ == b.rep_; }
 
  private:
-  // States of the compressed form.
+  // The stages of the compressed form. `plain` means that compression is forbidden.
   static constexpr std::uint8_t unmade = 0, making = 1, made = 2, plain = 3;
   struct adds_reference {};
   struct rep {
@@ -86,7 +87,7 @@ class shared_frame {
     std::uint8_t header_size = 0;
     frame_kind kind = frame_kind::raw;
     std::atomic<std::uint8_t> stage{unmade};
-    rep* second = nullptr;  // the compressed form; written by the thread that sets `made`
+    rep* second = nullptr;  // The compressed form, written by the thread that sets `made`.
     char* data() { return reinterpret_cast<char*>(this + 1); }
     [[nodiscard]] const char* data() const { return reinterpret_cast<const char*>(this + 1); }
   };
@@ -111,7 +112,8 @@ class shared_frame {
   shared_frame(rep& frame, adds_reference) noexcept : rep_(&frame) {
     rep_->references.fetch_add(1, std::memory_order_relaxed);
   }
-  /// True if the caller must make the compressed form, false if it exists already.
+  /// Returns true if the caller must make the compressed form. Returns false if another thread has
+  /// made it, after waiting for that thread.
   [[nodiscard]] bool begin_smaller() const;
   void release() noexcept;
 
