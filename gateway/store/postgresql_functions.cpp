@@ -8,7 +8,8 @@
 namespace gossamer::storage {
 namespace {
 
-/// A list with one item for each type. In `form`, `{0}` counts from 1, and `{1}` is the type.
+/// Returns a comma-separated list with one copy of `form` for each letter of `types`. In `form`,
+/// `{0}` counts from 1, and `{1}` is the SQL type.
 std::string column_list(std::string_view types, std::string_view form) {
   std::string text;
   for (std::size_t i = 0; i < types.size(); ++i) {
@@ -31,9 +32,10 @@ std::string in_plpgsql(const routine& definition, const routine_step& step) {
                              : fmt::format("IF a{} <> 0 THEN {} END IF;", step.condition, sql);
 }
 
-// Most of a step's time in PostgreSQL is its start. So if there are several writes, and none needs
-// a check or a least number, one statement does for all of them what the last two steps of that
-// routine do for each. A full join cannot be planned as a nested loop.
+// The fast path of the routine `write`. Most of a step's time in PostgreSQL is its start. So if
+// there are several writes, and none needs a check or a least number, one statement updates all
+// their rooms and inserts all their entries. It uses a full join, which cannot be planned as a
+// nested loop.
 constexpr std::string_view plain_writes = R"(
 IF cardinality($1) > 2 AND 0 = ALL($12) AND 0 = ALL($7) THEN RETURN QUERY
   WITH given AS (
@@ -70,11 +72,12 @@ IF current_setting('client_min_messages') = 'error' THEN
   PERFORM set_config('client_min_messages', 'warning', true); END IF;
 )";
 
-/// How long the rooms of a commit wait for the lock of one of them.
+/// How long a commit for several rooms waits for the lock of one room.
 constexpr milliseconds room_lock_timeout{250};
 
-// If a locked room has just had an entry, the lock is probably that of another node's commit, and
-// worth the wait. Otherwise a node could lose a busy room to the others time and again.
+// Wraps the steps so that they skip a locked room. But if the room has just had an entry, the lock
+// is probably that of another node's commit, and worth the wait. Without that wait, a node could
+// lose a busy room to other nodes time and again.
 std::string skipping_locked_rooms(const routine& definition, const std::string& steps) {
   return fmt::format(
       R"(IF a3 IS DISTINCT FROM locked_room THEN BEGIN
@@ -89,8 +92,9 @@ EXCEPTION WHEN lock_not_available THEN locked_room := a3; END; END IF;
       in_plpgsql(definition, {step_kind::result, 0, std::string(definition.if_locked)}));
 }
 
-// All steps of a stable function see one snapshot. Each query has one right index, but a plan that
-// is made while the tables are small would scan them.
+// A routine that only reads is STABLE, so that all its steps see one snapshot. Table scans are off:
+// each query has one right index, but a plan that is made while the tables are small would scan
+// them.
 postgresql_function function_for(const routine& definition, on_lock mode) {
   std::string steps;
   for (const routine_step& step : definition.steps) steps += in_plpgsql(definition, step) + "\n";

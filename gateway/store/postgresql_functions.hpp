@@ -1,4 +1,5 @@
-// The routines of schema.hpp as functions of PostgreSQL, which take an array for each argument.
+// Turns the routines of schema.hpp into functions of PostgreSQL, so that a whole transaction is one
+// statement. The functions take an array for each argument.
 //
 // A function's name ends with a hash of its text, so the nodes of two releases can share a schema.
 #pragma once
@@ -13,16 +14,17 @@
 namespace gossamer::storage {
 
 struct postgresql_function {
-  std::string name;    // without the schema
-  std::string create;  // the statement that creates it
-  std::string call;    // the statement that calls it
+  std::string name;    // The function's name without the schema.
+  std::string create;  // The statement that creates the function.
+  std::string call;    // The statement that calls the function.
 };
 
-/// A routine with `if_locked` has a function for each of these, and the others only for the first.
+/// What a function does when it meets a lock. A routine with `if_locked` has a function for each
+/// mode, and any other routine only for `wait`.
 /// `skip_room` is slower, because each row of arguments is a subtransaction.
 enum class on_lock : std::uint8_t { wait, wait_briefly, skip_room };
 
-/// The key has the name of the routine.
+/// The functions by the name of their routine and by their mode.
 using function_table = std::map<std::pair<std::string_view, on_lock>, postgresql_function>;
 [[nodiscard]] const function_table& postgresql_functions();
 

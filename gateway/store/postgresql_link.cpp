@@ -18,7 +18,7 @@ error error_in_result(const PGresult* response) {
     return std::string(text == nullptr ? "" : text);
   };
   const std::string state = field(PG_DIAG_SQLSTATE);
-  // The other fields may quote the content of an entry.
+  // Only the primary message is used, because the error's other fields may quote an entry.
   const std::string details =
       state.empty() ? in_one_line(PQresultErrorMessage(response)) : field(PG_DIAG_MESSAGE_PRIMARY);
   if (field(PG_DIAG_SEVERITY_NONLOCALIZED) != "ERROR" || state.starts_with("08") ||
@@ -36,7 +36,7 @@ void put_big_endian(std::string& output, std::uint64_t value, unsigned size_byte
   while (size_bytes-- != 0) output += static_cast<char>(value >> (8 * size_bytes));
 }
 
-/// One column in the binary format of an array.
+/// Encodes one column of the rows in PostgreSQL's binary format of an array.
 std::string array_of_column(std::span<const sql_row> rows, std::size_t column, bool has_numbers) {
   constexpr std::size_t bytea_oid = 17;
   constexpr std::size_t bigint_oid = 20;
@@ -82,7 +82,8 @@ bool has_decrypted_bytes(PGconn* connection) {
 
 }  // namespace
 
-// The name of the server's function is the same in all languages.
+// The receiver notices a cancelled wait for a standby. It recognises the warning by the server's
+// function that has raised it, whose name is the same in all languages.
 postgresql_link::postgresql_link(libpq_handle connection) : connection_(std::move(connection)) {
   PQsetNoticeReceiver(
       handle(),
@@ -139,8 +140,9 @@ void postgresql_link::give_up() {
               fmt::format("a query has had no result for {} s", query_timeout.count()));
 }
 
-// The timeout is one of silence, so that a large result may take longer. Encryption by GSSAPI also
-// holds bytes back, but cannot be asked for them, so no poll is long.
+// The timeout counts from the last traffic, so that a large result may take longer. Like TLS,
+// GSSAPI encryption hides received bytes from `poll`, but it cannot be asked for them. So each poll
+// is short.
 void postgresql_link::await_result() {
   constexpr int poll_ms = 100;
   for (time_point heard_at = clock::now();;) {

@@ -2,7 +2,7 @@
 //
 // Runs on: one thread at a time, which it blocks.
 // Limits: a query that is silent for `query_timeout` is given up. The next login cancels it.
-// Errors: throws `storage::error`. It is `interrupted` unless the outcome is certain.
+// Errors: throws `storage::error`, whose kind is `interrupted` unless the outcome is certain.
 #pragma once
 
 #include "gateway/store/postgresql_login.hpp"
@@ -18,7 +18,7 @@ struct pg_result;
 
 namespace gossamer::storage {
 
-/// Each query begins with this, so that nodes recognise it in pg_stat_activity.
+/// Each query begins with this text, so that nodes recognise their queries in pg_stat_activity.
 inline constexpr const char* query_mark = "/*gossamer*/";
 
 class postgresql_link {
@@ -36,7 +36,7 @@ class postgresql_link {
   /// Runs one statement that takes an array for each argument of the routine.
   std::vector<sql_row> call(const std::string& statement, const routine& definition,
                             std::span<const sql_row> arguments);
-  /// Runs statements, and returns the first row of the last one.
+  /// Runs statements, and returns the first row of the last statement.
   text_row execute(const std::string& statements);
 
  private:

@@ -15,7 +15,7 @@
 namespace gossamer::storage {
 namespace {
 
-/// Takes over a list of libpq. The result is empty for null.
+/// Converts libpq's list of options to a map, and frees the list. The map is empty for null.
 std::map<std::string, std::string> take_options(PQconninfoOption* list) {
   std::map<std::string, std::string> options;
   for (const auto* option = list; option != nullptr && option->keyword != nullptr; ++option)
@@ -39,7 +39,7 @@ std::string without_quoted_names(std::string_view message) {
   return rest;
 }
 
-// libpq has no code for a failed connection, but its verbose messages have that of the server.
+// libpq has no error code for a failed login, but its verbose messages have the server's code.
 // An unknown message is worth another attempt.
 fault fault_of_login(std::string_view whole_message) {
   const std::string message = without_quoted_names(whole_message);
@@ -67,7 +67,7 @@ std::vector<std::string> items_of_list(const std::string& list) {
   return items;
 }
 
-/// The result has one empty address for a Unix socket or an unknown name.
+/// Resolves a host's name. The result has one empty address for a Unix socket or an unknown name.
 std::vector<std::string> addresses_of_host(const std::string& host) {
   addrinfo hints{};
   hints.ai_socktype = SOCK_STREAM;
@@ -115,15 +115,16 @@ postgresql_url url_for_libpq(std::string_view text) {
   for (const auto& option : take_options(PQconninfoParse("", nullptr)))
     known_names.push_back(option.first);
   postgresql_url url = read_postgresql_url(text, known_names);
-  // The message of libpq would repeat the password.
+  // libpq's own error message is not used, because it would repeat the password.
   auto parts = take_options(PQconninfoParse(url.base.c_str(), nullptr));
   if (parts.empty() || parts["port"].find_first_not_of("0123456789, ") != std::string::npos)
     throw error(fault::unusable, "its URL has a malformed host or port");
-  // libpq would judge by what the server announces, and PgBouncer keeps that after a promotion.
+  // The connector finds the primary itself. libpq would judge by the role that the server
+  // announces, and PgBouncer keeps announcing the old role after a promotion.
   if (std::string& role = url.parameters["target_session_attrs"];
       role == "read-write" || role == "primary")
     role = "any";
-  // Before version 16, libpq takes this word for the name of a file.
+  // Before version 16, libpq takes the word `system` for the name of a file.
   if (std::string& authorities = url.parameters["sslrootcert"]; authorities == "system") {
     const char* file = std::getenv("SSL_CERT_FILE");
     if (file == nullptr || *file == '\0') file = authorities_instead_of({});
@@ -162,7 +163,7 @@ libpq_handle log_in(const postgresql_url& url, bool needs_cause) {
   return connection;
 }
 
-// A name may have its addresses in another order each time, so all its other ones stay.
+// A host's name may resolve in another order each time, so all other addresses of that host stay.
 bool skip_address(pg_conn* connection, postgresql_url& url) {
   auto options = take_options(PQconninfo(connection));
   auto hosts = items_of_list(options["host"]);

@@ -17,8 +17,9 @@ constexpr std::string_view our_tables = R"(
 constexpr std::string_view is_payload =
     "attname IN ('event', 'extra', 'state', 'attachments', 'timers')";
 
-// Without the settings for TCP, the server would keep the connections of a node that is cut off for
-// hours. Behind a pooler they would stay for other programs; a pooler announces a pid of its own.
+// Without the settings for TCP, the server would keep the connections of a cut-off node for hours.
+// Behind a pooler they are not set, because they would stay in force for other programs. A pooler
+// is recognised by announcing another pid than the backend's.
 constexpr std::string_view greeting = R"(
     SELECT current_setting('server_version') AS version,
       concat_ws(' ', extract(epoch FROM pg_postmaster_start_time()), current_database(),
@@ -49,15 +50,16 @@ constexpr std::string_view survey = R"(
         WHERE nspname = 'gossamer'), has_database_privilege(current_database(), 'CREATE')) AS creates
     FROM {})";
 
-// The lock's key is the text `gossamer`. A role that is given its schema needs no right to create
-// one.
+// The lock's key is the text `gossamer`. The schema is created only if it is missing, so a role
+// that is given its schema needs no right to create schemas.
 constexpr const char* begin_migration = R"(
     SET TRANSACTION ISOLATION LEVEL READ COMMITTED;
     SELECT pg_advisory_xact_lock(7453302847714452850);
     DO $$ BEGIN IF NOT EXISTS (SELECT FROM pg_namespace WHERE nspname = 'gossamer')
       THEN CREATE SCHEMA gossamer; END IF; END $$;)";
 
-// A role that could use or back up the store can still do so after the migration.
+// Copies the grants of `entries` to the added tables, so that a role that could use or back up the
+// store can still do so after the migration.
 constexpr const char* copy_grants = R"(
     DO $$ DECLARE given record; BEGIN
       FOR given IN SELECT acl.* FROM pg_class, aclexplode(coalesce(relacl, acldefault('r', relowner))) AS acl
@@ -66,9 +68,10 @@ constexpr const char* copy_grants = R"(
           CASE given.grantee WHEN 0 THEN 'PUBLIC' ELSE given.grantee::regrole::text END);
       END LOOP; END $$;)";
 
-// A backend that waits does not notice that its node has gone. A request of PQcancel would be lost
-// with the node or the network, and an unfinished one crashes PgBouncer 1.18. The function is open
-// to a role even if the view pg_stat_activity is not.
+// Returns the FROM clause that selects the queries which their nodes have given up. A backend that
+// waits does not notice that its node has gone. A request of PQcancel would be lost with the node
+// or the network, and an unfinished request crashes PgBouncer 1.18. A role may call
+// pg_stat_get_activity even if it may not read the view pg_stat_activity.
 std::string abandoned_queries() {
   constexpr milliseconds age = query_timeout - milliseconds(200);
   return fmt::format(R"(FROM pg_stat_get_activity(NULL) WHERE state = 'active' AND query LIKE '{}%'
@@ -77,7 +80,8 @@ std::string abandoned_queries() {
                      query_mark, age.count());
 }
 
-/// Returns nothing if the server refuses the query, as managed ones do with some functions.
+/// Runs a query. Returns nothing if the server refuses it, as managed servers do for some
+/// functions.
 std::optional<postgresql_link::text_row> try_query(postgresql_link& link,
                                                    const std::string& query) try {
   return link.execute(query);
@@ -86,8 +90,8 @@ std::optional<postgresql_link::text_row> try_query(postgresql_link& link,
   return std::nullopt;
 }
 
-/// Runs maintenance without which a connection is still usable. False if it has failed, even
-/// because of a lock.
+/// Runs maintenance without which a connection is still usable. Returns false if the statements
+/// fail, even because of a lock.
 bool try_maintenance(postgresql_link& link, const std::string& statements) try {
   link.execute(statements);
   return true;

@@ -14,7 +14,8 @@ constexpr std::size_t no_place = std::string_view::npos;
 constexpr std::string_view escaping_advice =
     "in a name or password, write @ as %40, / as %2F, & as %26 and % as %25";
 
-// These configure the pools and caches of other drivers. None chooses the data or the security.
+// These parameters are ignored. They configure the pools and caches of other drivers, and none
+// chooses the data or the security.
 constexpr auto foreign_parameters = std::to_array<std::string_view>(
     {"connection_limit", "pool_timeout", "socket_timeout", "pgbouncer", "statement_cache_size",
      "max_connection_lifetime", "max_idle_connection_lifetime", "supa", "workaround",
@@ -32,7 +33,7 @@ std::string decoded_part(std::string_view part, std::string_view label) {
   return *decoded;
 }
 
-/// Returns false unless the parameter is one that only another driver knows.
+/// Translates, ignores or refuses a parameter of another driver. Returns false for an unknown name.
 bool translate_parameter(const std::string& name, const std::string& value, postgresql_url& url) {
   if (name == "schema" || name == "currentSchema") {
     if (value != "public" && value != "gossamer")
@@ -60,7 +61,7 @@ bool translate_parameter(const std::string& name, const std::string& value, post
 void read_parameters(std::string_view query, std::span<const std::string> known_names,
                      postgresql_url& url) {
   while (!query.empty()) {
-    // A password with a raw `&` or `/` looks like further parameters, so these are not named.
+    // A password with a raw `&` or `/` looks like further parameters, so errors do not name those.
     const bool may_be_secret = url.parameters.contains("password") ||
                                url.parameters.contains("sslpassword") ||
                                query.find('@') != no_place;
@@ -94,7 +95,7 @@ void settle_verification(std::map<std::string, std::string>& parameters) {
       parameters.try_emplace("sslrootcert", parameters.extract("sslcert").mapped());
     parameters.try_emplace("sslrootcert", "system");
   }
-  // Anybody can get a certificate from a public authority, so only the name proves something.
+  // Anybody can get a certificate from a public authority, so the host's name must be verified too.
   const auto authorities = parameters.find("sslrootcert");
   if (authorities != parameters.end() && authorities->second == "system" &&
       parameters.try_emplace("sslmode", "verify-full").first->second != "verify-full")
@@ -131,7 +132,8 @@ postgresql_url read_postgresql_url(std::string_view text,
     text.remove_prefix(end + 1);
   }
   const std::string_view location = text.substr(0, text.find('?'));
-  // libpq would take a part of such a password for the host, and repeat it in its errors.
+  // The password has a raw `/`. libpq would take a part of it for the host, and show that in
+  // errors.
   if (location.find('@') != no_place)
     refuse_url(fmt::format("has an @ after a /; {}", escaping_advice));
   (void)decoded_part(location, "the host or the database");

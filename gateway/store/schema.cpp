@@ -58,7 +58,7 @@ CREATE TABLE IF NOT EXISTS gossamer.rules (
 constexpr std::string_view deletion_mark = R"(CASE WHEN replaces_seq IS NOT NULL THEN (SELECT 1
     FROM gossamer.deletions AS d WHERE d.room = gossamer.entries.room AND d.seq = gossamer.entries.seq) END)";
 
-/// A column of the room whose namespace and name are the arguments 2 and 3.
+/// Returns a subquery for a column of the room whose namespace and name are the arguments 2 and 3.
 std::string of_room(std::string_view column) {
   return fmt::format("(SELECT {} FROM gossamer.rooms WHERE nsp = ?2 AND name = ?3)", column);
 }
@@ -106,7 +106,7 @@ routine write_routine() {
             time_us = greatest(r.time_us + 1, now_us()), ordinal = r.ordinal + ?15,
             number = greatest(r.number + 1, ?7) * (1 - ?14),
             forgotten_seq = CASE ?14 WHEN 1 THEN r.seq + 1 ELSE r.forgotten_seq END)"},
-       // Restoring a dump of release 0.5 may leave the marks of later entries behind.
+       // Restoring a dump of release 0.5 may leave a stale deletion mark at the new entry's offset.
        {change, 8,
         "DELETE FROM gossamer.deletions WHERE room = " + of_room("id") +
             " AND seq = " + of_room("seq")},
@@ -126,8 +126,8 @@ routine write_routine() {
       "SELECT ?1, 4, 0, 0, 0, 0, 0, 0, 0, 0"};
 }
 
-// The first offset from argument 6 on that is within the size and the age. Any number of hidden
-// entries may wait for their removal, so it is a binary search.
+// Returns a subquery for the first offset from argument 6 on that is within the room's size and
+// age. Any number of hidden entries may wait for their removal, so it is a binary search.
 std::string first_kept_query() {
   const auto is_kept = [](std::string_view offset) {
     return fmt::format(R"(EXISTS (SELECT 1 FROM gossamer.entries AS k WHERE k.room = room_id
@@ -231,7 +231,8 @@ std::vector<routine> removal_routines() {
           ON CONFLICT (nsp, pattern, is_rule) DO UPDATE SET size = ?4, age_us = ?5)"}}}};
 }
 
-// A state may be large, so it is read after the commit that raises the fence.
+// An entity's state may be large, so `load` reads it only after `claim` has committed. `claim`
+// raises the fence, the number by which `save` refuses an earlier owner.
 std::vector<routine> entity_routines() {
   return {
       {"claim", true, "bbi", "i", {{change, 0, R"(
@@ -252,8 +253,8 @@ std::vector<routine> entity_routines() {
           ORDER BY due_ms LIMIT 100000)"}}}};
 }
 
-// The counter's lock makes the numbers visible in their order. They follow the clock, so that they
-// also grow after a backup is restored.
+// Each revocation gets a number from a counter in `meta`, whose lock makes the numbers visible in
+// their order. The numbers follow the clock, so that they also grow after a backup is restored.
 std::vector<routine> revocation_routines() {
   return {
       {"revoke",

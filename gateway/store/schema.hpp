@@ -1,7 +1,8 @@
-// The tables of a store, and the routines that use them, in the SQL that both databases share.
+// The tables of a store, and the routines that use them, in SQL that SQLite and PostgreSQL share.
 //
-// A *routine* runs its steps once for each row of arguments, all in one transaction. SQLite runs
-// them here. PostgreSQL has each routine as a function, so a node that pauses holds no lock there.
+// A *routine* runs its steps once for each row of arguments, all in one transaction. With SQLite,
+// this process runs the steps. PostgreSQL has each routine as a function, so a node that pauses
+// holds no lock there.
 //
 // In the texts, `?1` is an argument, `now_us()` the time in microseconds since 1970, and
 // `gossamer.` the prefix of a table. The tables are a stored format; docs/store.md describes them.
@@ -27,18 +28,19 @@ void check_version(std::uint64_t version);
 enum class step_kind : std::uint8_t {
   change,
   result,
-  final_result,  // If it returns a row, the later steps are skipped for these arguments.
+  final_result,  // If the step returns a row, the later steps are skipped for these arguments.
 };
 
 struct routine_step {
   step_kind kind;
-  std::size_t condition;  // If it is not 0, the step runs unless this argument is 0.
+  /// The number of the argument that must not be 0 for the step to run, or 0 if it always runs.
+  std::size_t condition;
   std::string sql;
 };
 
 struct routine {
   std::string_view name;
-  bool writes;  // Each step then returns at most one row.
+  bool writes;  // If true, each step returns at most one row.
   /// One letter for each column: `i` is a 64-bit integer, and `b` is bytes.
   std::string_view arguments;
   std::string_view results;

@@ -1,4 +1,4 @@
-// A connection to one of the two databases, which runs the routines of schema.hpp.
+// The interface of a connection to SQLite or PostgreSQL, which runs the routines of schema.hpp.
 //
 // Runs on: one thread at a time, which it blocks. Errors: throws `storage::error`.
 #pragma once
@@ -15,7 +15,7 @@
 
 namespace gossamer::storage {
 
-/// The routine says which member counts. NULL is read as 0, or as no bytes.
+/// An integer or bytes; the routine's column types say which. NULL is read as 0, or as no bytes.
 struct sql_value {
   // NOLINTBEGIN(google-explicit-constructor): rows are written as lists of their values
   sql_value(std::uint64_t value) : number(value) {}
@@ -30,12 +30,13 @@ class sql_connection {
  public:
   virtual ~sql_connection() = default;
   [[nodiscard]] virtual bool is_open() = 0;
-  /// Returns the rows of all steps. `expects_locks` saves the first wait for a locked room.
+  /// Runs a routine, and returns the rows of all steps. With `expects_locks`, it skips locked rooms
+  /// without first waiting for them.
   virtual std::vector<sql_row> run(const routine& definition, std::span<const sql_row> arguments,
                                    bool expects_locks) = 0;
 };
 
-/// Replaces each `pattern`, for the differences between the dialects.
+/// Replaces each `pattern` in the text. It adapts the shared SQL to a database's dialect.
 [[nodiscard]] inline std::string replace_all(std::string text, std::string_view pattern,
                                              std::string_view replacement) {
   for (auto offset = text.find(pattern); offset != std::string::npos;

@@ -19,7 +19,7 @@ class sql_connector {
   [[nodiscard]] virtual std::unique_ptr<sql_connection> connect(bool may_create) = 0;
   /// Makes the checks of `connect` without changing the store, and returns the database's version.
   [[nodiscard]] virtual std::string examine() = 0;
-  /// These two implement the functions of `detail::database`.
+  /// The next two functions implement their namesakes in `detail::database`.
   virtual void check_server() = 0;
   [[nodiscard]] virtual std::vector<std::string> warnings() const = 0;
 };
@@ -30,7 +30,7 @@ using url_reader = std::function<std::string()>;
 /// Errors: throws std::invalid_argument for a URL of neither kind, and whatever `read_url` throws.
 [[nodiscard]] std::unique_ptr<sql_connector> connector_for(url_reader read_url);
 [[nodiscard]] std::unique_ptr<sql_connector> sqlite_connector_for(std::string path);
-/// Each connection reads the URL again. If that throws, the last URL stays.
+/// Each new connection calls `read_url` again. If that call throws, the last URL stays in use.
 [[nodiscard]] std::unique_ptr<sql_connector> postgresql_connector_for(std::string url,
                                                                       url_reader read_url);
 

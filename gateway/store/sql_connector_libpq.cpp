@@ -26,8 +26,9 @@ class postgresql_connection final : public sql_connection {
                        arguments);
     };
     if (definition.if_locked.empty()) return call(on_lock::wait);
-    // The commits of other nodes may be slow, but they end, so only they are worth a long wait.
-    // A brief wait loses its place in the lock's queue, so the next commits do without one.
+    // The commits of other nodes may be slow, but they end, so only their locks are worth a long
+    // wait. A brief wait loses its place in the lock's queue, so the next commits wait long from
+    // the start.
     while (!expects_locks) {
       const bool waits_long = clock::now() < waits_long_until_;
       try {
@@ -43,7 +44,7 @@ class postgresql_connection final : public sql_connection {
 
   postgresql_link link;
   server_facts facts;
-  std::weak_ptr<const void> server;  // It expires when the node has moved on.
+  std::weak_ptr<const void> server;  // Expires when the node no longer uses this server.
 
  private:
   time_point waits_long_until_{};
@@ -90,7 +91,8 @@ class postgresql_connector final : public sql_connector {
     warnings_ = std::move(texts);
   }
 
-  // A file may be missing or empty for a moment while it is replaced.
+  // Keeps the last URL after an error, because the URL's file may be missing or empty for a moment
+  // while it is replaced.
   std::string current_url() {
     const std::lock_guard lock(mutex_);
     try {
@@ -151,7 +153,8 @@ class postgresql_connector final : public sql_connector {
     throw error(fault::unreachable, causes + "no other server of the URL answers");
   }
 
-  /// Returns false for a server that is read-only, or that a promoted standby has succeeded.
+  /// Makes the connection's server the current one. Returns false instead for a server that is
+  /// read-only, or that a promoted standby has succeeded.
   bool adopt_server(postgresql_connection& connection) {
     const auto is_current = [&] {
       return identity_ != nullptr && *identity_ == connection.facts.identity;
@@ -179,11 +182,11 @@ class postgresql_connector final : public sql_connector {
   const url_reader read_url_;
   std::atomic<bool> has_tried_{false};
   std::atomic<bool> has_sought_successor_{false};
-  mutable std::mutex mutex_;  // guards the members below
+  mutable std::mutex mutex_;  // Guards the members below.
   std::string url_;
   std::string url_warning_;
   std::vector<std::string> warnings_;
-  std::shared_ptr<const std::string> identity_;  // of the current server, if there is one
+  std::shared_ptr<const std::string> identity_;  // The identity of the current server, or null.
   timeline timeline_;
 };
 

@@ -38,7 +38,7 @@ fault fault_of_sqlite(int code) {
 
 class sqlite_connection final : public sql_connection {
  public:
-  /// It reads nothing yet.
+  /// Opens the file, but reads nothing from it yet.
   sqlite_connection(const std::string& path, bool may_create) : path_(path), paths_(path) {
     sqlite3* handle = nullptr;
     const int code = sqlite3_open_v2(
@@ -73,8 +73,8 @@ class sqlite_connection final : public sql_connection {
     (void)unsaved->save();
   }
 
-  /// True if another connection has the database open with a write-ahead log. This one is of no
-  /// further use afterwards.
+  /// True if another connection has the database open with a write-ahead log. This connection is of
+  /// no further use afterwards.
   [[nodiscard]] bool is_shared() {
     lock_deadline_ = {};
     return sqlite3_exec(db_.get(), "PRAGMA locking_mode = EXCLUSIVE; PRAGMA schema_version",
@@ -95,7 +95,8 @@ class sqlite_connection final : public sql_connection {
     return (is_store ? "" : create_tables()) + (counts[2].number == 2 ? "" : create_added_tables());
   }
 
-  /// Returns the files that the connection then has open.
+  /// Turns the write-ahead log on, and creates missing tables. Returns the files that the
+  /// connection then has open.
   [[nodiscard]] sqlite_files prepare_file(bool may_create) const {
     const std::string missing = missing_tables(may_create);
     // This change of mode does not call the busy handler.
@@ -240,7 +241,7 @@ class sqlite_connector final : public sql_connector {
     return fmt::format("SQLite {}", sqlite3_libversion());
   }
 
-  // Each use of a connection checks its files.
+  // There is nothing to do, because each use of a connection checks its files.
   void check_server() override {}
 
   [[nodiscard]] std::vector<std::string> warnings() const override {
@@ -248,7 +249,8 @@ class sqlite_connector final : public sql_connector {
   }
 
  private:
-  // A database is corrupted by the log of another one, and by two logs at once.
+  // Waits until a new connection would share its files with all open connections, or throws. A
+  // database is corrupted by another database's write-ahead log, and by two logs at once.
   void await_matching_files() const {
     const sqlite_paths paths(path_);
     if (!database_ && paths.has_only_log())
@@ -284,8 +286,8 @@ class sqlite_connector final : public sql_connector {
 
   const std::string path_;
   const std::shared_ptr<deleted_logs> unsaved_ = std::make_shared<deleted_logs>();
-  std::mutex mutex_;  // guards the members below
-  file_id database_;  // as the first connection has found it
+  std::mutex mutex_;  // Guards the members below.
+  file_id database_;  // The database file that the first connection has opened.
   std::weak_ptr<const sqlite_files> open_files_;
 };
 

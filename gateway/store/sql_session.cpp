@@ -12,12 +12,13 @@ std::uint64_t flag(bool is_set) {
   return is_set ? 1 : 0;
 }
 
-/// Keeps a number from outside positive in SQL, also after a sum.
+/// Caps a number from outside, so that it stays positive as a signed SQL integer, also after a sum.
 std::uint64_t bounded(std::uint64_t number) {
   return std::min(number, std::uint64_t{1} << 62U);
 }
 
-// The JSON has a column of its own, so that people can query it.
+// Returns the arguments of the routine `write`, which schema.cpp lists. The event's JSON has a
+// column of its own, so that people can query it.
 sql_row arguments_of(std::size_t index, const bytes& nsp, const log_write& change) {
   const auto event =
       room_history::decode_event(change.content.view()).value_or(room_history::stored_event());
@@ -42,6 +43,7 @@ sql_row arguments_of(std::size_t index, const bytes& nsp, const log_write& chang
           flag(change.is_deletion)};
 }
 
+// Converts a result of the routine `read`, whose columns `page_query` in schema.cpp selects.
 log_row log_row_in(const sql_row& columns) {
   log_row row{{columns[2].number, columns[3].number},
               columns[4].number,

@@ -1,4 +1,5 @@
-// Implements `storage::session` by the routines of schema.hpp, for either database.
+// Implements `storage::session` for SQLite and PostgreSQL: converts requests to the arguments of
+// the routines in schema.hpp, and their rows to results.
 #pragma once
 
 #include "gateway/store/sql_connection.hpp"

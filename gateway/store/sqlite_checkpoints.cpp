@@ -6,7 +6,8 @@
 
 namespace gossamer::storage {
 
-// SQLite's own handler waits longer and longer, so a busy node would starve the others.
+// The pause is constant. SQLite's own busy handler waits longer and longer, so a busy node would
+// starve the other nodes.
 bool await_lock(time_point deadline) {
   std::this_thread::sleep_for(std::chrono::microseconds(500));
   return clock::now() < deadline;
@@ -49,8 +50,8 @@ bool sqlite_checkpoints::lock_out_writers() {
   return false;
 }
 
-// The longer the log is, the longer the writers wait for readers. They do not wait twice for one
-// that takes very long, such as a backup.
+// The longer the log is, the longer the checkpoint, and with it all writers, waits for readers. It
+// does not wait twice for a reader that takes very long, such as a backup.
 void sqlite_checkpoints::copy_log() {
   const milliseconds patience(std::min(log_frames_ / 100, 200));
   const time_point deadline = clock::now() + patience;

@@ -31,7 +31,8 @@ class sqlite_checkpoints {
   sqlite_checkpoints(const sqlite_checkpoints&) = delete;
   sqlite_checkpoints& operator=(const sqlite_checkpoints&) = delete;
 
-  /// Call it after each commit. It may wait some tenths of a second for writers and readers.
+  /// Makes a checkpoint if the log is long enough. Call it after each commit. It may wait some
+  /// tenths of a second for writers and readers.
   void run_if_due();
 
  private:
@@ -42,23 +43,25 @@ class sqlite_checkpoints {
 
   sqlite3* const connection_;
   sqlite_handle lock_holder_;
-  int log_frames_ = 0;  // the log's length after this connection's latest commit
+  int log_frames_ = 0;  // The log's length after this connection's latest commit.
   int due_frames_ = usual_frames;
   int held_up_at_ = -1;  // A reader has held the last checkpoint up at this frame.
 };
 
-/// Commits to a deleted log exist only as long as a connection has it open. So this keeps such
-/// connections until their log is in the database, which a reader can delay. Runs on: any thread.
+/// Commits to a deleted log exist only as long as a connection has the log open. So this class
+/// keeps such connections until their log is in the database, which a reader can delay.
+/// Runs on: any thread.
 class deleted_logs {
  public:
   /// `is_log_present` says that only the log's index has been deleted.
   void add(sqlite_handle connection, bool is_log_present);
-  /// Makes one attempt, and returns true if no connection is left.
+  /// Tries once to copy each log into the database, and returns true if no connection is left.
   [[nodiscard]] bool save();
 
  private:
   std::mutex mutex_;
-  std::vector<std::pair<sqlite_handle, int>> connections_;  // with the mode of the checkpoint
+  /// Each connection with the mode of its checkpoint.
+  std::vector<std::pair<sqlite_handle, int>> connections_;
 };
 
 }  // namespace gossamer::storage

@@ -11,7 +11,8 @@
 namespace gossamer::storage {
 namespace {
 
-// It asks for no times. Since Linux 6.13, reading them makes the next write update the inode.
+// The call asks for no timestamps. Since Linux 6.13, reading them makes the next write update the
+// inode.
 file_id id_of_file(const std::string& path) {
   struct statx status {};
   if (::statx(AT_FDCWD, path.c_str(), 0, STATX_INO, &status) != 0) return std::nullopt;
@@ -20,7 +21,7 @@ file_id id_of_file(const std::string& path) {
 
 }  // namespace
 
-// SQLite keeps the other two files beside the target of a symbolic link.
+// SQLite keeps the -wal and -shm files beside the target of a symbolic link.
 sqlite_paths::sqlite_paths(std::string path) : database_(std::move(path)) {
   constexpr int links_max = 40;
   std::error_code ignored;

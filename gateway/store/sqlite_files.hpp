@@ -31,12 +31,13 @@ class sqlite_paths {
   [[nodiscard]] bool has_only_log() const;
   /// Creates a missing database as an empty file. SQLite itself would let all users read it.
   void create_database() const;
-  /// The ways in which this place could separate the database from its log or its locks.
+  /// Returns a warning for each way in which the file's location could separate the database from
+  /// its log or its locks.
   [[nodiscard]] std::vector<std::string> warnings() const;
 
  private:
   std::string database_;
-  std::string target_;  // where the database is if its path is a symbolic link
+  std::string target_;  // The database's path after following symbolic links.
   std::string log_;
   std::string index_;
 };

@@ -35,7 +35,8 @@ class sql_database final : public detail::database {
   }
 
  private:
-  // The caller's own query has not been sent, so its outcome is not in doubt.
+  // An interrupted login counts as `unreachable`: the caller's own query has not been sent, so its
+  // outcome is not in doubt.
   static storage::error as_login_error(storage::error exception) {
     if (exception.kind == storage::fault::interrupted) exception.kind = storage::fault::unreachable;
     return exception;
