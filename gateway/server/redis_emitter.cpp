@@ -97,9 +97,9 @@ redis_emitter redis_emitter::volatile_() const {
   changed->set("volatile", true);
   return {*this, changed};
 }
-redis_emitter redis_emitter::compress(bool is_enabled) const {
+redis_emitter redis_emitter::compress(bool enabled) const {
   auto changed = std::make_shared<choice>(*choice_);
-  changed->set("compress", is_enabled);
+  changed->set("compress", enabled);
   return {*this, changed};
 }
 

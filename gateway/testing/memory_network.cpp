@@ -110,8 +110,8 @@ class memory_network::endpoint final : public node::node_network {
 
   /// Calls `action` with the endpoint at `destination`, on that endpoint's service lane. Does
   /// nothing if the endpoint has ended.
-  template <class What>
-  void post(const address& destination, What action) {
+  template <class Action>
+  void post(const address& destination, Action action) {
     const auto entry = network_->endpoints_.find(destination);
     if (entry == network_->endpoints_.end()) return;
     (void)entry->second->lanes_.service().post(

@@ -76,7 +76,7 @@ void shared_frame::release() noexcept {
   if (rep_->references.load(std::memory_order_acquire) == 1 ||
       rep_->references.fetch_sub(1, std::memory_order_acq_rel) == 1) {
     shared_frame compressed;
-    compressed.rep_ = rep_->second;  // Its destructor releases the compressed form.
+    compressed.rep_ = rep_->compressed;  // Its destructor releases the compressed form.
     rep_->~rep();
     ::operator delete(rep_);
   }

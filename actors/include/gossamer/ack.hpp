@@ -30,24 +30,24 @@ class ack {
   template <class... Ts>
   error_code operator()(const Ts&... values) const {
     if (!first_use()) return {};
-    return detail::answer(state_->to, state_->id, args_builder(values...).view());
+    return detail::answer(state_->target, state_->id, args_builder(values...).view());
   }
   /// Answers with a failure, like a handler that returns it.
   void fail(const failure& error) const {
-    if (first_use()) detail::answer_failure(state_->to, state_->id, "ack", error);
+    if (first_use()) detail::answer_failure(state_->target, state_->id, "ack", error);
   }
   void fail(const error_code& error) const { fail(failure(error)); }
 
  private:
   struct state {
     state(const detail::socket_ref& socket_handle, socketio::ack_id event_id)
-        : to(socket_handle), id(event_id) {}
-    detail::socket_ref to;
+        : target(socket_handle), id(event_id) {}
+    detail::socket_ref target;
     socketio::ack_id id;
-    std::atomic<bool> used{false};
+    std::atomic<bool> is_used{false};
   };
   /// Marks the ack as used. Returns true if the client waits for an answer and has got none yet.
-  [[nodiscard]] bool first_use() const { return wanted() && !state_->used.exchange(true); }
+  [[nodiscard]] bool first_use() const { return wanted() && !state_->is_used.exchange(true); }
   std::shared_ptr<state> state_;
 };
 
@@ -103,10 +103,10 @@ class next {
   struct state {
     explicit state(done_handler handler) : done(std::move(handler)) {}
     done_handler done;
-    std::atomic<bool> used{false};
+    std::atomic<bool> is_used{false};
   };
   void call(admission decision) const {
-    if (!state_->used.exchange(true)) std::exchange(state_->done, nullptr)(std::move(decision));
+    if (!state_->is_used.exchange(true)) std::exchange(state_->done, nullptr)(std::move(decision));
   }
   std::shared_ptr<state> state_;
 };

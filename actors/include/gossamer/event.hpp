@@ -96,8 +96,8 @@ constexpr bool is_answer() {
   if constexpr (std::is_void_v<Answer>) {
     return sizeof...(Given) == 0;
   } else {
-    using wanted = std::conditional_t<is_values<Answer>::value, Answer, values<Answer>>;
-    return same_in_json<values<Given...>, wanted>::value;
+    using expected_values = std::conditional_t<is_values<Answer>::value, Answer, values<Answer>>;
+    return same_in_json<values<Given...>, expected_values>::value;
   }
 }
 

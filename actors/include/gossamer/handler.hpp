@@ -181,18 +181,18 @@ struct plain_handler<ordered_handler<F>> {
 /// Compiles only if the handler suits the event.
 template <class Handler, class Answer, class... Arguments>
 constexpr void check_handler(const typed_event<Answer, Arguments...>&) {
-  using own = signature<typename plain_handler<Handler>::type>;
-  using parameters = typename own::parameters;
-  using given = typename answered<typename own::result>::type;
+  using handler_signature = signature<typename plain_handler<Handler>::type>;
+  using parameters = typename handler_signature::parameters;
+  using answer_type = typename answered<typename handler_signature::result>::type;
   static_assert(takes<parameters, types<Arguments...>>::value,
                 "gossamer: this handler takes other types than its event has");
   constexpr bool has_ack = takes_ack(parameters());
-  static_assert(!has_ack || std::is_void_v<given>,
+  static_assert(!has_ack || std::is_void_v<answer_type>,
                 "gossamer: a handler that takes an ack answers with it, and returns nothing");
   constexpr bool ack_suits = []<class... Ps>(types<Ps...>) {
     return ((std::is_same_v<Ps, ack> || std::is_same_v<Ps, typed_ack<Answer>>) || ...);
   }(parameters());
-  static_assert(has_ack ? ack_suits : same_in_json<given, Answer>::value,
+  static_assert(has_ack ? ack_suits : same_in_json<answer_type, Answer>::value,
                 "gossamer: this handler answers with another type than its event has");
 }
 

@@ -301,8 +301,8 @@ class room_handle {
  public:
   room_handle(const detail::nsp_ref& nsp_handle, std::string name)
       : nsp_(nsp_handle), name_(std::move(name)) {}
-  room_handle(const detail::nsp_core& nsp_handle, std::string name)
-      : nsp_(detail::ref_of(nsp_handle)), name_(std::move(name)) {}
+  room_handle(const detail::nsp_core& core, std::string name)
+      : nsp_(detail::ref_of(core)), name_(std::move(name)) {}
 
   [[nodiscard]] std::string nsp() const { return detail::name_of(nsp_); }
   [[nodiscard]] const std::string& name() const { return name_; }

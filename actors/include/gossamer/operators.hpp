@@ -122,7 +122,7 @@ class emitter {
     return sender().emit_with_ack(std::forward<Ts>(event_and_values)...);
   }
   [[nodiscard]] auto volatile_() const { return sender().volatile_(); }
-  [[nodiscard]] auto compress(bool is_enabled) const { return sender().compress(is_enabled); }
+  [[nodiscard]] auto compress(bool enabled) const { return sender().compress(enabled); }
   [[nodiscard]] auto timeout(std::chrono::milliseconds limit) const {
     return sender().timeout(limit);
   }

@@ -116,7 +116,7 @@ class [[nodiscard]] completion {
     {
       const auto shared_promise = std::make_shared<promise>(shared);
       begin([shared_promise](auto&&... value) {
-        shared_promise->to->deliver(stored(std::forward<decltype(value)>(value)...));
+        shared_promise->target->deliver(stored(std::forward<decltype(value)>(value)...));
       });
     }
     return shared->suspend(
@@ -136,7 +136,7 @@ class [[nodiscard]] completion {
     std::shared_ptr<detail::suspended_coroutine> waiting;
     /// Lets `forget` reach the coroutine also after `waiting` has been passed to the lane.
     std::weak_ptr<detail::suspended_coroutine> resumed_later;
-    const detail::resumption where;
+    const detail::resumption home;
 
     void deliver(stored delivered) {
       std::shared_ptr<detail::suspended_coroutine> coroutine;
@@ -146,7 +146,7 @@ class [[nodiscard]] completion {
         value.emplace(std::move(delivered));
         coroutine = std::move(waiting);
       }
-      if (coroutine) where.run([coroutine = std::move(coroutine)] { coroutine->resume(); });
+      if (coroutine) home.run([coroutine = std::move(coroutine)] { coroutine->resume(); });
     }
     // Keeps the coroutine until the value arrives. Returns false if the value is already there, so
     // that the coroutine goes on. Destroys the coroutine if no callback is left to resume it.
@@ -177,16 +177,16 @@ class [[nodiscard]] completion {
         abandoned = true;
         coroutine = std::move(waiting);
       }
-      if (coroutine) where.run([last = std::move(coroutine)]() mutable { last = nullptr; });
+      if (coroutine) home.run([last = std::move(coroutine)]() mutable { last = nullptr; });
     }
   };
   // All copies of the callback share this object, so its destructor notices when none is left.
   struct promise {
-    explicit promise(std::shared_ptr<state> shared) : to(std::move(shared)) {}
+    explicit promise(std::shared_ptr<state> shared) : target(std::move(shared)) {}
     promise(const promise&) = delete;
     promise& operator=(const promise&) = delete;
-    ~promise() { to->abandon(); }
-    std::shared_ptr<state> to;
+    ~promise() { target->abandon(); }
+    std::shared_ptr<state> target;
   };
 
   std::function<void(callback)> begin_;

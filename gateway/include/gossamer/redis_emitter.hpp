@@ -54,7 +54,7 @@ class redis_emitter {
   [[nodiscard]] redis_emitter in(const room_names& rooms) const { return to(rooms); }
   [[nodiscard]] redis_emitter except(const room_names& rooms) const;
   [[nodiscard]] redis_emitter volatile_() const;
-  [[nodiscard]] redis_emitter compress(bool is_enabled) const;
+  [[nodiscard]] redis_emitter compress(bool enabled) const;
 
   /// Sends an event to the selected sockets.
   template <class... Ts>

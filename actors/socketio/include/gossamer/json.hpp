@@ -65,17 +65,17 @@ class json_reader {
   }
   bool boolean(bool& output);
   /// Takes a number, and sets `raw` to its text.
-  bool number(std::string_view& raw, std::string_view expected = "number");
+  bool number(std::string_view& raw, std::string_view expected_type = "number");
   bool number(double& output);
-  bool string(std::string& output, std::string_view expected = "string");
+  bool string(std::string& output, std::string_view expected_type = "string");
   bool binary(bytes& output);
   bool json(boost::json::value& output);
   /// Calls `visit(index)` for each item of an array. `visit` must take the item or return false.
   template <class F>
-  bool each_item(F&& visit, std::string_view expected = "array");
+  bool each_item(F&& visit, std::string_view expected_type = "array");
   /// Calls `visit(key)` for each member of an object. `visit` must take the value or return false.
   template <class F>
-  bool each_member(F&& visit, std::string_view expected = "object");
+  bool each_member(F&& visit, std::string_view expected_type = "object");
 
   /// Notes `expected X, got Y` and returns false. Y is the kind of the next value.
   bool expected(std::string_view expected_type);

@@ -64,9 +64,9 @@ class shared_frame {
   [[nodiscard]] shared_frame smaller(Make&& make) const {
     if (rep_->stage.load(std::memory_order_acquire) < made && begin_smaller()) {
       filling guard(*rep_);
-      guard.with(std::forward<Make>(make)(*this));
+      guard.store(std::forward<Make>(make)(*this));
     }
-    return rep_->second == nullptr ? *this : shared_frame(*rep_->second, adds_reference{});
+    return rep_->compressed == nullptr ? *this : shared_frame(*rep_->compressed, adds_reference{});
   }
   /// Forbids a compressed form. Call this before the frame is shared.
   void set_plain_only() const { rep_->stage.store(plain, std::memory_order_release); }
@@ -87,7 +87,7 @@ class shared_frame {
     std::uint8_t header_size = 0;
     frame_kind kind = frame_kind::raw;
     std::atomic<std::uint8_t> stage{unmade};
-    rep* second = nullptr;  // The compressed form, written by the thread that sets `made`.
+    rep* compressed = nullptr;  // The compressed form, written by the thread that sets `made`.
     char* data() { return reinterpret_cast<char*>(this + 1); }
     [[nodiscard]] const char* data() const { return reinterpret_cast<const char*>(this + 1); }
   };
@@ -99,8 +99,8 @@ class shared_frame {
     filling(const filling&) = delete;
     filling& operator=(const filling&) = delete;
     ~filling();
-    void with(shared_frame&& compressed) noexcept {
-      frame_.second = std::exchange(compressed.rep_, nullptr);
+    void store(shared_frame&& compressed) noexcept {
+      frame_.compressed = std::exchange(compressed.rep_, nullptr);
       filled_ = true;
     }
 
