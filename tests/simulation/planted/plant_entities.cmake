@@ -7,19 +7,20 @@ cmake_minimum_required(VERSION 3.25)
 include(${CMAKE_CURRENT_LIST_DIR}/planting.cmake)
 
 # 304: no node answers that a shard is busy
-plant(shard_ownership.cpp "if (m.digest != placement_.digest() || shards_[i].is_busy())"
-  "if (!planted(304) && (m.digest != placement_.digest() || shards_[i].is_busy()))")
+plant(shard_ownership.cpp "if (message.digest != placement_.digest() || shards_[i].is_busy())"
+  "if (!planted(304) && (message.digest != placement_.digest() || shards_[i].is_busy()))")
 # 305: a new term ignores the terms of others
-plant(shard_ownership.cpp "      one.term = clock_;" "      one.term = planted(305) ? round_ : clock_;")
+plant(shard_ownership.cpp "      state.term = clock_;" "      state.term = planted(305) ? round_ : clock_;")
 # 306: a call without an answer is sent again
-plant(entity_calls.cpp "    freed.insert(one.shard);\n"
-  "    freed.insert(one.shard);
-    if (planted(306) && is_sent) driver_.send(one.used.node, one.what);\n")
+plant(entity_calls.cpp "    freed_shards.insert(pending.shard);\n"
+  "    freed_shards.insert(pending.shard);
+    if (planted(306) && is_sent) driver_.send(pending.sent_to.node, pending.message);\n")
 # 307: calls of a new term overtake those that will come back
-plant(entity_calls.cpp "if (to.earlier.contains(one.what.key))" "if (!planted(307) && to.earlier.contains(one.what.key))")
+plant(entity_calls.cpp "if (shard_route.earlier.contains(pending.message.key))"
+  "if (!planted(307) && shard_route.earlier.contains(pending.message.key))")
 # 308: a call that was sent ends as not applied
 plant(entity_calls.cpp "is_sent ? call_status::unknown" "is_sent && !planted(308) ? call_status::unknown")
 # 309: stored entities do not load again after a merge
 plant(shard_ownership.cpp "driver_.reload(" "if (!planted(309)) driver_.reload(")
 # 310: a copy that moves forgets when it was created
-plant(moved_entities.cpp "out(one.copy.created_in," "out(planted(310) ? 0 : one.copy.created_in,")
+plant(moved_entities.cpp "writer(entity.copy.created_in," "writer(planted(310) ? 0 : entity.copy.created_in,")
