@@ -65,8 +65,9 @@ void cursor_table::hear_uncounted(const node_id& origin) {
   review(origin, [](const cursor_place&) { return cursor_state::lacks_removals; });
 }
 
-// A removal that has come before the session, or will never come, needs no query. Events could
-// precede its answer.
+// Returns true if this node already knows that the session has missed a removal: one that came here
+// before the session, or will never come. A query would be too slow, because the session could get
+// events before the answer.
 bool cursor_table::lacks_removal(const cursor_place& place, std::string_view nsp,
                                  const offered_session& session) const {
   const auto* const origin = roster_.find(place.origin);
@@ -110,8 +111,8 @@ void cursor_table::set_roster(const cluster::roster& members, time_point now) {
   }
 }
 
-// The last events of a node that crashes may end with it. They are a gap only if later ones have
-// arrived.
+// Closes the cursors of an origin that has gone. A node that crashes may lose its last events
+// anyway, so missing events are a gap only if later events have arrived.
 void cursor_table::origin_ended(const node_id& origin) {
   review(origin, [&](const cursor_place& place) {
     const bool has_later = place.had_later || last_serials_.at(origin) > place.through;
@@ -178,7 +179,7 @@ std::shared_ptr<cursor_table::shared_cursor> cursor_table::cursor_at(const std::
   }
   auto created = std::make_shared<shared_cursor>();
   created->place = place;
-  // The query gets its number when it is first asked.
+  // The query's number stays 0 until `take` first sends it.
   created->query = {nsp, 0, place.after, place.through};
   cursors.by_number.emplace(++last_number_, created);
   return created;

@@ -1,13 +1,18 @@
-// Continues the events of a silent origin for sessions that have moved without its barrier.
+// Keeps a session that moves between nodes from getting a third node's events twice, or losing them
+// unnoticed, while that third node cannot be reached.
 //
-// Such a session gets a *cursor*: the origin's last serial that its old node had. It skips the
-// origin's events up to there, so it gets none twice. When the origin can be reached again, this
-// node asks it whether any later message has not come here, or has come before the session. A lost
-// event is a gap. A lost removal ends the sessions that it may have selected.
+// An *origin* is a node that sends broadcasts and *removals* (leaves and disconnects), and numbers
+// them with *serials*. Normally its barrier divides these messages between the session's old and
+// new node; see session_handover.hpp. Without that barrier, the session gets a *cursor*: the
+// origin's last serial that the old node had. The session skips the origin's events up to there.
+//
+// When the origin can be reached again, this node asks it whether any later message has not come
+// here, or has come before the session. A lost event is reported as a gap. A lost removal ends the
+// sessions that it may have selected.
 //
 // A session that moves again before the answer takes its cursor along.
 //
-// Pure: one for each server. Any thread may read a cursor.
+// Pure. Each server has one table. Any thread may read a cursor.
 // Limits: sessions with equal places share a cursor and its query, for about `rooms_max` rooms. A
 // cursor ends with its last session.
 #pragma once
@@ -34,7 +39,8 @@ namespace gossamer::session_recovery {
 /// For each origin, the last serial that a node has had from it.
 using origin_serials = std::map<node_id, std::uint64_t>;
 
-/// A `retired` cursor was closed before its session was offered, so it does not move with it.
+/// A cursor is `open` until it is known whether its sessions are `complete` or lack messages. A
+/// `retired` cursor was closed before its session was offered to another node, and stays behind.
 enum class cursor_state : std::uint8_t { open, retired, complete, lacks_events, lacks_removals };
 
 struct origin_cursor {
@@ -43,59 +49,66 @@ struct origin_cursor {
 };
 using cursor_list = std::vector<std::shared_ptr<const origin_cursor>>;
 
-/// True if the session with these cursors must not get this event.
+/// Returns true if the session with these cursors must not get this event.
 [[nodiscard]] bool skips(const cursor_list& cursors, const node_id& origin, std::uint64_t serial);
-/// Retires the cursors that are not open. Call it when their session is offered. They still skip
-/// events, because those that came before the origin's answer may yet be in the lane's queue.
+/// Retires the cursors that are not open. Call it when their session is offered. Retired cursors
+/// still skip events, because events from before the origin's answer may yet be in the lane's
+/// queue.
 void retire_closed(cursor_list& cursors);
-/// The places that move with the session.
+/// Returns the places of the cursors that move with the session: all that are not retired.
 [[nodiscard]] std::vector<cursor_place> places_of(const cursor_list& cursors);
 
-/// How the events of a transfer are divided, as the target knows it.
+/// Says where each origin's events are divided between the source and the target of a transfer.
 struct transfer_cuts {
-  std::vector<origin_cut> source_cuts;  // `has_barrier` is true only if both nodes have it
-  origin_serials target_serials;        // when the target began to record
+  // How far the source had each origin's events. Here `has_barrier` is true only if both nodes have
+  /// the barrier.
+  std::vector<origin_cut> source_cuts;
+  /// How far the target had heard each origin when it began to record events for the sessions.
+  origin_serials target_serials;
 };
 
 class cursor_table {
  public:
   static constexpr std::size_t rooms_max = 2048;
-  /// A session takes along at most so many cursors for origins that neither node knows.
+  /// The most cursors that a session takes along for origins that neither of its nodes knows.
   static constexpr std::size_t unknown_origins_max = 64;
 
   struct effects {
     std::vector<std::pair<node_id, cluster::cursor_query>> queries;
-    std::set<node_id> gaps;  // the origins of cursors that now lack events
-    bool lacks_removals = false;
+    std::set<node_id> gaps;       // The origins of the cursors that now lack events.
+    bool lacks_removals = false;  // Some cursor now lacks a removal, so its sessions must end.
   };
 
-  /// A message with a serial has arrived.
+  /// Notes that the origin's message with this serial has arrived.
   void hear(const node_id& origin, std::uint64_t serial);
-  /// That message was a removal of the sockets in these rooms, or without rooms of all.
+  /// Notes that the message with this serial was a removal. It selected the sockets in `rooms`, or
+  /// all sockets of `nsp` if `rooms` is empty.
   void hear_removal(const node_id& origin, std::uint64_t serial, std::string_view nsp,
                     const std::vector<std::string>& rooms);
-  /// A broadcast or removal of release 0.3 has arrived. No cursor can place it.
+  /// Notes a broadcast or removal without a serial, from release 0.3. No cursor can tell whether
+  /// its sessions had that message, so all open cursors of the origin become `lacks_removals`.
   void hear_uncounted(const node_id& origin);
   [[nodiscard]] const origin_serials& heard() const { return last_serials_; }
 
   void set_roster(const cluster::roster& members, time_point now);
-  /// Messages to or from this node are lost.
+  /// Notes that messages to or from the peer were lost, so that its queries are sent again.
   void lost(const node_id& peer_id);
   void receive(const node_id& sender, const cluster::cursor_answer& answer);
 
-  /// The cursors of a session that arrives, and had the open cursors `carried` on its old node.
+  /// Makes the cursors of a session that arrives. `carried` are its open cursors from its old node.
   [[nodiscard]] cursor_list open(const std::string& nsp, const offered_session& session,
                                  const std::vector<cursor_place>& carried,
                                  const transfer_cuts& cuts);
 
-  /// What must be done after the calls so far.
+  /// Returns the queries to send, and the losses that were found since the last `take`.
   [[nodiscard]] effects take();
 
   /// Checks the invariants of the whole state, and aborts if one is broken. Tests call it.
   void audit() const;
 
  private:
-  /// Other nodes may name an origin that has gone, until gossip has told them.
+  /// How long the serials of an origin that has gone are kept. Other nodes may name that origin
+  /// until gossip has told them.
   static constexpr duration remember_gone_for = seconds(60);
 
   struct shared_cursor : origin_cursor {
@@ -104,10 +117,11 @@ class cursor_table {
   };
   struct open_cursors {
     std::map<std::uint64_t, std::weak_ptr<shared_cursor>> by_number;
-    std::uint64_t asked_through = 0;
-    std::size_t prune_at = 0;
+    std::uint64_t asked_through = 0;  // The queries up to this number have been sent.
+    std::size_t prune_at = 0;         // At this size, cursors without sessions are removed.
   };
 
+  /// Returns a recent cursor with this place whose query has not been sent, or else a new cursor.
   [[nodiscard]] std::shared_ptr<shared_cursor> cursor_at(const std::string& nsp,
                                                          const cursor_place& place);
   void close(shared_cursor& cursor, cursor_state state);

@@ -1,11 +1,13 @@
-// The steps by which a session moves to the lane of its returning client.
+// The steps by which a recoverable session moves from its lane, the source, to the lane of its
+// returning client, the target.
 //
 //     source:  look ──┐           ┌──> hand_over ──┐
 //     target:         └> receive ─┤                └──> complete ──> settle
 //     source:                     └──> stay
 //
 // If the source has no session to give, or is the target, `settle` follows `look`. Both lanes
-// record events between `receive` and `hand_over`. A stamp, the fence, decides whose record counts.
+// record events between `receive` and `hand_over`. Each event has a *stamp*, a number that never
+// falls. The source's record counts below one stamp, the *fence*, and the target's from there on.
 //
 // Pure. The driver executes `next()` on `next_lane()` and reports the result. Only that lane may
 // use the object.
@@ -38,18 +40,19 @@ class lane_move {
     return next_ == step::look || next_ == step::hand_over || next_ == step::stay ? source_
                                                                                   : target_;
   }
-  /// True if the session gets the event with this stamp from the source. Call it after `received`.
+  /// Returns true if the session gets the event with this stamp from the source. Call it after
+  /// `received`.
   [[nodiscard]] bool is_before_fence(std::uint64_t stamp) const { return stamp < fence_; }
 
   void looked(bool is_reserved) {
     advance(step::look, is_reserved && source_ != target_ ? step::receive : step::settle);
   }
-  /// The target gets all events from the stamp `fence` on.
+  /// Reports that the target records all events from the stamp `fence` on.
   void received(std::uint64_t fence) {
     advance(step::receive, step::hand_over);
     fence_ = fence;
   }
-  /// The target does not receive the session, because the client no longer waits.
+  /// Reports that the target does not receive the session, because the client no longer waits.
   void abandoned() { advance(step::receive, step::stay); }
   void handed_over() { advance(step::hand_over, step::complete); }
   void completed() { advance(step::complete, step::settle); }

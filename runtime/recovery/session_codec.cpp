@@ -5,7 +5,8 @@
 namespace gossamer::session_recovery {
 namespace {
 
-/// Whether a message has the fields that release 0.3 lacks.
+/// Returns true if a message has the fields that release 0.3 lacks: if they are set when it is
+/// written, and if bytes are left when it is read.
 bool has_later_fields(const wire::field_writer&, bool are_set) {
   return are_set;
 }
@@ -19,7 +20,7 @@ void time_field(wire::field_writer& writer, time_point time) {
   writer(static_cast<std::uint64_t>(count));
 }
 void time_field(wire::field_reader& reader, time_point& time) {
-  // A clock's offset can still be added to a time up to this one, which is 142 years.
+  // Times beyond 142 years are read as empty, so that adding a clock's offset cannot overflow.
   constexpr std::uint64_t count_max = std::uint64_t{1} << 52U;
   std::uint64_t count = 0;
   reader(count);

@@ -1,6 +1,9 @@
-// The messages of session_handover, and the sessions that they carry. Pure.
+// Encodes the messages with which recoverable sessions move from one node, the *source*, to
+// another, the *target*. An *origin* is any node that broadcasts. It numbers its messages with
+// *serials*, and marks the moment of the move with a *barrier*. session_handover.hpp has the
+// protocol. Pure.
 //
-// Each of the two nodes has its own number for a transfer. `number` is that of the receiver.
+// Each of the two nodes has its own number for a transfer. A message's `number` is the receiver's.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -21,7 +24,7 @@ struct session_claim {
   std::string nsp;
   session_id pid;
   std::uint64_t offset = 0;
-  time_point presented_at{};  // when the client came with it
+  time_point presented_at{};  // The time at which the client presented this claim.
   bool operator==(const session_claim&) const = default;
 };
 
@@ -30,7 +33,7 @@ struct offered_session {
   session_id pid;
   socket_id id;
   std::vector<std::string> rooms;
-  std::uint32_t left_ms = 0;  // until it expires
+  std::uint32_t left_ms = 0;  // The time until the session expires.
   bool operator==(const offered_session&) const = default;
 };
 
@@ -41,16 +44,17 @@ struct session_batch {
   bool operator==(const session_batch&) const = default;
 };
 
-/// A session has all messages of `origin` up to the serial `after`, and takes none up to `through`.
+/// The place of a session that has moved without the barrier of `origin`; see cursor_table.hpp. The
+/// session has all messages of `origin` up to the serial `after`, and skips all up to `through`.
 struct cursor_place {
   node_id origin;
   std::uint64_t after = 0;
   std::uint64_t through = 0;
-  bool had_later = false;  // An earlier node has given it messages beyond `after`.
+  bool had_later = false;  // An earlier node has given the session messages beyond `after`.
   bool operator==(const cursor_place&) const = default;
 };
 
-/// The source has given the events of `origin` up to `serial`.
+/// Says that the source hands over the events of `origin` up to `serial`.
 struct origin_cut {
   node_id origin;
   std::uint64_t serial = 0;
@@ -68,7 +72,7 @@ struct session_states {
   struct event {
     std::uint64_t offset = 0;
     bool may_compress = true;
-    std::vector<frame> frames;  // empty if a `session_events` has brought them
+    std::vector<frame> frames;  // Empty if a `session_events` message has brought the frames.
     bool operator==(const event&) const = default;
   };
   /// Consecutive items of `events`.
@@ -85,14 +89,14 @@ struct session_states {
     bool operator==(const value&) const = default;
   };
   struct session {
-    bool is_whole = false;  // false: it has ended, or has missed an event
+    bool is_whole = false;  // False if the session has ended, or has missed an event.
     bool has_base = false;
-    std::uint64_t base = 0;  // the offset of the event before its first one
+    std::uint64_t base = 0;  // The offset of the event that came before `events`.
     std::vector<run> events{};
     std::vector<value> data{};
-    // Release 0.3 knows none of the rest.
-    bool is_from_start = false;      // it has had no events before these
-    std::uint64_t unsent_count = 0;  // the last events, which its client cannot have
+    // Release 0.3 knows none of the following fields.
+    bool is_from_start = false;      // The session had no events before `events`.
+    std::uint64_t unsent_count = 0;  // The number of events at the end that were never sent.
     std::vector<cursor_place> cursors{};
     bool operator==(const session&) const = default;
   };
@@ -101,8 +105,8 @@ struct session_states {
   bool operator==(const session_states&) const = default;
 };
 
-/// The client of this session has come to the sender. Both times are of the sender's steady clock,
-/// and empty from release 0.3.
+/// Asks for a session whose client has come to the sender. `sent_at` and `claim.presented_at` are
+/// on the sender's steady clock, and are empty from release 0.3.
 struct find_session {
   std::uint64_t target_number = 0;
   session_claim claim;
@@ -117,7 +121,7 @@ struct no_session {
   bool operator==(const no_session&) const = default;
 };
 /// The source offers sessions. If it does so because it leaves, nobody has asked for them, and
-/// `number` only chooses a lane.
+/// `number` only chooses a lane of the target.
 struct session_offer {
   std::uint64_t number = 0;
   std::uint64_t source_number = 0;
@@ -125,26 +129,27 @@ struct session_offer {
   session_batch batch;
   bool operator==(const session_offer&) const = default;
 };
-/// The sender records events for the sessions, and has asked each of `origins` for a barrier.
+/// The target now records events for the sessions, and has asked each of `origins` for a barrier.
 struct offer_accepted {
   std::uint64_t number = 0;
   std::uint64_t target_number = 0;
-  std::vector<node_id> origins;  // ascending
-  bool knows_cursors = false;    // and `session_events`; release 0.3 does not
+  std::vector<node_id> origins;  // The ids are in ascending order.
+  /// True if the target supports cursors and `session_events`. Release 0.3 does not.
+  bool knows_cursors = false;
   bool operator==(const offer_accepted&) const = default;
 };
-/// The sessions stay with the source. Either side may send it. `try_later` is false if the target
-/// will refuse this namespace again.
+/// Either node cancels the transfer, and the sessions stay with the source. `try_later` is false if
+/// the target will refuse this namespace again.
 struct transfer_cancelled {
   std::uint64_t number = 0;
   bool try_later = false;
   bool operator==(const transfer_cancelled&) const = default;
 };
-/// The sender no longer has the sessions.
+/// The source hands over the sessions, and no longer has them.
 struct transfer_committed {
   std::uint64_t number = 0;
   session_states states;
-  /// Only if both nodes know cursors.
+  /// How far the sessions have each origin's events. It is set only if both nodes support cursors.
   std::optional<std::vector<origin_cut>> cuts{};
   bool operator==(const transfer_committed&) const = default;
 };
@@ -153,14 +158,14 @@ struct transfer_done {
   std::uint64_t number = 0;
   bool operator==(const transfer_done&) const = default;
 };
-/// Events that later commits name by their offsets. It is for the whole node.
+/// Events that later commits name by their offsets. All lanes of the target share them.
 struct session_events {
   std::vector<session_states::event> events;
   bool operator==(const session_events&) const = default;
 };
 
-/// The target has the barriers of these origins, so they live, and the source should wait for its
-/// own.
+/// The target has got the barriers of these origins. So they are alive, and the source should keep
+/// waiting for their barriers.
 struct barriers_seen {
   std::uint64_t number = 0;
   std::vector<node_id> origins;
@@ -172,10 +177,10 @@ using session_message =
                  transfer_committed, transfer_done, session_events, barriers_seen>;
 
 [[nodiscard]] bytes encode(const session_message& message);
-/// Empty if the message is malformed or of an unknown kind. The runs of a decoded
-/// `transfer_committed` lie within its events.
+/// Decodes a message. Returns no value if it is malformed or of an unknown kind. The runs of a
+/// decoded `transfer_committed` lie within its events.
 [[nodiscard]] std::optional<session_message> decode_session_message(std::string_view input);
-/// The `number` of an encoded message, without reading the rest. Empty if it has none.
+/// Reads only the `number` of an encoded message. Returns no value if the message has none.
 [[nodiscard]] std::optional<std::uint64_t> number_in(std::string_view input);
 
 }  // namespace gossamer::session_recovery

@@ -46,7 +46,8 @@ bool session_handover::needs_barrier(const transfer& handover, const node_id& or
 bool session_handover::awaits_barriers(const transfer& handover, time_point now) {
   return handover.origins.empty() || std::ranges::any_of(handover.origins, [&](const node_id& id) {
            if (handover.stamps.contains(id)) return false;
-           // If the source has committed, it had all that an origin sent before it has gone.
+           // An origin that has gone sends no barrier. But if the source has committed, it had all
+           // events of that origin.
            if (id != roster_.self && roster_.find(id) == nullptr)
              return !handover.is_committed && needs_barrier(handover, id);
            if (needs_barrier(handover, id)) return true;
@@ -66,10 +67,11 @@ session_handover::transfers::iterator session_handover::find(transfers& table, s
   return found != table.end() && found->second.peer == peer ? found : table.end();
 }
 
-// -- what happens ---------------------------------------------------------------------------------
+// -- members, messages, barriers and time ---------------------------------------------------------
 
 void session_handover::set_roster(const cluster::roster& members, time_point now) {
-  // A node that leaves may give the session to one that has answered, so it must be asked too.
+  // Open searches go to all nodes of the old roster first. A node that leaves may give the session
+  // to a node that has already answered, so the leaving node must be asked too.
   for (auto& [number, search] : fetches_) ask_others(number, search, now);
   const auto old_origins = origins();
   const auto former = std::exchange(roster_, members);
@@ -159,12 +161,13 @@ void session_handover::tick(time_point now) {
     }
     cancel_incoming(entry);
   });
-  // Each tick looks at all that is under way, so close deadlines share one.
+  // Each tick looks at all searches and transfers, so deadlines that are close share one tick.
   due_ = std::max(due_, now + retry_pause);
   give_more(now);
 }
 
-// The source asks for barriers that belong to no transfer, and the target says which ones it has.
+// Finds out whether the origins of missing barriers are alive. The source asks them for barriers
+// that belong to no transfer, and the target tells the source which barriers it has got.
 void session_handover::probe_origins(time_point now) {
   const auto is_due = [&](transfer& handover) {
     if (handover.is_committed) return false;
@@ -202,7 +205,8 @@ void session_handover::fetch(const session_claim& claim, std::uint64_t waiter, t
   const auto number = next_number();
   auto& search = fetches_[number];
   search = {waiter, {}, fetch_result::absent, wake_by(now + timeouts::node_answer()), claim};
-  // Most sessions are still on the node that has made their id, and then no other one is asked.
+  // Most sessions are still on the node that has made their id, so at first only that node is
+  // asked.
   const auto first = std::ranges::find_if(roster_.peers, [&](const auto& peer) {
     return peer.state == service_state::present && peer.tag && peer.tag == claim.pid.tag() &&
            !silent_.contains(peer.id);
@@ -256,7 +260,7 @@ void session_handover::on(const node_id& sender, const find_session& message, ti
     return offer(sender, message.target_number, true, {message.claim.nsp, {std::move(*session)}},
                  now);
   }
-  // A leaving node may have given it to one that has answered already.
+  // If this node is leaving, it may have given the session to a node that has answered already.
   const bool try_later =
       std::get<fetch_result>(reservation) == fetch_result::try_later || is_leaving_;
   driver_.send(sender, no_session{message.target_number, try_later});
@@ -272,7 +276,8 @@ void session_handover::offer(const node_id& target, std::uint64_t number, bool i
                                          wake_by(now + timeouts::transfer_step()), is_asked_for});
 }
 
-// Gossip soon makes the origins of two nodes equal, and barriers are better than cursors.
+// If the two nodes know different origins, the source refuses for a while. Gossip soon makes their
+// lists equal, and barriers are better than cursors.
 bool session_handover::may_begin(const transfer& handover, time_point now) {
   const auto own_origins = origins();
   if (handover.origins == own_origins) {
@@ -399,7 +404,7 @@ bool session_handover::may_give_more() const {
   return sessions < given_sessions_max;
 }
 
-// Sessions may still arrive or be released, so each event is a reason to look again.
+// Sessions may still arrive or be released, so every message, barrier and tick calls this again.
 void session_handover::give_more(time_point now) {
   if (!is_leaving_) return;
   is_exhausted_ = false;
