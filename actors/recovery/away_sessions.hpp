@@ -1,5 +1,6 @@
-// The sessions of one lane whose clients are away, by their ids, their rooms, their age and their
-// accounts. Pure.
+// Keeps the sessions of one lane that are *away*: their clients have lost the connection, and may
+// come back. A broadcast finds them by room or socket id, a returning client by its private id
+// (`pid`), expiry by age, and eviction by account (a user, or else an address). Pure.
 #pragma once
 
 #include "actors/recovery/recovery_log.hpp"
@@ -20,27 +21,29 @@
 
 namespace gossamer::detail {
 
-/// A session, whether its client is connected or away.
+/// The recoverable state of one socket, whether its client is connected or away.
 struct recovery_session {
   recovery_session(recovery_log& log, const session_id& private_id, const socket_id& public_id,
                    recovery_offset start = no_offset)
       : tail(log, start), pid(private_id), id(public_id) {}
 
-  std::uint64_t mark = 0;  // of the last selection that has seen it
+  /// The number of the last `select` that has visited or excluded the session.
+  std::uint64_t mark = 0;
+  /// They name the events that the session had on an earlier node.
   session_recovery::cursor_list cursors;
-  recovery_tail tail;
+  recovery_tail tail;  // The events that the client may still need.
   const session_id pid;
   const socket_id id;
-  bool is_revoked = false;
-  time_point until{};         // while it is away
-  time_point connected_at{};  // when its last connection on this lane began
-  /// What the lane holds for the session while it is away.
+  bool is_revoked = false;    // A command has ended the session, which will soon be discarded.
+  time_point until{};         // The time at which the session expires, if it is away.
+  time_point connected_at{};  // The start of the session's last connection on this lane.
+  /// The session's rooms and data while it is away: a `recovery::away_state`.
   std::shared_ptr<void> resources;
 };
 using session_ptr = std::unique_ptr<recovery_session>;
 
-/// The union of `rooms` and `ids`, or the whole namespace; without those in `except` and
-/// `except_ids`. Rooms and namespaces are opaque here.
+/// Selects the sessions in `rooms` or `ids`, or in the whole namespace, without the sessions in
+/// `except` or `except_ids`. Rooms and namespaces are only compared by address.
 struct recovery_selection {
   const void* nsp = nullptr;
   bool whole_nsp = false;
@@ -52,24 +55,26 @@ struct recovery_selection {
 
 class away_sessions {
  public:
-  /// No session with the same pid may be here. The session counts as `weight` sessions.
+  /// Adds a session, which counts as `weight` sessions. No session with the same pid may be here.
   void put(session_ptr session, const void* nsp, std::span<const void* const> rooms,
            std::size_t weight = 1);
-  /// Null if the session is not here.
+  /// Returns the session with this private id, or null. `take` also removes it.
   [[nodiscard]] recovery_session* find(const session_id& pid) const;
   [[nodiscard]] session_ptr take(const session_id& pid);
-  /// The session that expires first, or null.
+  /// Returns the session that expires first, or null.
   [[nodiscard]] recovery_session* oldest() const;
-  /// The oldest session that `may_go`, of the account that has most. Null if none may go.
+  /// Returns the oldest session that `may_go` accepts, from the heaviest account that has such a
+  /// session. Returns null if no session may go.
   [[nodiscard]] recovery_session* next_to_evict(
       const std::function<bool(const recovery_session&)>& may_go) const;
   [[nodiscard]] std::size_t size() const { return by_pid_.size(); }
   [[nodiscard]] std::size_t total_weight() const { return total_weight_; }
 
-  /// Calls `visit` for the sessions, oldest first, until it returns false. It must not put or take.
+  /// Calls `visit` for the sessions, oldest first, until it returns false. `visit` must not call
+  /// `put` or `take`.
   void each(const std::function<bool(recovery_session&)>& visit) const;
-  /// Calls `visit` once for each selected session. It must not put or take. Looks only at the
-  /// sessions that `selection` names.
+  /// Calls `visit` once for each selected session, and looks at no session that `selection` does
+  /// not name. `visit` must not call `put` or `take`.
   template <class Visit>
   void select(const recovery_selection& selection, Visit visit) {
     const std::uint64_t mark = ++last_mark_;
@@ -96,16 +101,19 @@ class away_sessions {
     std::multimap<time_point, recovery_session*> by_age;
     std::size_t weight = 0;
   };
-  /// The lowest rank has the highest weight, and among equals the oldest session.
+  /// Orders the accounts for eviction: the highest weight first, and among equal weights the
+  /// account with the oldest session.
   using account_rank = std::tuple<std::ptrdiff_t, time_point, account_id>;
   struct entry {
     session_ptr session;
-    std::vector<membership> groups;  // the namespace first
+    std::vector<membership> groups;  // The namespace comes first, and then the rooms.
     std::size_t weight = 1;
     decltype(account_sessions::by_age)::iterator in_account{};
   };
   using entries = std::multimap<time_point, entry>;
 
+  /// Calls `visit` for the sessions in `groups`, and for the sessions of `nsp` with these ids. A
+  /// session may be visited several times.
   template <class Visit>
   void each_named(const void* nsp, std::span<const void* const> groups,
                   std::span<const socket_id> ids, const Visit& visit) {

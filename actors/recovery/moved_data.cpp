@@ -24,13 +24,14 @@ struct type_table {
   std::set<std::string> logged;
 };
 
-// Never destroyed, because a server may stop after `main`.
+// The table is never destroyed, because a server may stop after `main`.
 type_table& data_types() {
   static auto* const table = new type_table;
   return *table;
 }
 
-// g++ writes `f() [with T = user]`, and clang `f() [T = user]`.
+// Extracts a type's name from the signature of a function template. g++ writes `f() [with T =
+// user]`, and clang `f() [T = user]`.
 std::string name_in(std::string_view signature) {
   constexpr std::string_view marker = "T = ";
   signature.remove_prefix(signature.find(marker) + marker.size());

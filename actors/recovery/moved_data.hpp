@@ -16,21 +16,25 @@
 
 namespace gossamer::detail {
 
+/// The application's data of a socket: the JSON object, and the objects of `data<T>()` by the keys
+/// of their types.
 struct session_data {
   boost::json::object untyped;
   std::vector<std::pair<const void*, std::shared_ptr<void>>> typed;
 };
 using moved_data = std::vector<session_recovery::session_states::value>;
 
+/// Returns true if all objects of `data<T>()` can be encoded for another node.
 [[nodiscard]] bool can_move(const session_data& data, const logger& log);
 /// Encodes the data, for which `can_move` must be true. Leaves out the objects of `attach`.
 [[nodiscard]] moved_data write_data(const session_data& data);
-/// Decodes the data. Empty if this program lacks one of its types, or has the type in another form.
+/// Decodes the data. Returns no value if this program lacks one of its types, or has that type with
+/// other members.
 [[nodiscard]] std::optional<session_data> read_data(const moved_data& data, const logger& log);
 
 /// Adds the session's account, as an attachment of the untyped data, which release 0.4 ignores.
 void write_account(account_id account, moved_data& data);
-/// Empty for the data of a node of release 0.4 or earlier.
+/// Reads what `write_account` has added. Returns no value for data from release 0.4 or earlier.
 [[nodiscard]] std::optional<account_id> read_account(const moved_data& data);
 
 }  // namespace gossamer::detail

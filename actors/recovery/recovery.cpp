@@ -16,7 +16,7 @@
 namespace gossamer::detail {
 namespace {
 
-// Only tests have a seed.
+// Returns a generator with the seed of the lanes, which only tests set, or else with a random seed.
 seeded_random random_for(const lane_group& lanes) {
   const auto seed = lanes.options().seed;
   return seeded_random(seed ? *seed : kernel_random().next());
@@ -34,6 +34,7 @@ std::string with_last_argument(std::string_view array, std::string_view offset) 
   return longer;
 }
 
+// Returns the frames of an event, with `offset` appended as its last argument.
 socketio::frame_set with_offset(const nsp_core& nsp, const socketio::frame_set& frames,
                                 recovery_offset offset) {
   const auto list = frames.frames();
@@ -41,7 +42,7 @@ socketio::frame_set with_offset(const nsp_core& nsp, const socketio::frame_set& 
   const auto text = to_text(offset);
   const bool is_plain = list.front().plain_only();
   if (nsp.address().parser == nullptr) {
-    const auto payload = list.front().payload();  // ends with the array
+    const auto payload = list.front().payload();  // The text of an event ends with its JSON array.
     auto first = shared_frame::make(frame_kind::text,
                                     {payload.substr(0, payload.rfind(']')), ",\"", text, "\"]"});
     if (is_plain) first.set_plain_only();
@@ -60,6 +61,7 @@ socketio::frame_set with_offset(const nsp_core& nsp, const socketio::frame_set& 
   return longer;
 }
 
+// Returns true if the parser has written the event's offset into its frames.
 bool shows_offset(const stored_event& event) {
   const std::string offset = to_text(event.offset);
   return std::ranges::any_of(event.frames.frames(), [&offset](const shared_frame& frame) {
@@ -78,7 +80,8 @@ bool is_recoverable(disconnect_reason reason) {
 recovery::recovery(server_core& server, const connection_state_recovery_options& options,
                    std::size_t lanes)
     : server_(server), options_(options), mover_(std::make_unique<lane_mover>(*this, lanes)) {
-  // Clients keep their offsets across nodes and restarts, so those of all processes must differ.
+  // Each lane starts at a random offset. Clients keep their offsets across nodes and restarts, so
+  // the offsets of all processes must differ.
   constexpr unsigned spare_bits = 8;
   auto random = random_for(server.lanes());
   const recovery_limits limits{options.max_disconnection_duration, options.session_events_max};
@@ -161,9 +164,9 @@ void recovery::lane_part::arm() {
   if (due < armed_for) home().arm(*this, armed_for = due);
 }
 
-// An event is freed when all lanes have dropped it. So near the limit, they all shrink by the same
-// part, in small steps. A lane that finds the node over the limit cannot wait for the others, and
-// falls back to an equal share at once.
+// An event is freed when all lanes have dropped it. So near the limit, all lanes shrink by the same
+// fraction, in small steps. A lane that finds the node over the limit cannot wait for the other
+// lanes, and shrinks to an equal share at once.
 void recovery::make_room(lane_part& lane_state) {
   const std::size_t total = stored_.bytes;
   if (total <= options_.bytes_max / 16 * 15) return lane_state.arm();
@@ -275,7 +278,7 @@ void recovery::discard(lane_index current_lane, const session_id& pid) {
   if (const auto session = part(current_lane).take(pid)) router_.forget(session->pid, session->id);
 }
 
-// Many sessions take long to destroy. So all are marked at once, and end in several turns.
+// Destroying many sessions takes long. So all are marked at once, and destroyed over several turns.
 void recovery::discard(lane_index current_lane, const selection_job& job) {
   auto& lane_state = part(current_lane);
   if (lane_state.away.size() == 0) return;
@@ -296,7 +299,7 @@ bool recovery::has_ended(const recovery_session& session) const {
   return session.is_revoked || std::ranges::any_of(session.cursors, ends_session);
 }
 
-// Sessions that are away fail when they are claimed or offered.
+// Only connected sessions are visited. A session that is away fails when it is claimed or offered.
 void recovery::close_ended(lane_index current_lane) {
   auto& lane_state = part(current_lane);
   lane_state.home().check();
@@ -401,7 +404,8 @@ void recovery::lane_part::index_away(session_ptr session) {
   const auto& state = away_state::of(*session);
   std::vector<const void*> rooms;
   rooms.reserve(state.rooms.size());
-  // Clients choose the names, so a session with very long ones counts as several.
+  // Clients choose the names of rooms, so a session with very long names counts as several
+  // sessions.
   constexpr std::size_t name_bytes_per_session = 8U << 10U;
   std::size_t name_bytes = 0;
   for (const auto& room : state.rooms) {
@@ -484,7 +488,7 @@ void recovery::prepare(socket_core& socket, const session_id& pid) {
   const auto& state = away_state::of(*session);
   socket.id = session->id;
   socket.recovered = true;
-  // The middleware that has named the user may not run again.
+  // The session's user is charged here, because the middleware that named the user may be skipped.
   if (is_user(session->tail.account)) socket.session->charge_to(session->tail.account);
   part(socket.home_lane).slot_of(socket).pid = pid;
   if (state.data.untyped.empty() && state.data.typed.empty()) return;
@@ -507,7 +511,8 @@ std::optional<recovery::resumed_session> recovery::resume(socket_core& socket,
   resumed.missed = lane_state.events.resume(session->tail);
   resumed.rooms = away_state::of(*session).rooms;
   resumed.resources = std::move(session->resources);
-  // However long this attempt has taken, one that clearly began later is not outdated by it.
+  // The connection is dated near the start of this attempt, however long the admission took. So
+  // `is_outdated` does not reject an attempt that clearly began later.
   session->connected_at =
       std::min<time_point>(lane_state.now(), ticket.presented_at + 2 * clock_error);
   GOSSAMER_CHECK(lane_state.slot_of(socket).session == nullptr);

@@ -1,24 +1,28 @@
-// Connection state recovery of a server: drives one recovery_log for each lane.
+// Connection state recovery: a client that loses its connection and returns in time gets back its
+// id, rooms and data, and the events that it has missed. Meanwhile its session is *away*. The
+// client returns with a *ticket*: the session's private id (`pid`), and the offset of its last
+// event. Each lane stores the events of its sessions in a recovery_log.
 //
 //     socket ends ──> away session on its lane: stays interested in its rooms, events are stored
 //     client back ──> claim(pid): at most one ──┬ away on this lane ────────────────────┐
-//                                               └ else: its lane is asked, see below ───┤
+//                                               └ else: lane_mover asks its lane ───────┤
 //     socket is admitted ──> resume: rooms, data, what was missed, then CONNECT <───────┘
 //
 // session_router.hpp knows the lane of each session, and stamps events so that a session can move
 // without gaps or duplicates. lane_mover.hpp brings a session to the lane of its returning client.
 //
-// Events that are sent to one socket by its handle take the same path: they are stamped, and go to
-// the lane where the session is at that stamp. So they keep their order with the broadcasts of the
-// same sender.
+// Events for a single socket are stamped like broadcasts, and go to the lane where the session is
+// at that stamp. So they keep their order with the broadcasts of the same sender.
 //
-// A session that is on no lane is fetched from another node: runtime/recovery/session_handover.hpp.
-// Its barriers are stamps too. A broadcast goes to the other nodes under the shared lock, and this
-// node sends its own barrier under the exclusive one, so the two nodes agree on what came before.
+// A session that is on no lane is fetched from another node. The two nodes divide its events at
+// *barriers* (runtime/recovery/session_handover.hpp), and each barrier gets a stamp too. A
+// broadcast goes to the other nodes under the router's shared lock, and this node sends its own
+// barrier under the exclusive lock. So both nodes agree on which events came before the barrier.
 //
 // Runs on: the lane that is named, unless said otherwise.
 // Owns: the sessions that are away.
-// Limits: connection_state_recovery_options, and the waits below. After these a client begins anew.
+// Limits: connection_state_recovery_options, and the timeouts of a claim. Beyond them, a client
+// begins a new session.
 #pragma once
 
 #include "actors/recovery/away_sessions.hpp"
@@ -40,18 +44,18 @@ namespace gossamer::detail {
 /// What recovery has counted since the server started. Any thread may read the counters.
 struct recovery_counts {
   std::atomic<std::uint64_t> recovered{0};
-  std::atomic<std::uint64_t> unknown{0};           // no such session, or its lane did not answer
-  std::atomic<std::uint64_t> gaps{0};              // the session was there, some event was not
-  std::atomic<std::uint64_t> sessions_dropped{0};  // to make room
-  std::atomic<std::uint64_t> given{0};             // sessions, to other nodes
-  std::atomic<std::uint64_t> taken{0};
+  std::atomic<std::uint64_t> unknown{0};           // Claims that got no session, or no answer.
+  std::atomic<std::uint64_t> gaps{0};              // Claims whose session could not be resumed.
+  std::atomic<std::uint64_t> sessions_dropped{0};  // Sessions that were evicted to make room.
+  std::atomic<std::uint64_t> given{0};             // Sessions that went to other nodes.
+  std::atomic<std::uint64_t> taken{0};             // Sessions that came from other nodes.
 };
 
 /// A snapshot of `recovery_counts`, and the amounts that are stored now.
 struct recovery_totals {
   std::uint64_t recovered = 0, unknown = 0, gaps = 0, sessions_dropped = 0, events_dropped = 0;
   std::uint64_t given = 0, taken = 0;
-  std::size_t sessions = 0;  // that are away
+  std::size_t sessions = 0;  // Only the sessions that are away count.
   std::size_t events = 0;
   std::size_t bytes = 0;
 };
@@ -67,9 +71,10 @@ class recovery {
   ~recovery();
 
   [[nodiscard]] bool skips_middlewares() const { return options_.skip_middlewares; }
+  /// Returns true if joins, leaves and disconnects also apply to sessions that are away.
   [[nodiscard]] bool revokes() const { return options_.revoke_when_away; }
   [[nodiscard]] const recovery_counts& counts() const { return counts_; }
-  /// Any thread.
+  /// Returns the sums over all lanes. Any thread.
   [[nodiscard]] recovery_totals totals() const;
   /// Forgets what `lane` stores.
   /// Runs on: `lane`, or any thread once the lane has ended.
@@ -77,8 +82,8 @@ class recovery {
   /// Forgets everything. Call when no lane runs any more.
   void close();
 
-  /// Decides whether a session may leave this node, or arrive from another one. A session that may
-  /// not ends. Set it before clients come. Runs on: the session's lane.
+  /// Decides whether a session may leave this node, or arrive from another node. If it returns
+  /// false, the session ends. Set it before clients come. Runs on: the session's lane.
   std::function<bool(const nsp_core&, const socket_id&, std::span<const rooms::room_ptr>,
                      const boost::json::object& data)>
       may_change_node;
@@ -91,55 +96,57 @@ class recovery {
   /// Lets sessions move between nodes, if the server has a service channel. Call it before clients
   /// come.
   void enter_cluster();
-  /// The service that moves them, or null.
+  /// Returns the service that moves sessions between nodes, or null without a cluster.
   [[nodiscard]] std::shared_ptr<node::service_driver> service() const;
-  /// Nothing reaches the lanes from other nodes when this has returned.
+  /// Closes that service: it posts nothing to the lanes after this has returned.
   void leave_cluster();
-  /// Notes the serial of another node's message. It takes `lock` unless an earlier call has. Keep
-  /// that until the lanes have the message, so that this node's barriers know exactly what has come
-  /// before them. Runs on: the service lane.
+  /// Notes the serial, the sequence number, of another node's message. Locks `lock`, unless an
+  /// earlier call has done so. Keep the lock until the lanes have the message, so that this node's
+  /// barriers know exactly which messages came before them. Runs on: the service lane.
   void hear(const node_id& origin, cluster::message& message, std::unique_lock<std::mutex>& lock);
+  /// Takes a message that belongs to the move of sessions between nodes.
   /// Runs on: the service lane, with the lock of `hear`.
   void receive(const node_id& origin, const cluster::barrier& message);
   void receive(const node_id& origin, const cluster::cursor_answer& message);
 
-  // -- sending; events without ack that are not volatile ----------------------------------------
+  // -- sending; only events that ask for no ack and are not volatile are stored -----------------
 
-  /// Stamps an event and sends it: calls `post(stamp)` with the lock held. Any thread.
+  /// Calls `post(stamp)`, which gives an event to the lanes, while no session can move. Any thread.
   template <class Post>
   void stamped(Post&& post) {
     router_.stamped(post);
   }
-  /// The lane that gets the events for a socket, whatever lane its handle names. Call within
-  /// `stamped`.
+  /// Returns the lane that gets the events for a socket, whatever lane its handle names. Call
+  /// within `stamped`.
   [[nodiscard]] lane_index home_of(const socket_ref& socket_handle) const {
     return router_.home_of(socket_handle.id, socket_handle.home);
   }
-  /// True if the socket's session may be on another node. Call within `stamped`.
+  /// Returns true if the socket's session may be on another node. Call within `stamped`.
   [[nodiscard]] bool may_be_elsewhere(const socket_id& id) const { return router_.was_offered(id); }
-  /// A lane has missed an event. Its sessions recover only if their clients are connected after
-  /// that. Any thread.
+  /// Reports that `lane` has missed an event. A session of that lane then recovers only if its
+  /// client was still connected after the loss. Any thread.
   void missed(lane_index lane);
 
-  /// Stores one event on one lane, as soon as it has a receiver. No other event may be stored on
-  /// that lane between two of its receivers.
+  /// Stores one event in the log of one lane, when the event's first receiver is recorded. No other
+  /// event may be stored on that lane between two receivers of this event.
   class recorder {
    public:
-    /// The arguments must outlive this.
+    /// `owner`, `nsp` and `frames` must outlive the recorder.
     recorder(recovery& owner, const nsp_core& nsp, lane_index current_lane,
              const socketio::frame_set& frames, const event_stamp& stamp);
     recorder(const recorder&) = delete;
     recorder& operator=(const recorder&) = delete;
     ~recorder();
 
-    /// Records the event for the selected sessions that are away. Call it first. The lanes of a job
-    /// share one stored event.
+    /// Records the event for the selected sessions that are away. Call it before `record`, so that
+    /// all lanes of the job share one stored event.
     void record_away(const selection_job& job);
-    /// False if the session of this socket is not away.
+    /// Records the event for the session of this socket. Returns false if that session is not away.
     [[nodiscard]] bool record_away(const socket_id& id);
-    /// False if the socket's session has had the event on another node.
+    /// Records the event for a connected socket. Returns false if the socket must not get the
+    /// event, because its session had it on another node.
     [[nodiscard]] bool record(const socket_core& socket);
-    /// With the offset, once there is a receiver.
+    /// Returns the frames to send. They have the event's offset once a receiver is recorded.
     [[nodiscard]] const socketio::frame_set& frames() const {
       return stored_ != nullptr ? stored_->frames : frames_;
     }
@@ -159,16 +166,17 @@ class recovery {
 
   // -- sockets ----------------------------------------------------------------------------------
 
-  /// Begins a session, with a private id. `start` is the offset that its CONNECT has presented.
+  /// Begins a session with a new private id. `start` is the offset in the client's CONNECT.
   void begin(socket_core& socket, recovery_offset start);
-  /// The same with a private id that names this node and lane.
+  /// Begins a session with the private id `pid`, which must name this node and the socket's lane.
   void begin(socket_core& socket, recovery_offset start, const session_id& pid);
   [[nodiscard]] const session_id& pid_of(const socket_core& socket) const;
-  /// See heartbeat_listener.hpp.
+  /// These report the socket's heartbeat. A pong confirms all events that were sent before its
+  /// ping.
   void pinged(const socket_core& socket);
   void ponged(const socket_core& socket);
-  /// Ends a socket that is still in its rooms. True if its session is away from now on;
-  /// `store_data` must follow.
+  /// Reports the end of a socket that is still in its rooms. Returns true if its session is away
+  /// from now on; `store_data` must then follow.
   bool leave(const socket_core& socket, disconnect_reason reason);
   /// Stores the socket's data for its session. Call when the socket's last handler has run.
   void store_data(socket_core& socket, const session_id& pid);
@@ -178,33 +186,35 @@ class recovery {
   /// Ends all selected sessions that are away.
   void discard(lane_index current_lane, const selection_job& job);
 
-  /// Puts the selected sessions that are away into these rooms. A session that lacks one ends
-  /// instead if it is moving, or if the command `is_late`, because a later removal may concern it.
+  /// Puts the selected sessions that are away into the rooms `joined`. A session that is not in all
+  /// of these rooms yet ends instead if it is moving. It also ends if the command `is_late`,
+  /// because a later removal may have overtaken the command.
   void join(lane_index current_lane, const selection_job& job,
             std::span<const rooms::room_ptr> joined, bool is_late);
 
   // -- coming back ------------------------------------------------------------------------------
 
-  /// Calls `done(true)` when the ticket's session is on lane `current_lane` and complete. At most
-  /// one caller gets it, until `resume` or `give_up`. Calls `done` at once if the session is away
-  /// on that lane already, and `done(false)` when its time is over at the latest. The search in a
-  /// cluster is repeated only while `is_waiting()`.
+  /// Reserves the ticket's session for a returning client, until `resume` or `give_up`. Calls
+  /// `done(true)` when the session is on `current_lane` and lacks no event: at once, if it is away
+  /// on that lane already. Otherwise calls `done(false)`, after a timeout at the latest. The search
+  /// is repeated only while `is_waiting()`.
   void claim(nsp_core& nsp, lane_index current_lane, const return_ticket& ticket,
              std::function<bool()> is_waiting, std::function<void(bool)> done);
   /// Ends a claim that was not used: another client may claim the session.
   void give_up(lane_index current_lane, const session_id& pid);
-  /// Gives the socket the session's id and data.
+  /// Gives the socket the id and the data of the claimed session, so that middleware sees them.
   void prepare(socket_core& socket, const session_id& pid);
-  /// The rooms of a session that is away.
+  /// Returns the rooms of a session that is away.
   [[nodiscard]] std::vector<rooms::room_ptr> rooms_of(lane_index current_lane,
                                                       const session_id& pid) const;
   struct resumed_session {
     std::vector<event_ptr> missed;
     std::vector<rooms::room_ptr> rooms;
-    std::shared_ptr<void> resources;  // destroy when the rooms are joined
+    /// Keeps events coming to this lane. Destroy it when the socket has joined `rooms`.
+    std::shared_ptr<void> resources;
   };
-  /// Completes a claim, and returns what the socket needs to continue the session. Empty if the
-  /// session is gone or incomplete.
+  /// Completes a claim, and returns what the socket needs to continue the session. Returns no value
+  /// if the session is gone or lacks events.
   [[nodiscard]] std::optional<resumed_session> resume(socket_core& socket,
                                                       const return_ticket& ticket);
 
@@ -215,17 +225,23 @@ class recovery {
   class node_service;
 
   [[nodiscard]] lane_part& part(lane_index lane) const;
-  /// The session has its `until` and its `away_state`.
+  /// Adds a session to the lane's away sessions. Its `until` and its `away_state` must be set.
   void put_away(lane_index current_lane, session_ptr session);
   /// Ends the sessions that are away beyond the lane's share of `sessions_max`, but not `arriving`.
   void evict_surplus(lane_part& lane_state, const session_id& arriving = {});
   /// Gives a connected session the account of its connection.
   void update_account(const socket_core& socket);
+  /// Lets the lanes drop stored events if the node is near `bytes_max`.
   void make_room(lane_part& lane_state);
-  /// True if a cursor of the session has shown a loss that ends it.
+  /// Returns true if a command has revoked the session, or if the session has lost a message during
+  /// a move between nodes that forbids its recovery.
   [[nodiscard]] bool has_ended(const recovery_session& session) const;
+  /// Closes the connections of the lane's sessions for which `has_ended` is true.
   void close_ended(lane_index current_lane);
+  /// Returns true if the ticket's session is away on this lane, and has all events after the
+  /// ticket's offset. Marks the events up to that offset as confirmed.
   [[nodiscard]] bool can_resume(lane_index current_lane, const return_ticket& ticket);
+  /// Returns `can_resume`. If that is false, ends the session and counts the failure.
   [[nodiscard]] bool finish_claim(lane_index current_lane, const return_ticket& ticket);
 
   server_core& server_;
@@ -235,9 +251,9 @@ class recovery {
   std::vector<std::unique_ptr<lane_part>> parts_;
   session_router router_;
   const std::unique_ptr<lane_mover> mover_;
-  // Empty without a cluster.
+  // The next two members are empty without a cluster.
   std::shared_ptr<node_service> service_;
-  std::vector<std::unique_ptr<node_side>> node_sides_;  // by lane
+  std::vector<std::unique_ptr<node_side>> node_sides_;  // One entry for each lane.
   recovery_counts counts_;
 };
 

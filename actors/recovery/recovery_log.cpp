@@ -106,7 +106,8 @@ std::size_t recovery_log::pop(recovery_tail& tail) {
   tail.is_from_start_ = false;
   ++tail.begin_;
   ++steps_;
-  // From here on, each valid offset shows that the client was connected after the last gap.
+  // Once an event after the last gap is the base, each offset that the tail accepts proves that the
+  // client was connected after that gap.
   if (position >= after_gap_ && !gaps_end_all_) tail.gaps_passed_ = gaps_;
   return release(position) ? 1 : 0;
 }

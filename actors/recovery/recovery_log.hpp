@@ -1,12 +1,15 @@
-// The events that the sessions of one lane may still need.
+// Stores the events that the sessions of one lane may need when their clients reconnect. The events
+// of one session are its *tail*. A client names the last event that it has by that event's
+// *offset*.
 //
 //     stored_event      one for the node, shared by the logs of its lanes
 //       └ recovery_log  gives it a position, and keeps it as long as a tail has that position
 //           └ recovery_tail, one for each session:  base | confirmed ... | sent ... | unsent ...
 //
-// A tail loses events only at its front, and remembers the offset of the last one as its *base*. So
-// a client that has missed nothing can return however old its last event is. A tail that loses an
-// event which was never sent is *broken*, and stores nothing more.
+// An event is *confirmed* when the client is known to have it. A tail loses events only at its
+// front, and remembers the offset of the last lost event as its *base*. So a client that has missed
+// nothing can return however old its last event is. A tail that loses an event which was never sent
+// is *broken*, and stores nothing more. A *gap* means that the lane has missed events.
 //
 // Pure. A log and its tails belong to one lane.
 // Limits: `age_max` and `tail_max`. The owner limits the bytes with `shrink_to`.
@@ -33,14 +36,14 @@ namespace gossamer::detail {
 
 struct recovery_limits {
   duration age_max = seconds(120);
-  std::size_t tail_max = 10'000;
+  std::size_t tail_max = 10'000;  // The most events that one session keeps.
 };
 
-/// When an event was sent or has arrived, counted alike by all lanes, and where it comes from.
+/// Says where an event comes from, and whether it came before or after the move of a session.
 struct event_stamp {
-  std::uint64_t number = 0;
-  node_id origin{};          // empty for this node
-  std::uint64_t serial = 0;  // at the origin
+  std::uint64_t number = 0;  // The stamp from session_router.hpp, which is the same on all lanes.
+  node_id origin{};          // The node that sent the event; empty for this node.
+  std::uint64_t serial = 0;  // The event's sequence number at its origin.
 };
 
 class stored_event {
@@ -57,12 +60,12 @@ class stored_event {
 
   const recovery_offset offset;
   const event_stamp stamp;
-  const socketio::frame_set frames;  // with the offset
-  const std::size_t cost;            // in bytes
+  const socketio::frame_set frames;  // The frames have the offset as their last argument.
+  const std::size_t cost;            // The bytes that the event counts for.
 
  private:
   friend class recovery_log;
-  mutable std::atomic<std::uint32_t> positions_{0};  // in all logs
+  mutable std::atomic<std::uint32_t> positions_{0};  // The event's entries in all logs of the node.
 };
 using event_ptr = std::shared_ptr<const stored_event>;
 
@@ -70,15 +73,15 @@ using event_ptr = std::shared_ptr<const stored_event>;
 struct stored_totals {
   std::atomic<std::size_t> events{0};
   std::atomic<std::size_t> bytes{0};
-  std::atomic<std::uint64_t> dropped{0};  // unconfirmed events, to make room
+  std::atomic<std::uint64_t> dropped{0};  // Unconfirmed events that were dropped to make room.
 };
 
 /// A tail on its way to another lane or node.
 struct carried_tail {
   std::optional<recovery_offset> base;
-  bool is_from_start = false;
+  bool is_from_start = false;  // True if the session had no events before `events`.
   std::vector<event_ptr> events{};
-  std::size_t unsent_count = 0;
+  std::size_t unsent_count = 0;  // The number of events at the end that were never sent.
 };
 
 class recovery_log;
@@ -94,12 +97,13 @@ class recovery_tail {
 
   [[nodiscard]] std::size_t size() const { return end_ - begin_; }
 
-  /// Whom the session is charged to. Do not change it while `away_sessions` has the session.
+  /// The user or address that the session is charged to. Do not change it while `away_sessions` has
+  /// the session.
   account_id account{};
 
  private:
   friend class recovery_log;
-  /// Consecutive positions.
+  /// Consecutive positions of the log. A tail is a list of runs: `earlier_`, and then `last_`.
   struct run {
     static constexpr std::uint64_t count_max = 0xffff;
     std::uint64_t first : 48 = 0;
@@ -109,19 +113,22 @@ class recovery_tail {
 
   run last_;
   std::size_t bytes_ = 0;
-  // `begin_`, `end_`, `confirmed_`, `pinged_` and `sent_` count the events of the session.
+  // The session's events are numbered from 0, and the tail has those from `begin_` to before
+  // `end_`. The events below `confirmed_` are confirmed, those below `pinged_` preceded the last
+  // ping, and those below `sent_` were sent.
   std::uint64_t begin_ = 0;
   std::uint64_t end_ = 0;
   bool is_broken_ = false;
   bool is_from_start_ = true;
-  std::uint32_t place_ = 0;  // among the tails of the log
+  std::uint32_t place_ = 0;  // The index of this tail in the log's `tails_`.
   std::vector<run> earlier_;
-  std::size_t first_run_ = 0;  // The runs before it are empty.
+  std::size_t first_run_ = 0;  // The runs of `earlier_` before this index are empty.
   std::uint64_t confirmed_ = 0;
   std::uint64_t pinged_ = 0;
   std::uint64_t sent_ = all_sent;
   std::optional<recovery_offset> base_;
-  // The lane's gaps after which the client has been connected, and those before the last ping.
+  // Two counts of the lane's gaps: the gaps after which the client is known to have been connected,
+  // and the gaps before the last ping.
   std::uint64_t gaps_passed_;
   std::uint64_t gaps_pinged_ = 0;
   recovery_log& log_;
@@ -140,44 +147,49 @@ class recovery_log {
 
   // -- events -----------------------------------------------------------------------------------
 
-  /// An event that can be recorded until the next `add`.
+  /// Refers to an event in the log, for `record`. It is valid until the next `add`.
   struct added_event {
     std::uint64_t position = 0;
     entry* log_entry = nullptr;
   };
   [[nodiscard]] recovery_offset next_offset();
-  /// Call `finish` when all receivers are recorded.
+  /// Adds an event to the log. Call `record` for each receiver, and then `finish`, which drops the
+  /// event again if no tail has it.
   [[nodiscard]] added_event add(event_ptr event, time_point now);
   void record(recovery_tail& tail, const added_event& event);
   void finish(const added_event& event) { (void)release(event.position); }
-  /// Sets the number of gaps that the lane has had. With `end_all`, they break even the tails of
-  /// clients that were connected.
+  /// Sets the number of gaps that the lane has had. With `end_all`, a gap breaks even the tails of
+  /// clients that stayed connected.
   void set_gaps(std::uint64_t count, bool end_all = false);
 
   // -- clients ----------------------------------------------------------------------------------
 
-  /// See heartbeat_listener.hpp.
+  /// These report a client's heartbeat. A pong confirms all events that were sent before its ping.
   void pinged(recovery_tail& tail) const;
   void ponged(recovery_tail& tail) const;
-  /// Later events are not sent.
+  /// Notes that the client is away, so that later events count as unsent.
   static void disconnected(recovery_tail& tail) { tail.sent_ = tail.end_; }
-  /// False if no offset recovers this tail, whose client is away. After a gap, only offsets of
-  /// later events do, unless the client has answered a later ping.
+  /// Returns false if the absent client of this tail cannot recover, whichever offset it presents.
+  /// After a gap, only the offsets of later events are valid, unless the client has answered a
+  /// later ping. So this drops the earlier events.
   [[nodiscard]] bool is_usable(recovery_tail& tail);
-  /// Notes that the client is back with this offset. False if it would miss an event.
+  /// Notes that the client is back, and has all events up to `offset`. Returns false if the tail
+  /// lacks an event after that offset.
   [[nodiscard]] bool confirm(recovery_tail& tail, recovery_offset offset);
-  /// The event after the offset of `confirm`, or null if none was sent.
+  /// Returns the first event after the offset of `confirm`, or null if no such event was sent.
   [[nodiscard]] const stored_event* first_sent_unconfirmed(const recovery_tail& tail) const;
-  /// Returns the events after the offset of `confirm`. Later events are sent again.
+  /// Returns the events after the offset of `confirm`. From now on, new events count as sent.
   [[nodiscard]] std::vector<event_ptr> resume(recovery_tail& tail) const;
 
   // -- to another lane or node ------------------------------------------------------------------
 
   using event_filter = std::function<bool(const event_stamp&)>;
-  /// The unconfirmed events that `keep` accepts. Empty unless the tail `is_usable`.
+  /// Copies the unconfirmed events that `keep` accepts. Returns no value unless the tail
+  /// `is_usable`.
   [[nodiscard]] std::optional<carried_tail> carry(recovery_tail& tail, const event_filter& keep);
-  /// Puts `first` in front of the events that `keep` accepts. None of these may have been sent.
-  /// Without `first`, the tail breaks.
+  /// Rebuilds the tail of a session that has arrived: `first`, from its old lane or node, and then
+  /// its own events that `keep` accepts. Its own events must all be unsent. Without `first`, the
+  /// tail breaks.
   void prepend(recovery_tail& tail, std::optional<carried_tail> first, const event_filter& keep,
                time_point now);
 
@@ -187,11 +199,12 @@ class recovery_log {
   /// from their largest tails, until the log has at most `bytes`.
   void shrink_to(std::size_t bytes);
   [[nodiscard]] bool is_shrinking() const { return target_bytes_.has_value(); }
-  /// Drops what is too old or too much. Each tail and each event of a tail is one step.
+  /// Drops the events that are too old, or that `shrink_to` asks for. Stops after about `steps_max`
+  /// steps; each visited tail and each event of a tail is one step.
   void sweep(time_point now, std::size_t steps_max = ~std::size_t{0});
-  /// When `sweep` has something to do.
+  /// Returns the time at which `sweep` has something to do.
   [[nodiscard]] time_point wake() const { return is_sweeping_ ? time_point::min() : expire_at_; }
-  /// Includes the events that other logs have too.
+  /// Returns the bytes of this log's events, including the events that other logs have too.
   [[nodiscard]] std::size_t bytes() const { return bytes_; }
 
  private:
@@ -199,10 +212,11 @@ class recovery_log {
   struct entry {
     event_ptr event;
     time_point added_at;
-    std::uint32_t users = 0;
+    std::uint32_t users = 0;  // The tails that have the event, plus one until `finish`.
     bool is_imported = false;
   };
-  /// What one pass has found of an account's tails, in bytes.
+  /// The bytes of one account in a pass of `sweep`: its largest tail, and the sum of `share_of`
+  /// over its tails.
   struct account_usage {
     std::size_t largest_tail = 0;
     std::size_t shares = 0;
@@ -210,11 +224,15 @@ class recovery_log {
 
   static constexpr std::size_t any_size = ~std::size_t{0};
 
-  /// True if the event has left the node's last log.
+  /// Drops one user of the event at `position`. Returns true if no log of the node has the event
+  /// now.
   bool release(std::uint64_t position);
+  /// Adds an event from another lane or node, unless another session has brought it already.
   [[nodiscard]] added_event import(const event_ptr& event, time_point now);
   [[nodiscard]] static recovery_tail::run& front_of(recovery_tail& tail);
-  /// These return the number of events that have left the node.
+  /// `pop` removes a tail's oldest event, and `clear` all its events. `drop_front` pops an event
+  /// that was sent, and otherwise breaks the tail. Each returns the number of events that no log of
+  /// the node has any more.
   std::size_t pop(recovery_tail& tail);
   std::size_t drop_front(recovery_tail& tail);
   std::size_t clear(recovery_tail& tail);
@@ -222,25 +240,29 @@ class recovery_log {
   template <class Visit>
   void each_newest_first(const recovery_tail& tail, Visit visit) const;
   void begin_pass(std::size_t tail_bytes_max);
+  /// Ends the sweep, or begins a pass with lower limits for tails if the log is still too large.
   void end_pass(time_point now);
-  /// The tail's bytes, with each event divided among its tails. The newest events stand for all.
+  /// Estimates the tail's bytes if each event is divided among the tails that share it. The newest
+  /// events are the sample.
   [[nodiscard]] std::size_t share_of(const recovery_tail& tail);
   void count_usage(const recovery_tail& tail);
-  /// False if the front of the tail may stay.
+  /// Drops the tail's oldest event if it is too old, or if its memory is needed. Returns false if
+  /// the event may stay.
   [[nodiscard]] bool sweep_front(recovery_tail& tail, time_point now);
 
   const recovery_limits limits_;
   stored_totals& totals_;
   const lane_index lane_;
   std::uint64_t last_offset_;
-  boost::unordered_flat_map<std::uint64_t, entry> entries_;             // by position
-  boost::unordered_flat_map<recovery_offset, std::uint64_t> imported_;  // their positions
-  std::uint64_t end_ = 0;                                               // the next position
+  boost::unordered_flat_map<std::uint64_t, entry> entries_;  // The keys are positions.
+  /// The positions of the events that came from other lanes or nodes, by offset.
+  boost::unordered_flat_map<recovery_offset, std::uint64_t> imported_;
+  std::uint64_t end_ = 0;  // The position of the next event.
   std::size_t bytes_ = 0;
   std::vector<recovery_tail*> tails_;
   std::uint64_t gaps_ = 0;
   bool gaps_end_all_ = false;
-  std::uint64_t after_gap_ = 0;  // the first position after the last gap
+  std::uint64_t after_gap_ = 0;  // The first position after the last gap.
 
   // A pass of `sweep` visits the tails from the last one to the first.
   bool is_sweeping_ = false;
@@ -248,7 +270,7 @@ class recovery_log {
   std::size_t steps_ = 0;
   std::size_t tail_bytes_max_ = any_size;
   boost::unordered_flat_map<account_id, account_usage> usage_;
-  // These replace `tail_bytes_max_` for the accounts whose tails together exceed their largest one.
+  // Lower limits than `tail_bytes_max_`, for the accounts that hold too much through many tails.
   boost::unordered_flat_map<account_id, std::size_t> lower_limits_;
   std::optional<std::size_t> target_bytes_;
   time_point expire_at_ = time_point::max();

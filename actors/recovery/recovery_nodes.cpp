@@ -16,6 +16,7 @@ using session_recovery::session_handover;
 
 namespace {
 
+// Returns the lane that the lowest bits of a transfer's number name.
 std::size_t lane_in(std::uint64_t number, std::size_t lanes) {
   return static_cast<std::size_t>(number % (std::uint64_t{1} << session_handover::lane_bits)) %
          lanes;
@@ -101,8 +102,8 @@ std::optional<node::leftover> recovery::node_service::left_over() const {
   return node::leftover{"sessions"};
 }
 
-// Only calls on the service lane find losses. These concern no other sessions, so no lane counts
-// them as a gap.
+// Only calls on the service lane find losses. A loss concerns only the sessions with that cursor,
+// so the gap is reported with an empty set of lanes.
 void recovery::node_service::settle_cursors(recovery& owner) {
   auto& server = owner.server_;
   auto orders = cursors.take();
@@ -237,7 +238,8 @@ void recovery::node_side::request_barrier(const node_id& origin,
   owner_.server_.nodes->send_to(origin, request);
 }
 
-// Earlier broadcasts of other threads may still be in the lane's queue, so the report follows them.
+// Earlier broadcasts of other threads may still be in the lane's queue. So the barrier is reported
+// to `core_` through that queue too, behind them.
 void recovery::node_side::send_barrier(const node_id& target, const std::string& nsp,
                                        std::uint64_t peer_number, std::uint64_t own_number) {
   const std::lock_guard cursors_lock(owner_.service_->cursors_mutex);
@@ -293,7 +295,8 @@ bool recovery::node_side::is_awaited(const session_id& pid) const {
   });
 }
 
-// The client's handlers run in `finish_turn`, when the core has returned.
+// The result is only noted here. The client's handlers run in `finish_turn`, when `core_` has
+// returned.
 void recovery::node_side::fetched(std::uint64_t waiter, fetch_result outcome) {
   const auto client = clients_.find(waiter);
   if (client == clients_.end()) return;
@@ -350,7 +353,7 @@ void recovery::node_side::on_timer(time_point now) {
 
 // -- sessions -------------------------------------------------------------------------------------
 
-// The sessions of a lane, as session_handover gives and takes them.
+// The functions below give `session_handover` access to the sessions of a lane.
 
 using session_recovery::offered_session;
 using session_recovery::session_batch;
@@ -368,7 +371,8 @@ bool recovery::node_side::may_change_node(const recovery_session& session,
          owner_.may_change_node(state.nsp, session.id, state.rooms, data.untyped);
 }
 
-// A batch takes milliseconds, and the deliveries of many batches may be queued together.
+// Lets the lane turn to its clients after a batch. A batch takes milliseconds, and the deliveries
+// of many batches may be queued together.
 void recovery::node_side::end_slice_after(const session_batch& batch) {
   if (batch.sessions.size() > 1) home_.end_slice();
 }
@@ -379,8 +383,9 @@ offered_session recovery::node_side::offer(recovery_session& session) {
   auto& state = away_state::of(session);
   state.is_claimed = state.is_moving = state.is_offered = true;
   {
-    // A cursor is closed and its gap reported under this lock. So the session takes along either
-    // the cursor or the application's notice.
+    // A cursor is closed, and its gap is reported, under this lock. So no gap is overlooked: either
+    // the session takes the cursor along, or it stays until the application's gap handlers have
+    // run.
     const std::lock_guard lock(owner_.service_->cursors_mutex);
     if (!owner_.has_ended(session)) retire_closed(session.cursors);
     state.awaits_notice = owner_.server_.has_untold_gaps && owner_.server_.has_untold_gaps();
@@ -423,7 +428,7 @@ session_batch recovery::node_side::reserve_batch(std::size_t count) {
   session_batch batch;
   std::vector<session_id> unmovable;
   const void* nsp = nullptr;
-  std::size_t skipped_count = 0;  // of other namespaces
+  std::size_t skipped_count = 0;  // Sessions of other namespaces than the batch's.
   std::size_t event_count = 0;
   const bool may_lack_events = owner_.server_.nodes->may_miss_messages();
   part_.away.each([&](recovery_session& session) {
@@ -516,8 +521,8 @@ void recovery::node_side::write_events(const tail_writer& writer,
 
 // -- taking ---------------------------------------------------------------------------------------
 
-// There is no client to ask a parent namespace with, so it gets an empty handshake, and only an
-// answer that it gives at once counts.
+// Finds or makes the namespace of arriving sessions. They have no client, so the matcher of a
+// parent namespace gets an empty handshake, and only an answer that it gives at once counts.
 nsp_core* recovery::node_side::enter_nsp(const std::string& name) {
   auto& server = owner_.server_;
   if (auto* const existing = server.enter(name)) return existing;

@@ -1,4 +1,6 @@
-// Drives one session_handover on each lane. Only the sources of recovery include this.
+// Moves recoverable sessions between this node and others. The protocol and its terms (offer,
+// barrier, commit, cursor) are in runtime/recovery/session_handover.hpp. The classes here connect
+// it to lanes, timers and links. Only the sources of recovery include this.
 //
 //     other nodes ══> node_service (the service lane) ──> node_side (the lane in the message)
 #pragma once
@@ -18,6 +20,7 @@
 
 namespace gossamer::detail {
 
+/// Drives the `session_handover` of one lane, and keeps the lane's clients that wait for a session.
 /// Runs on: its lane, in a callback scope.
 class recovery::node_side final : private session_recovery::session_handover::driver,
                                   private timer {
@@ -36,24 +39,27 @@ class recovery::node_side final : private session_recovery::session_handover::dr
         },
         cost_bytes);
   }
-  /// Another node asks for a session, whose old connection may still be open. Any thread.
+  /// Posts another node's search for a session to this lane, which first closes the session's old
+  /// connection. Any thread.
   void post_search(const node_id& sender, session_recovery::find_session search,
                    int turns_waited = 0);
-  /// Any thread.
+  /// Lets the lane give its sessions to other nodes, and calls `done` when it has finished. Any
+  /// thread.
   void post_leave(std::function<void()> done);
 
-  /// Claims a session as `recovery::claim` does. Looks on this node, then on the others, and tries
-  /// again while the session is moving.
+  /// Claims a session as `recovery::claim` does. Looks on this node, then on the other nodes, and
+  /// tries again while the session is moving.
   void claim(nsp_core& nsp, const return_ticket& ticket, std::function<bool()> is_waiting,
              std::function<void(bool)> done);
   void set_self(const node_id& self) { self_ = self; }
-  /// Lets this lane's timer drop the events that other nodes have sent ahead.
+  /// Drops the expired events of `node_service::received`, and lets this lane's timer drop the
+  /// next.
   void expire_received(time_point now);
   /// Forgets the clients that wait.
   void clear();
 
  private:
-  /// A leaving lane ends about so many sessions that no node takes, and then does its other work.
+  /// The number of sessions that a leaving lane discards in one turn, if no node can take them.
   static constexpr std::size_t dropped_per_turn_max = 1000;
 
   struct waiting_client {
@@ -62,15 +68,17 @@ class recovery::node_side final : private session_recovery::session_handover::dr
     time_point since;
     std::function<bool()> is_waiting;
     std::function<void(bool)> done;
-    bool is_on_lanes = false;  // which have their own deadline
+    bool is_on_lanes = false;  // `lane_mover` is searching now, and has its own timeout.
   };
   void try_claim(std::uint64_t number);
   void claimed_on_lanes(std::uint64_t number, claim_result outcome);
   void end_claim(std::uint64_t number, bool is_claimed);
+  /// Answers the clients whose searches have ended, and sets the timer. It follows each call of
+  /// `core_`.
   void finish_turn();
   void on_timer(time_point now) override;
 
-  // session_handover::driver
+  // The overrides below implement `session_handover::driver`.
   [[nodiscard]] std::variant<session_recovery::offered_session, session_recovery::fetch_result>
   reserve(const session_recovery::session_claim& claim) override;
   [[nodiscard]] session_recovery::session_batch reserve_batch(std::size_t count) override;
@@ -85,14 +93,19 @@ class recovery::node_side final : private session_recovery::session_handover::dr
                const session_recovery::barrier_stamps& stamps,
                const session_recovery::transfer_cuts& cuts) override;
   void discard(const session_recovery::session_batch& batch) override;
+  /// Marks the session as moving, and describes it for the target.
   [[nodiscard]] session_recovery::offered_session offer(recovery_session& session);
   [[nodiscard]] bool may_change_node(const recovery_session& session,
                                      const session_data& data) const;
   void end_slice_after(const session_recovery::session_batch& batch);
   void note_offered(const std::vector<session_recovery::offered_session>& sessions);
+  /// Lists the writer's events in `states`. With `sends_ahead`, the list has only their offsets,
+  /// and the events go to the target in messages of their own.
   void write_events(const tail_writer& writer, session_recovery::session_states& states,
                     const node_id& target, bool sends_ahead);
   [[nodiscard]] nsp_core* enter_nsp(const std::string& name);
+  /// Returns the stamps with this node's id replaced by the empty id, which its events have in the
+  /// log.
   [[nodiscard]] session_recovery::barrier_stamps with_log_origins(
       session_recovery::barrier_stamps stamps) const;
 
@@ -115,9 +128,10 @@ class recovery::node_side final : private session_recovery::session_handover::dr
   time_point try_again_at_ = time_point::max();
   time_point expire_received_at_ = time_point::max();
   std::function<void()> on_left_;
-  std::size_t dropped_count_ = 0;  // in this turn
+  std::size_t dropped_count_ = 0;  // The sessions that were discarded in this turn.
 };
 
+/// Receives the messages of other nodes on the service lane, and passes each to a `node_side`.
 class recovery::node_service final : public node::service_driver {
  public:
   static constexpr std::string_view name = "sessions";
@@ -135,10 +149,11 @@ class recovery::node_service final : public node::service_driver {
   [[nodiscard]] bool is_paced() const override { return true; }
   using service_driver::on_progress;
 
-  /// Does what `cursors` asks for. Call it with `cursors_mutex`.
+  /// Sends the queries of `cursors`, reports its gaps, and lets the lanes close the sessions that a
+  /// loss has ended. Call it with `cursors_mutex` locked.
   void settle_cursors(recovery& owner);
 
-  // The lanes share these. `cursors_mutex` is locked before the mutex of `recovery`.
+  // The lanes share these three tables. Lock `cursors_mutex` before the lock of `session_router`.
   std::mutex cursors_mutex;
   session_recovery::cursor_table cursors;
   std::mutex sent_mutex;

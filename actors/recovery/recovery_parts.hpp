@@ -1,4 +1,5 @@
-// Types that the sources of recovery share. Only they include this.
+// The state that recovery keeps for each lane, and for each session whose client is away. Only the
+// sources of recovery include this; recovery.hpp explains the terms.
 #pragma once
 
 #include "actors/recovery/moved_data.hpp"
@@ -28,17 +29,18 @@ inline constexpr milliseconds clock_error{250};
          ticket.presented_at + clock_error < session.connected_at;
 }
 
-// What a lane holds for a session that is away.
+// The rooms and data of a session that is away. During its lifetime, the broadcasts of all nodes to
+// these rooms keep coming to the session's lane.
 struct recovery::away_state {
   nsp_core& nsp;
   const lane_index home;
   std::vector<rooms::room_ptr> rooms;
   session_data data;
-  bool is_claimed = false;     // a client is coming back to it, or it goes to another node
-  bool is_moving = false;      // It moves between two nodes, so other claims wait.
-  bool is_offered = false;     // Another lane or node has a copy of its rooms.
-  bool awaits_notice = false;  // It was offered before the application was told of a gap.
-  time_point claimed_at{};     // when the attempt began that has claimed it
+  bool is_claimed = false;     // The session is reserved for a returning client, or for a move.
+  bool is_moving = false;      // The session moves between two nodes, so other claims wait.
+  bool is_offered = false;     // Another lane or node has a copy of the session's rooms.
+  bool awaits_notice = false;  // The session was offered before the application heard of a gap.
+  time_point claimed_at{};     // The start of the client's attempt that has claimed the session.
 
   away_state(nsp_core& session_nsp, lane_index lane, const socket_id& id,
              std::vector<rooms::room_ptr> session_rooms)
@@ -54,8 +56,9 @@ struct recovery::away_state {
     if (const auto& nodes = nsp.server().nodes)
       nodes->room_changed(nsp.name(), room->name(), directory::joiner::members, true);
   }
-  /// A later attempt waits for the admission of an earlier one, whose connection may be dead, and
-  /// then replaces it.
+  /// Returns true if the claim with this ticket must be tried again later. A client's later attempt
+  /// waits for the admission of its earlier attempt, whose connection may be dead, and then
+  /// replaces it.
   [[nodiscard]] bool delays(const return_ticket& ticket) const {
     return is_moving || (is_claimed && ticket.presented_at > claimed_at + clock_error);
   }
@@ -74,6 +77,7 @@ struct recovery::away_state {
   }
 
  private:
+  /// Tells the other nodes that this node has gained or lost a member of the session's rooms.
   void announce_rooms(bool joined) const {
     const auto& nodes = nsp.server().nodes;
     if (nodes == nullptr) return;
@@ -87,13 +91,14 @@ struct recovery::away_state {
   const socket_id id_;
 };
 
+/// The sessions and stored events of one lane. Its timer lets both expire.
 struct recovery::lane_part final : timer {
-  /// About so many events of tails are dropped or moved in one turn of the lane.
+  /// The approximate number of sessions' events that are dropped or moved in one turn of the lane.
   static constexpr std::size_t steps_per_turn = 100'000;
 
   struct socket_slot {
-    session_id pid;       // also while middleware decides about a returning client
-    session_ptr session;  // while it is connected
+    session_id pid;       // It is set already while middleware decides about a returning client.
+    session_ptr session;  // Null unless the socket is connected.
   };
 
   lane_part(recovery& parent, const recovery_limits& limits, lane_index lane,
@@ -104,8 +109,9 @@ struct recovery::lane_part final : timer {
   void discard_due();
   /// Drops some of the events that must go, and sets the timer for the rest.
   void sweep();
+  /// Sets the timer for the next session or event that must go.
   void arm();
-  /// The events, with all gaps that other threads have reported.
+  /// Returns `events`, after telling it of all losses that `recovery::missed` has counted.
   [[nodiscard]] recovery_log& log() {
     events.set_gaps(gap_count.load(), owner.server_.gaps_end_sessions);
     return events;
@@ -121,9 +127,9 @@ struct recovery::lane_part final : timer {
     const auto found = connected.find(pid);
     return found != connected.end() && found->second->ending != socket_ending::none;
   }
-  /// Makes the session one of `away`, with the rooms of its `away_state`.
+  /// Adds the session to `away`, under the rooms of its `away_state`.
   void index_away(session_ptr session);
-  /// Null if the session is not away on this lane.
+  /// Removes the session from `away` and returns it. Returns null if it is not away on this lane.
   [[nodiscard]] session_ptr take(const session_id& pid) {
     auto session = away.take(pid);
     away_count.store(away.size(), std::memory_order_relaxed);
@@ -134,13 +140,13 @@ struct recovery::lane_part final : timer {
   const lane_index index;
   recovery_log events;
   away_sessions away;
-  std::vector<session_id> revoked;
-  std::vector<socket_slot> sockets;
+  std::vector<session_id> revoked;   // The sessions that `discard_due` must still destroy.
+  std::vector<socket_slot> sockets;  // The index is the socket's slot.
   boost::unordered_flat_map<session_id, socket_core*, short_id_hash> connected;
   std::atomic<std::uint64_t> gap_count{0};
-  std::atomic<std::size_t> away_count{0};
-  std::atomic<bool> will_close_ended{false};
-  bool is_shrinking = false;  // It counts among the owner's `shrinking_lanes_`.
+  std::atomic<std::size_t> away_count{0};     // The size of `away`, for other threads.
+  std::atomic<bool> will_close_ended{false};  // A call of `close_ended` is in the queue.
+  bool is_shrinking = false;  // This lane counts among the owner's `shrinking_lanes_`.
   time_point armed_for = time_point::max();
 };
 

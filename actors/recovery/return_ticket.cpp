@@ -11,7 +11,7 @@ namespace {
 
 constexpr int offset_base = 36;
 
-// All nodes and releases must get the same hash.
+// Parses an offset, or else hashes the foreign text. All nodes and releases must get the same hash.
 recovery_offset presented_offset(std::string_view text) {
   constexpr recovery_offset foreign_bit = std::uint64_t{1} << 63U;
   if (const auto offset = offset_of(text); offset && *offset != no_offset) return *offset;

@@ -1,7 +1,8 @@
-// Copies the events of sessions from one node to another. Pure.
+// Copies the stored events of sessions, their *tails*, from one node to another. Pure.
 //
-// An event travels once, however many transfers have it. The source sends it ahead of the first
-// commit, the target keeps it for a while, and commits name it by its offset.
+// Many sessions share an event, but it travels only once, however many transfers have it. The
+// source sends the event ahead of the first commit, the message that hands sessions over. The
+// target keeps the event for a while, and commits name it by its offset.
 #pragma once
 
 #include "actors/recovery/recovery_log.hpp"
@@ -21,11 +22,11 @@
 
 namespace gossamer::detail {
 
-/// Writes the tails of one transfer.
+/// Writes the tails of one transfer as ranges of indexes into one list of events.
 class tail_writer {
  public:
   void write(const carried_tail& tail, session_recovery::session_states::session& output);
-  /// The events to which the runs of the written sessions refer.
+  /// Returns the list of events to which the written sessions refer.
   [[nodiscard]] const std::vector<event_ptr>& events() const { return events_; }
 
  private:
@@ -35,8 +36,8 @@ class tail_writer {
 
 [[nodiscard]] session_recovery::session_states::event write_event(const stored_event& event);
 
-/// `events` are those of `states`, and null where this node lacks one. The tail begins after the
-/// last such event.
+/// Builds the tail of `session`. `events` has the decoded event for each of `states.events`, or
+/// null if this node lacks it. The tail begins after its last missing event.
 [[nodiscard]] carried_tail read_tail(const session_recovery::session_states::session& session,
                                      const session_recovery::session_states& states,
                                      std::span<const event_ptr> events);
@@ -48,10 +49,10 @@ class sent_events {
   /// Larger messages would hold up the target's service lane.
   static constexpr std::size_t message_bytes = std::size_t{256} << 10U;
 
-  /// The messages with those of `events` that the target lacks.
+  /// Returns messages with the events that the target lacks, and notes these events as sent.
   [[nodiscard]] std::vector<session_recovery::session_events> send(
       const node_id& target, std::span<const event_ptr> events, time_point now);
-  /// Messages for this node are lost.
+  /// Forgets what `target` has got, because messages to it were lost.
   void lost(const node_id& target) { targets_.erase(target); }
 
  private:
@@ -62,7 +63,8 @@ class sent_events {
   std::map<node_id, known_offsets> targets_;
 };
 
-/// The events that other nodes have lately sent. Beyond `bytes_max`, the least recently used go.
+/// The events that other nodes have lately sent. Beyond `bytes_max`, the least recently used events
+/// are dropped.
 class received_events {
  public:
   [[nodiscard]] static duration keep_for() {
@@ -71,9 +73,11 @@ class received_events {
 
   explicit received_events(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  /// Keeps and returns the event. Null if it has no frames and is unknown.
+  /// Returns the event with this offset, and decodes and keeps it if it is new. Returns null if a
+  /// new event comes without frames.
   event_ptr read(const session_recovery::session_states::event& event, time_point now);
-  /// Returns when to call it again.
+  /// Drops the events that are too old or too many. Returns the time at which the next event
+  /// expires.
   time_point expire(time_point now);
 
  private:
