@@ -1,7 +1,8 @@
-// An event of another node.
+// Holds an event from another node, so that all lanes share one decoding and one encoding of it.
 //
-// The first lane that needs it decodes it: a parser may be the application's, and the service lane,
-// where it arrives, has other work.
+// The event arrives on the service lane as an *image*: JSON text and attachments. The first lane
+// with a receiver does the work, because the parser may be the application's, and the service lane
+// has other work.
 //
 // Runs on: the lanes, in a callback scope.
 #pragma once
@@ -20,16 +21,17 @@ namespace gossamer::detail {
 
 class arrived_event {
  public:
-  /// `sender_id` is the id of the socket that emits, or empty; `id` if clients are asked for an
-  /// answer.
+  /// `sender_id` is the id of the socket that emits, or empty. `id` is the ack id, if the clients
+  /// are asked for an answer.
   arrived_event(cluster::event_image image, std::string sender_id,
                 std::optional<std::uint32_t> id = {});
   arrived_event(const arrived_event&) = delete;
   arrived_event& operator=(const arrived_event&) = delete;
 
-  /// Null if the image is no event. `job` then knows the event as actors get it.
+  /// Decodes the event on the first call, and sets `job.notification` for the actors in the rooms.
+  /// Returns null if the image is no valid event.
   [[nodiscard]] const socketio::packet* open(const selection_job& job) const;
-  /// For clients. Only after `open` has returned an event.
+  /// Returns the frames for clients. Call it only after `open` has returned an event.
   [[nodiscard]] const socketio::frame_set& frames(const nsp_core& nsp) const;
 
  private:

@@ -71,7 +71,7 @@ recipients on_this_node(cluster::selection sockets, std::shared_ptr<const void> 
   return selection;
 }
 
-/// Sends the acks to the node that has asked, as they come.
+/// Sends each ack of this node's clients to the node that has asked, as soon as it arrives.
 class ack_forwarder final : public ack_sink {
  public:
   /// `unasked_count` sockets count as asked, but never answer.
@@ -86,7 +86,7 @@ class ack_forwarder final : public ack_sink {
 
   void expect(const socket_id&) override { asked_count_.fetch_add(1, std::memory_order_relaxed); }
   void settle(const socket_id& responder, const result<args>& answer) override {
-    if (!answer) {  // the node that asks has its own clock
+    if (!answer) {  // A timeout is not sent, because the requester has its own timer.
       if (answer.error() != errc::ack_timeout)
         nodes_->send_to(requester_, cluster::ack_left{request_, responder});
       return;
@@ -211,7 +211,8 @@ cluster::lane_set node_messages::assign_lanes(const cluster::receipt& receipt,
 
 /// Consecutive events for the same lanes. They share one receipt, and one delivery to each lane.
 struct node_messages::event_group {
-  /// A lane looks at its clock only between deliveries, and the link drops a group as a whole.
+  /// Groups stay small, because a lane can end its turn only between two deliveries, and because
+  /// the link drops a group as a whole.
   static constexpr std::size_t events_max = 16;
   static constexpr std::size_t bytes_max = 64U << 10U;
 
@@ -259,13 +260,13 @@ struct node_messages::event_group {
   boost::container::static_vector<std::unique_ptr<const event>, events_max> events;
   std::size_t cost_bytes = 0;
   cluster::lane_set lanes = 0;
-  recovery* recovering = nullptr;  // null if the events are not stored
+  recovery* recovering = nullptr;  // Null if the events are not stored for recovery.
   std::uint64_t stamp = 0;
 };
 
 void node_messages::receive_events(std::span<cluster::arrived_message> events) {
   const nsp_ref nsp = server_.find_ref(*scoped_name_of(events.front().content));
-  // Short parts, because a session that moves waits for the locks.
+  // Only a few events are posted at a time, because a moving session waits for the same locks.
   while (!events.empty()) {
     const std::span part = events.first(std::min(events.size(), event_group::events_max));
     events = events.subspan(part.size());
@@ -274,7 +275,7 @@ void node_messages::receive_events(std::span<cluster::arrived_message> events) {
       if (server_.recovering != nullptr)
         server_.recovering->hear(arrival.from, arrival.content, order_lock);
     }
-    // As for every other message, the namespace is locked after the lock of `hear`.
+    // The order of locks is that of `receive`: first `order_lock`, then the namespace.
     if (const nsp_use pinned_nsp(nsp); pinned_nsp) {
       post_events(*nsp.core, part);
     } else {
@@ -309,7 +310,8 @@ void node_messages::post_events(nsp_core& nsp, std::span<cluster::arrived_messag
   });
 }
 
-// The link's window limits what waits for the lanes, so their queues accept all of it.
+// The link's window already limits the bytes that wait for the lanes. So the group is posted as
+// `control`, which a full queue does not refuse.
 void node_messages::post(const std::shared_ptr<event_group>& group) {
   const selection_job& first = group->events.front()->job;
   const auto allowed_lanes =

@@ -1,9 +1,13 @@
-// Executes the messages of other nodes.
+// Applies the messages of other nodes to this server: events, requests and commands for its
+// sockets, and events for its program.
 //
-// Runs on: the service lane. It only finds the lanes with receivers; they do the rest. Messages of
-// one node reach each lane in their order.
-// Errors: a message for a namespace that this server does not have is for nobody. Images that are
-// no events are counted and dropped.
+// Each message comes with a *receipt*, which goes back to the adapter when the message is handled.
+// That frees the message's share of the link's window.
+//
+// Runs on: the service lane, which only finds the lanes with receivers and posts the work to them.
+// Messages of one node reach each lane in their order.
+// Errors: a message for a namespace that this server does not have selects no socket. An event that
+// does not decode is dropped.
 #pragma once
 
 #include "actors/table/server_core.hpp"
@@ -23,7 +27,7 @@ class node_messages final : public cluster::adapter::receiver {
   node_messages(const node_messages&) = delete;
   node_messages& operator=(const node_messages&) = delete;
   ~node_messages() { close(); }
-  /// No message arrives when this has returned. Any thread that is not a lane.
+  /// Stops receiving: no message arrives after this has returned. Any thread that is not a lane.
   void close() { adapter_->set_receiver(nullptr); }
 
  private:
@@ -32,15 +36,17 @@ class node_messages final : public cluster::adapter::receiver {
   void missed(const gap& loss) override;
   [[nodiscard]] std::size_t room_size(std::string_view nsp, std::string_view room) override;
 
-  // What a message holds until all lanes are done with it.
+  // Returns a message's receipt to the adapter when all lanes are done with the message.
   struct receipt_guard;
   using held_ptr = std::shared_ptr<const receipt_guard>;
+  /// The namespace and the receipt of the message that is being executed.
   struct request {
     nsp_ref nsp;
     const cluster::receipt& receipt;
     held_ptr guard;
   };
   struct event_group;
+  /// Groups consecutive broadcasts for the same lanes, and posts each group.
   void post_events(nsp_core& nsp, std::span<cluster::arrived_message> events);
   void post(const std::shared_ptr<event_group>& group);
   void execute(const request& incoming, cluster::barrier& message);
@@ -55,14 +61,18 @@ class node_messages final : public cluster::adapter::receiver {
   void execute(const request& incoming, cluster::fetch_rooms& message);
   void execute(const request& incoming, cluster::server_emit& message);
   void execute(const request& incoming, cluster::server_emit_ack& message);
+  /// Calls the application's handlers for a server-side event. With a `request_id`, their first
+  /// answer goes back to the sender.
   void call_handlers(const request& incoming, cluster::event_image image,
                      std::optional<cluster::request_id> request_id);
 
-  /// Of `wanted_lanes`, the lanes that may get the message. For the others it is a gap.
+  /// Returns the part of `wanted_lanes` that may get the message now. Reports a gap for the
+  /// remaining lanes, unless the message is optional.
   [[nodiscard]] cluster::lane_set assign_lanes(const cluster::receipt& receipt,
                                                cluster::lane_set wanted_lanes,
                                                cluster::priority urgency,
                                                bool is_for_clients = true);
+  /// Tells recovery and the server that the clients of `lanes` may have missed messages.
   void report_gap(const gap& loss, cluster::lane_set lanes);
 
   server_core& server_;

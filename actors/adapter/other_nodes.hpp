@@ -1,4 +1,5 @@
-// What an operation on sockets means for the other nodes of a cluster.
+// Decides whether an operation on sockets must go to other nodes, and converts its selection, event
+// and errors between the local forms and those of the cluster.
 //
 // Runs on: any thread.
 #pragma once
@@ -17,13 +18,15 @@ namespace gossamer::detail {
 /// How long a request waits for the answers of other nodes, as in Node.
 inline constexpr seconds node_answer_timeout{5};
 
-/// The adapter that reaches other nodes, or null if the operation is for this node alone.
+/// Returns the adapter that reaches other nodes, or null if the operation is for this node alone.
 [[nodiscard]] cluster::adapter* nodes_for(const nsp_core& nsp, const recipients& selection);
-/// The same for an event or a command, which nodes that are not known yet will have missed.
+/// Does the same as `nodes_for`, for an event or a command. If this node is alone, the adapter also
+/// notes that the nodes which it meets later have missed a message.
 [[nodiscard]] cluster::adapter* nodes_to_tell(const nsp_core& nsp, const recipients& selection);
-/// The same sockets by names. The sender is excluded by its id.
+/// Returns the selection as names of rooms. The sending socket is excluded by the room of its id.
 [[nodiscard]] cluster::selection by_names(const recipients& selection);
-/// The event with the flags of the operation.
+/// Converts encoded frames to the form in which nodes exchange events, and adds the flags of
+/// `selection`. Returns no value if the frames cannot be converted.
 [[nodiscard]] std::optional<cluster::event_image> image_for_nodes(
     const nsp_core& nsp, const recipients& selection, const socketio::frame_set& frames);
 [[nodiscard]] std::vector<std::string> names_of(const std::vector<cluster::member>& members);
