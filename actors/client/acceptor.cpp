@@ -26,7 +26,8 @@ void acceptor::hold_unfinished(lane_index current_lane, client_core& holder, acc
     counts.unfinished_closed.add();
     oldest->evict();
   }
-  counts.unfinished_bytes.add(packets.bytes() - bytes_before);  // modulo 2^64
+  // A negative difference wraps around, and so lowers the unsigned counter.
+  counts.unfinished_bytes.add(packets.bytes() - bytes_before);
 }
 
 }  // namespace gossamer::detail

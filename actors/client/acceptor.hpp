@@ -1,4 +1,5 @@
-// Makes the Socket.IO side of each new session.
+// Makes a `client_core`, the Socket.IO side of a connection, for each new Engine.IO session. It
+// also bounds the memory that the incomplete packets of all clients take.
 //
 // Runs on: any lane, for that lane's sessions.
 // Outlives all sessions.
@@ -20,8 +21,9 @@ class acceptor final : public session_acceptor {
   [[nodiscard]] std::unique_ptr<gossamer::client> on_session(engine_session& session) override;
 
   [[nodiscard]] server_core& server() const { return server_; }
-  /// Records how many bytes of an incomplete packet `holder` holds. While this lane's clients
-  /// together hold too many, closes those that `unfinished_packets` names. Runs on: `current_lane`.
+  /// Records that `holder` now holds `bytes` of an incomplete packet. If this lane's clients
+  /// together hold too much, closes the clients that `unfinished_packets` chooses.
+  /// Runs on: `current_lane`.
   void hold_unfinished(lane_index current_lane, client_core& holder, account_id account,
                        std::size_t bytes);
 
@@ -31,7 +33,7 @@ class acceptor final : public session_acceptor {
   };
 
   server_core& server_;
-  const std::size_t bytes_max_;  // per lane
+  const std::size_t bytes_max_;  // The limit for the incomplete packets of one lane.
   const std::unique_ptr<lane_part[]> parts_;
 };
 

@@ -61,7 +61,7 @@ void client_core::add(entry joining) {
   cold().entries.push_back(std::move(joining));
 }
 
-// The last one moves into the gap.
+// The last entry takes the place of the removed entry.
 void client_core::erase(entry& removed) {
   if (cold_ == nullptr || cold_->entries.empty()) {
     removed = {};
@@ -125,7 +125,7 @@ void client_core::on_pong() {
 void client_core::notify_recovery(void (recovery::*notify)(const socket_core&)) {
   if (server().recovering == nullptr) return;
   const auto notify_for = [&](const entry& nsp_entry) {
-    // A pong must not confirm the events that a socket with an ending has not got.
+    // A socket that is about to end is sent no events, so a pong must not confirm them.
     if (nsp_entry.socket != nullptr && nsp_entry.socket->ending == socket_ending::none)
       (server().recovering->*notify)(*nsp_entry.socket);
   };
@@ -133,7 +133,8 @@ void client_core::notify_recovery(void (recovery::*notify)(const socket_core&)) 
   if (cold_ != nullptr) std::ranges::for_each(cold_->entries, notify_for);
 }
 
-// The payload of a CONNECT stays with its socket, so what exceeds any real token counts too.
+// Counts the events that wait for `in_order` handlers. The auth of a CONNECT stays with its socket,
+// so it counts too, beyond the size of any real token.
 std::size_t client_core::pending_input_bytes() const {
   constexpr std::size_t free_auth_bytes = 16U << 10U;
   std::size_t event_bytes = 0;
@@ -182,7 +183,7 @@ socketio::decoder_options client_core::decoder_limits() const {
   return options;
 }
 
-// The parser's memory is in `more_`, because few clients need any.
+// The parser's memory is in `cold_`, because few clients need any.
 template <class Decode, class Message>
 result<std::optional<socketio::packet>> client_core::decode_with(Decode decode,
                                                                  const Message& message) {
@@ -198,8 +199,8 @@ void client_core::on_decoded(result<std::optional<socketio::packet>> packet) {
   if (*packet) handle(**packet);
 }
 
-/// A client that never reads must not collect answers without a limit. The check comes in a later
-/// delivery, because it may end this object.
+/// A client that never reads must not collect answers without a limit. Its budget is checked in a
+/// later delivery, because the check may close the session and destroy this object.
 void client_core::send(const socketio::frame_set& frames) {
   if (session_.send(frames.frames()) != send_status::over_limit) return;
   if (std::exchange(cold().is_budget_check_posted, true)) return;
@@ -323,7 +324,8 @@ void client_core::on_close(disconnect_reason reason) {
 
 // -- joining --------------------------------------------------------------------------------------
 
-// Drives join_procedure.hpp: asks parents, recovery and middleware, and sends the answer.
+// These functions drive join_procedure.hpp: they ask parent namespaces, recovery and middleware,
+// and answer the client.
 
 void client_core::connect_main() {
   const callback_scope scope(session_.home());
@@ -337,7 +339,7 @@ void client_core::handle_connect(std::string_view name, args auth) {
     if (restarts == 0 || restarts > limits::connect_repeats_max) {
       return fail(make_error_code(errc::bad_arguments));
     }
-    // The client has given up this attempt and begins another one.
+    // A second CONNECT means that the client has given up its pending join.
     (void)cancel_join(*existing, disconnect_reason::client_namespace_disconnect);
   }
   if (entry_count() >= limits::namespaces_per_client_max) {
@@ -360,7 +362,7 @@ void client_core::handle_connect(std::string_view name, args auth) {
   auto& home = session_.home();
   home.arm(*join, home.now() + server().options().connect_timeout);
   add({nullptr, std::move(join)});
-  // A client that asks again knows that the server had left: what follows is not late.
+  // A client that joins again knows of its earlier disconnect, so its next packets are not late.
   if (cold_ != nullptr)
     std::erase_if(cold_->left, [&](auto& departure) { return departure.name == name; });
   proceed(*find(name));
@@ -405,7 +407,7 @@ client_core::entry* client_core::find_waiting(std::uint64_t request_number) {
 void client_core::ask_parent(entry& joining) {
   auto& join = *joining.pending;
   auto& parent = *join.parents[join.state->index()];
-  const std::string name = join.nsp;  // the call may destroy `join`
+  const std::string name = join.nsp;  // The name is copied, because the matcher may destroy `join`.
   const gossamer::handshake client_handshake(session_.handshake(), join.auth);
   const next on_decision([context = resumption(), self = self(),
                           request_number = begin_request(join)](const admission& decision) {
@@ -441,8 +443,8 @@ void client_core::make_child(entry& joining) {
   const auto [child, is_late] =
       server().enter_child(*join.parents[join.state->index()], name, retry);
   if (is_late) return;
-  auto* waiting =
-      find_waiting(request_number);  // a handler for new namespaces may have ended the join
+  // A handler for new namespaces may have ended the join.
+  auto* waiting = find_waiting(request_number);
   if (waiting == nullptr) {
     if (child != nullptr) server().leave(*child);
     return;
@@ -499,7 +501,8 @@ void client_core::ask_middleware(entry& joining) {
     return admit(joining);
   }
   const auto socket_handle = socket.ref();
-  const turn_scope turn(socket.nsp.turns());  // `resumption` remembers the turn
+  // The `resumption` below remembers this turn, and takes it again for a later decision.
+  const turn_scope turn(socket.nsp.turns());
   const next on_decision([context = resumption(), socket_handle,
                           request_number = begin_request(join)](admission decision) {
     context.run([socket_handle, request_number, decision = std::move(decision)] {
@@ -534,7 +537,8 @@ void client_core::on_middleware_decision(entry& joining, const admission& decisi
   proceed(joining);
 }
 
-// The socket has the id and the data of a session that has ended.
+// Restarts the join with a new socket, because the present socket has the id and the data of a
+// session that has ended.
 void client_core::join_anew(entry& joining, const std::string& nsp) {
   auto auth = std::move(joining.socket->extra().auth);
   const auto ended = cancel_join(joining, disconnect_reason::server_namespace_disconnect);
@@ -551,7 +555,8 @@ void client_core::admit(entry& joining) {
     if (socket.state == socket_state::connected) dispatch_connection(socket);
     return;
   }
-  if (join->ticket) return join_anew(joining, join->nsp);  // it has ended while middleware decided
+  // The session could not be resumed: it has ended while the middleware decided.
+  if (join->ticket) return join_anew(joining, join->nsp);
   if (server().recovering != nullptr && session_.revision() != 3)
     server().recovering->begin(socket, join->offset);
   socket.state = socket_state::connected;
@@ -559,7 +564,7 @@ void client_core::admit(entry& joining) {
   const auto socket_handle = socket.ref();
   auto& table = server();
   dispatch_own_room(socket, room_change::created);
-  if (table.find(socket_handle) == nullptr) return;  // a handler has disconnected it
+  if (table.find(socket_handle) == nullptr) return;  // A room handler has disconnected the socket.
   send_connect(socket);
   dispatch_connection(socket);
 }

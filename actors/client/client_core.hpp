@@ -1,12 +1,12 @@
 // The Socket.IO side of one Engine.IO session: decodes packets and tracks the client's sockets.
 //
-// A client is in one or more namespaces, with one socket in each. All of them live on the session's
-// lane. join_procedure.hpp describes how it joins a namespace.
+// A client is in one or more namespaces, with one socket in each. All its sockets live on the
+// session's lane. join_procedure.hpp describes how a client joins a namespace.
 //
-// As in Node, these close the whole connection: a packet that does not decode, a CONNECT for a
-// namespace that the client has joined, any packet for a namespace that the client has not joined
-// yet, and no namespace joined in time. Unlike in Node, packets for a namespace that the server has
-// just left are dropped and counted: the client could not know.
+// As in Node, these faults close the whole connection: a packet that does not decode, a CONNECT for
+// a namespace that the client has joined, any packet for a namespace that the client has not joined
+// yet, and no namespace joined in time. Unlike in Node, packets for a namespace from which the
+// server has just disconnected the client are dropped and counted: the client could not know.
 //
 // A client of Engine.IO revision 3 speaks protocol 4. It is in `/` without asking. The query in a
 // namespace's name is its auth. It gets no id, and a refusal carries only its data. Its sockets are
@@ -51,12 +51,13 @@ class client_core final : public gossamer::client, public socket_owner, public h
   void evict();
 
  private:
-  struct pending_join;  // a namespace that is being joined
+  struct pending_join;
   struct join_guard;
   struct left_namespace;
   struct cold_state;
+  /// One namespace that the client has joined, or is joining while `pending` is set.
   struct entry {
-    socket_core* socket = nullptr;  // null until the namespace is found
+    socket_core* socket = nullptr;  // Null until the join reaches the middleware or is admitted.
     std::unique_ptr<pending_join> pending;
     [[nodiscard]] bool is_used() const { return socket != nullptr || pending != nullptr; }
   };
@@ -64,20 +65,23 @@ class client_core final : public gossamer::client, public socket_owner, public h
   [[nodiscard]] server_core& server() const { return acceptor_.server(); }
 
   // -- packets
+  /// Decodes a message with a parser other than the default parser.
   template <class Decode, class Message>
   [[nodiscard]] result<std::optional<socketio::packet>> decode_with(Decode decode,
                                                                     const Message& message);
   void on_decoded(result<std::optional<socketio::packet>> packet);
+  /// Tells the acceptor the size of the decoder's incomplete packet, if that size has changed.
   void hold_unfinished(std::size_t bytes_before);
   [[nodiscard]] socketio::decoder_options decoder_limits() const;
   void handle(socketio::packet& packet);
   void notify_recovery(void (recovery::*notify)(const socket_core&));
+  /// Logs why the client's input is refused, and closes the connection.
   void fail(const error_code& error);
   void send(const socketio::frame_set& frames);
 
   // -- joining
   void handle_connect(std::string_view name, args auth);
-  /// Ends a join without an answer.
+  /// Ends a join and its socket without answering the client. Returns the join's state.
   [[nodiscard]] std::unique_ptr<pending_join> cancel_join(entry& joining, disconnect_reason reason);
   /// Takes the next step of a join.
   void proceed(entry& joining);
@@ -89,14 +93,15 @@ class client_core final : public gossamer::client, public socket_owner, public h
   void begin_socket(entry& joining);
   void join_anew(entry& joining, const std::string& nsp);
   void admit(entry& joining);
-  /// True if the socket continues its earlier session. The events it missed have then been sent.
+  /// Lets the socket continue its earlier session, and sends the missed events and CONNECT. Returns
+  /// false if that session is gone or lacks events.
   [[nodiscard]] bool resume(socket_core& socket, const pending_join& join);
   void refuse_join(entry& joining);
   void send_connect(const socket_core& socket);
   void send_refusal(std::string_view nsp, const refusal& rejection);
   /// Gives a new number to the request that a join is about to make.
   [[nodiscard]] static std::uint64_t begin_request(pending_join& join);
-  /// The join that waits for the answer to this request; null if the answer is late.
+  /// Returns the join that waits for the answer to this request, or null if no join waits any more.
   [[nodiscard]] entry* find_waiting(std::uint64_t request_number);
 
   // -- the namespaces of this client
@@ -108,19 +113,22 @@ class client_core final : public gossamer::client, public socket_owner, public h
   [[nodiscard]] entry& last();
   void forget(const socket_core& socket);
   void remember_left(std::string_view nsp);
-  /// True if the server has just left this namespace.
+  /// Returns true if the server has just disconnected the client from this namespace, so that
+  /// packets for it may still be under way.
   [[nodiscard]] bool is_late(std::string_view nsp) const;
-  /// Later answers find the client through this; the inner pointer is null once the client is gone.
+  /// Returns the pointer through which later callbacks find this client. The inner pointer is null
+  /// once the client is gone.
   [[nodiscard]] std::shared_ptr<client_core*> self();
+  /// Returns the state that few clients need, and makes it on first use.
   [[nodiscard]] cold_state& cold();
 
   acceptor& acceptor_;
   engine_session& session_;
   socketio::decoder decoder_;
-  // Nearly all clients are in one namespace. The others, and what few clients need, are in `more_`.
+  // Nearly all clients are in one namespace. Further namespaces are in `cold_`.
   entry first_;
   std::unique_ptr<cold_state> cold_;
-  std::unique_ptr<join_guard> guard_;  // until the first namespace is joined
+  std::unique_ptr<join_guard> guard_;  // Null once the first namespace is joined.
 };
 
 /// Makes the actor of a socket; the lane holds a reference until `release`. Defined in

@@ -1,4 +1,4 @@
-// Types that the two sources of client_core share. Only they include this.
+// The private types of `client_core`. Only client_core.cpp includes this.
 #pragma once
 
 #include "actors/client/client_core.hpp"
@@ -16,10 +16,11 @@
 
 namespace gossamer::detail {
 
+/// A client's attempt to join one namespace, from its CONNECT to the answer.
 struct client_core::pending_join final : timer {
   pending_join(client_core& core, std::string_view name, args connect_auth)
       : owner(core), nsp(name), auth(std::move(connect_auth)) {}
-  void on_timer(time_point) override;  // destroys this
+  void on_timer(time_point) override;  // Refuses the join, which destroys this object.
 
   client_core& owner;
   const std::string nsp;
@@ -27,11 +28,11 @@ struct client_core::pending_join final : timer {
   std::optional<join_procedure> state;
   std::vector<nsp_core*> parents;
   nsp_core* entered_nsp = nullptr;
-  std::optional<return_ticket> ticket;  // names the session to continue
-  recovery_offset offset = no_offset;   // as presented, even without a session
-  std::uint64_t request_number = 0;     // number of the open request
-  std::size_t restarts = 0;             // attempts before this one that were given up
-  refusal rejection;                    // the refusal of a middleware
+  std::optional<return_ticket> ticket;  // The earlier session that the client wants back.
+  recovery_offset offset = no_offset;   // The offset in the CONNECT, even without a ticket.
+  std::uint64_t request_number = 0;     // Identifies the answer that the join waits for.
+  std::size_t restarts = 0;             // The earlier attempts that the client gave up.
+  refusal rejection;                    // The reason that a middleware gave for refusing.
 };
 
 // Closes a client that has joined no namespace in time.
@@ -45,19 +46,21 @@ struct client_core::join_guard final : timer {
   time_point opened_at;
 };
 
-// A namespace that the server has just left. The client may have sent more packets before it knew.
+// A namespace from which the server has just disconnected the client. The client may have sent more
+// packets before it knew.
 struct client_core::left_namespace {
   std::string name;
   time_point until;
 };
 inline constexpr milliseconds late_packet_time{30'000};
-inline constexpr std::size_t left_namespaces_max = 16;  // the oldest is dropped first
+inline constexpr std::size_t left_namespaces_max = 16;  // Beyond it, the oldest is forgotten.
 
+/// The state that few clients need, so that an ordinary client does not pay for it.
 struct client_core::cold_state {
-  std::vector<entry> entries;
+  std::vector<entry> entries;  // The client's namespaces beyond the first.
   std::shared_ptr<client_core*> self;
-  parser_memory_ptr unfinished;
-  bool is_budget_check_posted = false;  // a check is on its way
+  parser_memory_ptr unfinished;  // What a parser keeps between the messages of one packet.
+  bool is_budget_check_posted = false;
   std::vector<left_namespace> left;
 };
 

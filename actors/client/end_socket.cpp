@@ -10,7 +10,8 @@ namespace gossamer::detail {
 
 void end_socket(socket_core& socket, disconnect_reason reason) {
   if (socket.state == socket_state::closing || socket.state == socket_state::closed) return;
-  // A connection that breaks first must not make the session recoverable.
+  // A command has marked the socket for a disconnect. Its session must not become recoverable just
+  // because the connection breaks first.
   if (socket.ending == socket_ending::disconnect ||
       socket.ending == socket_ending::disconnect_and_close)
     reason = disconnect_reason::server_namespace_disconnect;
@@ -20,7 +21,8 @@ void end_socket(socket_core& socket, disconnect_reason reason) {
   const auto pid = recovery == nullptr ? session_id() : recovery->pid_of(socket);
   if (!was_connected && socket.recovered) recovery->give_up(socket.home_lane, pid);
   if (was_connected) dispatch_disconnecting(socket, reason);
-  // The session that waits for the client takes over the rooms, so this comes before they are left.
+  // A session that waits for its client takes over the socket's rooms, so recovery must see the
+  // socket before it leaves them.
   const bool is_away = recovery != nullptr && recovery->leave(socket, reason);
   socket.state = socket_state::closed;
   leave_all_rooms(socket);
@@ -32,7 +34,7 @@ void end_socket(socket_core& socket, disconnect_reason reason) {
   fail_pending_acks(socket);
   drop_waiting_events(socket);
   if (was_connected) dispatch_disconnect(socket, reason);
-  // Handlers may change the data until here.
+  // The socket's data is stored only now, because the handlers above may change it.
   if (is_away) recovery->store_data(socket, pid);
   socket.nsp.server().delist(socket);
   socket.release_later(reason);

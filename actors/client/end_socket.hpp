@@ -1,4 +1,5 @@
-// The only way in which a socket ends.
+// Ends a socket. Every disconnect, refusal and broken connection comes here, so that handlers,
+// rooms and recovery always see the same order of steps.
 #pragma once
 
 #include "gossamer/session.hpp"

@@ -8,7 +8,7 @@
 //           ──> middleware, one after the other ──> one says no: refused
 //           ──> admitted
 //
-// If any of these takes too long, the client is refused (`time_is_up`).
+// If the whole join takes too long, the client is refused (`time_is_up`).
 #pragma once
 
 #include "runtime/base/check.hpp"
@@ -19,20 +19,21 @@
 namespace gossamer::detail {
 
 enum class join_step : std::uint8_t {
-  ask_parent,      // parent number `at`
-  make_child,      // of parent number `at`
-  claim_session,   // the one that the client's ticket names
-  ask_middleware,  // number `at`, if there is one
+  ask_parent,      // Ask the parent namespace number `index()` whether it accepts the name.
+  make_child,      // Make the namespace as a child of the parent number `index()`.
+  claim_session,   // Look for the earlier session that the client's CONNECT names.
+  ask_middleware,  // Call the middleware number `index()`, if there is one.
   admit,
-  refuse_unknown,    // no such namespace
-  refuse_too_many,   // children
-  refuse_as_told,    // by a middleware
-  refuse_timed_out,  // no decision came in time
+  refuse_unknown,    // The namespace does not exist, and no parent accepts its name.
+  refuse_too_many,   // The server has too many child namespaces.
+  refuse_as_told,    // A middleware has refused the client.
+  refuse_timed_out,  // No decision came in time.
 };
 
 class join_procedure {
  public:
   /// `parent_count` is the number of parent namespaces to ask if the namespace does not exist.
+  /// `has_ticket` is true if the client asks to continue an earlier session.
   join_procedure(bool exists, std::size_t parent_count, bool has_ticket)
       : parent_count_(static_cast<std::uint32_t>(parent_count)), has_ticket_(has_ticket) {
     if (exists) {
@@ -72,7 +73,8 @@ class join_procedure {
     if (is_made) return on_namespace_found();
     next_ = join_step::refuse_too_many;
   }
-  /// `is_claimed` if the session is there and nothing is missing; otherwise the client begins anew.
+  /// Reports the result of `claim_session`. `is_claimed` is true if the session exists and lacks no
+  /// event. Otherwise the client begins a new session.
   void session_claimed(bool is_claimed, bool skips_middleware) {
     GOSSAMER_CHECK(next_ == join_step::claim_session);
     ask_middleware(0);

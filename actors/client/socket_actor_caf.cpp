@@ -43,8 +43,8 @@ class socket_actor final : public lean_actor, public socket_core {
     if (content.match_elements<leave_rooms>()) return size_of(content.get_as<leave_rooms>(0).names);
     return text_bytes_of(content);
   }
-  // Never refused, like the same calls on the socket: a lost order would break what the sender
-  // relies on.
+  // A full queue never refuses a join, leave or disconnect, just as it does not refuse the socket's
+  // methods for them. The sender relies on these orders.
   [[nodiscard]] post_kind post_kind_of(
       const caf::type_erased_tuple& content) const noexcept override {
     const bool is_order = content.match_elements<join_rooms>() ||
@@ -73,7 +73,7 @@ class socket_actor final : public lean_actor, public socket_core {
     owner->disconnect(*this, reason == caf::exit_reason::kill);
   }
 };
-// That is 320 bytes on x86-64. The mutex of CAF's actors is larger on arm64.
+// The limit is 320 bytes on x86-64. The mutex of CAF's actors is larger on arm64.
 static_assert(sizeof(socket_actor) <= 280 + sizeof(std::mutex),
               "an idle client would take the next size class");
 

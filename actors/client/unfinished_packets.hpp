@@ -1,8 +1,8 @@
 // The packets of one lane's clients whose attachments are still missing.
 //
-// A client may leave a packet unfinished for as long as it likes. The decoder bounds each packet;
-// this bounds all of them together. Over the bound the account that holds most loses its oldest,
-// because an ordinary packet is complete within moments.
+// A client may leave a packet unfinished for as long as it likes. The decoder bounds each packet,
+// and this class bounds their sum. Over the bound, the account (a user, or else an address) that
+// holds most bytes loses its oldest packet, because an ordinary packet is complete within moments.
 //
 // Runs on: its lane.
 // Limits: `bytes_max`.
@@ -23,7 +23,7 @@ class client_core;
 
 class unfinished_packets {
  public:
-  /// Sets how many bytes `holder` holds now; 0 forgets it.
+  /// Sets how many bytes `holder` holds now. With 0 bytes, the client is forgotten.
   void set(client_core* holder, account_id account, std::size_t bytes) {
     if (bytes == 0) return forget(holder);
     const auto [entry, is_new] = packets_.try_emplace(holder);
@@ -39,7 +39,7 @@ class unfinished_packets {
     bytes_ -= entry->second.bytes;
     packets_.erase(entry);
   }
-  /// The clients to close, so that the rest hold at most `bytes_max`.
+  /// Returns the clients to close, so that the remaining clients hold at most `bytes_max`.
   [[nodiscard]] std::vector<client_core*> over(std::size_t bytes_max) const {
     if (bytes_ <= bytes_max) return {};
     std::vector<holding> holdings;
@@ -56,7 +56,7 @@ class unfinished_packets {
  private:
   struct held_packet {
     account_id account{};
-    std::uint64_t order = 0;
+    std::uint64_t order = 0;  // A lower number means an older packet.
     std::size_t bytes = 0;
   };
   std::unordered_map<client_core*, held_packet> packets_;
