@@ -14,7 +14,7 @@
 
 namespace gossamer::detail {
 
-/// Runs on: any thread, except the destructor, which must not run on one of the pool's.
+/// Runs on: any thread, but the destructor must not run on a thread of this pool.
 class blocking_pool {
  public:
   static constexpr std::size_t waiting_max = 10'000;
@@ -22,15 +22,17 @@ class blocking_pool {
   /// The threads start with the first function.
   explicit blocking_pool(std::size_t thread_count) : thread_count_(thread_count) {}
 
-  /// Calls `work` on one of the threads, the earliest first. It must not throw.
+  /// Calls `work` on one of the threads. Functions start in the order of the calls, and must not
+  /// throw.
   /// Errors: lane_full, if `waiting_max` functions wait; server_stopped after `close`.
   [[nodiscard]] error_code run(std::function<void()> work);
-  /// Begins no function any more. False if one still runs at `until`.
+  /// Starts no more functions, and waits for the running functions. Returns false if a function
+  /// still runs at `until`.
   [[nodiscard]] bool close(time_point until);
-  /// Destroys the functions that wait. Call it when none runs.
+  /// Destroys the functions that wait. Call it when no function runs.
   void clear() { threads_.reset(); }
   [[nodiscard]] bool is_idle();
-  /// True on a thread of any pool.
+  /// Returns true on a thread of any pool.
   [[nodiscard]] static bool runs_here() noexcept;
 
  private:

@@ -10,7 +10,8 @@ namespace gossamer::detail {
 namespace {
 
 void call_own_handlers(socket_core& socket, const invocation& call) {
-  // Copied first, because a handler may add or remove handlers of its socket, or disconnect it.
+  // The handlers are copied first, because each may add or remove handlers, or disconnect the
+  // socket.
   std::vector<std::shared_ptr<const event_handler>> matching;
   std::erase_if(socket.extras->handlers, [&](const socket_extras::own_handler& handler) {
     if (handler.event != call.event) return false;
@@ -52,7 +53,7 @@ struct held_event {
   std::optional<socketio::ack_id> id;
   bool has_name = false;
 
-  // Calls middleware number `step`; after the last one, the handlers.
+  // Calls the middleware number `step`, or the event's handlers if no middleware is left.
   static void run(const std::shared_ptr<held_event>& event, std::size_t step) {
     const nsp_use pinned_nsp(event->socket_handle);
     if (!pinned_nsp) return;

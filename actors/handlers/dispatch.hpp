@@ -1,5 +1,5 @@
-// Calls the application's handlers for one socket. Each call is inside a catch and has a name for
-// the watchdog.
+// Calls the application's handlers for one socket. Exceptions are caught, and each call has a name
+// that the lane's watchdog logs if the handler blocks.
 //
 // Runs on: the socket's lane, in a callback scope.
 #pragma once

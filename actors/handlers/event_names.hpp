@@ -1,4 +1,5 @@
-// Event names whose handlers never run, or run for something their author does not expect.
+// Catches a common mistake: a handler for a name such as `disconnect`, which would never run, or
+// would run for something that its author does not expect.
 #pragma once
 
 #include "gossamer/detail/operations.hpp"

@@ -17,6 +17,8 @@ const failure& internal_error() {
   return hidden;
 }
 
+// Answers a client's ack with a failure, in the form that the namespace's `map_errors` chooses. An
+// empty text from that mapper means no answer.
 void answer_by(const outlet& reporter, const socket_ref& socket_handle, socketio::ack_id id,
                const failure& error) {
   std::optional<std::string> text;
@@ -104,7 +106,7 @@ void answer_failure(const socket_ref& target, std::optional<socketio::ack_id> id
       reporter->log.warn("event dropped nsp={} event={} code={} message={}", reporter->nsp, event,
                          error.code, error.message);
     } else {
-      // Debug only, because a client can provoke any number of these lines.
+      // The level is only debug, because a client can provoke any number of these lines.
       reporter->log.debug("handler failed nsp={} event={} code={} message={}", reporter->nsp, event,
                           error.code, error.message);
     }

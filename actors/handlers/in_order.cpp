@@ -1,4 +1,5 @@
-// Handlers as namespaces store them. Those of `in_order` run one at a time for each socket.
+// Wraps the application's functions as event handlers, and runs the `in_order` handlers of each
+// socket one at a time.
 #include "actors/handlers/user_call.hpp"
 #include "actors/table/server_core.hpp"
 #include "gossamer/handler.hpp"
@@ -11,8 +12,8 @@ namespace {
 
 void next_ordered(const socket_ref& socket_handle);
 
-// Starts the next event once, at the latest when nobody can say any more that the present one has
-// ended: its coroutine may be destroyed while it waits.
+// Starts the socket's next ordered event exactly once: at `signal`, or else when this object is
+// destroyed. The handler's coroutine may be destroyed while it waits, and then never signals.
 class turn_end {
  public:
   explicit turn_end(const socket_ref& socket_handle) : socket_(socket_handle) {}
@@ -30,7 +31,8 @@ class turn_end {
   std::atomic<bool> ended_{false};
 };
 
-// Starts one event. The next one starts when `done` is called, on any thread.
+// Starts the handler of one event. The next event starts when the handler calls `done`, which any
+// thread may do.
 void start_ordered(socket_core& socket, const invocation& call,
                    const ordered_events::runner& runner) {
   socket.extras->ordered->busy = true;
@@ -52,7 +54,8 @@ std::size_t bytes_of(const args_view& arguments) {
   return sum;
 }
 
-// A loop instead of recursion, because many events in a row may be done immediately.
+// Starts the waiting events. It loops instead of recursing, because many handlers in a row may
+// finish at once.
 void next_ordered(const socket_ref& socket_handle) {
   const nsp_use pinned_nsp(socket_handle);
   auto* socket = pinned_nsp ? socket_handle.nsp->server().find(socket_handle) : nullptr;

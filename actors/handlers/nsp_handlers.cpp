@@ -9,7 +9,8 @@ namespace {
 
 template <class Edit>
 void change(const nsp_ref& nsp, const Edit& edit) {
-  std::shared_ptr<const nsp_handlers> old_handlers;  // its functions end after the nsp_use
+  // The old handlers are destroyed after `pinned_nsp`, because that runs code of the application.
+  std::shared_ptr<const nsp_handlers> old_handlers;
   const nsp_use pinned_nsp(nsp);
   if (pinned_nsp) old_handlers = nsp.core->change(edit);
 }

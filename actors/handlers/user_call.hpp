@@ -1,8 +1,9 @@
 // The only way in which the actors call functions of the application. An exception is logged with
 // its origin and goes no further. docs/threads.md lists these functions.
 //
-// Do not call in a nsp_use that holds the gate, nor under a lock other than the turn of
-// single_lane.
+// The application may block or call back. So do not call it in an `nsp_use` that `holds_gate`
+// (table/nsp_cell.hpp), nor under any lock except the *turn*, which lets the handlers of
+// single_lane namespaces run one at a time.
 #pragma once
 
 #include "actors/table/callback_scope.hpp"
@@ -18,24 +19,25 @@
 
 namespace gossamer::detail {
 
-/// What it takes to report a failure in a namespace. Copied out of the nsp_use, because the log and
-/// the error mapper are code of the application.
+/// The log, name and handlers with which a failure in a namespace is reported. They are copies,
+/// because the log and the error mapper are code of the application, which must run outside of an
+/// `nsp_use`.
 struct outlet {
   logger log;
   std::string nsp;
   std::shared_ptr<const nsp_handlers> handlers;
-  bool may_warn = false;  // see outlet_of
+  bool may_warn = false;  // True if the log's rate limit allows a warning now.
 };
-/// Empty if the namespace is gone. `may_warn` is true if a warning about `warning_topic` may be
-/// logged now; see log_limiter.
+/// Returns the outlet of a namespace, or no value if the namespace is gone. With a `warning_topic`,
+/// it also asks the server's `log_limiter`, and sets `may_warn`.
 [[nodiscard]] std::optional<outlet> outlet_of(const nsp_ref& nsp,
                                               std::string_view warning_topic = {});
 
-/// The text of an exception, for a log line.
+/// Returns the text of an exception, for a log line.
 [[nodiscard]] std::string text_of(const std::exception_ptr& exception);
 
-/// Calls a function for a socket, in the turn of its namespace. If it throws, returns false, and a
-/// client that waits for an ack gets an error.
+/// Calls a function of the application for a socket, in the turn of its namespace. Returns false if
+/// the function throws; a client that waits for the ack `id` then gets an error.
 /// Runs on: the socket's lane.
 template <class Call>
 bool call_user(const socket_ref& socket_handle, std::optional<socketio::ack_id> id,
@@ -50,7 +52,8 @@ bool call_user(const socket_ref& socket_handle, std::optional<socketio::ack_id> 
   }
 }
 
-/// The same for a namespace, without a turn and an ack. Any thread.
+/// Calls a function of the application for a namespace, without taking the turn. Returns false if
+/// the function throws. Any thread.
 template <class Call>
 bool call_user(const nsp_core& nsp, std::string_view handler_name, Call&& call) noexcept {
   try {
