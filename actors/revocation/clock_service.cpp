@@ -14,7 +14,8 @@ clock_service::clock_service(lane_group& lanes,
       names_(names),
       log_(std::move(log)) {}
 
-// In a test with virtual time the samples are virtual, but tokens have real times.
+// The result is shifted to the real wall clock: in a test the lane's clock may be virtual, but
+// tokens have real times.
 cluster::clock_reading clock_service::read() const {
   const std::lock_guard lock(mutex_);
   const std::uint64_t own_clock = service_lane().read_wall_clock();
@@ -28,7 +29,8 @@ cluster::clock_reading clock_service::read() const {
 time_point clock_service::turn(time_point now) {
   constexpr std::int64_t step_microseconds = 100'000;
   if (roster_.peers.empty()) return time_point::max();
-  // A delay between the two readings makes this clock seem slow, which moves no revocation.
+  // The wall clock is read first. A delay between the two readings then makes it seem slow to the
+  // peers, which changes the time of no revocation.
   const std::uint64_t wall = service_lane().read_wall_clock();
   const time_point steady_time = service_lane().read_clock();
   if (const auto base = cluster::wall_clocks::base_of(wall, steady_time);

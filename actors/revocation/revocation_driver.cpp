@@ -32,7 +32,8 @@ revocation_driver::revocation_driver(const revocation::list_kind& list_kind, std
 void revocation_driver::close() {
   std::unique_lock lock(mutex_);
   is_closed_ = true;
-  const auto handlers = std::exchange(handlers_, {});  // They are destroyed without the lock.
+  // The handlers are destroyed after the lock is released.
+  const auto handlers = std::exchange(handlers_, {});
   const auto calls = std::exchange(calls_, {});
   const auto spread = std::exchange(spread_, {});
   const auto checks = std::exchange(checks_, {});
@@ -43,7 +44,8 @@ void revocation_driver::close() {
   end_turns();
 }
 
-// Calls are confirmed in order, so the last one stands for all.
+// Each key is a call of the replica. Calls are confirmed in order, so `done` waits only for the
+// last.
 void revocation_driver::revoke(std::vector<std::string> keys, revocation::wall_time until,
                                call_handler done) {
   std::unique_lock lock(mutex_);
@@ -68,7 +70,8 @@ void revocation_driver::revoke(std::vector<std::string> keys, revocation::wall_t
 
 std::optional<std::vector<std::string>> revocation_driver::covered(
     std::string_view user, std::span<const std::string> keys, std::optional<double> iat) {
-  // No clock or time zone is off by more, and such an `iat` must not block the user's later tokens.
+  // No clock or time zone is ahead by more than a day. A token from further in the future is not
+  // noted, so that it cannot block the user's later tokens.
   const double iat_max = wall_seconds() + 86'400;
   const bool is_cut_off = members_.is_cut_off();
   const auto clocks = clocks_->read();
@@ -253,7 +256,7 @@ void revocation_driver::on_message(const node_id& sender, bytes message) {
   const std::lock_guard lock(mutex_);
   if (!decoded || is_closed_) return;
   core_.receive(sender, *decoded, service_lane().now(), wall_microseconds());
-  // One turn follows all messages that have come together, because it looks at each peer.
+  // All messages that come together share one turn, because each turn looks at every peer.
   request_turn();
 }
 

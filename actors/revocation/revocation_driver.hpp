@@ -1,8 +1,10 @@
-// Drives a server's `revocation::replica` for <gossamer/revocations.hpp>.
+// Runs one list of <gossamer/revocations.hpp>, such as the revoked users. It connects this node's
+// copy of the list, a pure `revocation::replica`, to the other nodes, the store and the
+// application. The list is *current* when this node has caught up with the other copies.
 //
 // Runs on: any thread. The replica is under a mutex, and only the service lane calls its `tick`.
-// Callbacks are called without the mutex, on the first lane or at once. Limits: `waiting_max`
-// checks wait, for `wait_time_max` each.
+// Callbacks are called without the mutex, on the first lane or at once.
+// Limits: `waiting_max` calls of `await_list` wait, for `wait_time_max` each.
 #pragma once
 
 #include "actors/revocation/clock_service.hpp"
@@ -28,56 +30,67 @@ class revocation_driver final : public node::service_driver {
  public:
   static constexpr std::size_t waiting_max = 100'000;
   static constexpr seconds wait_time_max{5};
+  /// Gets the result of `revoke`: the names of the nodes that have not confirmed it, or a failure.
   using call_handler = std::function<void(outcome<std::vector<std::string>>)>;
   using user_handler = std::function<void(const std::string&)>;
 
   /// What the driver asks about the cluster, on any thread.
   struct member_source {
-    /// See `cluster_status::lacks_members`.
+    /// Returns true if this node is cut off from the cluster; see `cluster_status::lacks_members`.
     std::function<bool()> is_cut_off;
-    /// The names of these nodes, and of the members that are down but may return.
+    /// Returns the names of these nodes, and of the members that are down but may return.
     std::function<std::vector<std::string>(const std::vector<node_id>&)> missing_names;
   };
 
-  /// `nodes` may be null.
+  /// `nodes` is null without a cluster.
   revocation_driver(const revocation::list_kind& list_kind, std::size_t users_max,
                     lane_group& lanes, std::shared_ptr<cluster::service_channel> nodes,
                     member_source members, std::shared_ptr<const clock_service> clocks);
 
   const revocation::list_kind& kind;
-  /// Ends all that waits. Call it while the lanes run.
+  /// Fails the waiting calls of `revoke`, and ends those of `await_list`. Call it while the lanes
+  /// run.
   void close() override;
 
-  /// `keys` must not be empty. If the list is full, the earlier ones stay revoked.
+  /// Revokes the keys on all nodes until the time `until`. `keys` must not be empty. If the list
+  /// becomes full, the call fails, but the keys before that point stay revoked.
   void revoke(std::vector<std::string> keys, revocation::wall_time until, call_handler done);
-  /// Those of the user's keys that are revoked for a token. No value while the list is not current,
-  /// or may lack one because the node is cut off.
+  /// Returns the user's keys that are revoked for a token that was issued at `iat`. Returns no
+  /// value while the list is not current, or if it may lack one of the keys because the node is cut
+  /// off.
   [[nodiscard]] std::optional<std::vector<std::string>> covered(std::string_view user,
                                                                 std::span<const std::string> keys,
                                                                 std::optional<double> iat);
-  /// The same for one key, by what the list has now.
+  /// Returns true if the key is revoked for a token that was issued at `iat`. It answers from the
+  /// list as it is, even if that is not current.
   [[nodiscard]] bool has(std::string_view key, std::optional<double> iat) const;
-  /// Calls `done` when the list is current, or at a limit.
+  /// Calls `done` when the list is current, or after `wait_time_max`. Calls it at once if too many
+  /// callers wait, or after `close`.
   void await_list(std::function<void()> done);
   void add_handler(user_handler handler);
   [[nodiscard]] std::size_t size() const;
 
-  /// A file keeps the list, so a stop loses nothing. Call it before `start`.
+  /// Notes that a file keeps the list, so that a stop loses nothing. Call it before `start`.
   void set_saved() { is_saved_ = true; }
-  /// Calls are then answered after their commit. Call it before `start`.
+  /// Keeps the list in the store. `revoke` then answers only after its commit. Call it before
+  /// `start`.
   void set_store(std::shared_ptr<store_service> store, std::size_t users_max);
 
-  // These are for the file and the store, and never hold the mutex for long.
-  /// False if the list has had to drop a revoked user at its bound.
+  // The next functions are for the file and the store, and never hold the mutex for long.
+  /// Adds saved entries to the list. Returns false if the list is full and has dropped a revoked
+  /// user.
   [[nodiscard]] bool merge(const std::vector<revocation::entry>& incoming);
+  /// Reports that the store's list has been read and merged.
   void set_has_stored_list();
-  /// With `known_digests`, only those of the buckets whose digests differ from these.
+  /// Returns the entries of the list. The list is divided into buckets, each with a digest. With
+  /// `known_digests`, only the buckets whose digests differ are returned.
   [[nodiscard]] std::vector<revocation::entry> entries(
       const revocation::entry_table::digest_list* known_digests = nullptr) const;
   [[nodiscard]] revocation::entry_table::digest_list digests() const;
 
  private:
   using callbacks = std::vector<std::function<void()>>;
+  /// A call of `revoke` that has spread to all nodes except `missing`.
   struct spread_call {
     call_handler done;
     std::vector<node_id> missing;
@@ -89,15 +102,17 @@ class revocation_driver final : public node::service_driver {
 
   void run_on_first_lane(callbacks due);
 
-  // Run on: the service lane.
+  // The functions below run on the service lane.
   time_point turn(time_point now) override;
-  /// Call these two with the mutex.
+  /// Starts a `revocation_sync` on a thread of the store. Call it with the mutex locked.
   void begin_sync();
+  /// Moves the answers to the first `count` calls of `spread_` into `due`. Call it with the mutex
+  /// locked.
   void answer_spread(std::size_t count, std::optional<storage::fault> fault, callbacks& due);
   void on_roster(const cluster::roster& members) override;
   void on_message(const node_id& sender, bytes message) override;
   void on_lost(const node_id& peer_id) override;
-  /// That makes the peers pull once more.
+  /// Announces that this node leaves, which makes the peers pull its list once more.
   void on_begin_leave() override { set_leaving(); }
   [[nodiscard]] bool has_left() const override;
   [[nodiscard]] std::optional<node::leftover> left_over() const override;
@@ -105,17 +120,18 @@ class revocation_driver final : public node::service_driver {
   const std::shared_ptr<lane> first_lane_;
   const member_source members_;
   const std::shared_ptr<const clock_service> clocks_;
-  lane_group& lanes_;  // only until `close`
+  lane_group& lanes_;  // It is valid only until `close`.
   bool is_saved_ = false;
-  bool others_stay_ = false;              // only on the service lane
-  std::shared_ptr<store_service> store_;  // may be null
+  bool others_stay_ = false;              // Only the service lane uses this flag.
+  std::shared_ptr<store_service> store_;  // Null without a store.
   std::optional<revocation_sync> sync_;
-  time_point sync_at_ = time_point::max();  // It is also this while a sync is under way.
+  // The time of the next sync with the store; `max` without a store, and while a sync is under way.
+  time_point sync_at_ = time_point::max();
 
   mutable std::mutex mutex_;
   revocation::replica core_;
-  std::deque<call_handler> calls_;
-  std::deque<spread_call> spread_;  // They wait for their commit.
+  std::deque<call_handler> calls_;  // The calls that wait for other nodes, oldest first.
+  std::deque<spread_call> spread_;  // The calls that wait for their commit to the store.
   std::deque<waiting_check> checks_;
   std::vector<user_handler> handlers_;
   bool is_closed_ = false;

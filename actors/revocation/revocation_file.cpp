@@ -51,7 +51,8 @@ void revocation_file::save() {
   const unique_fd lock(
       ::open((path_ + ".lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, S_IRUSR | S_IWUSR));
   if (!lock) throw std::system_error(errno, std::generic_category(), folder_);
-  // The other process saves the same list now, and it might hang.
+  // If another process has the lock, it is saving the same list. Do not wait, because it might
+  // hang.
   if (::flock(lock.get(), LOCK_EX | LOCK_NB) != 0 && errno == EWOULDBLOCK) return;
   const std::string written_by_other = file_stamp(path_) == stamp_ ? "" : load();
   const auto digests = list_->digests();

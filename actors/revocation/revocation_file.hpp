@@ -1,8 +1,8 @@
-// Keeps a list of revocations in the file of its name in `cluster_options::state_dir`, so
-// that it survives the stop of all nodes.
+// Saves a list of revocations, so that it survives the stop of all nodes. The file is in
+// `cluster_options::state_dir`, and is named after the list.
 //
-// A node shares the folder with its replacement during a roll. So it locks the folder, and merges
-// what the other process has written.
+// During a rolling restart, a node shares that folder with its replacement. So it takes a lock
+// file, and merges what the other process has written.
 //
 // Runs on: a thread of its own, which saves changes every second and at the end. Failures are
 // logged.
@@ -33,8 +33,9 @@ class revocation_file {
   const std::string path_;
   const std::shared_ptr<revocation_driver> list_;
   const logger log_;
+  /// The `file_stamp` after the last load or save; it reveals other writers.
   std::size_t stamp_ = 0;
-  revocation::entry_table::digest_list saved_{};
+  revocation::entry_table::digest_list saved_{};  // The list's digests at the last load or save.
   std::jthread thread_;
 };
 

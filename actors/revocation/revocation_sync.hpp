@@ -1,7 +1,8 @@
-// Makes a node's list of revocations and that of the store equal.
+// Makes a node's list of revocations equal to the list in the store, the cluster's database.
 //
-// It keeps a copy of what the store has, and writes whatever the node has beyond that. So the same
-// step commits a new call, repeats a failed one, and fills a store that is new or restored.
+// This class keeps a copy of the stored list, and writes whatever the node has beyond that copy. So
+// the same step commits a new revocation, repeats a failed commit, and fills a store that is new or
+// restored.
 //
 // Runs on: one thread of the store at a time.
 #pragma once
@@ -19,15 +20,18 @@ class revocation_sync {
   revocation_sync(revocation_driver& list, std::size_t active_max)
       : list_(list), active_max_(active_max) {}
 
-  /// It reads the whole list again if `lost_sessions` has changed, or a backup has been restored.
-  /// With `answers_calls` it always commits, because the standby may lack what it has only read.
+  /// Reads the store's new entries, and writes the entries that it lacks. Reads the whole list
+  /// again if `lost_sessions`, the count of broken database connections, has changed, or if a
+  /// backup has been restored. With `answers_calls`, callers wait for this run. It then always
+  /// commits, because the database's standby may lack entries that this node has only read.
   /// Errors: throws `storage::error`.
   void run(storage::session& database, std::uint64_t lost_sessions, bool answers_calls);
 
  private:
-  /// False if the store has lost the newest entry of the read before.
+  /// Merges the store's new entries into the list. Returns false if the store has lost the newest
+  /// entry of the previous read.
   [[nodiscard]] bool read(storage::session& database);
-  /// False if nothing was missing.
+  /// Writes the entries that the store lacks. Returns false if there were none.
   [[nodiscard]] bool write(storage::session& database);
 
   revocation_driver& list_;
