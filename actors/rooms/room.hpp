@@ -35,8 +35,8 @@ namespace gossamer::rooms {
 class room;
 class room_table;
 
-/// The members of one room that are not sockets: actors of any kind. Made when the first subscriber
-/// joins. Subscribers count as interest of the room's home lane only.
+/// The *subscribers* of one room: its members that are actors and not sockets. The list is made
+/// when the first subscriber joins. Only the room's home lane sends events to them.
 /// Owns: a reference to the room, which keeps it alive.
 class subscriber_list {
  public:
@@ -74,27 +74,27 @@ class room_ptr {
 /// A member's place in one room.
 struct membership {
   room_ptr joined_room;
-  std::uint32_t place = 0;  // index in the room's shard
+  std::uint32_t place = 0;  // The member's index in the room's shard for its lane.
 };
 
 /// What a join or leave changed. Converts to true if it changed anything.
 struct membership_change {
   bool done = false;
-  bool edge = false;  // the room was empty before, or is empty now
+  bool edge = false;  // The member was the first to join the room, or the last to leave it.
   explicit operator bool() const { return done; }
 };
 
-/// Base of everything that can join a room: of sockets.
+/// The base class of sockets, which lets them join rooms.
 /// Runs on: its lane.
 class member {
  public:
-  /// The rooms of this member, in no particular order.
+  /// Returns the rooms of this member, in no particular order.
   [[nodiscard]] std::span<const membership> memberships() const {
     return {memberships_.data(), memberships_.size()};
   }
   [[nodiscard]] bool in(const room& target) const { return find(target) != memberships_.size(); }
 
-  /// Lets a fan-out visit each member only once; unique per lane and fan-out.
+  /// The number of the last fan-out that has seen this member, so that each visits it only once.
   std::uint64_t fan_out_mark = 0;
 
  protected:
@@ -106,25 +106,26 @@ class member {
  private:
   friend class room;
   using place_index = std::unordered_map<const room*, std::size_t>;
-  static constexpr std::size_t linear_max = 32;  // more rooms than this are found by hash
+  static constexpr std::size_t linear_max = 32;  // A member in more rooms gets a hash index.
 
+  /// Returns the room's index in `memberships_`, or their count if this is no member of the room.
   [[nodiscard]] std::size_t find(const room& target) const;
   void index_add(const room& target, std::size_t position);
   void index_remove(const room& target);
 
-  // Its sizes have 32 bits, which keeps a socket in a smaller size class of the allocator.
+  // The vector's sizes have 32 bits, which keeps a socket in a smaller size class of the allocator.
   using short_sizes =
       boost::container::vector_options_t<boost::container::stored_size<std::uint32_t>>;
   boost::container::vector<membership, void, short_sizes> memberships_;
   std::unique_ptr<place_index> index_;
 };
 
-/// Hears where a room has members.
+/// Learns when a room gains or loses its members on a lane, so that other nodes can be told.
 class room_watcher {
  public:
-  /// A lane has its first socket in the room, or has lost its last one. The same for subscribers,
-  /// which are on one lane and count apart. May be called under the table's lock, so it must not
-  /// use the table. Runs on: that lane.
+  /// Reports that a lane has its first socket in the room (`joined`), or has lost its last socket.
+  /// The first and the last subscriber are reported in the same way, independently of sockets. It
+  /// may be called under the table's lock, so it must not use the table. Runs on: that lane.
   virtual void room_changed(std::string_view room, bool joined) = 0;
 
  protected:
@@ -135,37 +136,39 @@ class room_watcher {
 class room {
  public:
   [[nodiscard]] std::string_view name() const { return name_; }
-  /// Members on all lanes. Any thread; O(1).
+  /// Returns the number of members on all lanes. Any thread; O(1).
   [[nodiscard]] std::size_t member_count() const {
     return members_.load(std::memory_order_relaxed);
   }
-  /// About the memory that the room takes here and in the cluster's directory.
+  /// Estimates the memory that the room takes here and in the cluster's directory.
   [[nodiscard]] std::size_t size_bytes() const { return 256 + 2 * name_.size(); }
-  /// True if a fan-out may skip this lane: it has no members, and none are promised. Any thread.
+  /// Returns true if a fan-out may skip `lane`, because the room has no members and no promises
+  /// there. Any thread.
   [[nodiscard]] bool idle_on(lane_index lane) const {
     return shard_of(lane).interest.load(std::memory_order_acquire) == 0;
   }
-  /// Announces a delivery to `lane` that will join members: fan-outs sent after it must follow it
-  /// there. Call `withdraw` when that delivery has run. Any thread.
+  /// Makes fan-outs visit `lane`, even without members, until `withdraw`. A join that is still in
+  /// that lane's queue needs this, so that later broadcasts follow it there. Any thread.
   void promise(lane_index lane);
   void withdraw(lane_index lane);
 
-  /// The lane of this room's subscribers; the room's name determines it.
+  /// Returns the lane of this room's subscribers, which the room's name determines.
   [[nodiscard]] lane_index home() const { return home_; }
-  /// Null if there are none.
+  /// Returns the room's subscribers, or null if there are none.
   /// Runs on: the home lane.
   [[nodiscard]] const subscriber_list* subscribers() const { return subscribers_.get(); }
-  /// Any thread.
+  /// Returns true if the actor is a subscriber. It takes the table's lock, so any thread may call
+  /// it.
   [[nodiscard]] bool has_subscriber(const void* actor) const;
   /// Calls `edit(std::unique_ptr<subscriber_list>&)` under the table's lock. `edit` must not
   /// release a room or an actor. Runs on: the home lane.
   template <class Edit>
   void change_subscribers(Edit&& edit);
 
-  /// Makes `participant` a member. False if it already is one.
+  /// Makes `participant` a member. The result is false if it is a member already.
   /// Runs on: the member's lane.
   membership_change join(lane_index lane, member& participant);
-  /// False if `participant` is not a member.
+  /// Removes `participant` from the room. The result is false if it was no member.
   /// Runs on: the member's lane.
   membership_change leave(lane_index lane, member& participant);
   /// Ends all memberships of `participant`.
@@ -190,10 +193,10 @@ class room {
   friend class room_table;
   struct entry {
     member* participant = nullptr;
-    std::uint32_t place = 0;  // index in the member's memberships
+    std::uint32_t place = 0;  // The room's index in the member's `memberships_`.
   };
   struct alignas(64) shard {
-    std::atomic<std::uint32_t> interest{0};  // members and promises
+    std::atomic<std::uint32_t> interest{0};  // The number of members and promises on this lane.
     std::vector<entry> entries;
   };
 
@@ -201,8 +204,9 @@ class room {
   [[nodiscard]] shard& shard_of(lane_index lane) const {
     return shards_[static_cast<std::size_t>(lane)];
   }
-  bool remove_at(lane_index lane, member& participant,
-                 std::size_t position);  // true if that was the last member
+  /// Ends the membership at `position` of the participant's list. Returns true if the room is empty
+  /// now.
+  bool remove_at(lane_index lane, member& participant, std::size_t position);
 
   room_table& table_;
   const std::string name_;
@@ -210,8 +214,8 @@ class room {
   std::atomic<std::uint32_t> references_{0};
   std::atomic<std::size_t> members_{0};
   const std::unique_ptr<shard[]> shards_;
-  std::unique_ptr<subscriber_list>
-      subscribers_;  // changed by the home lane, under the table's lock
+  /// Only the home lane changes the subscribers, and does so under the table's lock.
+  std::unique_ptr<subscriber_list> subscribers_;
 };
 
 /// The rooms of one namespace by name. Any thread. Outlives its rooms.
@@ -222,21 +226,21 @@ class room_table {
   room_table(const room_table&) = delete;
   room_table& operator=(const room_table&) = delete;
 
-  /// Empty if there is no such room.
+  /// Returns the room of this name, or an empty pointer.
   [[nodiscard]] room_ptr find(std::string_view name) const;
   [[nodiscard]] room_ptr find_or_create(std::string_view name);
-  /// Rooms alive, including those with handles but no members. O(1).
+  /// Returns the number of rooms, including those with handles but no members. O(1).
   [[nodiscard]] std::size_t size() const { return size_.load(std::memory_order_relaxed); }
-  /// Rooms with at least one member; subscribers do not count. O(1).
+  /// Returns the number of rooms with at least one member; subscribers do not count. O(1).
   [[nodiscard]] std::size_t populated() const { return populated_.load(std::memory_order_relaxed); }
   /// Also counts rooms with members in `sum`, which must outlive this. Call before the first room
   /// is made.
   void count_also_in(std::atomic<std::size_t>& sum) { sum_ = &sum; }
   /// `watcher` must outlive this. Call before the first room is made.
   void set_watcher(room_watcher& watcher) { watcher_ = &watcher; }
-  /// Rooms alive. O(rooms).
+  /// Returns all rooms, including those without members. O(rooms).
   [[nodiscard]] std::vector<room_ptr> all() const;
-  /// Rooms with at least one member. O(rooms).
+  /// Returns the names of the rooms with at least one member. O(rooms).
   [[nodiscard]] std::vector<std::string> names() const;
 
  private:
@@ -244,6 +248,7 @@ class room_table {
   friend class room_ptr;
   /// Drops the last reference to a room, unless a look-up has taken another one.
   void release_last(room* leaving);
+  /// These count a room that has got its first member, or has lost its last.
   void first_member();
   void last_member();
   void lane_changed(const room& changed, bool joined) {
@@ -252,7 +257,7 @@ class room_table {
 
   const std::size_t lanes_;
   mutable std::mutex mutex_;
-  std::unordered_map<std::string_view, room*> rooms_;  // keys point into the rooms
+  std::unordered_map<std::string_view, room*> rooms_;  // The keys point to the rooms' own names.
   std::atomic<std::size_t> size_{0};
   std::atomic<std::size_t> populated_{0};
   std::atomic<std::size_t>* sum_ = nullptr;
