@@ -20,7 +20,8 @@ class ack_expiry final : public timer {
 };
 
 void ack_expiry::on_timer(time_point now) {
-  if (!has_listened(socket_.home(), *this)) return;  // an ack may have come in time and be unread
+  // After a stall the lane reads its connections first, because an ack may have come in time.
+  if (!has_listened(socket_.home(), *this)) return;
   auto& server = socket_.nsp.server();
   const auto socket_handle = socket_.ref();
   const callback_scope scope(socket_.home());
@@ -29,7 +30,7 @@ void ack_expiry::on_timer(time_point now) {
   for (auto& handler : expired) {
     call_user(socket_handle, {}, "ack", [&] { handler(make_error_code(errc::ack_timeout)); });
   }
-  if (server.find(socket_handle) == nullptr) return;  // a handler ended the socket
+  if (server.find(socket_handle) == nullptr) return;  // A handler has ended the socket.
   if (const auto due = socket_.extras->acks.next_deadline()) socket_.home().arm(*this, *due);
 }
 
@@ -50,8 +51,8 @@ error_code expect_ack(socket_core& socket, std::uint32_t id, std::optional<milli
   counts.acks_expected.add();
   if (deadline) {
     if (extra.ack_timer == nullptr) extra.ack_timer = std::make_shared<ack_expiry>(socket);
-    // Arm the timer only for an earlier deadline: arming cancels a call that `has_listened` has put
-    // off.
+    // Arm the timer only if this deadline is the earliest. Arming it again would cancel a call of
+    // `on_timer` that `has_listened` has postponed.
     if (extra.acks.next_deadline() == deadline) home.arm(*extra.ack_timer, *deadline);
   }
   return {};

@@ -1,4 +1,5 @@
-// The acks that a socket waits for.
+// Waits for the acks with which a client answers events, and ends each wait: with the answer, a
+// timeout or the socket's disconnect.
 //
 // Runs on: the socket's lane, in a callback scope.
 #pragma once
@@ -12,7 +13,7 @@
 
 namespace gossamer::detail {
 
-/// Passes an ack to the handler that waits for it; ignores unknown and repeated ones.
+/// Passes an ack to the handler that waits for it. Ignores an unknown or repeated ack.
 void dispatch_ack(socket_core& socket, const socketio::packet& packet);
 /// Ends pending acks, and requests to actors, with `errc::disconnected`.
 void fail_pending_acks(socket_core& socket);

@@ -12,13 +12,16 @@ namespace {
 
 // -- fan-out --------------------------------------------------------------------------------------
 
+// The sockets that need more work after the loop of a fan-out, because that work may change rooms.
 struct fan_out_leftovers {
-  std::vector<socket_ref> watching;    // have handlers for outgoing events
-  std::vector<socket_ref> over_limit;  // are over their budget
+  std::vector<socket_ref> watching;    // These have `on_any_outgoing` handlers.
+  std::vector<socket_ref> over_limit;  // Their clients have too many unsent bytes.
 };
 
-/// `is_stored`: the watching sockets have got the event, because stored events are sent in the
-/// order of their offsets. Otherwise their handlers run first, as in Node.
+/// Calls the `on_any_outgoing` handlers, and checks the budgets of slow clients. If the event
+/// `is_stored` for recovery, the watching sockets have got it already, because stored events are
+/// sent in the order of their offsets. Otherwise they get it here, after their handlers, as in
+/// Node.
 void finish_fan_out(const selection_job& job, const fan_out_leftovers& leftovers,
                     const socketio::frame_set& frames, bool is_stored) {
   auto& server = job.nsp.server();
@@ -43,7 +46,7 @@ void finish_fan_out(const selection_job& job, const fan_out_leftovers& leftovers
   }
 }
 
-// The event for actors, decoded from the frames for sockets.
+// Returns the event in the form for actors. The first caller decodes it from the sockets' frames.
 const std::optional<room_notification>& notification_of(const selection_job& job,
                                                         const socketio::frame_set& frames) {
   job.notification_once([&] {
@@ -70,7 +73,7 @@ void notify_actors(const selection_job& job, lane_index current_lane,
 
 namespace {
 
-/// False if the tracer wants no further receivers.
+/// Shows one receiver to the tracer. Returns false if the tracer wants no further receivers.
 [[gnu::cold]] bool trace_receiver(socket_tracer& tracer, const socket_core& socket,
                                   const socketio::frame_set& frames, bool is_volatile) {
   if (!is_volatile || socket.session->ready_for_volatile()) return tracer.on_sent(socket, frames);
@@ -78,22 +81,24 @@ namespace {
   return true;
 }
 
-/// `is_stored` is event.is_stored(). Most events are not, and then the loop has nothing to ask.
+/// The loop of `fan_out`. `is_stored` equals `event.is_stored()`. It is a template parameter, so
+/// that an event without recovery costs no test for each receiver.
 template <bool is_stored>
 void fan_out_as(const selection_job& job, lane_index current_lane, lane_event& event) {
   fan_out_leftovers leftovers;
   const bool is_volatile = job.flags.is_volatile;
   std::uint64_t sent_count = 0;
   std::uint64_t dropped_count = 0;
-  std::span<const shared_frame> as_sent;  // a stored event has them once there is a receiver
+  // A stored event gets its frames, with the offset, only at its first receiver.
+  std::span<const shared_frame> as_sent;
   if constexpr (!is_stored) as_sent = event.original().frames();
-  // Copies of what never changes save a look-up for each receiver.
+  // The lambda copies the values that never change, which saves a look-up for each receiver.
   auto send = [&, is_volatile, frames = as_sent,
                tracer = job.nsp.server().tracer.load()](socket_core& socket) mutable {
     if constexpr (is_stored) {
       if (!event.record(socket)) return;
       if (frames.empty()) frames = event.frames().frames();
-      if (!socket.is_open()) return;  // sent when its client comes back
+      if (!socket.is_open()) return;  // The client gets the stored event when it comes back.
     }
     if (tracer != nullptr && !trace_receiver(*tracer, socket, event.original(), is_volatile))
       tracer = nullptr;
@@ -132,7 +137,7 @@ void fan_out(const selection_job& job, lane_index current_lane, lane_event& even
 
 namespace {
 
-// The same event, addressed to another namespace.
+// Returns the same event, encoded for the namespace `nsp`.
 socketio::frame_set renamed(const socketio::frame_set& frames, const nsp_core& nsp) {
   const auto packet = socketio::read_back(frames, nsp.address().parser);
   if (!packet) return {};
@@ -143,13 +148,14 @@ socketio::frame_set renamed(const socketio::frame_set& frames, const nsp_core& n
 /// The result of sending a broadcast.
 struct send_result {
   error_code cause;
-  bool has_receivers = false;  // a lane or the other nodes have accepted it
+  bool has_receivers = false;  // A lane or the links to other nodes have accepted the event.
   [[nodiscard]] error_code error() const {
     return cause == errc::lane_full && has_receivers ? partly_sent() : cause;
   }
 };
 
-/// `actor`: the room actor that sends it, and does not get it.
+/// Sends the event to the other nodes and to this node's lanes. If an actor in the room is the
+/// sender, `actor` names it, so that it does not get its own event.
 send_result send_everywhere(nsp_core& nsp, const recipients& selection, socketio::frame_set frames,
                             const void* actor = nullptr) {
   auto* const nodes =
@@ -164,7 +170,8 @@ send_result send_everywhere(nsp_core& nsp, const recipients& selection, socketio
   socket_tracer* const tracer = nsp.server().tracer;
   const auto traced_frames = tracer == nullptr ? socketio::frame_set() : frames;
   std::shared_ptr<emit_trace> trace;
-  // The rooms are looked up with the stamp, because a session of another node may bring new ones.
+  // The rooms are looked up under recovery's lock, because a session that arrives from another node
+  // may bring new rooms.
   const auto choose = [&]() -> receivers {
     if (image) {
       link_error = as_lane_full(
@@ -197,7 +204,7 @@ send_result send_everywhere(nsp_core& nsp, const recipients& selection, socketio
 
 send_result broadcast(nsp_core& nsp, const recipients& selection, socketio::frame_set frames) {
   if (!nsp.matcher) return send_everywhere(nsp, selection, std::move(frames));
-  // A parent reaches the sockets of all its children, each under its own name.
+  // A parent namespace sends to the sockets of all its children, each under the child's name.
   send_result total;
   for (auto* child : nsp.server().children(nsp)) {
     const auto child_result = broadcast(*child, selection, renamed(frames, *child));

@@ -1,4 +1,5 @@
-// Events on their way to the selected sockets and actors of this node.
+// Brings one event to all selected sockets and actors. The sender posts one delivery to each lane
+// with receivers, and there the *fan-out* gives the same frames to each receiver.
 #pragma once
 
 #include "actors/sending/lane_event.hpp"
@@ -23,7 +24,7 @@ void notify_actors(const selection_job& job, lane_index current_lane,
 /// Broadcasts an event that the namespace's parser has encoded. Errors: those of `broadcast`.
 error_code broadcast_frames(nsp_core& nsp, const recipients& selection, socketio::frame_set frames);
 
-/// The lanes that must get an event, and the selection of its sockets there.
+/// The lanes that must get an event, one bit for each, and the selection of its sockets there.
 struct receivers {
   job_ptr job;
   std::uint64_t lanes = 0;
@@ -33,13 +34,15 @@ struct receivers {
 /// caller's lane at once, if it is in a callback. Errors: those of on_lanes; `partly_sent` if
 /// some lanes were full and others were not.
 ///
-/// With recovery, one lock covers the stamp, `choose` and the lanes' queues; see recovery.hpp. This
-/// lane's part comes after the lock, because it may run handlers.
+/// With recovery, the stamp, `choose` and the posts happen under one lock, so that no session moves
+/// in between; see recovery/session_router.hpp. The caller's lane does its part after the lock is
+/// released, because that part may run handlers.
 template <class Choose, class Act>
 error_code on_receivers(const server_core& server, recovery* recovery, std::size_t cost,
                         post_kind kind, const Choose& choose, const Act& action) {
   const auto* own_lane = acting_lane();
-  if (lane::current_group() != &server.lanes()) own_lane = nullptr;  // a lane of another server
+  /// A lane of another server counts as any other thread.
+  if (lane::current_group() != &server.lanes()) own_lane = nullptr;
   const auto own_bit =
       own_lane == nullptr ? 0 : std::uint64_t{1} << static_cast<unsigned>(own_lane->index());
   receivers targets;

@@ -19,8 +19,9 @@
 namespace gossamer::detail {
 namespace {
 
-/// Collects a Result from lanes, nodes and sockets. Calls `done` once, when none of them is left to
-/// wait for: where it was made, see resumption. Any thread.
+/// Collects a Result from several parts: lanes, nodes and sockets. Calls `done` once, when the last
+/// part has finished. If the collector was made in a callback, `done` runs on that callback's lane.
+/// Any thread.
 template <class Result>
 class collector {
  public:
@@ -65,7 +66,7 @@ class answer_collector final : public ack_sink, public collector<broadcast_answe
     finish([&](broadcast_answers& answers) {
       if (answer) {
         answers.responses.push_back(*answer);
-      } else if (answer.error() == errc::ack_timeout) {  // a client that left is not waited for
+      } else if (answer.error() == errc::ack_timeout) {  // A disconnect leaves the result complete.
         answers.complete = false;
       }
     });
@@ -91,7 +92,7 @@ void fan_out_with_ack(const selection_job& job, lane_index current_lane, const a
                       const std::shared_ptr<ack_sink>& sink) {
   // As in Node, an emit without a timeout does not wait.
   const auto limit = job.flags.timeout.value_or(milliseconds(1));
-  notify_actors(job, current_lane, request.frames);  // they do not answer
+  notify_actors(job, current_lane, request.frames);  // Actors get the event, but do not answer.
   std::size_t selected_count = 0;
   std::size_t sent_count = 0;
   for (const auto& socket_handle : refs_of(job, current_lane)) {
@@ -122,8 +123,8 @@ namespace {
 struct found_parts {
   bool complete = true;
   std::vector<socket_snapshot> local_sockets;
-  std::size_t count = 0;        // here, if they are only counted
-  std::set<std::string> rooms;  // here
+  std::size_t count = 0;        // The sockets of this node that are counted but not listed.
+  std::set<std::string> rooms;  // The rooms of this node.
   cluster::request_outcome nodes;
 };
 using part_collector = std::shared_ptr<collector<found_parts>>;
@@ -138,7 +139,7 @@ void each_part(found_parts& parts, const Visit& visit) {
   }
 }
 
-/// Says which nodes the result lacks.
+/// Returns `total` with the names of the nodes that have not answered.
 template <class Result>
 Result with_missing_nodes(Result total, const found_parts& parts) {
   total.complete = parts.complete && parts.nodes.complete;
@@ -214,9 +215,9 @@ std::uint64_t mask_of(const selection_job& job, visited_lanes visited) {
   return visited == visited_lanes::with_receivers ? job.lanes() : job.lanes_with_connecting();
 }
 
-/// Runs `action(job, here, collector)` on the visited lanes, and `ask_nodes(nsp, nodes, collector)`
-/// if there may be others. `make(parts)` makes the collector, unless there is nobody to ask: then
-/// `on_nobody()` is called. `event` is what the request sends to sockets, for a trace.
+/// Runs `action(job, lane, collector)` on the visited lanes, and `ask_nodes(nsp, nodes, collector)`
+/// if there may be other nodes. `make(parts)` makes the collector. If there is nobody to ask,
+/// `on_nobody()` is called instead. `event` is what the request sends to sockets, for a trace.
 template <class Make, class Act, class AskNodes, class None>
 void ask_all(const nsp_ref& nsp, const recipients& selection, visited_lanes visited,
              std::size_t cost, post_kind kind, const Make& make, const Act& action,
@@ -296,8 +297,8 @@ task<broadcast_answers> broadcast_with_ack(const nsp_ref& nsp, const recipients&
 
 namespace {
 
-/// Sends `request` with this selection to all nodes, and on this one runs `action(job, here)` on
-/// the visited lanes.
+/// Sends `request` with this selection to the other nodes, and runs `action(job, lane)` on the
+/// visited lanes of this node. `done` gets all results together.
 template <class Request, class Act>
 void find_all(const nsp_ref& nsp, const recipients& selection, Request request,
               visited_lanes visited, std::function<void(found_parts)> done, const Act& action) {
@@ -345,7 +346,7 @@ applied_commands to_applied_commands(found_parts&& parts) {
   return total;
 }
 
-/// Null if there are no other nodes.
+/// Returns the adapter that reaches the other nodes, or null if there are none.
 std::shared_ptr<cluster::adapter> other_nodes_of(const nsp_ref& nsp) {
   const nsp_use pinned_nsp(nsp);
   return pinned_nsp && nodes_for(*nsp.core, {}) != nullptr ? nsp.core->server().nodes : nullptr;

@@ -1,4 +1,5 @@
-// Requests to many sockets: emits with acks, and `fetch_sockets`.
+// Asks many sockets at once, and collects their answers: for emits with acks, and for counts. This
+// header has the parts that the requests of other nodes need too.
 #pragma once
 
 #include "actors/sending/emit.hpp"
@@ -17,15 +18,17 @@ class ack_sink {
   virtual void expect(const socket_id& responder) = 0;
   /// Reports the socket's answer, or else errc::ack_timeout or errc::disconnected.
   virtual void settle(const socket_id& responder, const result<args>& answer) = 0;
-  /// A lane has asked all its sockets.
+  /// Reports that one lane has called `expect` for all its sockets.
   virtual void lane_done() = 0;
 };
 
-/// Asks the selected sockets of this lane. Runs on: `current_lane`, in a callback scope.
+/// Sends an event that asks for an ack to the selected sockets of this lane. Their answers go to
+/// `sink`. Runs on: `current_lane`, in a callback scope.
 void fan_out_with_ack(const selection_job& job, lane_index current_lane, const ack_request& request,
                       const std::shared_ptr<ack_sink>& sink);
 
-/// `count_sockets`, optionally with the sockets that middleware has put into the selected rooms.
+/// Counts the selected sockets. `with_connecting` includes the sockets that middleware has put into
+/// the selected rooms, but has not admitted yet.
 void count_selected(const nsp_ref& nsp, const recipients& selection, bool with_connecting,
                     count_handler done);
 

@@ -23,7 +23,7 @@ error_code drop_volatile(const socket_core& socket, const socketio::frame_set& f
   return errc::dropped;
 }
 
-/// Shows a trace why an event has not reached its socket, and returns that error.
+/// Tells the tracer, if any, why an event has not reached its socket. Returns `error`.
 error_code trace_unsent(const socket_ref& target, const socketio::frame_set& frames,
                         error_code error) {
   socket_tracer* const tracer = target.nsp->server().tracer;
@@ -40,8 +40,8 @@ struct single_event {
   socketio::frame_set frames;
   bool is_volatile;
 
-  // The session of `to` is on this lane, or nowhere: connected, by this handle or a later one, or
-  // away.
+  // Sends the event on the lane that has the target's session, if any lane has it. That session may
+  // have its first socket, or a later socket with the same id, or may be away.
   [[nodiscard]] error_code send_on(lane_index current_lane, std::uint64_t stamp) const {
     auto* socket = target.home == current_lane ? target.nsp->server().find(target) : nullptr;
     if (socket == nullptr && store != nullptr) socket = target.nsp->find(current_lane, target.id);
@@ -54,7 +54,7 @@ struct single_event {
   }
 };
 
-// A socket without its namespace is gone like any other.
+// Reports a socket whose namespace has ended as `disconnected`, like any other socket that is gone.
 error_code as_socket_error(error_code error) {
   return error == errc::server_stopped ? make_error_code(errc::disconnected) : error;
 }
@@ -89,9 +89,10 @@ error_code send_now(socket_core& socket, lane_event& event, bool is_volatile) {
   if (socket.watches_outgoing && is_open()) {
     dispatch_outgoing(socket, event.original());
     const bool has_ended = event.is_stored() ? socket.state == socket_state::closed : !is_open();
-    if (has_ended) return errc::disconnected;  // by a handler
+    if (has_ended) return errc::disconnected;  // An `on_any_outgoing` handler has ended the socket.
   }
-  if (!event.record(socket) || !is_open()) return {};  // A closing socket's session will be away.
+  // A closing socket only records the event, which its client gets when it comes back.
+  if (!event.record(socket) || !is_open()) return {};
   const auto frames = event.frames().frames();
   if (socket.send(frames) == send_status::closed && !event.is_stored()) return errc::disconnected;
   counts.events_sent.add();
@@ -100,8 +101,8 @@ error_code send_now(socket_core& socket, lane_event& event, bool is_volatile) {
   return {};
 }
 
-// With recovery the event takes the path of a broadcast; see recovery.hpp. No lock is needed if the
-// socket is at hand.
+// With recovery, the event is stamped under a lock like a broadcast, so that it finds a session
+// that moves; see recovery.hpp. A socket that is connected on the caller's lane needs no lock.
 error_code emit(const socket_ref& target, std::string_view event_name, const args_view& arguments,
                 const emit_flags& flags) {
   if (target.is_elsewhere())
@@ -149,7 +150,8 @@ error_code emit(const socket_ref& target, std::string_view event_name, const arg
 
 namespace {
 
-// Returns an error that is known at once. Otherwise `done` is called later.
+// Sends an event that asks for an ack. Returns an error that is known at once; otherwise `done` is
+// called later.
 error_code ask(const socket_ref& target, std::uint32_t id, socketio::frame_set frames,
                const emit_flags& flags, const std::shared_ptr<ack_handler>& done) {
   const nsp_use pinned_nsp(target);
@@ -190,10 +192,10 @@ void send_ack_request(const socket_ref& target, ack_request&& request, const emi
   }
 }
 
-// The socket of another node, which is asked as the only member of its own room.
+// Asks a socket of another node for an ack, by a broadcast to the room that is named after its id.
 error_code ask_elsewhere(const socket_ref& target, std::string_view event,
                          const args_view& arguments, emit_flags flags, ack_handler done) {
-  constexpr milliseconds default_timeout{60'000};  // if the application sets no limit
+  constexpr milliseconds default_timeout{60'000};
   if (!flags.timeout) flags.timeout = default_timeout;
   return broadcast_with_ack(target.in(), only(target, flags), event, arguments,
                             [done = std::move(done)](const broadcast_answers& answers) {

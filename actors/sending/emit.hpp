@@ -7,8 +7,8 @@
 namespace gossamer::detail {
 
 /// Encodes an event as frames; `id` is set if the event asks for an ack. Do not call this in an
-/// nsp_use that holds the gate, because the parser may be the application's.
-/// Errors: reserved_event_name; see gone.
+/// `nsp_use` that `holds_gate`, because the parser may be the application's.
+/// Errors: reserved_event_name; bad_arguments; `gone_error` if the namespace has ended.
 [[nodiscard]] result<socketio::frame_set> encode_event(const nsp_ref& nsp,
                                                        std::optional<std::uint32_t> id,
                                                        std::string_view event,

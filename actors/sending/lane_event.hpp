@@ -18,8 +18,8 @@ namespace gossamer::detail {
 
 class lane_event {
  public:
-  /// Without `store` the event is not stored, and `stamp` means nothing. `frames` must
-  /// outlive this.
+  /// If `store` is null, the event is not stored. Otherwise `stamp`, `origin` and `serial` become
+  /// its `event_stamp`. `frames` must outlive this object.
   lane_event(recovery* store, const nsp_core& nsp, lane_index current_lane,
              const socketio::frame_set& frames, std::uint64_t stamp, const node_id& origin = {},
              std::uint64_t serial = 0)
@@ -30,24 +30,25 @@ class lane_event {
   lane_event(const lane_event&) = delete;
   lane_event& operator=(const lane_event&) = delete;
 
-  /// True if the event is stored for recovery. Sockets that are closing then get the event too,
-  /// when their client comes back.
+  /// Returns true if the event is stored for recovery. Sockets that are closing then get the event
+  /// too, when their client comes back.
   [[nodiscard]] bool is_stored() const { return recorder_.has_value(); }
   /// Stores the event for the receivers of a broadcast that are away.
   void store_away(const selection_job& job) {
     if (recorder_) recorder_->record_away(job);
   }
-  /// Stores the event for the session of one socket. False if that session is not away.
+  /// Stores the event for the session of one socket. Returns false if that session is not away.
   [[nodiscard]] bool store_away(const socket_id& id) {
     return recorder_ && recorder_->record_away(id);
   }
-  /// Stores the event for the session of this socket. False if the socket must not get it.
+  /// Stores the event for the session of this socket. Returns false if the socket must not get the
+  /// event, because its session had it on another node.
   [[nodiscard]] bool record(const socket_core& socket) {
     return !recorder_ || recorder_->record(socket);
   }
-  /// The frames as emitted.
+  /// Returns the frames as they were emitted, without an offset.
   [[nodiscard]] const socketio::frame_set& original() const { return frames_; }
-  /// The frames to send, after the first `record`.
+  /// Returns the frames to send. Call it after the first `record`.
   [[nodiscard]] const socketio::frame_set& frames() const {
     return recorder_ ? recorder_->frames() : frames_;
   }
@@ -57,7 +58,8 @@ class lane_event {
   std::optional<recovery::recorder> recorder_;
 };
 
-/// Calls `send(stamp)`, with recovery under its lock; see recovery.hpp.
+/// Calls `send(stamp)`. With recovery, the call holds a lock that keeps sessions from moving; see
+/// recovery/session_router.hpp. Without recovery, the stamp is 0.
 template <class Send>
 void stamped(recovery* recovery, Send&& send) {
   if (recovery != nullptr) return recovery->stamped(send);

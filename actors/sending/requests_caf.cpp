@@ -68,7 +68,7 @@ void socket_requests::on_timer(time_point now) {
   const auto socket_handle = socket_.ref();
   const callback_scope scope(socket_.home());
   for (auto& done : waiting_.expire(now)) call(done, failed_answer(caf::sec::request_timeout));
-  if (server.find(socket_handle) != nullptr) rearm();  // else one of them has ended the socket
+  if (server.find(socket_handle) != nullptr) rearm();  // A handler may have ended the socket.
 }
 
 void socket_requests::rearm() {
@@ -89,7 +89,8 @@ void take_answer(const socket_core& socket, caf::mailbox_element& answer) {
 
 namespace {
 
-// Returns an error that is known at once. Otherwise `done` is called later.
+// Sends a request on the socket's lane. Returns an error that is known at once; otherwise `done` is
+// called later.
 error_code try_ask(const socket_ref& socket_handle, caf::strong_actor_ptr target,
                    caf::message message, milliseconds timeout,
                    const std::shared_ptr<answer_handler>& done) {
@@ -118,7 +119,7 @@ error_code try_ask(const socket_ref& socket_handle, caf::strong_actor_ptr target
       cost, post_kind::data));
 }
 
-/// Asks once on behalf of a server, and then ends.
+/// An actor that sends one request on behalf of a server, and ends with the answer or the timeout.
 class server_request final : public lean_actor, private timer {
  public:
   server_request(caf::actor_config& config, const nsp_ref& nsp,
@@ -144,7 +145,8 @@ class server_request final : public lean_actor, private timer {
     finish(answer_in(message));
   }
   void on_timer(time_point) override { finish(failed_answer(caf::sec::request_timeout)); }
-  // The server stops. Code of the program that ran now could ask again, and keep it from ending.
+  // The server stops. The handler is dropped without a call, because it could send another request
+  // and keep the actor system from ending.
   void on_exit_message(caf::error) override {
     const auto dropped = std::exchange(*done_, nullptr);
     finish({});
@@ -156,7 +158,8 @@ class server_request final : public lean_actor, private timer {
     const callback_scope scope(home());
     const handler_scope watchdog_label(home(), "request");
     const auto done = std::exchange(*done_, nullptr);
-    // The lanes of a program's own actor system outlive the server, and what its functions use.
+    // The lanes of a program's own actor system outlive the server. The handler must not run then,
+    // because the objects that it uses may be gone.
     const bool server_lives = static_cast<bool>(nsp_use(nsp_));
     if (done && server_lives) done(std::move(answer));
     if (!terminated()) terminate(caf::exit_reason::normal);
@@ -201,7 +204,8 @@ task<actor_answer> ask_actor(requester origin, caf::strong_actor_ptr target, caf
 void ask_actor(const requester& origin, caf::strong_actor_ptr target, caf::message message,
                milliseconds timeout, answer_handler done) {
   if (message.empty()) return done(failed_answer(make_error_code(errc::bad_arguments)));
-  // Shared with the delivery: if that is refused or finds no socket, `done` still gets the error.
+  // `done` is shared with the delivery, so that it still gets the error if the delivery is refused
+  // or finds no socket.
   const auto shared_done = std::make_shared<answer_handler>(std::move(done));
   const auto error = std::visit(
       [&](const auto& handle) {

@@ -1,7 +1,8 @@
-// The requests of a socket to actors. Answers come as messages to the socket's own actor.
+// Sends the requests of a socket's handlers to actors, and waits for the answers. These come as
+// messages to the socket's own actor.
 //
 // Runs on: the socket's lane.
-// Limits: acks_per_socket_max at a time; one more fails at once.
+// Limits: `acks_per_socket_max` requests are open at a time; a further request fails at once.
 #pragma once
 
 #include "actors/socketio/ack_table.hpp"
@@ -31,7 +32,7 @@ class socket_requests final : public pending_requests, private timer {
   socketio::ack_table<answer_handler> waiting_;
 };
 
-/// Takes a response that has come to the socket's actor. Ignores late and unknown ones.
+/// Takes a response that has come to the socket's actor. Ignores a late or unknown response.
 void take_answer(const socket_core& socket, caf::mailbox_element& answer);
 
 }  // namespace gossamer::detail

@@ -1,4 +1,4 @@
-// The subscriber lists, on the rooms' home lanes.
+// Keeps the list of each room's actors on the room's home lane, and sends them the room's events.
 #include "actors/sending/room_actors_caf.hpp"
 
 #include "gossamer/actors.hpp"
@@ -16,18 +16,19 @@
 namespace gossamer::detail {
 namespace {
 
-constexpr std::size_t watch_type = 0x676f7373;  // not one of CAF's
+// Identifies a `death_watch` among an actor's attachables. CAF's own kinds have other numbers.
+constexpr std::size_t watch_type = 0x676f7373;
 
 class actor_list final : public rooms::subscriber_list {
  public:
   explicit actor_list(rooms::room_ptr parent_room) : room(std::move(parent_room)) {}
   [[nodiscard]] bool has(const void* actor) const override { return members.contains(actor); }
 
-  const rooms::room_ptr room;  // lives while it has subscribers
+  const rooms::room_ptr room;  // Keeps the room alive while it has subscribers.
   std::unordered_map<const void*, caf::strong_actor_ptr> members;
 };
 
-// Attached to an actor for as long as it is a member of the room.
+// Removes an actor from a room when the actor ends. It is attached while the actor is in that room.
 class death_watch final : public caf::attachable {
  public:
   death_watch(std::weak_ptr<room_actors> side, const nsp_ref& nsp, const rooms::room& room,
@@ -55,7 +56,8 @@ void unwatch(const caf::strong_actor_ptr& actor, const rooms::room& room) {
 
 }  // namespace
 
-// An actor on its way into a room. Its promise becomes its interest, or is withdrawn.
+// An actor on its way into a room. Its `promise` makes broadcasts visit the room's home lane. That
+// promise lasts until the actor leaves, or is withdrawn here if the join does not happen.
 struct room_actors::pending_join {
   nsp_core& nsp;
   rooms::room_ptr room;
@@ -92,7 +94,7 @@ bool room_actors::leave(const room_group& group, const void* actor) {
 }
 
 void room_actors::ended(const nsp_ref& nsp, const std::string& room, const void* actor) {
-  const nsp_use pinned_nsp(nsp);  // before the mutex, as everywhere
+  const nsp_use pinned_nsp(nsp);  // The namespace is always pinned before the mutex is locked.
   const std::shared_lock lock(mutex_);
   if (!pinned_nsp || server_ == nullptr) return;
   if (auto target = nsp.core->rooms().find(room)) {
@@ -121,7 +123,7 @@ void room_actors::add(pending_join& pending) {
 }
 
 void room_actors::remove(rooms::room& room, const void* actor) {
-  caf::strong_actor_ptr removed;  // released after the lock
+  caf::strong_actor_ptr removed;  // The actor must be released outside of the table's lock.
   std::unique_ptr<rooms::subscriber_list> emptied;
   room.change_subscribers([&](std::unique_ptr<rooms::subscriber_list>& subscribers) {
     if (subscribers == nullptr) return;

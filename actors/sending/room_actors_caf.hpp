@@ -1,4 +1,5 @@
-// Actors in rooms, the CAF side: subscriber lists, and rooms as groups.
+// Presents each room as a CAF group, so that an actor can join the room and send events to it. A
+// room keeps its actors on one lane, its home lane.
 #pragma once
 
 #include "actors/sending/room_actors.hpp"
@@ -32,18 +33,19 @@ void add_error_texts(caf::actor_system_config& config);
 class room_module final : public caf::group_module {
  public:
   explicit room_module(caf::actor_system& system) : caf::group_module(system, "room") {}
-  /// The module of a system, or nullptr if the system was configured without it.
+  /// Returns the module of a system, or nullptr if the system was configured without it.
   [[nodiscard]] static room_module* of(caf::actor_system& system);
 
+  /// Lets `get` find the rooms of one more server.
   void serve(const std::shared_ptr<room_actors>& side);
   void stop() override {}
   caf::expected<caf::group> get(const std::string& name) override;
-  /// Always an error: rooms are not sent to other nodes as groups.
+  /// Always fails, because rooms are not sent to other nodes as groups.
   caf::error load(caf::deserializer&, caf::group&) override;
 
  private:
   std::mutex mutex_;
-  std::vector<std::weak_ptr<room_actors>> sides_;  // oldest first
+  std::vector<std::weak_ptr<room_actors>> sides_;  // One entry for each server, oldest first.
 };
 
 /// The actors' side of one server's rooms. A group, a delivery or a dying actor may outlive the
@@ -53,40 +55,41 @@ class room_actors : public std::enable_shared_from_this<room_actors> {
  public:
   room_actors(server_core& server, caf::actor_system& system);
 
-  /// The CAF group of a room. The handle is empty after `close`.
+  /// Returns the CAF group of a room. The handle is empty after `close`.
   [[nodiscard]] caf::group group_of(nsp_core& nsp, std::string_view room);
   [[nodiscard]] caf::group group_of(std::string_view nsp, std::string_view room);
   void close();
-  /// Runs on: the room's home lane.
+  /// Removes all actors from the room, and tells them to exit. Runs on: the room's home lane.
   static void remove_all(rooms::room& room);
 
-  // -- for groups; false if the server has stopped ----------------------------------------------
+  // -- room_group calls these functions; the first three return false after `close` -------------
 
   bool join(const room_group& group, caf::strong_actor_ptr actor);
   bool leave(const room_group& group, const void* actor);
   bool send(const room_group& group, const caf::message& message, const void* sender);
-  /// Call when `group` has no references any more; see room_group.
+  /// Removes a group that has no references any more from `groups_`. Call it with the mutex locked.
   void forget(const room_group& group);
 
-  // -- for dying actors -------------------------------------------------------------------------
+  // -- actors that end --------------------------------------------------------------------------
 
+  /// Removes an actor that has ended from one of its rooms.
   void ended(const nsp_ref& nsp, const std::string& room, const void* actor);
 
  private:
   friend class room_group;
   struct pending_join;
-  void add(pending_join& pending);  // on the room's home lane
+  void add(pending_join& pending);  // Runs on: the room's home lane.
   static void remove(rooms::room& room, const void* actor);
 
   caf::actor_system& system_;
-  std::unique_ptr<room_module> own_module_;  // if the system has none
+  std::unique_ptr<room_module> own_module_;  // Null if the actor system has a module for rooms.
   room_module* module_;
   mutable std::shared_mutex mutex_;
-  server_core* server_;  // null after `close`
+  server_core* server_;  // Null after `close`.
   std::unordered_map<const rooms::room*, room_group*> groups_;
 };
 
-/// A room as a CAF group. Each room has at most one, so that two handles to a room are equal.
+/// A room as a CAF group. Each room has at most one group, so that two handles to a room are equal.
 class room_group final : public caf::abstract_group {
  public:
   room_group(room_module& module, std::shared_ptr<room_actors> side, nsp_core& nsp,
@@ -99,16 +102,16 @@ class room_group final : public caf::abstract_group {
                caf::execution_unit* context) override;
   void stop() override {}
 
-  /// Takes a reference to this group, unless the last one is already gone. This is how a plain
-  /// pointer in a table becomes a handle.
+  /// Takes a reference to this group, so that a plain pointer in a table can become a handle.
+  /// Returns false if the last reference is already gone.
   [[nodiscard]] bool try_ref() const noexcept;
   void request_deletion(bool decremented) const noexcept override;
 
  private:
   friend class room_actors;
   const std::shared_ptr<room_actors> side_;
-  nsp_core* nsp_;                 // used under the side's mutex, as `room_`
-  mutable rooms::room_ptr room_;  // empty after `close`
+  nsp_core* nsp_;                 // The mutex of `side_` guards `nsp_` and `room_`.
+  mutable rooms::room_ptr room_;  // Empty after `room_actors::close`.
   const rooms::room* key_;
 };
 

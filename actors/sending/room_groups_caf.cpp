@@ -117,7 +117,7 @@ caf::group room_actors::group_of(std::string_view nsp, std::string_view room) {
     const std::shared_lock lock(mutex_);
     if (server_ != nullptr) nsp_handle = server_->find_ref(nsp);
   }
-  const nsp_use pinned_nsp(nsp_handle);  // a child may have ended meanwhile
+  const nsp_use pinned_nsp(nsp_handle);  // A child namespace may have ended meanwhile.
   return pinned_nsp ? group_of(*nsp_handle.core, room) : caf::group();
 }
 
@@ -134,7 +134,7 @@ bool room_actors::send(const room_group& group, const caf::message& message, con
   if (!frames) {
     const auto log = server_->log();
     const std::string nsp = group.nsp_->name();
-    lock.unlock();  // the log is code of the application
+    lock.unlock();  // The log is code of the application, which must not run under the lock.
     log.error("event of an actor not sent nsp={} room={} event={} reason={}", nsp,
               group.room_->name(), event.name, frames.error().message());
     return true;
@@ -184,22 +184,22 @@ bool room_group::try_ref() const noexcept {
   return false;
 }
 
-// CAF calls this with one reference left (not decremented) or with none. In the first case a
-// look-up may have taken another one; in the second it no longer can.
+// CAF calls this with one reference left (not `decremented`) or with none. In the first case,
+// `group_of` may have taken another reference meanwhile, and the group must then stay.
 void room_group::request_deletion(bool decremented) const noexcept {
-  const auto side = side_;  // outlives the lock
+  const auto side = side_;  // This copy keeps the mutex alive.
   {
     const std::unique_lock lock(side->mutex_);
     if (!decremented && rc_.fetch_sub(1, std::memory_order_acq_rel) != 1) return;
     side->forget(*this);
-    room_ = {};  // released while the server exists
+    room_ = {};  // The room is released under the lock, so that its server still exists.
   }
   delete this;
 }
 
 }  // namespace detail
 
-// -- the public face ------------------------------------------------------------------------------
+// -- public functions -----------------------------------------------------------------------------
 
 void configure(caf::actor_system_config& config, const system_options& settings) {
   lane_options options;

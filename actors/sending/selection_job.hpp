@@ -1,4 +1,5 @@
-// A selection of sockets with its names resolved, and the deliveries to their lanes.
+// Finds the sockets that a broadcast, request or command is for. A *job* is a selection whose names
+// of rooms have been looked up once, so that all lanes can share the result.
 //
 //     caller ── resolves names to rooms once ── selection_job, shared
 //        ├── own lane: at once, if the caller is in a callback
@@ -24,7 +25,7 @@ namespace gossamer::detail {
 
 class stored_event;
 
-/// A number that no earlier fan-out on this lane has used.
+/// Returns a number that no earlier fan-out on this lane has used.
 [[nodiscard]] inline std::uint64_t next_mark() {
   static thread_local std::uint64_t last = 0;
   return ++last;
@@ -35,21 +36,21 @@ class stored_event;
 struct selection_job {
   nsp_core& nsp;
   bool whole_nsp = false;
-  bool skips_sockets = false;
+  bool skips_sockets = false;  // True if no socket of this node is selected.
   std::vector<rooms::room_ptr> rooms;
   // The room that is named after a socket's id.
   struct own_room {
     socket_id id;
-    bool old_name = false;
+    bool old_name = false;  // The name is `<namespace>#<id>`, as for clients of revision 3.
   };
   std::vector<own_room> ids;
   std::vector<rooms::room_ptr> except;
   std::vector<own_room> except_ids;
   std::optional<socket_ref> sender;
-  const void* by_actor = nullptr;  // the actor that emits, or null
+  const void* by_actor = nullptr;  // The actor that emits, or null.
   emit_flags flags;
-  std::shared_ptr<const void> guard;  // released when all lanes have done their part
-  std::shared_ptr<emit_trace> trace;  // null unless an operator watches
+  std::shared_ptr<const void> guard;  // It is released when all lanes have done their part.
+  std::shared_ptr<emit_trace> trace;  // Null unless an operator traces this server.
   // The event as actors in the rooms get it.
   mutable once notification_once;
   mutable std::optional<room_notification> notification;
@@ -71,7 +72,7 @@ struct selection_job {
       trace = tracer->begin_emit(target_nsp, selection);
   }
 
-  /// A bit for each lane that may have selected sockets.
+  /// Returns a mask with a bit for each lane that may have selected sockets.
   [[nodiscard]] std::uint64_t lanes() const {
     std::uint64_t mask = 0;
     for (std::size_t i = 0, count = nsp.server().lanes().size(); i < count; ++i) {
@@ -80,13 +81,13 @@ struct selection_job {
     return mask;
   }
 
-  /// As `lanes`, but includes the lanes whose only selected sockets are still connecting.
+  /// Returns `lanes()`, plus the lanes whose only selected sockets may still be connecting.
   [[nodiscard]] std::uint64_t lanes_with_connecting() const {
     return whole_nsp ? ~std::uint64_t{0} >> (lane_count_max - nsp.server().lanes().size())
                      : lanes();
   }
 
-  /// False if no socket on this lane can be selected.
+  /// Returns false if the selection certainly has no socket on this lane.
   [[nodiscard]] bool has_sockets(lane_index current_lane) const {
     if (whole_nsp) return !nsp.shard(current_lane).sockets.empty();
     return !ids.empty() ||
@@ -95,10 +96,10 @@ struct selection_job {
            });
   }
 
-  /// Calls `visit(socket_core&)` once for each selected socket on this lane. Sockets whose
-  /// `disconnecting` handlers run, or that have an `ending`, are left out, unless `closing_too`,
-  /// and so are those that middleware has put into a room, unless `connecting_too`. `visit` must
-  /// not change rooms.
+  /// Calls `visit(socket_core&)` once for each selected open socket on this lane. `closing_too`
+  /// adds the sockets whose `disconnecting` handlers run, or that a command is about to end.
+  /// `connecting_too` adds the sockets that middleware has put into a room. `visit` must not change
+  /// rooms.
   template <bool closing_too = false, bool connecting_too = false, class Visit>
   void each(lane_index current_lane, Visit&& visit) const {
     if (skips_sockets) return;
@@ -138,6 +139,7 @@ struct selection_job {
   }
 
  private:
+  /// Looks up each name both as a room and as the id of a socket.
   void resolve(const std::vector<std::string>& names, std::vector<rooms::room_ptr>& found_rooms,
                std::vector<own_room>& found_ids) const {
     for (const auto& name : names) {
@@ -157,6 +159,7 @@ struct selection_job {
     if (socket == nullptr || socket->has_left_own_room) return nullptr;
     return socket->has_old_name == id_room.old_name ? socket : nullptr;
   }
+  /// Returns true if `lane` may have selected sockets. Any thread.
   [[nodiscard]] bool concerns(lane_index lane) const {
     if (whole_nsp) return nsp.shard(lane).count.load(std::memory_order_acquire) != 0;
     for (const auto& room : rooms) {
@@ -171,8 +174,9 @@ struct selection_job {
 
 using job_ptr = std::shared_ptr<const selection_job>;
 
-/// Calls `action(lane_index)` for each lane of `mask`: at once on the acting lane, through the
-/// queue on others. Calls `on_refused(lane_index)` for each lane that refuses the delivery.
+/// Calls `action(lane_index)` on each lane of `mask`: at once if the caller is in a callback of
+/// that lane, and otherwise through its queue. Calls `on_refused(lane_index)` for each lane that
+/// refuses the delivery, and returns the last such error.
 template <class Act, class Refused>
 error_code on_lanes(const job_ptr& job, std::uint64_t mask, std::size_t cost, post_kind kind,
                     const Act& action, const Refused& on_refused) {
@@ -202,8 +206,8 @@ error_code on_lanes(const job_ptr& job, std::size_t cost, post_kind kind, const 
   return on_lanes(job, job->lanes(), cost, kind, action, [](lane_index) {});
 }
 
-/// The selected sockets on this lane, to be changed one by one: application code may run in
-/// between. Those with an `ending` are among them, because their sessions may recover.
+/// Returns handles to the selected sockets on this lane, for a loop in which application code may
+/// run. Sockets that a command is about to end are included, because their sessions may recover.
 [[nodiscard]] inline std::vector<socket_ref> refs_of(const selection_job& job,
                                                      lane_index current_lane) {
   std::vector<socket_ref> handles;

@@ -1,4 +1,4 @@
-// Events from one server's program to those of the others.
+// Sends server-side events from this server's program to the programs of the other servers.
 #include "actors/adapter/other_nodes.hpp"
 #include "actors/socketio/image.hpp"
 #include "actors/table/server_core.hpp"

@@ -15,10 +15,11 @@
 namespace gossamer::detail {
 namespace {
 
-// The handshake is one JSON object with the members of Node's, `auth` first:
+// A handshake travels as one JSON object with the same members as in Node, and `auth` comes first:
 //     {"auth":{},"url":"/...","address":"10.0.0.1","secure":false,"issued":1,"headers":{},"query":{}}
 constexpr std::string_view before_auth = R"({"auth":)";
-constexpr std::size_t json_depth_max = limits::json_depth_max + 1;  // what clients may send, in it
+// The client's auth is nested one level deep in that object.
+constexpr std::size_t json_depth_max = limits::json_depth_max + 1;
 
 void add_member(std::string& output, std::string_view name) {
   if (output.back() != '{') output += ',';
@@ -56,7 +57,8 @@ std::string json_of(const handshake& source) {
   return output;
 }
 
-// Most programs never read it, so it is parsed when somebody does.
+// The handshake of a socket on another node. Most programs never read it, so its JSON is parsed on
+// first use.
 class remote_handshake final : public handshake_info {
  public:
   explicit remote_handshake(bytes json) : json_(std::move(json)) {}
@@ -135,7 +137,7 @@ args auth_in(std::string_view json) {
 
 cluster::found_socket described(const socket_snapshot& snapshot, bool with_handshake) {
   auto rooms = snapshot.rooms;
-  // Such a room has no members on other nodes.
+  // A name that is too long for a message is left out. Such a room has no members on other nodes.
   std::erase_if(rooms,
                 [](const auto& room) { return room.size() > cluster::bounds::room_bytes_max; });
   return {snapshot.ref.id, std::move(rooms), bytes(snapshot.data_json),

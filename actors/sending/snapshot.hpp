@@ -1,4 +1,5 @@
-// Sockets as nodes describe them to each other, for `fetch_sockets`.
+// Converts the snapshot of a socket (its id, rooms, data and handshake) to and from the form in
+// which nodes answer `fetch_sockets`.
 //
 // Runs on: any thread.
 #pragma once
@@ -8,6 +9,7 @@
 
 namespace gossamer::detail {
 
+/// Describes a socket of this node for another node.
 [[nodiscard]] cluster::found_socket described(const socket_snapshot& snapshot,
                                               bool with_handshake = true);
 /// Makes the snapshot of a socket of another node. The snapshot's ref reaches the socket on that

@@ -18,26 +18,27 @@ struct dated_command {
   command_source source;
   bool is_late = false;
 
-  /// A session that has recovered may be older than the command.
+  /// Returns true if this late command was issued before the socket connected. A recovered socket
+  /// does not count, because its session may be older than the command.
   [[nodiscard]] bool precedes(const socket_core& socket) const {
     return is_late && !socket.recovered && socket.created_at > source.issued_at;
   }
 };
 
-/// A command without a time counts as issued now.
+/// Decides whether a command is late. A command without a time counts as issued now.
 dated_command dated(const server_core& server, const command_source& source) {
   const time_point now = server.lanes().now();
   if (source.issued_at == time_point{}) return {{source.node, now}};
   return {source, now - source.issued_at > command_late_after};
 }
 
-/// Null unless commands also apply to the sessions of clients that are away.
+/// Returns recovery if commands also apply to the sessions of clients that are away, or else null.
 recovery* commanded_sessions(const server_core& server) {
   return server.recovering != nullptr && server.recovering->revokes() ? server.recovering : nullptr;
 }
 
-/// The rooms of a join. They announce their members before the lanes have run it, so that the
-/// sender's next emit to them follows to these lanes. Any thread.
+/// The rooms of a join command. Each room is promised to the selected lanes until they have run the
+/// join, so that the sender's next emit to the room follows the join there. Any thread.
 class promised_rooms {
  public:
   promised_rooms(nsp_core& nsp, std::vector<std::string> room_names)
@@ -46,7 +47,7 @@ class promised_rooms {
   }
   promised_rooms(const promised_rooms&) = delete;
   promised_rooms& operator=(const promised_rooms&) = delete;
-  /// Lanes that have ended never run the join.
+  /// Withdraws the promises of the lanes that have ended without running the join.
   ~promised_rooms() {
     while (lanes_ != 0) withdraw(lane_index(std::countr_zero(lanes_.load())));
   }
@@ -68,11 +69,12 @@ class promised_rooms {
   const std::vector<std::string> names;
 
  private:
-  job_ptr job_;  // It keeps the namespace, which must outlive its rooms.
+  job_ptr job_;  // The job keeps the namespace, which must outlive its rooms.
   std::vector<rooms::room_ptr> rooms_;
   std::atomic<std::uint64_t> lanes_{0};
 };
 
+/// Applies a late join to one socket, by the rules in socket_commands.hpp.
 /// Runs on: the socket's lane.
 void join_late(const socket_ref& socket_handle, const std::vector<std::string>& names,
                const command_source& source) {
@@ -90,7 +92,7 @@ void join_late(const socket_ref& socket_handle, const std::vector<std::string>& 
   }
 }
 
-/// Runs on: `current_lane`.
+/// Calls the namespace's handlers for a leave, disconnect or close. Runs on: `current_lane`.
 void dispatch_removal(nsp_core& nsp, lane_index current_lane, const socket_removal& removal,
                       const std::vector<socket_ref>& selected) {
   const auto handlers = nsp.shard(current_lane).handlers;
@@ -101,9 +103,9 @@ void dispatch_removal(nsp_core& nsp, lane_index current_lane, const socket_remov
   }
 }
 
-/// Sends `command` to the other nodes, and calls `action(socket_core, socket_removal,
-/// dated_command)` for the selected sockets here, which returns their `socket_ending`. It takes the
-/// path of a broadcast, so that it finds a session that moves.
+/// Sends `command` to the other nodes, and calls `action(socket, removal, timing)` for each
+/// selected socket of this node. `action` returns whether and how that socket ends. The command
+/// takes the path of a broadcast, so that it finds a session that moves.
 template <class Command, class Act>
 error_code remove_access(const nsp_ref& nsp, const recipients& selection,
                          const command_source& source, Command command, Act action) {
@@ -193,7 +195,8 @@ error_code sockets_leave(const nsp_ref& nsp, const recipients& selection,
                          const dated_command& timing) {
     const std::size_t rooms_before = socket.memberships().size();
     (void)remove_from_rooms(socket, *removal.rooms);
-    // The room may have been granted again, so the client must not lose it unnoticed.
+    // A newer socket may have been granted the room again. Closing its connection makes the client
+    // reconnect, instead of losing the room unnoticed.
     return timing.precedes(socket) && socket.memberships().size() < rooms_before
                ? socket_ending::close_connection
                : socket_ending::none;

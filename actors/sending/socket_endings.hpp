@@ -1,8 +1,8 @@
 // Ends the sockets that one command has selected on a lane.
 //
 // Each end runs handlers and costs system calls, so only `endings_per_turn` sockets end at once.
-// The others are marked: they get no events, their own are ignored, and no request finds them. So
-// the command keeps its place in the order of its sender.
+// The remaining sockets are marked with their `ending`: they get no events, their clients' events
+// are ignored, and no request finds them. So the sender's next operation already sees them as gone.
 //
 // Runs on: the sockets' lane, in a callback.
 #pragma once

@@ -27,12 +27,13 @@ void set_in_own_room(socket_core& socket, bool is_member) {
 
 }  // namespace
 
-// By value like `leave`, which moves the names into its delivery.
+// `names` is taken by value to match `leave`, which moves the names into its delivery.
 // NOLINTNEXTLINE(performance-unnecessary-value-param)
 error_code join(const socket_ref& socket_handle, std::vector<std::string> names) {
   const nsp_use pinned_nsp(socket_handle);
   if (!pinned_nsp) return errc::disconnected;
-  // Announces the member now, so that the sender's next emit to these rooms follows to the lane.
+  // The rooms are promised to the socket's lane now, so that the sender's next emit to them follows
+  // this join there.
   std::vector<rooms::room_ptr> promised;
   for (const auto& name : names) {
     if (names_own_room(socket_handle, name)) continue;
@@ -56,13 +57,14 @@ error_code join(const socket_ref& socket_handle, std::vector<std::string> names)
   return socket_handle.nsp->server().on_socket(
       socket_handle, cost_of(names), post_kind::control,
       [keeper = std::move(keeper), joins_own_room](socket_core& socket) -> error_code {
-        // Also while `connecting`, because middleware may put a socket into rooms, and while
-        // `closing`, because the socket may come back to its rooms.
+        // A `connecting` socket may join, because middleware may put it into rooms. A `closing`
+        // socket may join too, because its session may recover with its rooms.
         if (socket.state == socket_state::closed) return errc::disconnected;
         const turn_scope turn(room_turns(socket));
         if (joins_own_room) set_in_own_room(socket, true);
         for (const auto& room : keeper->rooms) {
-          if (socket.state == socket_state::closed) return errc::disconnected;  // by a handler
+          // A room handler may have ended the socket.
+          if (socket.state == socket_state::closed) return errc::disconnected;
           const auto change = socket.enter_room(*room);
           if (change.edge) dispatch_room(socket, room->name(), room_change::created);
           if (change) dispatch_room(socket, room->name(), room_change::joined);
@@ -73,7 +75,8 @@ error_code join(const socket_ref& socket_handle, std::vector<std::string> names)
 
 namespace {
 
-/// Asks for the confirmation after everything that the caller has done to the socket.
+/// Calls `done` when the other nodes know this node's rooms. The request goes through the socket's
+/// lane, so that it follows the caller's earlier joins.
 void when_published(const socket_ref& socket_handle, cluster::adapter::published_handler done) {
   if (const nsp_use pinned_nsp(socket_handle); pinned_nsp) {
     auto& server = socket_handle.nsp->server();
@@ -152,6 +155,8 @@ error_code close_connection(const socket_ref& socket_handle) {
       });
 }
 
+// Returns whether the socket still exists. Returns no value if the caller must first go to the
+// socket's lane, or take the turn of its single_lane namespace.
 std::optional<bool> is_visiting(const socket_ref& socket_handle) {
   const nsp_use pinned_nsp(socket_handle);
   if (!pinned_nsp || socket_handle.is_elsewhere()) return false;
@@ -166,6 +171,7 @@ std::optional<bool> is_visiting(const socket_ref& socket_handle) {
 
 namespace {
 
+// Posts `action` to the socket's lane. Its argument says whether the socket still exists.
 error_code visit_by(post_kind kind, const socket_ref& socket_handle,
                     std::function<void(bool)> action) {
   auto& server = socket_handle.nsp->server();
@@ -188,7 +194,8 @@ void visit(const socket_ref& socket_handle, std::function<void(bool)> action) {
   (void)visit_by(post_kind::control, socket_handle, std::move(action));
 }
 
-// A lane never waits here for its turn: the caller may hold a lock that a handler wants too.
+// A caller without the turn of a single_lane namespace posts the action instead of waiting for that
+// turn, because it may hold a lock that a running handler wants too.
 error_code post(const socket_ref& socket_handle, std::function<void()> action) {
   if (const auto is_there = is_visiting(socket_handle)) {
     if (!*is_there) return errc::disconnected;
