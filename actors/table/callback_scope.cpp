@@ -9,8 +9,8 @@ namespace {
 thread_local lane* acting = nullptr;
 thread_local turn_taking* current_turn = nullptr;
 thread_local int nested_resumptions = 0;
-constexpr int nested_resumptions_max =
-    100;  // then the stack ends soon, so the rest goes through the queue
+// Deeper resumptions go through the lane's queue, so that the stack cannot overflow.
+constexpr int nested_resumptions_max = 100;
 
 }  // namespace
 
@@ -51,6 +51,7 @@ turn_taking* turn_scope::current() noexcept {
 resumption::resumption()
     : lane_(acting == nullptr ? nullptr : acting->shared_from_this()), turns_(current_turn) {}
 
+// Continues on the lane, and with the turn, that the constructor has seen.
 void resumption::run(std::function<void()> proceed) const {
   auto* home = lane_.get();
   if (home == nullptr) return proceed();

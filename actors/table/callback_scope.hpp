@@ -14,11 +14,11 @@ class lane;
 
 namespace detail {
 
-/// The lane whose callback is running on this thread, or nullptr. Any thread.
+/// Returns the lane whose callback is running on this thread, or nullptr. Any thread.
 [[nodiscard]] lane* acting_lane() noexcept;
 
-/// Makes `here` the acting lane for the lifetime of this object. Scopes may nest.
-/// Runs on: `here`.
+/// Makes `current_lane` the `acting_lane` for the lifetime of this object. Scopes may nest.
+/// Runs on: `current_lane`.
 class callback_scope {
  public:
   explicit callback_scope(lane& current_lane) noexcept;
@@ -42,9 +42,9 @@ class foreign_scope {
   lane* previous_;
 };
 
-/// Keeps handlers of single_lane namespaces from running on other lanes of this group, for the
-/// lifetime of this object. The constructor waits for the turn; with null it does nothing. Scopes
-/// may nest.
+/// Holds the *turn* for the lifetime of this object: the lock that keeps the handlers of
+/// single_lane namespaces from running on other lanes. The constructor waits for the lock; with
+/// null it does nothing. Scopes may nest.
 /// Runs on: a lane.
 class turn_scope {
  public:
@@ -52,7 +52,7 @@ class turn_scope {
   turn_scope(const turn_scope&) = delete;
   turn_scope& operator=(const turn_scope&) = delete;
   ~turn_scope();
-  /// The turn that this thread has, or nullptr. Any thread.
+  /// Returns the turn that this thread holds, or null. Any thread.
   [[nodiscard]] static turn_taking* current() noexcept;
 
  private:

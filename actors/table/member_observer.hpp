@@ -1,5 +1,5 @@
-// Learns which sockets of a namespace are in which rooms. Unlike the application's handlers for
-// rooms, it does not make the lanes take turns.
+// Lets a higher layer, such as presence, learn which sockets of a namespace are in which rooms.
+// Unlike the application's handlers for rooms, an observer needs no lock between the lanes.
 //
 // Runs on: the socket's lane. It must neither send nor call the application.
 #pragma once
@@ -17,14 +17,15 @@ class member_observer {
  public:
   using typed_data = std::vector<std::pair<const void*, std::shared_ptr<void>>>;
 
-  /// The socket has the rooms that middleware or its earlier session has given it.
+  /// Reports an admitted socket. It is already in the rooms from middleware or its earlier session.
   virtual void on_connected(socket_core& socket) = 0;
-  /// Also called before `on_connected`, and again after it for the rooms of an earlier session.
+  /// Reports a join. A join by middleware comes before `on_connected`, and the rooms of an earlier
+  /// session are reported after `on_connected`.
   virtual void on_joined(socket_core& socket, std::string_view room) = 0;
   virtual void on_left(socket_core& socket, std::string_view room) = 0;
-  /// Recovery keeps what the observer adds to the socket's data here.
+  /// Reports the end of a socket. Recovery keeps what this call adds to the socket's data.
   virtual void on_closed(socket_core& socket) = 0;
-  /// A session that is away has been put into a room.
+  /// Reports that a session whose client is away has been put into a room.
   virtual void on_joined_away(typed_data& session_data, std::string_view room) = 0;
 
  protected:

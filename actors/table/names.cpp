@@ -1,4 +1,5 @@
-// What a name of a namespace or a socket says without its lane.
+// The operations on handles that any thread can do without a lane, such as reading names and
+// counts.
 #include "actors/table/server_core.hpp"
 #include "gossamer/detail/operations.hpp"
 #include "gossamer/errc.hpp"

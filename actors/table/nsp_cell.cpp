@@ -17,12 +17,14 @@ namespace gossamer::detail {
 namespace {
 
 struct cell {
-  alignas(nsp_core) std::byte storage[sizeof(nsp_core)];  // first: a cell has its core's address
+  // The storage is the first member, so that a cell has the address of its namespace.
+  alignas(nsp_core) std::byte storage[sizeof(nsp_core)];
   std::atomic<std::uint16_t> serial{1};
   std::atomic<const void*> lanes{nullptr};
   std::atomic<std::uint32_t> last_ack{0};
   std::mutex mutex;
-  std::shared_ptr<const nsp_identity> identity;  // under the mutex; null once retired
+  // The mutex guards the identity, which is null once the namespace is retired.
+  std::shared_ptr<const nsp_identity> identity;
 
   static cell& of(const nsp_core* core) {
     return *reinterpret_cast<cell*>(const_cast<nsp_core*>(core));
@@ -35,14 +37,14 @@ struct cell_pool {
   std::vector<std::unique_ptr<cell>> owned;
 };
 
-// Never destroyed: threads may outlive `main`.
+// The pool is never destroyed, because threads may outlive `main`.
 cell_pool& pool() {
   static auto& instance = *new cell_pool;
   return instance;
 }
 
-// Prefers writers, so that threads that emit all the time cannot delay the end of a server. Such a
-// lock must not be read-locked twice by one thread: only its outermost nsp_use takes it.
+// The gate prefers writers, so that threads that emit all the time cannot delay the end of a
+// server. One thread must not lock it twice for reading, so only its outermost nsp_use takes it.
 pthread_rwlock_t gate = PTHREAD_RWLOCK_WRITER_NONRECURSIVE_INITIALIZER_NP;
 thread_local int gate_depth = 0;
 
@@ -86,7 +88,9 @@ void retire(const nsp_core& nsp) noexcept {
   const auto next = static_cast<std::uint16_t>(expected + 1);
   auto& nsp_cell = cell::of(&nsp);
   if (!nsp_cell.serial.compare_exchange_strong(expected, next, std::memory_order_acq_rel)) return;
-  std::shared_ptr<const nsp_identity> identity;  // a parser may end with it, outside of the mutex
+  // The identity is released outside of the mutex, because that may destroy the application's
+  // parser.
+  std::shared_ptr<const nsp_identity> identity;
   const std::lock_guard lock(nsp_cell.mutex);
   identity = std::move(nsp_cell.identity);
 }
@@ -133,7 +137,7 @@ bool is_on_lane_of(const nsp_ref& nsp) noexcept {
          nsp_cell.lanes.load(std::memory_order_relaxed) == own_lanes;
 }
 
-// Counted in the cell, so that callers need no nsp_use.
+// The counter is in the cell, so that callers need no nsp_use.
 std::uint32_t next_ack_id(const nsp_ref& nsp) {
   if (nsp.core == nullptr) return 0;
   return cell::of(nsp.core).last_ack.fetch_add(1, std::memory_order_relaxed) & 0x7fff'ffffU;

@@ -1,5 +1,5 @@
-// The memory of namespaces. Cells are never freed, so a handle that outlives its namespace or its
-// server can still be checked.
+// Makes it safe to use a handle that has outlived its namespace or its server. Each namespace lives
+// in a *cell*, which is never freed, so the handle can still be checked.
 //
 //     handle ──> cell: serial, lanes, storage of one nsp_core
 //        └ serial, as it was when the handle was made
@@ -9,8 +9,8 @@
 // threads have left:
 //   - Its own lanes only compare serials. A lane has left when it has run two deliveries that were
 //     posted after the change (server_core), or when it has ended.
-//   - Every other thread holds a process-wide gate for reading while it is in (see nsp_use).
-//     `await_outsiders` takes the gate for writing.
+//   - Every other thread, an *outsider*, holds the *gate* while it uses a namespace (see nsp_use).
+//     The gate is a process-wide read-write lock, which `await_outsiders` takes for writing.
 //
 // A cell is reused with the next serial, until its serials are used up.
 //
@@ -46,10 +46,10 @@ class nsp_use {
   ~nsp_use() {
     if (holds_gate_) leave_gate();
   }
-  /// False if the namespace is gone.
+  /// Returns false if the namespace is gone.
   explicit operator bool() const { return open_; }
-  /// True if other threads wait until this guard ends. No code of the application may run
-  /// meanwhile.
+  /// Returns true if this guard holds the gate, so that other threads may wait for it. No code of
+  /// the application may run meanwhile.
   [[nodiscard]] bool holds_gate() const { return holds_gate_; }
 
  private:
@@ -57,7 +57,7 @@ class nsp_use {
   bool open_ = false;
   bool holds_gate_ = false;
 };
-/// What an operation returns if nsp_use is not open.
+/// Returns the error of an operation whose namespace is gone.
 [[nodiscard]] inline error_code gone_error(const nsp_ref& nsp) {
   return nsp.core == nullptr ? errc::disconnected : errc::server_stopped;
 }
@@ -65,9 +65,9 @@ class nsp_use {
 /// The name and the parser with which a namespace's packets are encoded. They never change.
 struct nsp_identity {
   std::string name;
-  std::shared_ptr<const gossamer::parser> parser;  // null: the default one
+  std::shared_ptr<const gossamer::parser> parser;  // Null for the default parser.
 };
-/// The identity of the namespace, or null if the namespace is gone. Opens no nsp_use.
+/// Returns the identity of the namespace, or null if the namespace is gone. Opens no nsp_use.
 [[nodiscard]] std::shared_ptr<const nsp_identity> identity_of(const nsp_ref& nsp);
 /// Provides a namespace's name and parser for the lifetime of this object. A parser is code of the
 /// application, which must not run while the gate is held, so this opens no nsp_use.
@@ -76,19 +76,19 @@ class packet_origin {
   explicit packet_origin(const nsp_ref& nsp);
   packet_origin(const packet_origin&) = delete;
   packet_origin& operator=(const packet_origin&) = delete;
-  /// False if the namespace is gone.
+  /// Returns false if the namespace is gone.
   explicit operator bool() const { return address_.has_value(); }
   [[nodiscard]] const socketio::packet_address& operator*() const { return *address_; }
 
  private:
-  std::shared_ptr<const nsp_identity>
-      identity_;  // null on the server's lanes: they see the namespace
+  /// Null on the server's own lanes, which can read the namespace itself.
+  std::shared_ptr<const nsp_identity> identity_;
   std::optional<socketio::packet_address> address_;
 };
-/// An id for an event that asks for an answer. One namespace repeats it after 2^31 events.
+/// Returns a new id for an event that asks for an ack. A namespace repeats ids after 2^31 events.
 [[nodiscard]] std::uint32_t next_ack_id(const nsp_ref& nsp);
 
-/// True if the namespace exists and the caller is on one of its lanes.
+/// Returns true if the namespace exists and the caller is on one of its lanes.
 [[nodiscard]] bool is_on_lane_of(const nsp_ref& nsp) noexcept;
 
 /// Ends the namespace: its handles are stale from now on. Repeated calls do nothing.
@@ -96,8 +96,8 @@ void retire(const nsp_core& nsp) noexcept;
 /// Waits until all threads have left the retired namespaces, except those namespaces' own lanes. Do
 /// not call in a nsp_use.
 void await_outsiders() noexcept;
-/// As `await_outsiders`, but waits at most a millisecond, because the service lane has other work.
-/// False if a thread is still in a retired namespace.
+/// Does the same as `await_outsiders`, but waits at most a millisecond, because the service lane
+/// has other work. Returns false if a thread may still be in a retired namespace.
 [[nodiscard]] bool outsiders_have_left() noexcept;
 
 /// The deleter of a namespace: retires it, waits for outsiders, and destroys it.

@@ -75,7 +75,7 @@ struct alignas(64) nsp_shard {
   std::shared_ptr<const nsp_handlers> handlers;
   std::vector<socket_core*> sockets;
   boost::unordered_flat_set<socket_core*, socket_by_id, socket_same_id> by_id;
-  std::atomic<std::uint32_t> count{0};
+  std::atomic<std::uint32_t> count{0};  // The lane's sockets, plus its sessions that are away.
 };
 
 /// Says whether a namespace name belongs to a parent namespace; may answer later, from any thread.
@@ -89,10 +89,10 @@ class nsp_core final : private rooms::room_watcher {
   nsp_core(const nsp_core&) = delete;
   nsp_core& operator=(const nsp_core&) = delete;
 
-  /// A handle to this namespace, which is valid until the namespace is retired.
+  /// Returns a handle to this namespace, which is valid until the namespace is retired.
   [[nodiscard]] nsp_ref ref() const { return {const_cast<nsp_core*>(this), serial_}; }
   [[nodiscard]] const std::string& name() const { return name_; }
-  /// The name and the parser with which this namespace's packets are encoded.
+  /// Returns the name and the parser with which this namespace's packets are encoded.
   [[nodiscard]] socketio::packet_address address() const;
   [[nodiscard]] server_core& server() const { return server_; }
   [[nodiscard]] rooms::room_table& rooms() { return rooms_; }
@@ -104,20 +104,21 @@ class nsp_core final : private rooms::room_watcher {
     return socket_count_.load(std::memory_order_relaxed);
   }
 
-  /// The number of this namespace's sockets on all nodes of the cluster.
+  /// Returns the number of this namespace's sockets on all nodes of the cluster.
   [[nodiscard]] std::size_t cluster_socket_count() const {
     return socket_count() + (sockets_elsewhere_ == nullptr ? 0 : sockets_elsewhere_->load());
   }
 
-  /// Changes a copy of the handlers, publishes it and returns the old ones. Destroy those outside
-  /// of locks and nsp_uses, because functions of the application end with them. Any thread.
+  /// Lets `edit` change a copy of the handlers, publishes that copy, and returns the old handlers.
+  /// Destroy the result outside of locks and nsp_uses, because that destroys functions of the
+  /// application. Any thread.
   [[nodiscard]] std::shared_ptr<const nsp_handlers> change(
       const std::function<void(nsp_handlers&)>& edit);
   [[nodiscard]] std::shared_ptr<const nsp_handlers> handlers() const;
   /// Takes over a parent's handlers and adds to its counts. Call before any other thread knows this
   /// namespace.
   void adopt(nsp_core& parent_nsp);
-  /// The sockets and rooms of all children of a parent.
+  /// These return the numbers of sockets and rooms in all children of this parent namespace.
   [[nodiscard]] std::size_t sockets_below() const {
     return sockets_below_.load(std::memory_order_relaxed);
   }
@@ -125,26 +126,27 @@ class nsp_core final : private rooms::room_watcher {
     return rooms_below_.load(std::memory_order_relaxed);
   }
 
-  /// Makes the handlers take turns. Any thread.
+  /// Makes this a single_lane namespace: its handlers run one at a time, on whichever lane. Any
+  /// thread.
   void take_turns();
-  /// Null unless the handlers take turns.
+  /// Returns the lock under which the handlers run, or null unless `take_turns` was called.
   [[nodiscard]] turn_taking* turns() const { return turns_.load(std::memory_order_relaxed); }
 
   /// Adds a connected socket to the lists of its lane.
   /// Runs on: its lane.
   void add(socket_core& socket);
   void remove(socket_core& socket);
-  /// The socket with this id on that lane, or null.
+  /// Returns the socket with this id on that lane, or null.
   /// Runs on: `lane`.
   [[nodiscard]] socket_core* find(lane_index lane, const short_id& id) const;
 
-  /// It is set at most once, and outlives the sockets. Any thread.
+  /// The observer is set at most once, and outlives the sockets. Any thread.
   std::atomic<member_observer*> observer{nullptr};
   /// Only parent namespaces have a matcher. Their children are made on demand and take over their
   /// handlers.
   nsp_matcher matcher;
   /// The server's mutex guards `parent` and `children`.
-  nsp_core* parent = nullptr;  // set by `adopt`, then constant
+  nsp_core* parent = nullptr;  // `adopt` sets the parent, which never changes afterwards.
   std::vector<nsp_core*> children;
   /// Counts what keeps a child from ending: sockets that are not released yet, including connecting
   /// ones, and sessions that are away. Under the server's mutex.
@@ -152,10 +154,11 @@ class nsp_core final : private rooms::room_watcher {
   std::size_t place_in_parent = 0;
   /// A new child is closed to sockets until the handlers for new namespaces have returned.
   bool is_new = false;
-  std::vector<std::function<void()>> waiting_joins;  // joins that wait for that
+  std::vector<std::function<void()>> waiting_joins;  // The joins that wait while `is_new` is true.
 
  private:
   void room_changed(std::string_view room, bool joined) override;
+  /// Tells the other nodes that the socket has connected or disconnected.
   void announce_socket(const socket_core& socket, bool joined) const;
 
   server_core& server_;

@@ -17,7 +17,8 @@ std::size_t selection_key(std::string_view nsp, std::optional<std::string_view> 
 }
 
 std::size_t logged_bytes(const std::vector<std::string>& names) {
-  constexpr std::size_t overhead_bytes = 112;  // of a list, and of a name with its index entry
+  // The estimated overhead of one list, and also of one name with its entry in the index.
+  constexpr std::size_t overhead_bytes = 112;
   std::size_t sum = overhead_bytes;
   for (const auto& name : names) sum += overhead_bytes + name.size();
   return sum;

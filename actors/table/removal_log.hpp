@@ -1,5 +1,5 @@
-// The recent removals of sockets from rooms, so that a join that was held in a partition does not
-// give back what a later removal has taken.
+// Remembers recent removals of sockets from rooms. A partition can delay another node's join
+// command, and such a *late join* must not give back a room that a later removal has taken.
 //
 // Pure.
 #pragma once
@@ -25,12 +25,13 @@ namespace gossamer::detail {
 
 /// Where and when a command was issued, on this node's clock.
 struct command_source {
-  node_id node;  // empty for this node
+  node_id node;  // The id is empty for this node.
   time_point issued_at;
 };
 
 /// The `sockets_leave`, `disconnect_sockets` and `close_connections` of all nodes that have reached
-/// a server. They are kept with their selections, because these may apply only after the late join.
+/// a server. Each is kept with its selection, because it may select a socket only through a room of
+/// the late join.
 ///
 /// Runs on: any thread.
 /// Limits: `bytes_max` and `age_max`; the oldest commands are forgotten.
@@ -41,9 +42,10 @@ class removal_log {
 
   void add(std::string_view nsp, std::shared_ptr<const socket_removal> removal,
            const command_source& source);
-  /// The rooms of `joined` that a socket in the rooms `present` would still have, had the join come
-  /// on time. No value if the socket would have been disconnected, or if a forgotten command may
-  /// matter. Commands of the join's own node do not count, because they arrive in order.
+  /// Returns the rooms of `joined` that a socket in the rooms `present` would still have, had the
+  /// join come on time. Returns no value if the socket would have been disconnected, or if a
+  /// forgotten command may matter. Commands of the join's own node do not count, because they
+  /// arrive in order.
   [[nodiscard]] std::optional<std::vector<std::string>> remaining(
       std::string_view nsp, const command_source& join, const std::vector<std::string>& present,
       std::vector<std::string> joined) const;
@@ -52,7 +54,7 @@ class removal_log {
   struct entry {
     std::shared_ptr<const socket_removal> removal;
     command_source source;
-    std::vector<std::size_t> keys;  // in `index_`
+    std::vector<std::size_t> keys;  // The hashes under which `index_` has this entry.
     std::size_t size_bytes = 0;
   };
   /// The hash of a namespace and a selected room, the time of a command, and its number.
@@ -67,7 +69,7 @@ class removal_log {
 };
 
 /// The last rooms that one socket has left by `socket::leave`. They are kept with the socket, so
-/// that no client can push the removals of others out of a log.
+/// that no client can push the removals of other sockets out of a shared log.
 ///
 /// Limits: `rooms_max`.
 class left_rooms {
@@ -75,13 +77,14 @@ class left_rooms {
   static constexpr std::size_t rooms_max = 32;
 
   void add(std::string_view room, time_point now);
-  /// The rooms of `joined` that the socket has not left after that time. No value if a forgotten
-  /// leave may matter.
+  /// Returns the rooms of `joined` that the socket has not left since the time `since`. Returns no
+  /// value if a forgotten leave may matter.
   [[nodiscard]] std::optional<std::vector<std::string>> remaining(
       time_point since, std::vector<std::string> joined) const;
 
  private:
-  std::vector<std::pair<std::size_t, time_point>> left_;  // hashes of rooms, the oldest first
+  /// The hash of each room's name, with the time at which the room was left; oldest first.
+  std::vector<std::pair<std::size_t, time_point>> left_;
   time_point forgotten_until_ = time_point::min();
 };
 

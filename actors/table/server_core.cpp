@@ -13,7 +13,8 @@ std::string with_slash(std::string_view name) {
   return name.starts_with('/') ? std::string(name) : "/" + std::string(name);
 }
 
-// With recovery, a socket that comes back keeps its id, even on another lane.
+// With recovery, ids do not name lanes: a socket that comes back keeps its id, even on another
+// lane.
 socketio_options with_implied_options(socketio_options options) {
   if (options.connection_state_recovery) options.ids_name_lanes = false;
   return options;
@@ -173,7 +174,8 @@ void server_core::retire_all() {
 }
 
 namespace {
-// The child whose handlers for new namespaces this thread runs. It has no sockets yet.
+// The child for which this thread is calling the handlers for new namespaces. That child has no
+// sockets yet, so its handlers can be replaced without the lanes' queues.
 thread_local const nsp_core* announced_here = nullptr;
 }  // namespace
 
@@ -188,8 +190,7 @@ void server_core::publish(nsp_core& nsp, const std::shared_ptr<const nsp_handler
   }
 }
 
-// -- child namespaces, which come and go
-// -----------------------------------------------------------
+// -- child namespaces, which come and go ----------------------------------------------------------
 //
 //     last socket released, no room left ──> taken out: no longer found, its handles are stale
 //       ──> service lane: all other threads have left it
@@ -300,7 +301,7 @@ struct server_core::grace {
   static void begin(const std::shared_ptr<grace>& self) {
     (void)self->server.lanes_.service().post([self] {
       if (outsiders_have_left()) return next_round(self);
-      begin(self);  // after the lane's other work
+      begin(self);  // Try again after the lane's other work.
     });
   }
 
@@ -323,9 +324,10 @@ void server_core::end_later(nsp_core& taken_out) {
 }
 
 void server_core::destroy(nsp_core& ended) {
-  nsp_ptr last;  // destroyed after the mutex is released
+  nsp_ptr last;  // The namespace is destroyed after the mutex is released.
   const std::lock_guard lock(mutex_);
-  if (!ended.rooms().all().empty()) return;  // a handle to a room is left; ends with the server
+  // If a handle to one of its rooms is left, the namespace stays until the server ends.
+  if (!ended.rooms().all().empty()) return;
   const auto found = std::find_if(ending_.begin(), ending_.end(),
                                   [&](const nsp_ptr& nsp) { return nsp.get() == &ended; });
   GOSSAMER_CHECK(found != ending_.end() && ended.socket_count() == 0);
@@ -384,7 +386,8 @@ error_code server_core::to_error(post_result posted) {
   return errc::server_stopped;
 }
 
-// The application made the mistake, so the message is about its call.
+// A call on the wrong thread is the application's mistake, so it gets advice instead of a failed
+// check.
 socket_core* on_lane(const socket_ref& socket_handle) {
   const nsp_use pinned_nsp(socket_handle);
   if (!pinned_nsp) return nullptr;

@@ -1,4 +1,6 @@
-// The namespaces of a server, and the sockets of each lane by slot.
+// The table of a server: it finds namespaces by name, and sockets by their handles. A handle names
+// a *slot* of a lane, and the slot's generation tells a socket from its successors. A *parent*
+// namespace is a pattern, whose *children* are made when clients ask for matching names.
 //
 // Runs on: any thread, unless said otherwise.
 // Owns: the namespaces. Outlives all sessions.
@@ -43,7 +45,7 @@ struct socketio_options {
   bool cleanup_empty_child_namespaces = false;
   std::size_t child_namespaces_max = 10'000;
   std::size_t attachments_max = limits::attachments_max;
-  /// Bytes of packets whose attachments are still missing; each lane has an equal share.
+  /// The limit for all packets whose attachments are still missing. Each lane has an equal share.
   std::size_t unfinished_bytes_max = std::size_t{256} << 20U;
   /// True if the id of each socket names its lane. Ids made by the application do not.
   bool ids_name_lanes = true;
@@ -65,33 +67,35 @@ class server_core {
 
   // -- namespaces -------------------------------------------------------------------------------
 
-  /// The namespace of this name, made if there is none. Adds a missing `/` in front.
+  /// Returns the namespace of this name, and makes it if there is none. Adds a missing `/` in
+  /// front.
   [[nodiscard]] nsp_core& of(std::string_view name);
-  /// A parent namespace over all names that `matcher` accepts.
+  /// Makes a parent namespace for all names that `matcher` accepts.
   [[nodiscard]] nsp_core& of(nsp_matcher matcher);
-  /// A handle to the namespace of this name, made if there is none. A child namespace may end at
-  /// any time.
+  /// Returns a handle to the namespace of this name, made if there is none. A child namespace may
+  /// end at any time.
   [[nodiscard]] nsp_ref ref_of(std::string_view name);
-  /// Null if no namespace has this name.
+  /// Returns the namespace of this name, or null.
   [[nodiscard]] nsp_core* find(std::string_view name) const;
-  /// An empty handle if no namespace has this name.
+  /// Returns a handle to the namespace of this name, or an empty handle.
   [[nodiscard]] nsp_ref find_ref(std::string_view name) const;
-  /// As `find`, for a socket that is about to join. The namespace does not end before `leave`.
+  /// Finds the namespace for a socket that is about to join, and keeps it from ending until
+  /// `leave`. Returns null if it does not exist, or is a child that is still being made.
   [[nodiscard]] nsp_core* enter(std::string_view name);
-  /// The parent namespaces, in the order in which they are asked.
+  /// Returns the parent namespaces, in the order in which they are asked.
   [[nodiscard]] std::vector<nsp_core*> parents() const;
   struct entered_child {
-    nsp_core* child = nullptr;  // null if there are too many
-    bool is_late = false;       // another join is just making it
+    nsp_core* child = nullptr;  // Null if there are too many children, or with `is_late`.
+    bool is_late = false;       // Another join is just making the child.
   };
-  /// The child of this name, for a socket that is about to join; made with the handlers of `parent`
-  /// if there is none. Nobody enters a child before the handlers for new namespaces have returned,
-  /// because they may add middleware. If the result `is_late`, `retry` is called once they have
-  /// returned, on any thread.
+  /// Does `enter` for a child of `parent`, and makes the child with the parent's handlers if there
+  /// is none. Nobody enters a child before the handlers for new namespaces have returned, because
+  /// they may add middleware. If the result `is_late`, `retry` is called once they have returned,
+  /// on any thread.
   /// Runs on: a lane.
   [[nodiscard]] entered_child enter_child(nsp_core& parent, std::string_view name,
                                           std::function<void()> retry);
-  /// Adds a user to a namespace that already has some: it does not end before `leave`.
+  /// Keeps a namespace from ending until one more `leave`. The namespace must be entered already.
   void hold(nsp_core& nsp);
   /// Ends one `enter`, `enter_child` or `hold`; the namespace may then end.
   /// Runs on: a lane.
@@ -101,15 +105,15 @@ class server_core {
   using nsp_handler = std::function<void(nsp_core&)>;
   void on_new_namespace(nsp_handler handler);
   [[nodiscard]] std::vector<nsp_core*> children(const nsp_core& parent) const;
-  /// All namespaces except the parents.
+  /// Returns all namespaces except the parents.
   [[nodiscard]] std::vector<nsp_core*> namespaces() const;
-  /// Calls `visit` for each namespace except the parents. It must not call this object.
+  /// Calls `visit` for each namespace except the parents. `visit` must not call this object.
   void each_namespace(const std::function<void(const nsp_core&)>& visit) const;
   /// Sends a new snapshot of the handlers to each lane.
   void publish(nsp_core& nsp, const std::shared_ptr<const nsp_handlers>& handlers);
   /// Call when the lanes begin to run. From then on, snapshots of handlers go through their queues.
   void started();
-  /// The rooms of all namespaces.
+  /// Returns the rooms of all namespaces.
   [[nodiscard]] std::vector<rooms::room_ptr> rooms() const;
   /// Makes all handles stale. Call when the last session has ended.
   void retire_all();
@@ -122,7 +126,7 @@ class server_core {
   /// Frees the socket's slot: `find` no longer returns the socket.
   /// Runs on: its lane.
   void delist(socket_core& socket);
-  /// The socket that the handle refers to, or null if the socket is gone.
+  /// Returns the socket that the handle refers to, or null if the socket is gone.
   /// Runs on: its lane.
   [[nodiscard]] socket_core* find(const socket_ref& socket_handle) const;
 
@@ -147,58 +151,62 @@ class server_core {
 
   // -- counting ---------------------------------------------------------------------------------
 
-  /// The counters of a lane. Only that lane writes them; any thread may read them.
+  /// Returns the counters of a lane. Only that lane writes them; any thread may read them.
   [[nodiscard]] lane_counts& counts(lane_index lane) const {
     return counts_[static_cast<std::size_t>(lane)];
   }
-  /// The namespaces that the application has named and the parents, in the order in which they were
-  /// made; `others` is the sum of those over `names_max`. O(namespaces of the application),
-  /// whatever clients ask for.
+  /// Returns the counts of the namespaces that the application has named and of the parents, oldest
+  /// first. Namespaces beyond `names_max` are added to `others`. The cost does not depend on the
+  /// number of children, which clients control.
   [[nodiscard]] std::vector<nsp_counts> count_namespaces(std::size_t names_max,
                                                          nsp_counts& others) const;
-  /// The number of children of all parent namespaces.
+  /// Returns the number of children of all parent namespaces.
   [[nodiscard]] std::size_t child_count() const;
 
   [[nodiscard]] static error_code to_error(post_result posted);
   [[nodiscard]] lane_group& lanes() const { return lanes_; }
   [[nodiscard]] const socketio_options& options() const { return options_; }
-  /// Null for the default parser.
+  /// Returns the server's parser, or null for the default parser.
   [[nodiscard]] const gossamer::parser* parser() const { return options_.parser.get(); }
   [[nodiscard]] const logger& log() const { return log_; }
-  /// Limits log lines that clients can provoke.
+  /// Returns the rate limiter for log lines that clients can provoke.
   [[nodiscard]] log_limiter& limiter() { return log_limiter_; }
   [[nodiscard]] turn_taking& turns() { return lanes_.turns(); }
-  /// Null without other nodes, because no command can then be late.
+  /// Returns the log against which late joins are checked. It is null without other nodes, because
+  /// no command can then be late.
   [[nodiscard]] removal_log* removals() { return nodes == nullptr ? nullptr : &removals_; }
 
-  /// Null unless an operator watches. It outlives the sockets.
+  /// The tracer is null unless an operator watches. It outlives the sockets.
   std::atomic<socket_tracer*> tracer{nullptr};
 
   // -- set by higher layers before lanes run ----------------------------------------------------
 
-  /// Null if recovery is off.
+  /// The server's connection state recovery, or null if that is off.
   recovery* recovering = nullptr;
-  /// Actors as members of rooms.
+  /// Lets actors be members of rooms.
   std::shared_ptr<room_actors> actors;
   /// Reaches the rooms of other servers; null without a cluster and without Redis. Set it before
   /// the first namespace is made.
   std::shared_ptr<cluster::adapter> nodes;
   /// Moves sessions between nodes; null without a cluster.
   std::shared_ptr<cluster::service_channel> services;
-  /// Gets each gap, with the lanes whose clients may be affected. Runs on: the service lane.
+  /// Gets each *gap*, a possible loss of messages from other nodes, with the lanes whose clients
+  /// may be affected. Runs on: the service lane.
   std::function<void(const gap&, cluster::lane_set)> on_gap;
-  /// True from a call of `on_gap` until the application's handlers have run. Any thread.
+  /// Returns true from a call of `on_gap` until the application's gap handlers have run. Any
+  /// thread.
   std::function<bool()> has_untold_gaps;
   /// True if no session recovers after a gap, even if its client was connected.
   bool gaps_end_sessions = false;
-  /// Servers report their load in server-side events of this name, which no namespace can have. So
-  /// older releases ignore them.
+  /// Servers report their load in server-side events for this namespace. No real namespace can have
+  /// the name, so older releases ignore these events.
   static constexpr std::string_view report_nsp = "#report";
-  /// Runs on: the service lane.
+  /// Gets the events of `report_nsp` that ask for no ack. Runs on: the service lane.
   std::function<void(const std::string& node, const args_view& values)> on_report;
   /// Answers an event of `report_nsp` that asks for an ack. Runs on: the service lane.
   std::function<args(const args_view& values)> on_request;
-  /// Gives the size of each room named `report_nsp`, for nodes that watch the room.
+  /// Returns the number that other nodes get as the size of any room of `report_nsp` that they
+  /// watch.
   /// Runs on: the service lane.
   std::function<std::size_t()> own_count;
   /// Reads the ack id of another node's event, for a parser that cannot write a new one into it.
@@ -216,7 +224,7 @@ class server_core {
     std::uint32_t generation = 1;
   };
   struct alignas(64) lane_slots {
-    std::deque<slot> slots;  // slots do not move when it grows
+    std::deque<slot> slots;  // A deque, so that slots do not move when it grows.
     std::vector<std::uint32_t> free;
   };
 
@@ -226,16 +234,19 @@ class server_core {
     nsp_ref ref;
   };
   [[nodiscard]] nsp_and_ref find_or_make(std::string_view name);
+  /// Calls the handlers for new namespaces, unless `created` is null.
   void announce(nsp_core* created);
   /// Removes the child from all look-ups and ends it later. Call under the mutex.
   void take_out(nsp_core& child);
   [[nodiscard]] bool is_unused(const nsp_core& child) const;
+  /// Takes out all children without users and rooms, at most once a second. Call under the mutex.
   void end_unused();
   void end_later(nsp_core& taken_out);
   void destroy(nsp_core& ended);
+  /// Waits until no thread can be in a child that was taken out, and then destroys the child.
   struct grace;
 
-  lane_group& lanes_;  // may be gone once closed
+  lane_group& lanes_;  // The lanes may be gone once `closed_` is set.
   const std::size_t lane_count_;
   const socketio_options options_;
   const logger log_;
@@ -246,28 +257,28 @@ class server_core {
   mutable std::mutex mutex_;
   text_map<nsp_ptr> namespaces_;
   std::vector<nsp_ptr> parents_;
-  std::vector<nsp_core*> lasting_;  // all except children, oldest first
-  std::vector<nsp_ptr> ending_;     // taken out; lanes may still be in them
+  std::vector<nsp_core*> lasting_;  // All namespaces except children, oldest first.
+  std::vector<nsp_ptr> ending_;     // Children that were taken out, but that lanes may still use.
   std::size_t child_count_ = 0;
-  time_point swept_at_;  // when unused children were last ended to make room
+  time_point swept_at_;  // The last time at which `end_unused` looked for children.
   bool closed_ = false;
   std::vector<std::shared_ptr<const nsp_handler>> new_namespace_;
   std::atomic<bool> running_{false};
 };
 
-/// The counters of the socket's lane.
+/// Returns the counters of the socket's lane.
 /// Runs on: that lane.
 [[nodiscard]] inline lane_counts& counts_of(const socket_core& socket) {
   return socket.nsp.server().counts(socket.home_lane);
 }
 
-/// See `socket_tracer::on_step`.
+/// Reports a step of the socket to the server's tracer, if there is one.
 inline void trace_step(const socket_core& socket, socket_step step, std::string_view text = {}) {
   if (socket_tracer* const tracer = socket.nsp.server().tracer) tracer->on_step(socket, step, text);
 }
 
-/// The socket that a *lane* function is called for; null if it is gone. Aborts if the caller is not
-/// on its lane.
+/// Returns the socket of a handle, or null if the socket is gone. It serves the public methods that
+/// only the socket's lane may call, and aborts on any other thread.
 [[nodiscard]] socket_core* on_lane(const socket_ref& socket_handle);
 
 }  // namespace gossamer::detail

@@ -51,9 +51,9 @@ void socket_core::release_later(disconnect_reason reason) {
     {
       const callback_scope scope(current_lane);
       const turn_scope turn(socket_nsp.turns());
-      extras.reset();  // destroys what the application has attached
+      extras.reset();  // This destroys the application's handlers and data.
     }
-    release(reason);  // may destroy this
+    release(reason);  // This call may destroy the socket.
     socket_nsp.server().leave(socket_nsp);
   };
   // If the lane has stopped, nothing runs there any more: the socket can end here.

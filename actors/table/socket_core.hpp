@@ -35,8 +35,8 @@ class server_core;
 
 enum class socket_state : std::uint8_t { connecting, connected, closing, closed };
 
-/// How a command will end a connected socket in a later turn; see sending/socket_endings.hpp. A
-/// higher value replaces a lower one.
+/// How a command will end a connected socket in a later turn; see sending/socket_endings.hpp. The
+/// enumerators are an ordered scale from mild to severe, and a higher value replaces a lower value.
 enum class socket_ending : std::uint8_t {
   none,
   close_connection,
@@ -50,7 +50,8 @@ class socket_core;
 /// Runs on: their lane.
 class socket_owner {
  public:
-  /// Sends DISCONNECT for one namespace. With `close`, does so for all and closes the connection.
+  /// Ends the socket, and sends DISCONNECT. With `close`, does so for all sockets of the client,
+  /// and closes the connection.
   virtual void disconnect(socket_core& socket, bool close) = 0;
   /// Closes this connection, because its client has come back on a new one. All its sockets end as
   /// if the connection had broken. The DISCONNECT that is sent keeps the old connection's client
@@ -73,10 +74,10 @@ struct ordered_events {
     std::optional<socketio::ack_id> id;
     runner run;
   };
-  bool busy = false;
-  bool draining = false;
+  bool busy = false;      // The handler of an event has not finished yet.
+  bool draining = false;  // The loop that starts the waiting events is running.
   std::deque<waiting_event> waiting;
-  std::size_t waiting_bytes = 0;  // of their arguments
+  std::size_t waiting_bytes = 0;  // The size of the waiting events' arguments.
 };
 inline constexpr std::size_t ordered_events_max = 1024;
 /// A single event may be larger than this limit.
@@ -90,7 +91,7 @@ void drop_waiting_events(socket_core& socket);
 class pending_requests {
  public:
   virtual ~pending_requests() = default;
-  /// Ends all of them with `errc::disconnected`.
+  /// Ends all requests with `errc::disconnected`.
   virtual void end_all() = 0;
 };
 
@@ -120,7 +121,7 @@ struct socket_extras {
   args auth;
   socketio::ack_table<ack_handler> acks;
   std::shared_ptr<timer> ack_timer;
-  std::stop_source stop{std::nostopstate};  // made on first use
+  std::stop_source stop{std::nostopstate};  // It gets its state at the first `stop_token`.
   std::unique_ptr<ordered_events> ordered;
   std::unique_ptr<pending_requests> requests;
 
@@ -129,7 +130,8 @@ struct socket_extras {
 
 class socket_core : public rooms::member {
  public:
-  /// What the rooms of a connection may take before its account is charged.
+  /// The bytes that the rooms of a connection may take before its user or address is charged for
+  /// them.
   static constexpr std::size_t free_room_bytes = 16U << 10U;
 
   socket_core(nsp_core& socket_nsp, socket_owner& owning_client, engine_session& client_session);
@@ -141,16 +143,16 @@ class socket_core : public rooms::member {
     return {&nsp, slot, generation, home_lane, has_old_name, nsp_serial, id};
   }
   [[nodiscard]] lane& home() const;
-  /// True if events are sent to it.
+  /// Returns true if the socket gets events: it is connected, and no command is about to end it.
   [[nodiscard]] bool is_open() const {
     return state == socket_state::connected && ending == socket_ending::none;
   }
-  /// Sends one message's frames. If the client is then over its budget, that is handled when no
-  /// handler is running.
+  /// Sends the frames of one message. If too many bytes then wait for the client, its budget is
+  /// checked in a later delivery, when no handler is running.
   send_status send(std::span<const shared_frame> frames);
-  /// Joins the room, and charges it to the client's account.
+  /// Joins the room, and charges the room's memory to the client's account.
   rooms::membership_change enter_room(rooms::room& room);
-  /// The socket's extras, which are made on first use.
+  /// Returns the socket's extras, which are made on first use.
   [[nodiscard]] socket_extras& extra();
   /// Ends the actor; monitors see `reason`. Frees the socket as soon as no handle is left. Must be
   /// the last call.
@@ -159,25 +161,25 @@ class socket_core : public rooms::member {
   /// turn, when none of the socket's handlers can be running.
   void release_later(disconnect_reason reason);
 
-  nsp_core& nsp;            // do not use after `release`
-  socket_owner* owner;      // null once closed
-  engine_session* session;  // null once closed
+  nsp_core& nsp;            // Do not use it after `release`.
+  socket_owner* owner;      // Null once the socket is closed.
+  engine_session* session;  // Null once the socket is closed.
   socket_id id;
-  std::uint32_t slot = 0;        // in the lane's slot table
-  std::uint32_t generation = 0;  // of the slot
-  std::uint32_t place = 0;       // in the namespace's list of this lane
+  std::uint32_t slot = 0;        // The socket's index in its lane's table of slots.
+  std::uint32_t generation = 0;  // Tells this socket from others that have had the same slot.
+  std::uint32_t place = 0;       // The socket's index in `nsp_shard::sockets`.
   socket_state state : 2 = socket_state::connecting;
-  bool watches_outgoing : 1 = false;   // has any_outgoing handlers
-  bool has_old_name : 1 = false;       // `<namespace>#<id>`, as clients of revision 3 expect
-  bool recovered : 1 = false;          // continues an earlier session
+  bool watches_outgoing : 1 = false;   // The socket has `on_any_outgoing` handlers.
+  bool has_old_name : 1 = false;       // Its name is `<namespace>#<id>`, for revision 3.
+  bool recovered : 1 = false;          // The socket continues an earlier session.
   bool has_left_own_room : 1 = false;  // See `server_core::lets_leave_own_room`.
   socket_ending ending : 2 = socket_ending::none;
-  const lane_index home_lane;  // the id does not always name it
+  const lane_index home_lane;  // The socket's lane, which its id does not always name.
   const std::uint16_t nsp_serial;
   std::unique_ptr<socket_extras> extras;
-  // For commands that arrive late.
+  // A delayed command of another node is checked against these two members.
   const time_point created_at;
-  std::unique_ptr<left_rooms> left;  // only in a cluster
+  std::unique_ptr<left_rooms> left;  // The rooms that were left lately; only in a cluster.
 };
 
 }  // namespace gossamer::detail

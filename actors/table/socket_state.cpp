@@ -61,7 +61,8 @@ std::uint64_t connection_key(const socket_ref& socket_handle) {
 }
 
 boost::json::object& data_of(const socket_ref& socket_handle) {
-  static thread_local boost::json::object discarded;  // for a socket that is gone
+  // A socket that is gone gets this empty object.
+  static thread_local boost::json::object discarded;
   auto* socket = on_lane(socket_handle);
   if (socket != nullptr) return socket->extra().data;
   discarded.clear();

@@ -1,6 +1,7 @@
-// Sees what all sockets of a server do, while an operator watches.
+// The interfaces through which `gossamer trace` and the Admin UI see what the sockets of a server
+// do.
 //
-// Runs on: the socket's lane. It must not change the socket.
+// Runs on: the socket's lane. A tracer must not change the socket.
 #pragma once
 
 #include "actors/socketio/frame_set.hpp"
@@ -22,10 +23,10 @@ struct selection_job;
 class emit_trace {
  public:
   virtual ~emit_trace() = default;
-  /// This node is the source of the broadcast.
+  /// Reports that this node has sent the broadcast, or has failed to with `error`.
   virtual void on_source(const nsp_core& nsp, const socketio::frame_set& event,
                          error_code error) = 0;
-  /// Runs on: `current_lane`.
+  /// Reports how many sockets of one lane have got the broadcast. Runs on: `current_lane`.
   virtual void on_lane(const selection_job& job, lane_index current_lane,
                        const socketio::frame_set& event, std::size_t sent_count,
                        std::size_t dropped_count) = 0;
@@ -33,13 +34,14 @@ class emit_trace {
 
 enum class socket_step : std::uint8_t { connect, refusal, user, join, leave };
 
-/// The part that the Admin UI needs.
+/// The part of a tracer that the Admin UI needs.
 class event_tracer {
  public:
   virtual void on_received(const socket_core& socket, const socketio::packet& event) = 0;
-  /// False if it wants no further receivers of this event.
+  /// Reports one receiver of an event. Returns false if the tracer wants no further receivers of
+  /// it.
   virtual bool on_sent(const socket_core& socket, const socketio::frame_set& event) = 0;
-  /// The socket is still in its rooms.
+  /// Reports a disconnect, while the socket is still in its rooms.
   virtual void on_disconnect(const socket_core& socket, disconnect_reason reason) = 0;
 
  protected:
@@ -50,12 +52,12 @@ class socket_tracer : public event_tracer {
  public:
   virtual void on_dropped(const socket_core& socket, const socketio::frame_set& event,
                           std::string_view reason) = 0;
-  /// `text` is the room, or the reason of a refusal.
+  /// Reports a step in a socket's life. `text` is the room, or the reason of a refusal.
   virtual void on_step(const socket_core& socket, socket_step step, std::string_view text) = 0;
-  /// An entry of the room's history goes to so many readers of a lane.
+  /// Reports that an entry of the room's history goes to `reader_count` readers on one lane.
   virtual void on_entry(const nsp_core& nsp, const std::string& room,
                         const socketio::frame_set& event, std::size_t reader_count) = 0;
-  /// The result may be null. Any thread.
+  /// Returns the trace for one broadcast, or null if the broadcast is not traced. Any thread.
   [[nodiscard]] virtual std::shared_ptr<emit_trace> begin_emit(const nsp_core& nsp,
                                                                const recipients& selection) = 0;
 
