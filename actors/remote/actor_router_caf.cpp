@@ -95,19 +95,20 @@ std::vector<caf::actor> actor_router::find(const std::string& name, std::size_t 
 
 caf::strong_actor_ptr actor_router::own_actor(caf::actor_id actor) {
   if (auto handle = known_actors_.find(actor)) return handle;
-  return system_.registry().get(actor);  // CAF notes those whose handles were in messages
+  // CAF's registry has the actors whose handles were sent in messages.
+  return system_.registry().get(actor);
 }
 
 caf::strong_actor_ptr actor_router::make_proxy(caf::node_id node, caf::actor_id actor) {
   const auto home = names_.member_with(node);
-  if (!home) return nullptr;  // it has gone, or this node does not know it yet
+  if (!home) return nullptr;  // The actor's node has gone, or this node does not know it yet.
   push(*home, frame_of(actor_frame::watch, actor));
   caf::actor_config config;
   return caf::make_actor<remote_proxy, caf::strong_actor_ptr>(actor, node, &system_, config,
                                                               shared_from_this(), *home);
 }
 
-// -- telling --------------------------------------------------------------------------------------
+// -- announcing names -----------------------------------------------------------------------------
 
 void actor_router::announce(const named_actor& entry) {
   auto frame = frame_of(actor_frame::names);
@@ -115,7 +116,8 @@ void actor_router::announce(const named_actor& entry) {
   push_to_all(frame);
 }
 
-/// Sends a frame that is not an envelope. After a gap both nodes tell each other everything again.
+/// Sends a frame that is not an envelope. Its loss does no harm, because after a gap both nodes
+/// send their hello again.
 void actor_router::send_control(const node_id& target, const bytes& frame) {
   if (peers_.contains(target)) (void)node_.send(target, frame, priority::control, false);
 }
@@ -136,7 +138,7 @@ void actor_router::send_hello(const node_id& target, bool wants_reply) {
   send_control(target, bytes(names));
   send_control(target, bytes(frame_of(actor_frame::told)));
   for (const auto& proxy : proxies_.get_all(names_.system_of(target))) {
-    // CAF also notes those that could not be made.
+    // CAF's registry has null entries for the proxies that could not be made.
     if (proxy != nullptr) send_control(target, bytes(frame_of(actor_frame::watch, proxy->id())));
   }
 }
@@ -152,7 +154,7 @@ void actor_router::open(const node_id& self, node_side node) {
   is_open_ = true;
 }
 
-/// With its new id this node is new to the others, so it tells them everything again.
+/// With its new id this node is unknown to its peers, so it sends each of them a hello again.
 void actor_router::renewed(const node_id& self) {
   names_.renewed(self);
   for (const auto& [member_id, peer_state] : peers_) send_hello(member_id, true);
@@ -167,7 +169,8 @@ void actor_router::changed() {
 void actor_router::met(const node_id& member_id) {
   changed();
   peers_[member_id] = {};
-  send_hello(member_id, true);  // what it has told before this moment was dropped
+  // The member must reply, because `receive` has dropped its frames until now.
+  send_hello(member_id, true);
 }
 
 void actor_router::gone(const node_id& member_id) {
@@ -182,7 +185,9 @@ void actor_router::gone(const node_id& member_id) {
 void actor_router::close() {
   is_open_ = false;
   outbox_.close();
-  for (int pass = 0; pass < 2; ++pass) {  // what it has taken, and what waits
+  // The first pass covers the frames in `sending_`, and the second those that were still in the
+  // outbox.
+  for (int pass = 0; pass < 2; ++pass) {
     for (const outgoing_frame& outgoing : sending_)
       node_.pressure->withdraw(outgoing.admitted_bytes);
     outbox_.take(sending_);
@@ -236,7 +241,8 @@ void actor_router::on_hello(const node_id& sender, wire::reader frame) {
   caf::node_id peer_system;
   caf::binary_deserializer source(&unit_, rest.data(), rest.size());
   if (source(number, peer_system) || !peer_system) return;
-  // The member takes this node for alive, so it has no owner that this one replaces unknowingly.
+  // A hello shows that the sender counts this node as a member. This node's view now gets a higher
+  // number than the sender's, so that a new owner of a key here outranks an old owner there.
   view_.heard(number);
   changed();
   const auto old_system = names_.begin(sender, peer_system);
@@ -265,7 +271,7 @@ std::shared_ptr<remote_actors> make_remote_actors(caf::actor_system& system, lan
 
 // -- envelopes ------------------------------------------------------------------------------------
 
-// The messages between actors of two nodes, and the outbox in which all frames keep their order.
+// The functions below carry the messages of actors. All frames keep their order in one outbox.
 
 namespace {
 
@@ -281,7 +287,7 @@ void actor_router::send(const remote_proxy& target, caf::mailbox_element_ptr mes
   outgoing_frame outgoing{.target = target.home(), .id = id};
   if (id.is_request()) outgoing.requester = message->sender;
   if (target.has_ended()) {
-    if (!id.is_response()) ++refused_count_;  // nobody misses a late answer
+    if (!id.is_response()) ++refused_count_;  // A late answer is no loss, so it does not count.
     return answer_with(caf::sec::request_receiver_down, outgoing.requester, id);
   }
   std::vector<char> frame;
@@ -292,7 +298,9 @@ void actor_router::send(const remote_proxy& target, caf::mailbox_element_ptr mes
   const bool is_urgent = id.is_response() || message->is_high_priority();
   if (error || !is_urgent || frame.size() > urgent_bytes_max) {
     outgoing.urgency = priority::data;
-    if (id.is_response()) outgoing.requester = target.ctrl();  // a short error can take its place
+    // If a large or faulty answer is refused, the actor that waits for it gets a short error
+    // instead.
+    if (id.is_response()) outgoing.requester = target.ctrl();
   }
   if (error) return refuse_outgoing(outgoing, error);
   if (is_local(message->sender)) {
@@ -301,9 +309,9 @@ void actor_router::send(const remote_proxy& target, caf::mailbox_element_ptr mes
       known_actors_.add_request({message->sender, id, target.home(), clock::now()});
   }
   outgoing.frame = bytes(frame.data(), frame.size());
-  // An envelope that is refused is not moved.
-  // NOLINTNEXTLINE(bugprone-use-after-move)
+  // `push` does not move from an envelope that it refuses.
   if (!push(std::move(outgoing)))
+    // NOLINTNEXTLINE(bugprone-use-after-move)
     refuse_outgoing(outgoing, error_with(errc::link_full, "to another node"));
 }
 
@@ -321,7 +329,7 @@ void actor_router::warn_of_link() {
   service_->log().warn("an actor of another node cannot be linked to: monitor it");
 }
 
-/// Nobody can answer a plain message, so it is only counted, and the log says why.
+/// A message that is no request has nobody to get the error. It is only counted and logged.
 void actor_router::refuse(const caf::error& error, const caf::strong_actor_ptr& requester,
                           caf::message_id id) {
   ++refused_count_;
@@ -336,7 +344,7 @@ void actor_router::refuse(const caf::error& error, const caf::strong_actor_ptr& 
 // -- the outbox -----------------------------------------------------------------------------------
 
 bool actor_router::push(outgoing_frame&& outgoing) {
-  if (!is_open_) return true;  // there are no others
+  if (!is_open_) return true;  // Without a cluster, there is no node to send to.
   const std::size_t size = outgoing.frame.size();
   const bool is_envelope = outgoing.is_envelope();
   if (is_envelope && !node_.pressure->admit(size, outgoing.urgency)) return false;
@@ -349,7 +357,7 @@ bool actor_router::push(outgoing_frame&& outgoing) {
   return pushed != handoff::full;
 }
 
-/// A part of the outbox in each turn, because the lane has other work.
+/// Sends only a part of the outbox in each turn, because the service lane has other work.
 void actor_router::drain_outbox() {
   constexpr std::size_t frames_per_turn = 1000;
   service_->check();
@@ -373,7 +381,7 @@ void actor_router::send_frame(const outgoing_frame& outgoing) {
     for (const auto& [member_id, peer_state] : peers_) send_control(member_id, outgoing.frame);
   } else if (outgoing.ended_actor != 0) {
     const auto peer_entry = peers_.find(outgoing.target);
-    if (peer_entry == peers_.end()) return;  // it has gone
+    if (peer_entry == peers_.end()) return;  // The node that watched the actor has gone.
     peer_entry->second.watched.erase(outgoing.ended_actor);
     send_control(outgoing.target, outgoing.frame);
   } else if (!outgoing.is_envelope()) {
@@ -402,7 +410,7 @@ arrived_envelope::counter actor_router::unread_of(caf::actor_id actor) {
 }
 
 void actor_router::on_envelope(const node_id& sender, std::string_view frame) {
-  // CAF looks for the actors of this node only in its registry.
+  // CAF decodes a handle to an actor of this node only if the actor is in its registry.
   for (const auto actor : handles_in(frame, {own_node_.data(), own_node_.size()})) {
     if (const auto handle = known_actors_.find(actor)) system_.registry().put(actor, handle);
   }
@@ -411,8 +419,8 @@ void actor_router::on_envelope(const node_id& sender, std::string_view frame) {
       decode_envelope(unit_, names_.system_of(sender), wire::reader(frame), incoming);
   if (incoming.local_sender != 0) {
     incoming.sender = own_actor(incoming.local_sender);
-    if (incoming.id.is_request())
-      known_actors_.end_request(incoming.local_sender, incoming.id);  // it is answered on this node
+    // A request that has come back to its own node will be answered here, without this router.
+    if (incoming.id.is_request()) known_actors_.end_request(incoming.local_sender, incoming.id);
   }
   const auto receiver = own_actor(incoming.receiver);
   if (error && incoming.id.is_async()) node_.dropped_from(sender);
@@ -421,7 +429,8 @@ void actor_router::on_envelope(const node_id& sender, std::string_view frame) {
   if (incoming.id.is_response()) known_actors_.end_request(incoming.receiver, incoming.id);
   const std::size_t size = frame.size();
   if (receiver == nullptr) {
-    // The actor's proxy will learn that the actor has ended. Nobody waits for a late answer.
+    // The receiver has ended, which its proxy will learn. Only an answer is dropped silently,
+    // because nobody waits for it.
     if (!incoming.id.is_response())
       refuse(caf::sec::request_receiver_down, incoming.sender, incoming.id);
     return;

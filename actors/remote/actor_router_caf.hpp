@@ -1,4 +1,6 @@
-// The implementation of `remote_actors`, whose header has the contract.
+// Carries messages between the actors of this node and those of other nodes. It implements
+// `remote_actors`, whose header has the contract. An *envelope* is a frame with an actor's message;
+// the other frames announce names and the ends of actors.
 //
 // Runs on: any thread for names and `send`; the service lane for everything else.
 #pragma once
@@ -57,32 +59,34 @@ class actor_router final : public remote_actors,
 
  private:
   struct outgoing_frame {
-    node_id target{};  // none: all members
-    bytes frame{};     // empty: a message for that node was dropped
+    node_id target{};  // The empty id means all members.
+    bytes frame{};     // An empty frame marks that a message for `target` was dropped.
     cluster::priority urgency = cluster::priority::control;
-    caf::strong_actor_ptr requester{};  // who gets an error if it is refused
+    caf::strong_actor_ptr requester{};  // The actor that gets an error if the frame is refused.
     caf::message_id id{};
-    caf::actor_id ended_actor = 0;  // the actor whose end this tells
-    std::size_t admitted_bytes = 0;
+    caf::actor_id ended_actor = 0;   // The actor whose end the frame reports, or 0.
+    std::size_t admitted_bytes = 0;  // The bytes that count towards the node's backpressure.
     [[nodiscard]] bool is_envelope() const {
       return !frame.empty() &&
              static_cast<actor_frame>(frame.view().front()) == actor_frame::envelope;
     }
   };
-  /// A member, and what it wants to know.
+  /// The state for one other node.
   struct peer {
-    std::set<caf::actor_id> watched;  // actors of this node
+    /// The actors of this node whose end the peer wants to hear of.
+    std::set<caf::actor_id> watched;
   };
 
   caf::strong_actor_ptr make_proxy(caf::node_id node, caf::actor_id actor) override;
   void set_last_hop(caf::node_id*) override {}
 
-  /// Those with the name, this node's first.
+  /// Returns at most `count_max` actors with this name, beginning with the actor of this node.
   [[nodiscard]] std::vector<caf::actor> find(const std::string& name, std::size_t count_max);
+  /// Counts and logs a message that is not delivered, and sends the error to `requester`, if any.
   void refuse(const caf::error& error, const caf::strong_actor_ptr& requester, caf::message_id id);
-  /// The same, and the node `to` gets a gap if nobody else learns of it.
+  /// Refuses a message for another node. If no requester gets the error, that node gets a gap.
   void refuse_outgoing(const outgoing_frame& outgoing, const caf::error& error);
-  /// False if too much waits.
+  /// Puts a frame into the outbox. Returns false if too many bytes wait.
   bool push(outgoing_frame&& outgoing);
   void push(const node_id& target, const std::string& frame) { (void)push({target, bytes(frame)}); }
   void push_to_all(const std::string& frame) { push(node_id{}, frame); }
@@ -91,17 +95,19 @@ class actor_router final : public remote_actors,
   void drain_outbox();
   void send_frame(const outgoing_frame& outgoing);
   void send_control(const node_id& target, const bytes& frame);
-  /// All that the member must know. With `wants_reply` it does the same.
+  /// Sends a member all names of this node, and asks it again to report the end of each actor that
+  /// has a proxy here. With `wants_reply`, the member answers with its own hello.
   void send_hello(const node_id& target, bool wants_reply);
 
   void on_hello(const node_id& sender, wire::reader frame);
   void on_watch(const node_id& sender, caf::actor_id actor);
   void on_envelope(const node_id& sender, std::string_view frame);
+  /// Returns the counter of the bytes from other nodes that wait in the actor's mailbox.
   [[nodiscard]] arrived_envelope::counter unread_of(caf::actor_id actor);
   [[nodiscard]] bool is_local(const caf::strong_actor_ptr& actor) const {
     return actor != nullptr && actor->node() == system_.node();
   }
-  /// An actor of this node; null if it has gone.
+  /// Returns the actor of this node with this number, or null if it has gone.
   [[nodiscard]] caf::strong_actor_ptr own_actor(caf::actor_id actor);
 
   caf::actor_system& system_;
@@ -111,19 +117,19 @@ class actor_router final : public remote_actors,
   std::atomic<std::uint64_t> received_count_{0};
   std::atomic<std::uint64_t> refused_count_{0};
 
-  std::shared_mutex gate_;  // exclusive in `close`, shared while the system is used
+  std::shared_mutex gate_;  // It is shared while `system_` is used, and exclusive in `close`.
   bool ended_ = false;
   known_actors known_actors_;
   named_actors names_{[this](const named_actor& outgoing) { announce(outgoing); }};
 
-  node_side node_;  // set before `is_open_`; only its `pressure` is for any thread
+  node_side node_;  // It is set before `is_open_`. Other threads may use only its `pressure`.
   std::atomic<bool> is_open_{false};
   handoff_queue<outgoing_frame> outbox_;
   std::mutex gaps_mutex_;
-  std::set<node_id> gaps_;  // whose marker waits in the outbox
+  std::set<node_id> gaps_;  // The nodes for which an empty frame waits in the outbox.
 
-  // Only on the service lane.
-  std::vector<char> own_node_;  // CAF's id of this node, as CAF writes it
+  // Only the service lane uses the members below.
+  std::vector<char> own_node_;  // CAF's id of this node, in the bytes that CAF writes.
   directory::view_number view_;
   std::atomic<std::uint64_t> view_now_;
   std::map<node_id, peer> peers_;
@@ -132,7 +138,7 @@ class actor_router final : public remote_actors,
   std::unordered_map<caf::actor_id, arrived_envelope::counter> unread_;
   std::size_t forget_unread_at_ = 1024;
   caf::scoped_execution_unit unit_;
-  caf::proxy_registry proxies_;  // last: its end ends the proxies
+  caf::proxy_registry proxies_;  // It is the last member, because destroying it ends the proxies.
 };
 
 }  // namespace gossamer::detail

@@ -1,11 +1,13 @@
-// The actors of this node that others know by their numbers, and their open requests.
+// Finds the actors of this node by the numbers under which other nodes know them, and keeps their
+// open requests to other nodes.
 //
-// A number alone keeps no actor alive: whoever waits for a message must be held by somebody. But
-// who has asked an actor of another node lives until the answer has come, as it would on one node.
+// A number alone keeps no actor alive, so an actor that waits for a message needs a handle
+// elsewhere. But an actor that has sent a request to another node lives until the answer has come,
+// as it would on a single node.
 //
 // Runs on: any thread.
-// Limits: `requests_max` requests, each for at least `timeout`. Others end only by their answer or
-//   their timeout.
+// Limits: `requests_max` requests are kept, each for at least `timeout`. A request that is not kept
+// ends only by its answer or its own timeout, even if its target's node has gone.
 #pragma once
 
 #include "gossamer/ids.hpp"
@@ -48,7 +50,7 @@ class known_actors {
     }
     actors_.emplace(actor->id(), caf::actor_cast<caf::weak_actor_ptr>(actor));
   }
-  /// Null if it has gone.
+  /// Returns the actor with this number, or null if it has gone.
   [[nodiscard]] caf::strong_actor_ptr find(caf::actor_id actor) const {
     const std::lock_guard lock(mutex_);
     const auto entry = actors_.find(actor);
@@ -65,13 +67,13 @@ class known_actors {
     }
     if (open_.size() < requests_max) open_.emplace(key_of(added.requester->id(), added.id), added);
   }
-  /// `id` is that of the request or of its answer.
+  /// Forgets a request of `actor`. `id` is the id of the request or of its answer.
   void end_request(caf::actor_id actor, caf::message_id id) {
     decltype(open_)::node_type released;
     const std::lock_guard lock(mutex_);
     released = open_.extract(key_of(actor, id));
   }
-  /// The requests that this node will never answer.
+  /// Removes and returns the requests to a member that has gone, and so will never answer.
   [[nodiscard]] std::vector<request> take_requests_to(const node_id& member_id) {
     const std::lock_guard lock(mutex_);
     return take_if([&](const request& pending) { return pending.target == member_id; });

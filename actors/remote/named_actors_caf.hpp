@@ -1,7 +1,7 @@
 // The actors that have names, on this node and on others.
 //
-// Joins what `actor_names` knows by numbers to CAF: the handles of this node's actors, which a name
-// keeps alive, and the actor system of each member.
+// `actor_names` knows actors only by number. This class adds a lock and CAF's side: the handles of
+// this node's actors, which a name keeps alive, and CAF's id of each member's actor system.
 //
 // Runs on: any thread.
 #pragma once
@@ -25,52 +25,56 @@ namespace gossamer::detail {
 
 class named_actors {
  public:
-  /// Tells the members of a change here. The changes come in order. It must not call this object.
+  /// Tells the other nodes that a name of this node has changed. It gets the changes in order, and
+  /// must not call this object.
   using teller = std::function<void(const named_actor& changed)>;
   explicit named_actors(teller announce) : announce_(std::move(announce)) {}
 
-  // -- of this node -------------------------------------------------------------------------------
+  // -- the names on this node ---------------------------------------------------------------------
 
-  /// True if the actor had no name before.
+  /// Gives the name to the actor. Returns true if the actor has never had a name.
   /// Errors: throws std::invalid_argument if there are too many names.
   bool add(const std::string& name, const caf::strong_actor_ptr& actor);
   void remove(const std::string& name);
-  /// The actor has ended.
+  /// Removes all names of an actor that has ended.
   void remove_all(caf::actor_id actor);
-  /// All of them, without telling anybody.
+  /// Releases the handles of all named actors, without telling other nodes.
   void release_all();
   void each(const std::function<void(const named_actor&)>& visit) const;
 
-  // -- of all nodes -------------------------------------------------------------------------------
+  // -- the names on all nodes ---------------------------------------------------------------------
 
   struct holders {
-    caf::actor_id local_actor = 0;  // 0: none
+    caf::actor_id local_actor = 0;  // 0 if no actor of this node has the name.
     std::vector<std::pair<caf::node_id, caf::actor_id>> elsewhere;
   };
-  /// Each node lists the others in an order of its own, so that they do not all ask the same one.
+  /// Returns the actors with this name. Each node sorts the remote actors in an order of its own,
+  /// so that not all nodes choose the same actor.
   [[nodiscard]] holders find(const std::string& name) const;
 
-  /// This node has another id now.
+  /// Sets this node's id, from which the order of `find` is derived.
   void renewed(const node_id& self);
-  /// The member has this actor system, and begins to tell its names. Returns the system that it had
-  /// before, if any.
+  /// Starts a new list of the member's names, and notes its actor system. Returns the member's
+  /// previous actor system, or an empty id.
   caf::node_id begin(const node_id& member, const caf::node_id& system_id);
   void hear(const node_id& member, std::vector<named_actor> names);
-  /// The member has told all its names.
+  /// Replaces the member's old list of names with the list that `begin` has started.
   void complete(const node_id& member);
-  /// Returns the actor system that it had, if any.
+  /// Forgets a member and its names. Returns its actor system, or an empty id.
   caf::node_id forget(const node_id& member);
   void forget_members();
-  /// Nothing if the member has not told it.
+  /// Returns the member's actor system, or an empty id before `begin`.
   [[nodiscard]] caf::node_id system_of(const node_id& member) const;
   [[nodiscard]] std::optional<node_id> member_with(const caf::node_id& system_id) const;
 
  private:
-  /// It stays here, without a handle, while an actor that has lost its names is alive.
+  /// The entry of an actor that has lost all its names stays, without a handle, until the actor
+  /// ends.
   struct handle_and_names {
     caf::strong_actor_ptr handle;
     std::size_t name_count = 0;
   };
+  /// Counts one name less for the actor. Returns its handle if that was its last name.
   [[nodiscard]] caf::strong_actor_ptr take_name_from(caf::actor_id actor);
 
   const teller announce_;
@@ -78,7 +82,7 @@ class named_actors {
   node_id self_;
   actor_names names_;
   std::map<caf::actor_id, handle_and_names> handles_;
-  std::map<node_id, caf::node_id> systems_;  // of the members that have told it
+  std::map<node_id, caf::node_id> systems_;  // The actor system of each member, from `begin`.
 };
 
 }  // namespace gossamer::detail

@@ -1,4 +1,5 @@
-// Actors with names, and the actors of other nodes.
+// Lets the actors of different nodes find each other by name, and exchange messages. An *envelope*
+// is one encoded message with its sender and receiver.
 //
 //     an actor here -> proxy ── envelope ══> the other node: decodes it -> the actor
 //     an actor here <─ decodes it <══ envelope ── proxy <- its answer
@@ -12,10 +13,10 @@
 // docs/internals/decisions/actors-across-nodes.md and docs/internals/wire/cluster.md.
 //
 // Runs on: any thread, except where marked.
-// Limits: `envelope_bytes_max`; the node's `backpressure`, and `outbox_bytes_max` with the answers
-//   that it lets pass; `unread_bytes_max` for each actor here. Beyond them a request gets an error,
-//   also in place of its answer. Another message is dropped, counted and logged, and its receiver's
-//   node gets a gap.
+// Limits: `envelope_bytes_max` for one message; the node's `backpressure`; `outbox_bytes_max`,
+// which also bounds the small answers that backpressure lets pass; `unread_bytes_max` for each
+// actor here. If a request or its answer exceeds a limit, the requester gets an error. Any other
+// message is dropped, counted and logged, and its receiver's node gets a gap.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -51,62 +52,65 @@ class remote_actors {
   remote_actors& operator=(const remote_actors&) = delete;
   virtual ~remote_actors() = default;
 
-  /// Gives the name to an actor of this node, until that ends. The name keeps it alive.
+  /// Gives the name to an actor of this node, until the actor ends. The name keeps the actor alive.
   /// Errors: throws std::invalid_argument for an empty handle, an actor of another node, a name
-  /// that is empty or too long, or one too many.
+  /// that is empty or too long, or too many names.
   virtual void add(const std::string& name, const caf::actor& actor) = 0;
   virtual void remove(const std::string& name) = 0;
-  /// This node's actor first.
+  /// Returns the actors of all nodes that have this name, beginning with the actor of this node.
   [[nodiscard]] virtual std::vector<caf::actor> find_all(const std::string& name) = 0;
-  /// This node's actor; or else one of another node, always the same while the holders of the name
-  /// are the same. Empty if there is none.
+  /// Returns this node's actor with this name, or else an actor of another node, or else an empty
+  /// handle. The choice stays the same as long as the same actors have the name.
   [[nodiscard]] virtual caf::actor find(const std::string& name) = 0;
 
-  /// The number of this node's view of its members; see key_owner.hpp.
+  /// Returns a number that rises whenever this node's view of the members changes; see
+  /// key_owner.hpp.
   [[nodiscard]] virtual std::uint64_t view() const = 0;
   struct counts {
     std::uint64_t sent = 0;
     std::uint64_t received = 0;
-    std::uint64_t refused = 0;  // to or from other nodes
+    std::uint64_t refused = 0;  // Undelivered messages, both to and from other nodes.
   };
   [[nodiscard]] virtual counts counted() const = 0;
 
-  // -- for the node. Runs on: the service lane ----------------------------------------------------
+  // -- the node calls these functions, on the service lane ----------------------------------------
 
+  /// The functions of the node that this class needs.
   struct node_side {
-    /// Sends a frame to a node. Only the loss of an envelope is a gap.
+    /// Sends a frame to a node. A lost frame is reported as a gap only if it `is_envelope`.
     std::function<error_code(const node_id& target, bytes frame, cluster::priority urgency,
                              bool is_envelope)>
         send;
-    /// A message for an actor of that node, or from that node for an actor here, was dropped.
+    /// These report a dropped message: for an actor of `target`, or from `sender` for an actor
+    /// here.
     std::function<void(const node_id& target)> dropped_for = [](const node_id&) {};
     std::function<void(const node_id& sender)> dropped_from = [](const node_id&) {};
     std::shared_ptr<node::backpressure> pressure =
         std::make_shared<node::backpressure>(cluster::link_settings{});
   };
   virtual void open(const node_id& self, node_side node) = 0;
-  /// A member has come.
+  /// Reports a new member.
   virtual void met(const node_id& member_id) = 0;
-  /// It has gone, or is taken for dead.
+  /// Reports that a member has left or is down.
   virtual void gone(const node_id& member_id) = 0;
-  /// Frames of this member are missing.
+  /// Reports that frames from this member were lost.
   virtual void missed(const node_id& member_id) = 0;
-  /// This node has another id now.
+  /// Reports that this node has a new id.
   virtual void renewed(const node_id& self) = 0;
-  /// A member will leave soon, or has changed in another way.
+  /// Reports that a member will leave soon, or has changed in another way.
   virtual void changed() = 0;
   virtual void receive(const node_id& sender, std::string_view frame) = 0;
-  /// True if no envelope waits for the service lane.
+  /// Returns true if no envelope waits for the service lane.
   [[nodiscard]] virtual bool is_idle() = 0;
-  /// All proxies end, and from now on no name is found. Runs on: the service lane, or any thread
-  /// if `open` was not called.
+  /// Ends all proxies. From now on, no name is found.
+  /// Runs on: the service lane, or any thread if `open` was not called.
   virtual void close() = 0;
-  /// Names keep their actors alive until here, so that these get the exit message of a stop. Call
-  /// it after `close`, before the actor system ends. Any thread.
+  /// Releases the named actors. Their names keep them alive until this call, so that they get the
+  /// exit message of a stop. Call it after `close`, before the actor system ends. Any thread.
   virtual void release_named() = 0;
 };
 
-/// Call `close` and `release_named` before their end.
+/// Makes the implementation. Call its `close` and `release_named` before `system` and `lanes` end.
 [[nodiscard]] std::shared_ptr<remote_actors> make_remote_actors(caf::actor_system& system,
                                                                 lane_group& lanes);
 

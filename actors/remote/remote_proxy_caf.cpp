@@ -22,8 +22,8 @@ enum class sender_kind : std::uint8_t {
   actor_of_the_receiver
 };
 
-/// The name of a type that the program has not registered; empty if there is none. CAF would write
-/// it to stderr, for each message.
+/// Returns the name of a type in the message that the program has not registered, or an empty text.
+/// Without this test, CAF would complain on stderr for each such message.
 std::string unknown_type_in(const caf::actor_system& system,
                             const caf::type_erased_tuple& content) {
   const auto& types = system.types();
@@ -39,7 +39,7 @@ template <class Call>
 caf::error guarded(Call call) {
   try {
     return call();
-  } catch (const std::exception& error) {  // of the program's own `inspect`, or no memory
+  } catch (const std::exception& error) {  // The program's `inspect` threw, or memory ran out.
     return error_with(errc::bad_arguments, error.what());
   }
 }
@@ -53,7 +53,7 @@ arrived_envelope::arrived_envelope(caf::strong_actor_ptr origin, caf::message_id
       size_(size),
       unread_(std::move(unread)) {
   *unread_ += size_;
-  // CAF reads the content of an empty message, too.
+  // CAF also reads the content of an empty message, so that content must not be null.
   if (content_.vals() == nullptr) content_ = caf::message_builder().to_message();
 }
 
@@ -106,7 +106,7 @@ caf::error decode_envelope(caf::execution_unit& unit, const caf::node_id& peer_s
     if (kind == sender_kind::actor_of_another_node) {
       if (auto error = source(output.sender)) return error;
     }
-    auto error = output.content.load(source);  // `source(...)` would lose its error
+    auto error = output.content.load(source);  // `source(output.content)` would lose the error.
     if (error != caf::sec::unknown_type) return error;
     const auto& context = error.context();
     return error_with(errc::unknown_message_type, context.match_elements<std::string>()

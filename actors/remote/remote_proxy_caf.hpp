@@ -1,4 +1,6 @@
-// An actor of another node, as actors here see it; and the envelopes that go there.
+// A proxy is a local actor that stands for an actor of another node. Each message to it travels
+// there as an *envelope*: the encoded message with its sender and receiver. This file has the proxy
+// and the codec of envelopes.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -27,17 +29,17 @@ namespace gossamer::detail {
 /// bytes.
 enum class actor_frame : std::uint8_t {
   envelope = 1,
-  watch = 2,     // tell me when this actor ends
-  ended = 3,     // this actor has ended
-  hello = 4,     // all names of the sender's actors follow
-  names = 5,     // actors have these names, or nobody has them any more
-  told = 6,      // these were all names
-  new_view = 7,  // the number of the sender's view
+  watch = 2,     // The sender wants to hear when an actor of the receiver ends.
+  ended = 3,     // An actor of the sender has ended.
+  hello = 4,     // The list of all names of the sender's actors follows.
+  names = 5,     // Actors of the sender have got or lost these names.
+  told = 6,      // The list of names that `hello` began is complete.
+  new_view = 7,  // The sender's view of the members has a new number.
 };
 
 class remote_proxy final : public caf::actor_proxy {
  public:
-  /// Where the envelopes go. It outlives the proxies.
+  /// Sends the messages of proxies to other nodes. It outlives the proxies.
   class envelope_sink {
    public:
     virtual void send(const remote_proxy& target, caf::mailbox_element_ptr message) = 0;
@@ -94,9 +96,9 @@ class arrived_envelope final : public caf::mailbox_element {
   const counter unread_;
 };
 
-/// Encodes an envelope to that actor.
-/// Errors: as caf::error, `errc::unknown_message_type` with the type's name, or those of the
-/// message's own functions.
+/// Encodes `message` as an envelope for the actor that `target` stands for.
+/// Errors: as caf::error, `errc::unknown_message_type` with the type's name, or the errors of the
+/// message's own `inspect`.
 [[nodiscard]] caf::error encode_envelope(caf::actor_system& system, const remote_proxy& target,
                                          const caf::mailbox_element& message,
                                          std::vector<char>& output);
@@ -105,20 +107,21 @@ struct envelope {
   std::uint64_t receiver = 0;
   caf::message_id id;
   caf::strong_actor_ptr sender;
-  caf::actor_id local_sender =
-      0;  // instead of `from`: an actor of this node, whose request came back
+  /// Set instead of `sender` if the message of an actor of this node has come back here.
+  caf::actor_id local_sender = 0;
   caf::message content;
 };
-/// `peer_system` is CAF's id of the node that has sent it. If there is an error, the other fields
-/// may be set, so that the sender can be told.
+/// Decodes an envelope into `output`. `peer_system` is CAF's id of the node that has sent it. After
+/// an error, `output` may still name the sender, so that the sender can be told.
 [[nodiscard]] caf::error decode_envelope(caf::execution_unit& unit, const caf::node_id& peer_system,
                                          wire::reader frame, envelope& output);
 
-/// The actors of one node whose handles may be in an envelope. `node` is its id as CAF writes it.
+/// Returns the actors of one node whose handles may be in an envelope. `node` is that node's id, in
+/// the bytes that CAF writes.
 [[nodiscard]] std::vector<caf::actor_id> handles_in(std::string_view envelope,
                                                     std::string_view node);
 
-/// CAF's error for a code of gossamer; `details` follows its text.
+/// Converts an error of gossamer to CAF's form, and appends `details` to its text.
 [[nodiscard]] caf::error error_with(errc code, const std::string& details);
 
 /// Sends an error in place of the answer. `id` is that of the request or of its answer.
