@@ -22,7 +22,7 @@ using detail::named_shape;
 using detail::named_shapes;
 using kind = json_shape::kind;
 
-/// `trading::place_order` as `PlaceOrder`, or as `TradingPlaceOrder` if the short name is taken.
+/// Turns `place_order` into `PlaceOrder`, and `trading::place_order` into `TradingPlaceOrder`.
 std::string in_pascal_case(std::string_view cpp_name) {
   std::string name;
   bool starts_word = true;
@@ -39,9 +39,10 @@ std::string in_pascal_case(std::string_view cpp_name) {
 
 using names = std::map<std::type_index, std::string>;
 
+// Gives each type a unique name: without its C++ namespace, unless that short name is taken.
 names names_of(const named_shapes& types) {
   names type_names;
-  // Names that the module uses itself, and those that everybody expects to mean something else.
+  // The generated TypeScript module uses these names itself, or JavaScript does.
   std::set<std::string> used_names{"Binary",
                                    "Failure",
                                    "ClientToServerEvents",
@@ -74,7 +75,7 @@ names names_of(const named_shapes& types) {
   return type_names;
 }
 
-/// By name, because the order of types differs from run to run.
+/// Sorts the types by name, because the order of `std::type_index` differs from run to run.
 std::vector<std::pair<std::string, const named_shape*>> sorted(const named_shapes& types,
                                                                const names& type_names) {
   std::vector<std::pair<std::string, const named_shape*>> sorted_types;
@@ -83,7 +84,7 @@ std::vector<std::pair<std::string, const named_shape*>> sorted(const named_shape
   return sorted_types;
 }
 
-/// What `convert` makes of each type.
+/// Returns the result of `convert` for each type.
 template <class List, class Of>
 List convert_all(const std::vector<json_shape>& types, const Of& convert) {
   List results;
@@ -135,12 +136,13 @@ class typescript_types {
     }
     return text + "}\n";
   }
-  /// `answers_may_fail`: the server answers with a failure if a handler has none.
+  /// Returns the event's line in a TypeScript interface. With `answers_may_fail`, the server may
+  /// send a `Failure` instead of the answer.
   [[nodiscard]] std::string event(const described_event& description, bool answers_may_fail) const {
     std::vector<std::string> parameters;
     parameters.reserve(description.arguments.size() + 1);
     for (const auto& argument : description.arguments) {
-      // A last one that may be null may also be left out.
+      // Optional arguments at the end may also be left out, unless a callback follows them.
       const auto number = parameters.size() + 1;
       const bool may_be_missing =
           !description.has_answer &&
@@ -154,7 +156,8 @@ class typescript_types {
       std::vector<std::string> answers;
       for (const auto& answer : description.answer) {
         const bool may_fail = answers_may_fail && answers.empty();
-        const bool may_be_missing = answers_may_fail && !may_fail;  // a failure comes alone
+        // A `Failure` is the only argument of its ack, so the later arguments are optional.
+        const bool may_be_missing = answers_may_fail && !may_fail;
         answers.push_back(fmt::format("answer{}{}: {}{}", answers.size() + 1,
                                       may_be_missing ? "?" : "", describe(answer),
                                       may_fail ? " | Failure" : ""));
@@ -229,7 +232,7 @@ class json_schemas {
   names names_;
 };
 
-/// A key in AsyncAPI's objects: letters, digits, `-` and `_`.
+/// Turns a name into a key for AsyncAPI's objects, which has only letters, digits, `-` and `_`.
 std::string key_of(std::string_view name) {
   std::string key;
   for (const char character : name)
@@ -272,7 +275,7 @@ std::string contract::asyncapi() const {
   json::object operations;
   const auto add = [&](const described_event& description, const char* action) {
     std::string key = fmt::format("{}-{}", action, key_of(description.name));
-    while (messages.contains(key)) key += "-";  // `a.b` and `a-b` have the same letters
+    while (messages.contains(key)) key += "-";  // The events `a.b` and `a-b` would share a key.
     messages[key] = {{"name", description.name},
                      {"payload", types.tuple_of(description.arguments)}};
     json::object operation{{"action", action},

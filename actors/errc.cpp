@@ -54,7 +54,8 @@ std::string code_of(const error_code& error) {
   return std::string(error.category().name()) + ":" + std::to_string(error.value());
 }
 
-/// An error code has no room for a text, so its source location stands for one of these.
+/// The entities of the latest `call_cycle` errors. An error code has no room for a text, so its
+/// source location points to the slot that has the text.
 struct recent_cycles {
   struct slot {
     boost::source_location place{"a call that the log names", 0, "call"};
@@ -90,8 +91,8 @@ error_code make_error_code(errc code) noexcept {
   return {static_cast<int>(code), gossamer_category()};
 }
 
-// Programs compare errors with `errc::lane_full`, so the two kinds cannot have different codes.
-// They differ in their source location, which comparisons ignore.
+// A broadcast that reached only some receivers is `errc::lane_full` too, because programs compare
+// errors with that code. This source location marks it, and comparisons ignore the location.
 constexpr boost::source_location partly_sent_at("a broadcast that was partly sent", 0, "emit");
 
 error_code detail::partly_sent() noexcept {

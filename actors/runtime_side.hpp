@@ -1,4 +1,5 @@
-// The actor system behind a server, without CAF's headers.
+// Lets the gateway start and stop the actor system and the lanes of a server, without including
+// CAF's headers. The system belongs either to the server or to the program.
 #pragma once
 
 #include "runtime/lanes/lane_group.hpp"
@@ -18,12 +19,12 @@ class actor_system_config;
 
 namespace gossamer::detail {
 
-/// What had not ended when the deadline passed.
+/// The work that had not ended when the deadline of `runtime_side::stop` passed.
 struct runtime_left {
-  std::size_t deliveries = 0;         // dropped while still queued
-  std::size_t actors = 0;             // alive
-  std::vector<std::string> handlers;  // each still blocks its lane
-  bool late = false;                  // the actor system itself did not end in time
+  std::size_t deliveries = 0;         // Deliveries that were dropped from the lanes' queues.
+  std::size_t actors = 0;             // Actors that are still alive.
+  std::vector<std::string> handlers;  // The names of handlers that still block their lanes.
+  bool late = false;                  // The actor system itself did not end in time.
   [[nodiscard]] bool clean() const {
     return deliveries == 0 && actors == 0 && handlers.empty() && !late;
   }
@@ -35,9 +36,10 @@ class runtime_side {
   virtual ~runtime_side() = default;
   [[nodiscard]] virtual lane_group& lanes() = 0;
   [[nodiscard]] virtual caf::actor_system& system() = 0;
-  /// For links to other nodes. Empty if the system was not prepared for them.
+  /// Returns the factory of what carries links to other nodes. It is empty if the system was not
+  /// prepared for links.
   [[nodiscard]] virtual links::carrier_factory make_carrier() = 0;
-  /// True if the lanes belong to the program and keep running when the server has stopped.
+  /// Returns true if the lanes belong to the program and keep running when the server has stopped.
   [[nodiscard]] virtual bool lanes_stay() const = 0;
   /// Ends actors and lanes; lanes that stay are left alone. Call once.
   ///
@@ -51,12 +53,12 @@ class runtime_side {
   node::network_factory make_network;
 };
 
-/// An actor system that belongs to the server. `with_links`: prepared for links to other nodes.
-/// `customize` may change its configuration.
+/// Makes an actor system that belongs to the server. `with_links` prepares it for links to other
+/// nodes, and `customize` may change its configuration.
 [[nodiscard]] std::unique_ptr<runtime_side> own_runtime(
     lane_options options, bool with_links = false,
     const std::function<void(caf::actor_system_config&)>& customize = {});
-/// The program's actor system, for one or several servers; its lanes run until it ends.
+/// Wraps the program's actor system, which several servers may share. Its lanes run until it ends.
 /// Errors: throws boost::system::system_error if gossamer::configure has not configured the system.
 [[nodiscard]] std::unique_ptr<runtime_side> attached_runtime(caf::actor_system& system);
 

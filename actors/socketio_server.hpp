@@ -1,4 +1,6 @@
-// The Socket.IO side of a server: the table and the layers above it. The gateway drives it.
+// Puts the Socket.IO side of a server together: the table of namespaces and sockets
+// (`server_core`), recovery, and the messages of other nodes. The gateway drives it through this
+// life cycle:
 //
 //     started() ──> sessions come and go ──> stopped() ──> the last session ends ──> retire_all()
 //       ──> lanes end, or clear_lane() on each of those that stay ──> close()
@@ -30,23 +32,23 @@ class socketio_server {
 
   /// Calls `handler` for each namespace made from now on, on the thread that makes it.
   void on_new_namespace(server_core::nsp_handler handler);
-  /// The server takes part in a cluster. Call it before `started`, and before any namespace exists.
+  /// Connects the server to other nodes. Call it before `started`, and before any namespace exists.
   void enter_cluster(std::shared_ptr<cluster::adapter> adapter,
                      std::shared_ptr<cluster::service_channel> services = nullptr);
-  /// The lanes run from now on, and actors may join rooms.
+  /// Reports that the lanes run from now on, so that actors may join rooms.
   void started();
-  /// Removes all actors from their rooms and tells them to exit; groups do nothing afterwards. Call
-  /// while the lanes still run.
+  /// Stops receiving from other nodes, removes all actors from their rooms, and tells them to exit.
+  /// The rooms' CAF groups do nothing afterwards. Call it while the lanes still run.
   void stopped();
   /// Destroys what this server has on a lane that keeps running without it.
   /// Runs on: `current_lane`.
   void clear_lane(const lane& current_lane);
-  /// Destroys what is left. Call when the lanes have ended, or after `clear_lane` on those that
-  /// stay.
+  /// Destroys the remaining state. Call it when the lanes have ended, or after `clear_lane` on each
+  /// lane that keeps running.
   void close();
 
  private:
-  lane_group& lanes_;  // may be gone by the time of close()
+  lane_group& lanes_;  // The lanes may be gone by the time of `close`.
   server_core table_;
   acceptor acceptor_;
   std::unique_ptr<recovery> recovery_;
