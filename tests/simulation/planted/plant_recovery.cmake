@@ -9,7 +9,7 @@ include(${CMAKE_CURRENT_LIST_DIR}/planting.cmake)
 # 301: a session that moves without a barrier gets no cursor
 plant(cursor_table.cpp "} else if (!cut.has_barrier) {" "} else if (!cut.has_barrier && !planted(301)) {")
 # 302: a source waits only for its own barrier
-plant(session_handover.cpp "|| awaits_barriers(one, now))"
-  "|| (planted(302) ? !one.stamps.contains(roster_.self) : awaits_barriers(one, now)))")
+plant(session_handover.cpp "|| awaits_barriers(handover, now))"
+  "|| (planted(302) ? !handover.stamps.contains(roster_.self) : awaits_barriers(handover, now)))")
 # 303: a target keeps the events before the barriers
-plant(session_handover.cpp "std::move(one.states), one.stamps," "std::move(one.states), planted(303) ? barrier_stamps{} : one.stamps,")
+plant(session_handover.cpp "std::move(handover.states), handover.stamps," "std::move(handover.states), planted(303) ? barrier_stamps{} : handover.stamps,")
