@@ -14,7 +14,8 @@ error_code ack_gatherer::start(request_id id, std::span<const member> targets, d
   return {};
 }
 
-/// The node, if this collection still waits for it. Otherwise counts the reason.
+/// Returns the sender's state if the request still waits for that node. Otherwise counts why the
+/// message is ignored, and returns null.
 ack_gatherer::asked_node* ack_gatherer::awaited_node(const place& entry, const node_id& sender) {
   if (!entry) {
     ++counters_.late;
@@ -33,8 +34,8 @@ ack_gatherer::asked_node* ack_gatherer::awaited_node(const place& entry, const n
   return &node_entry->second;
 }
 
-/// Counts the socket once. If a node's sockets exceed the memory limit, this no longer waits for
-/// the node.
+/// Notes that the socket has answered or gone. Returns false for a repetition, or if the memory
+/// limit is reached. In that case the request no longer waits for the node.
 bool ack_gatherer::settle(open_set::place entry, asked_node& node, const socket_id& socket) {
   if (node.settled.contains(socket)) {
     ++counters_.duplicates;
@@ -116,7 +117,7 @@ void ack_gatherer::expire(time_point now) {
   while (const auto entry = open_.overdue(now)) finish(*entry, true);
 }
 
-/// Call it only if `node` was not done before.
+/// Finishes the request if `node` was the last open node. `node` must not have been done before.
 void ack_gatherer::check_done(open_set::place entry, const asked_node& node) {
   if (node.done() && --entry->second.open_nodes == 0) finish(entry, false);
 }

@@ -40,12 +40,12 @@ struct ack_outcome {
   request_id id{};
   bool complete = true;
   bool timed_out = false;
-  /// In the order of arrival.
+  /// The acks, in the order of their arrival.
   std::vector<ack_answer> answers;
   std::vector<pending_node> missing;
   std::vector<member> gone;
   std::uint64_t left_count = 0;
-  std::uint64_t dropped_count = 0;  // answers for which there was no space
+  std::uint64_t dropped_count = 0;  // The number of acks for which there was no space.
   bool operator==(const ack_outcome&) const = default;
 };
 
@@ -53,18 +53,20 @@ class ack_gatherer {
  public:
   explicit ack_gatherer(request_limits limits = {}) : open_(limits) {}
 
-  /// `targets` are the nodes that get the event, including this one if it has such sockets.
+  /// Begins to gather acks. `targets` are the nodes that get the event, including this node if it
+  /// has selected sockets.
   [[nodiscard]] error_code start(request_id id, std::span<const member> targets, duration timeout,
                                  time_point now, requester<ack_outcome> caller = {});
   void expect(const ack_expect& report, const node_id& sender);
   void answer(ack_answer ack, const node_id& sender);
   void left(const ack_left& report, const node_id& sender);
-  /// Call it if the event could not be sent to the node, or if the node refuses it. False if this
-  /// does not wait for the node.
+  /// Ends the wait for a node that has refused the event, or to which it could not be sent. Returns
+  /// false if the request does not wait for that node.
   bool refuse(request_id id, const node_id& sender);
-  /// With `only_request`, this concerns no other request.
+  /// Ends the wait for this member in all requests, or in `only_request`. The outcomes name it as
+  /// gone.
   void member_gone(const node_id& peer_id, std::optional<request_id> only_request = {});
-  /// No request waits for this member any longer, and each names it as missing.
+  /// Ends the wait for this member in all requests. The outcomes name it as missing.
   void member_silent(const node_id& peer_id);
   void expire(time_point now);
   /// Ends the requests of this owner without an outcome.
@@ -78,7 +80,7 @@ class ack_gatherer {
   [[nodiscard]] bool waits_for(request_id id) const { return open_.contains(id); }
   [[nodiscard]] std::size_t size() const { return open_.size(); }
   [[nodiscard]] std::size_t kept_bytes() const { return open_.kept_bytes(); }
-  /// `gaps` is always 0 here, because acks have no parts.
+  /// Returns the counts of ignored messages. `gaps` is always 0, because acks have no parts.
   [[nodiscard]] const request_counters& counters() const { return counters_; }
 
  private:

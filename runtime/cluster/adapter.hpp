@@ -4,8 +4,8 @@
 //     lanes ── interest, messages, responses ──> adapter ──> other nodes
 //     other nodes ── messages ──> adapter::receiver ──> lanes
 //
-// What one thread gives to the adapter takes effect in that order, whatever it is. So a node that
-// gets a message also knows the interest that this node had before it.
+// The calls of one thread take effect in their order. So a node that gets a message also knows this
+// node's earlier *interest*: the rooms in which it has members.
 //
 // Runs on: any thread, except where marked.
 // Limits: while too much waits for a node, the clients or lanes that send data are paused,
@@ -35,13 +35,13 @@
 
 namespace gossamer::cluster {
 
-/// Names a message of another node until this node's lanes have handled it. The sender may send as
-/// much as they handle.
+/// Identifies a message of another node until this node's lanes have handled it. The sender may
+/// then send as many further bytes.
 struct receipt {
   node_id from;
   message_place place;
   std::size_t size_bytes = 0;
-  /// It stands for so many of the events that came together, once it is passed to `assign`.
+  /// The number of consecutive events for which the receipt stands, once it is passed to `assign`.
   std::size_t count = 1;
 };
 
@@ -57,13 +57,13 @@ class adapter {
     /// completely.
     /// Runs on: the service lane, so it may not wait and may not call the application.
     virtual void receive(const receipt& delivery, message&& content) = 0;
-    /// The same for consecutive broadcasts of one node to one namespace.
+    /// Works like `receive`, for consecutive broadcasts of one node to one namespace.
     virtual void receive_events(std::span<arrived_message> events) {
       for (arrived_message& event : events) receive(receipt_of(event), std::move(event.content));
     }
     /// Reports that messages for this server are lost. Runs on: the service lane.
     virtual void missed(const gap& loss) = 0;
-    /// The number of this node's sockets in a room. Runs on: the service lane.
+    /// Returns the number of this node's sockets in a room. Runs on: the service lane.
     [[nodiscard]] virtual std::size_t room_size(std::string_view nsp, std::string_view room) = 0;
 
    protected:
@@ -71,47 +71,49 @@ class adapter {
   };
   virtual ~adapter() = default;
 
-  /// Messages of other nodes go to `handler` from now on. With null, the server ends: this returns
-  /// when `receive` has, and all open requests end, without the answers that are missing.
+  /// Sets the receiver for the messages of other nodes. Null means that the server ends: the call
+  /// waits for a running `receive`, and all open requests end without their missing answers.
   virtual void set_receiver(receiver* handler) = 0;
 
   // -- interest -----------------------------------------------------------------------------------
 
-  /// A socket has joined the namespace or left it.
+  /// Reports that a socket has joined or left the namespace.
   virtual void socket_changed(std::string_view nsp, bool joined) = 0;
   /// Reports that a room is occupied on one more lane, or on one less. Without `room`, this is
   /// about the namespace.
   virtual void room_changed(std::string_view nsp, std::optional<std::string_view> room,
                             directory::joiner joiner, bool joined) = 0;
 
-  /// Calls `done` on the first lane when all living members know this node's interest up to now,
-  /// at the latest a second after the node has joined: with the names of those that have not
-  /// confirmed it.
+  /// `when_published` calls `done` on the first lane when all living members know this node's
+  /// interest up to now. It waits at most a second once the node has joined. `missing` names the
+  /// members that have not confirmed.
   using published_handler = std::function<void(std::vector<std::string> missing)>;
   virtual void when_published(published_handler done) = 0;
 
   // -- counts of the other nodes, at most 300 ms old ----------------------------------------------
 
   using count = std::shared_ptr<const std::atomic<std::uint64_t>>;
-  /// The number of the namespace's sockets on other nodes.
+  /// Returns the number of the namespace's sockets on other nodes.
   [[nodiscard]] virtual count sockets_elsewhere(std::string_view nsp) = 0;
-  /// The number of the room's sockets on other nodes, which is updated as long as somebody keeps
-  /// the result. Null if this server already watches `watches_max` rooms.
+  /// Returns the number of the room's sockets on other nodes, which is updated as long as somebody
+  /// keeps the result, or null if this server already watches `watches_max` rooms.
   [[nodiscard]] virtual count watch(std::string_view nsp, std::string_view room) = 0;
   static constexpr std::size_t watches_max = 4096;
 
   // -- to other nodes -----------------------------------------------------------------------------
 
-  /// True if there are no other members, so that nobody needs to be told or asked.
+  /// Returns true if there are no other members, so that nobody needs to be told or asked.
   [[nodiscard]] virtual bool is_alone() const noexcept = 0;
-  /// The same for a caller that has a held message, and sends it unless this is true. The adapter
-  /// notes the time, because nodes that it meets later have missed the message.
+  /// Works like `is_alone`, for a caller that will skip a message of `retention::held` if the
+  /// result is true. The adapter notes the time, because nodes that it meets later have missed the
+  /// message.
   [[nodiscard]] virtual bool publishes_alone() noexcept = 0;
 
   /// Sends to each node that may have sockets or actors for the message; a `server_emit` to all.
   /// Errors: link_full; unknown_peer after the node has ended.
   [[nodiscard]] virtual error_code send(message content, priority urgency) = 0;
-  /// Asks the same nodes, and calls `done` once, on the first lane. Errors: those of `send`.
+  /// `ask` sends a request to the same nodes as `send`, with the same errors, and calls `done`
+  /// once, on the first lane.
   using outcome_handler = std::function<void(request_outcome)>;
   [[nodiscard]] virtual error_code ask(message request, duration timeout, outcome_handler done) = 0;
   using acks_handler = std::function<void(ack_outcome)>;
@@ -122,19 +124,21 @@ class adapter {
   /// Sends a message to node `target`, after all that this thread has sent before. A node may send
   /// to itself.
   virtual void send_to(const node_id& target, message content) = 0;
-  /// The name of another node. Runs on: the service lane, within `receive`.
+  /// Returns the name of another node. Runs on: the service lane, within `receive`.
   [[nodiscard]] virtual std::string name_of(const node_id& peer_id) const = 0;
-  /// True while messages of the `other_origin` may be lost, and the gap is not reported yet.
+  /// Returns true while messages of the `other_origin` may be lost, and the gap is not reported
+  /// yet.
   [[nodiscard]] virtual bool may_miss_messages() const = 0;
-  /// A source of broadcasts that is no member, and answers a `barrier_request` like one.
+  /// Returns the id of a source of broadcasts that is not a member, such as Redis, if there is one.
+  /// It answers a `barrier_request` as a member does.
   [[nodiscard]] virtual std::optional<node_id> other_origin() const = 0;
   /// Says for which lanes the message is, and returns those that may get it: a stalled lane gets
   /// only a part of the link's window. Runs on: the service lane, within `receive`.
   [[nodiscard]] virtual lane_set assign(const receipt& delivery, lane_set lanes,
                                         priority urgency) = 0;
-  /// If `lanes` is one lane, reports that the lane has handled this message and all earlier ones of
-  /// that node. Otherwise reports that the message is done with, which must happen once for each
-  /// message.
+  /// With exactly one lane in `lanes`, reports that the lane has handled this message and all
+  /// earlier messages of the same node. With any other set, reports that the message is finished,
+  /// which must happen once for each message.
   virtual void handled(const receipt& delivery, lane_set lanes = ~lane_set{0}) = 0;
 };
 

@@ -12,13 +12,14 @@ inline constexpr std::size_t message_bytes_max = 16U << 20U;
 inline constexpr std::size_t batch_bytes_max = message_bytes_max + (1U << 20U);
 inline constexpr std::size_t batch_messages_max = 65'536;
 
-inline constexpr std::size_t name_bytes_max = 4096;    // namespace, sender, header field
-inline constexpr std::size_t room_bytes_max = 65'536;  // a room's name
-inline constexpr std::size_t rooms_max = 65'536;       // rooms of one selection, or of one socket
-inline constexpr std::size_t attachments_max =
-    65'536;  // from applications; clients have a lower limit
-inline constexpr std::size_t found_sockets_max = 65'536;  // in one part of an answer
-inline constexpr std::size_t relay_items_max = 65'536;    // of each list in a forward_frames
+inline constexpr std::size_t name_bytes_max = 4096;    // A namespace, a sender or a header field.
+inline constexpr std::size_t room_bytes_max = 65'536;  // The name of a room.
+inline constexpr std::size_t rooms_max = 65'536;  // The rooms of one selection, or of one socket.
+/// The attachments of an event from the application. Clients have a lower limit.
+inline constexpr std::size_t attachments_max = 65'536;
+inline constexpr std::size_t found_sockets_max = 65'536;  // The sockets in one part of an answer.
+/// The items of each list in `forward_frames`.
+inline constexpr std::size_t relay_items_max = 65'536;
 inline constexpr std::size_t services_max = 65'536;
 inline constexpr std::size_t members_max = 4096;
 inline constexpr std::uint32_t parts_max = 65'536;

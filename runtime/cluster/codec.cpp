@@ -17,7 +17,8 @@ constexpr std::size_t types = std::variant_size_v<message_variant>;
 constexpr std::size_t link_types = 3;
 constexpr std::size_t record_head_bytes = 5;
 constexpr std::size_t hello_bytes = 13;
-constexpr std::size_t reserved_max = 1024;  // messages, for a count that may be forged
+/// The decoder reserves space for at most this many messages, because a count may be forged.
+constexpr std::size_t reserved_max = 1024;
 /// Marks the byte order, in hellos, batches and as the first byte of each body.
 constexpr std::uint8_t little_endian = 1;
 
@@ -39,7 +40,8 @@ bytes written(std::size_t size, const Values&... values) {
   });
 }
 
-/// False if the body is malformed. The message is made in its place, because a move costs much.
+/// Decodes a body into `output`, and returns false if it is malformed. The message is constructed
+/// in place, because moving it is expensive.
 template <class Message>
 bool read_as(span_reader& body, message& output) {
   std::uint8_t order = 0;
@@ -182,7 +184,8 @@ result<batch> decode(std::string_view input) {
   decoded.messages.reserve(
       std::min<std::size_t>({count, reader.left() / record_head_bytes, reserved_max}));
   std::uint64_t head = 0;
-  span_reader body({}, decoded.head.version);  // An archive is expensive to make.
+  // All records share this reader, which is expensive to make.
+  span_reader body({}, decoded.head.version);
   for (std::size_t i = 0; i < count; ++i) {
     const auto raw_record = take_record(reader);
     if (!raw_record) return raw_record.error();

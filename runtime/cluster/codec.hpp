@@ -43,7 +43,7 @@ struct known_versions {
     return oldest <= version && version <= newest;
   }
 };
-/// The newest version that both nodes know. Empty if there is none.
+/// Returns the newest version that both nodes know, or nothing if there is none.
 [[nodiscard]] std::optional<std::uint8_t> common_version(const known_versions& a,
                                                          const known_versions& b);
 
@@ -52,9 +52,9 @@ struct known_versions {
 struct hello {
   known_versions versions;
   std::uint64_t window_bytes = 0;
-  /// The sender does not have the other node's hello, and sends nothing else before it has it.
+  /// True if the sender lacks the receiver's hello. It sends nothing else until it has that hello.
   bool asks = false;
-  /// The sender had been running for a while when it first learnt of the other node.
+  /// True if the sender had been running for a while when it first learnt of the receiver.
   bool was_apart = false;
   bool operator==(const hello&) const = default;
 };
@@ -62,10 +62,10 @@ struct hello {
 [[nodiscard]] bool is_hello(std::string_view bytes_of_a_batch);
 [[nodiscard]] result<hello> decode_hello(std::string_view bytes_of_a_batch);
 
-/// Messages with these types belong to the link itself, and are not numbered.
+/// Messages with this type byte or a higher one belong to the link itself, and are not numbered.
 inline constexpr std::uint8_t link_types_begin = 240;
 
-/// The type byte of a message; `docs/internals/wire/cluster.md` lists them.
+/// Returns the type byte of a message; `docs/internals/wire/cluster.md` lists them.
 [[nodiscard]] std::uint8_t type_of(const message& content);
 
 /// Encodes a message as a record of that version. The same record can go into the batches of many
@@ -82,7 +82,7 @@ struct batch_head {
   bool operator==(const batch_head&) const = default;
 };
 inline constexpr std::size_t batch_head_bytes = 30;
-/// Numbers and bytes of one link session stay below this.
+/// The message numbers and byte counts of one link session stay below this limit.
 inline constexpr std::uint64_t position_max = 1ULL << 62U;
 
 /// Encodes the head of a batch with `count` records, which is at most batch_messages_max.
@@ -92,19 +92,19 @@ struct numbered_message {
   std::uint64_t sequence = 0;
   std::size_t size_bytes = 0;
   message content;
-  std::uint64_t head = 0;  // of the last directory_head before it
+  std::uint64_t head = 0;  // The `change` of the last `directory_head` before this message.
 };
 
 struct batch {
   batch_head head;
   /// How many numbers the messages of this batch use, including those of unknown types.
   std::uint64_t count = 0;
-  /// The size of these messages, including those of unknown types.
+  /// The size of the numbered messages, including those of unknown types.
   std::uint64_t size_bytes = 0;
   std::vector<numbered_message> messages;
   /// The messages of the link itself: credit, heartbeat and directory_head.
   std::vector<message> of_the_link;
-  std::size_t skipped_count = 0;  // messages of unknown type
+  std::size_t skipped_count = 0;  // The number of messages of unknown type.
 };
 
 [[nodiscard]] result<batch> decode(std::string_view bytes_of_a_batch);

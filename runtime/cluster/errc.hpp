@@ -10,16 +10,16 @@
 namespace gossamer::cluster {
 
 enum class errc {
-  malformed = 1,      // a message ends early, or a field exceeds its limit
-  too_large,          // a message or batch exceeds its size limit
-  wrong_version,      // this node does not know the batch's version
-  no_common_version,  // there is no version that both nodes know
-  over_window,        // the peer sent more than its credit allows
-  link_full,          // the queue of the link is full; the message was not sent
-  dropped,            // a volatile message, and other messages wait
-  unknown_peer,       // not a member of the cluster
-  too_many_requests,  // the largest number of requests is pending
-  out_of_order,       // a batch follows one that never arrived; the next connection resumes
+  malformed = 1,      // A message ends early, or a field exceeds its limit.
+  too_large,          // A message or batch exceeds its size limit.
+  wrong_version,      // This node does not know the batch's version.
+  no_common_version,  // There is no version that both nodes know.
+  over_window,        // The peer sent more than its credit allows.
+  link_full,          // The queue of the link is full; the message was not sent.
+  dropped,            // A volatile message was dropped, because other messages wait.
+  unknown_peer,       // The node is not a member of the cluster.
+  too_many_requests,  // The largest number of requests is pending.
+  out_of_order,       // A batch follows one that never arrived; the next connection resumes.
 };
 
 [[nodiscard]] const boost::system::error_category& category() noexcept;

@@ -278,7 +278,8 @@ std::vector<member> exchange::members_to_ask(std::span<const node_id> ids) const
   return members;
 }
 
-/// Call it when `waiting` has the request, so that this can end the wait for a member.
+/// Sends a request to the members that can answer, and ends the wait for all other members. The
+/// table `waiting` must already have the request.
 template <class Table>
 void exchange::send_request(Table& waiting, request_id id, std::span<const member> members,
                             const message& content, priority urgency, time_point now) {

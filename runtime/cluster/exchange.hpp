@@ -1,12 +1,14 @@
-// The messages of one node with all others: links, gaps, requests, acks.
+// Carries the messages and requests between this node and all other nodes, over connections that
+// may break. It has a `peer_channel` for each of them.
 //
 // Pure. The owner reports members, connections, bytes and time, and executes what `take`
 // returns. Two nodes that meet exchange a hello first: their versions and windows. A held message
 // (`retention_of`) that `send` accepts arrives once and in order, or the peer gets a `gap` notice,
 // or one of the two nodes never returns.
 //
-// A member that is down, or whose link is missing, is *held* for `hold_time`: such messages wait
-// for it, and requests name it without waiting. Removals reach it after that time too.
+// A member that is down, or whose link is missing, is *held* for `hold_time`: held messages wait
+// for it, and requests name it without waiting. *Removals*, the commands that make sockets leave
+// rooms or disconnect, reach it after that time too.
 //
 //     send, request -> outgoing_link -> batches -> connection      (to each peer)
 //
@@ -41,8 +43,9 @@
 namespace gossamer::cluster {
 
 struct exchange_counters {
-  std::uint64_t from_strangers = 0;   // batches from nodes that are not members
-  std::uint64_t refused_batches = 0;  // malformed, wrong version, over the window, out of order
+  std::uint64_t from_strangers = 0;  // Batches from nodes that are not members.
+  /// Batches that were malformed, of a wrong version, over the window or out of order.
+  std::uint64_t refused_batches = 0;
 };
 
 class exchange {
@@ -51,48 +54,52 @@ class exchange {
       : context_(std::make_unique<exchange_context>(settings)) {}
 
   // Members.
-  /// `was_apart`: this node may have served clients without that member. If that is true for both
-  /// when they first meet, and the member is older than `version_holding`, both get a gap.
+  /// Adds a member, or notes its return. `was_apart` says that this node may have served clients
+  /// without it. If both nodes say so when they first meet, and the member is older than
+  /// `version_holding`, both get a gap.
   void member_up(const member& identity, time_point now, bool was_apart = false);
-  /// The member has been down from `since` on, and may return.
+  /// Notes that the member has been down from `since` on. It may return.
   void member_down(const node_id& peer_id, time_point since);
-  /// The member has left, or a later boot has replaced it.
+  /// Forgets a member that has left, or that a later boot has replaced.
   void member_gone(const node_id& peer_id);
   /// While a member's process seems to have ended, requests name it as gone.
   void set_ended(const node_id& peer_id, bool has_ended);
-  /// This node continues with another id, so for others it is a new member, and all links have a
-  /// gap. Answers to its earlier requests go to the old id, so these requests end by timeout. Renew
-  /// the directory too, before the next `take`.
+  /// Call it when this node continues with another id. Its peers see a new member, so all links
+  /// have a gap. Answers to earlier requests go to the old id, so those requests end by timeout.
+  /// Renew the directory too, before the next `take`.
   void renewed(time_point now);
   [[nodiscard]] bool is_up(const node_id& peer_id) const;
-  /// True if requests do not wait for this member.
+  /// Returns true if requests do not wait for this member.
   [[nodiscard]] bool is_held(const node_id& peer_id) const;
-  /// The members that are down and must be given each held message: to keep it, or to note that
-  /// they have a gap.
+  /// Returns the members that are down and must be given each held message: to keep it, or to note
+  /// that they have a gap.
   [[nodiscard]] const std::set<node_id>& absent() const { return absent_; }
-  /// The peers that cannot be reached, and would have a gap if this node ended now. Those whose
-  /// hold is over only fill the list up to `count_wanted`, the latest first. O(peers).
+  /// Returns the peers that cannot be reached, and would have a gap if this node ended now. Peers
+  /// whose hold is over are added, the latest first, only while the list is shorter than
+  /// `count_wanted`. O(peers).
   [[nodiscard]] std::vector<node_id> unreached(std::size_t count_wanted) const;
 
   // Connections.
   void connection_opened(const node_id& peer, time_point now);
   void connection_lost(const node_id& peer, time_point now);
-  /// `incoming`: bytes have arrived, or congestion explains why none have. `outgoing`: the peer's
-  /// machine has taken bytes. A large message on a slow connection must not look like silence.
+  /// Reports progress on a connection, so that a large message on a slow one does not look like
+  /// silence. `incoming` says that bytes have arrived, or that congestion explains why none have.
+  /// `outgoing` says that the peer's machine has taken bytes.
   void transferred(const node_id& peer, bool incoming, bool outgoing, time_point now);
 
-  // To others.
-  /// Messages that are sent from now on depend on this change of this node's directory. Call it
-  /// after each of its actions, with its `head`.
+  // Sending.
+  /// Makes all later messages depend on this change of the node's room directory. Call it with
+  /// `room_directory::head` after each action of the directory.
   void set_directory_head(std::uint64_t change) { context_->head = change; }
   [[nodiscard]] error_code send(const node_id& target, const message& content, priority urgency,
                                 time_point now);
-  /// Encodes the message once. Returns the peers to which it could not be sent, with the reason.
+  /// Sends a message to several peers, and encodes it only once. Returns the peers to which it
+  /// could not be sent, with the reason.
   std::vector<std::pair<node_id, error_code>> send(std::span<const node_id> targets,
                                                    const message& content, priority urgency,
                                                    time_point now);
-  /// Sends with the next batch to that peer, which causes no write of its own before `deadline`. A
-  /// heartbeat takes it along at the latest.
+  /// Sends a message with the next batch to that peer, and causes no write for it before
+  /// `deadline`. The next heartbeat takes the message along at the latest.
   [[nodiscard]] error_code send_by(const node_id& target, const message& content,
                                    time_point deadline, time_point now);
   /// Sends all that is deferred, and makes the peers confirm at once what they have.
@@ -109,53 +116,56 @@ class exchange {
                                                 requester<ack_outcome> caller = {});
   /// Ends the requests of this owner without an outcome.
   void abandon(const void* owner) { context_->tracker.abandon(owner); }
-  /// The longest queue of a peer that makes progress, in bytes, at the last `take`. The owner must
-  /// slow its sources while this is over `link_settings::queue_bytes_max`.
+  /// Returns the longest queue of a peer that makes progress, in bytes, at the last `take`. The
+  /// owner must slow its sources while this is over `link_settings::queue_bytes_max`.
   [[nodiscard]] std::size_t pressure() const { return schedule_.highest_pressure(); }
 
-  // From others.
+  // Receiving.
   [[nodiscard]] error_code receive(const node_id& sender, std::string_view batch_bytes,
                                    time_point now);
-  /// The text for the log, and for the peer, when the connection is closed because of this error.
+  /// Returns the text for the log, and for the peer, when the connection is closed because of this
+  /// error.
   [[nodiscard]] std::string reason(const node_id& peer, error_code error) const;
-  /// The message is for these lanes. Pass it only to those that this returns. The others hold too
-  /// much of the link's window, so it is dropped for them: that is a gap, which the owner reports.
-  /// See `incoming_link::assign` for `count`.
+  /// Notes that a delivered message is for `lanes`, and returns the lanes that may get it. The
+  /// other lanes hold too much of the link's window, so they miss the message, and the owner must
+  /// report that gap. See `incoming_link::assign` for `count`.
   [[nodiscard]] lane_set assign(const node_id& sender, const message_place& place, lane_set lanes,
                                 priority urgency, time_point now, std::size_t count = 1);
-  /// Reports that the lanes in `lanes` have handled the message.
+  /// Reports that these lanes have handled the message.
   void consumed(const node_id& sender, const message_place& place, time_point now,
                 lane_set lanes = ~lane_set{0});
-  /// The lane has handled this message, and all earlier ones that it got from that node.
+  /// Reports that the lane has handled this message, and all earlier ones that it got from
+  /// `sender`.
   void consumed_through(const node_id& sender, const message_place& place, lane_index lane,
                         time_point now);
 
   /// Returns what must be done now. Call it at the end of each turn.
   [[nodiscard]] exchange_effects take(time_point now);
-  /// When to call `take` next.
+  /// Returns when to call `take` next.
   [[nodiscard]] time_point wake() const;
-  /// From this time on, `take` also sends the messages with `priority::paced`.
+  /// Returns the time from which `take` also sends the messages with `priority::paced`.
   [[nodiscard]] time_point next_round() const { return context_->pacer.opens_at(); }
-  /// See `round_pacer::set_waiting`.
+  /// Reports how many operations wait for confirmations of the peers. Many make the rounds longer.
   void set_waiting(std::size_t count, time_point now) { context_->pacer.set_waiting(count, now); }
 
-  /// The sending end of the link to a peer, and the link's state. Null or empty if that node is no
-  /// member.
+  /// Returns the sending end of the link to a peer, and the link's state, or null or nothing if
+  /// that node is no member.
   [[nodiscard]] const outgoing_link* outgoing(const node_id& peer) const;
   [[nodiscard]] std::optional<link_state> state_of(const node_id& peer) const;
-  /// The receiving end of the link from a peer. It also exists for a member that is dead and may
-  /// return.
+  /// Returns the receiving end of the link from a peer. It also exists for a member that is dead
+  /// and may return.
   [[nodiscard]] const incoming_link* incoming(const node_id& peer) const;
-  /// The peer's hello, or null if it has sent none.
+  /// Returns the peer's hello, or null if it has sent none.
   [[nodiscard]] const hello* hello_of(const node_id& peer) const;
-  /// See peer_clock.hpp. The result is empty for an unknown peer.
+  /// Converts a time of the peer's steady clock to this node's clock. The result is the clock's
+  /// epoch for an unknown peer. See peer_clock.hpp.
   [[nodiscard]] time_point to_local(const node_id& peer, time_point remote, time_point now) const;
-  /// The members from which no batch has arrived since that time. O(peers).
+  /// Returns the members from which no batch has arrived since that time. O(peers).
   [[nodiscard]] std::vector<node_id> silent_since(time_point since) const;
-  /// The bytes that wait for a peer, also if it is down.
+  /// Returns the bytes that wait for a peer, also if it is down.
   [[nodiscard]] std::size_t queued_bytes(const node_id& peer) const;
   [[nodiscard]] const outgoing_counters* sent_to(const node_id& peer) const;
-  /// The serial of the last removal of this peer that may never arrive, or 0.
+  /// Returns the serial of the last removal of this peer that may never arrive, or 0.
   [[nodiscard]] std::uint64_t missed_removal(const node_id& id) const;
   [[nodiscard]] const pending_requests& requests() const { return context_->tracker.requests(); }
   [[nodiscard]] const ack_gatherer& acks() const { return context_->tracker.acks(); }

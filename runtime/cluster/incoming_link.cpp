@@ -18,8 +18,8 @@ void for_each_lane(lane_set lanes, Each visit) {
 
 }  // namespace
 
-/// True if this is the current link session or a new one, which then becomes the current one. False
-/// for an older session.
+/// Switches to `session` if it is newer than the current link session. Returns false if it is
+/// older.
 bool incoming_link::adopt(std::uint64_t session) {
   if (session < session_) return false;
   if (session == session_) return true;
@@ -120,7 +120,8 @@ bool incoming_link::has_space(std::size_t lane, std::size_t size, time_point now
   return backlogs_[lane].size_bytes == 0 || backlogs_[lane].size_bytes + size <= space;
 }
 
-/// Leaves half of the window to the lanes that turn, or all of it if the sender waits.
+/// Stops counting messages against the window that only stalled lanes still hold. This frees half
+/// of the window for the other lanes, or all of it if the sender waits.
 void incoming_link::forgive(time_point now) {
   const bool sender_waits = forgive_at_ == time_point::min();
   const std::size_t kept_bytes = sender_waits ? 0 : settings_.window_bytes / 2;

@@ -1,4 +1,6 @@
-// The receiving end of a link from a peer: order, duplicates, gaps, credit.
+// The receiving end of a link from a peer. It drops duplicates, notices losses, and limits the
+// sender: at most a *window* of bytes may be unhandled here, and *credit* tells the sender what is
+// free again. A *link session* is one run of numbered messages.
 //
 // Pure. It passes on each message of a link session once and in order, over any number of
 // connections. Messages are lost only if the sender's heartbeat says so. The owner reports which
@@ -37,11 +39,11 @@
 namespace gossamer::cluster {
 
 struct incoming_counters {
-  std::uint64_t received = 0;    // messages that were passed on
-  std::uint64_t duplicates = 0;  // passed on before, or from an old session
-  std::uint64_t lost = 0;        // never arrived
-  std::uint64_t dropped = 0;     // did not reach all their lanes
-  std::uint64_t skipped = 0;     // of unknown type
+  std::uint64_t received = 0;    // Messages that were passed on.
+  std::uint64_t duplicates = 0;  // Messages that were passed on before, or are from an old session.
+  std::uint64_t lost = 0;        // Messages that never arrived.
+  std::uint64_t dropped = 0;     // Messages that did not reach all their lanes.
+  std::uint64_t skipped = 0;     // Messages of unknown type.
 };
 
 /// Identifies a message of a peer until it is consumed.
@@ -51,8 +53,8 @@ struct message_place {
   bool operator==(const message_place&) const = default;
 };
 
-/// A message for the layers above. It depends on the sender's interest up to the change `head` of
-/// its directory (0: none).
+/// A message for the layers above. It was sent after the change `head` of the sender's room
+/// directory, and may depend on it. 0 means that it depends on no change.
 struct arrived_message {
   node_id from;
   message_place place;
@@ -73,34 +75,35 @@ class incoming_link {
 
   struct arrival {
     std::vector<numbered_message> messages;
-    std::uint64_t lost = 0;  // missing messages before these
+    std::uint64_t lost = 0;  // The number of messages that are missing before `messages`.
   };
   [[nodiscard]] result<arrival> accept(batch decoded, time_point now);
   /// What a heartbeat says that this end did not know.
   struct news {
-    std::uint64_t lost = 0;  // messages of any kind
+    std::uint64_t lost = 0;  // The number of lost messages, of any kind.
     bool is_reset = false;
-    /// The most important kind among the lost messages. Only from `version_holding` on.
+    /// The most important kind among the lost messages. Senders before `version_holding` do not
+    /// tell it.
     retention worst = retention::transient;
   };
   /// Handles a heartbeat; call it before `accept` for the same batch.
   [[nodiscard]] news heard(const heartbeat& beat);
-  /// True for a message from before the sender's last reset.
+  /// Returns true for a message from before the sender's last reset.
   [[nodiscard]] bool is_stale(std::uint64_t sequence) const { return sequence < stale_before_; }
-  /// The message is for these lanes. Returns those that may get it now. The others hold too much;
-  /// for them it is dropped. Control messages are never dropped. So many messages from `place` on,
-  /// none of them assigned yet, count as that one message from now on.
+  /// Notes that the message is for `lanes`, and returns the lanes that may get it now. It is
+  /// dropped for lanes that hold too much, unless it is a control message. `count` messages from
+  /// `place` on, none of them assigned yet, are treated as one message from now on.
   [[nodiscard]] lane_set assign(const message_place& place, lane_set lanes, priority urgency,
                                 time_point now, std::size_t count = 1);
-  /// Reports that the lanes in `lanes` have handled the message. By default all lanes have.
+  /// Reports that these lanes have handled the message. By default all lanes have.
   void consumed(const message_place& place, time_point now, lane_set lanes = ~lane_set{0});
-  /// The lane has handled this message, and all earlier ones that it got.
+  /// Reports that the lane has handled this message, and all earlier messages that it got.
   void consumed_through(const message_place& place, lane_index lane, time_point now);
   /// Call it when the owner gets the accepted messages, and assigns them before the next `due`.
   /// Credit confirms only assigned messages, so no break of the connection hides a dropped one.
   void handed_over();
 
-  /// The credit to send now, if it is due.
+  /// Returns the credit to send now, if it is due.
   [[nodiscard]] std::optional<credit> due(time_point now);
   [[nodiscard]] time_point wake() const { return std::min(report_at_, forgive_at_); }
   [[nodiscard]] std::uint64_t session() const { return session_; }
@@ -113,14 +116,15 @@ class incoming_link {
  private:
   struct unhandled_message {
     std::size_t size_bytes = 0;
-    lane_set lanes = 0;     // that have not yet handled it; none if it was not assigned
-    bool forgiven = false;  // no longer uses the window
+    lane_set lanes = 0;  // The lanes that have not handled the message yet; none before `assign`.
+    bool forgiven = false;  // True if the message no longer uses the window.
   };
-  using outstanding_map = std::map<std::uint64_t, unhandled_message>;  // by number
+  /// The key is the message's number.
+  using outstanding_map = std::map<std::uint64_t, unhandled_message>;
   struct backlog {
     std::size_t size_bytes = 0;
-    time_point moved_at{};   // when the lane last handled a message, or had none
-    std::uint64_t next = 0;  // it has handled all of its messages before this number
+    time_point moved_at{};   // When the lane last handled a message, or had none.
+    std::uint64_t next = 0;  // The lane has handled all of its messages before this number.
   };
   [[nodiscard]] bool adopt(std::uint64_t session);
   [[nodiscard]] std::uint64_t advance_over(std::uint64_t position, std::uint64_t position_bytes);
@@ -131,18 +135,18 @@ class incoming_link {
   void report_by(time_point deadline) { report_at_ = std::min(report_at_, deadline); }
 
   link_settings settings_;
-  std::uint64_t session_ = 0;         // 0: none yet
-  std::uint64_t expected_ = 0;        // number of the next message
-  std::uint64_t expected_bytes_ = 0;  // of all messages before it
-  std::uint64_t lost_ = 0;            // of this session
-  std::uint64_t dropped_ = 0;         // of this session
-  std::uint64_t assigned_ = 0;        // the owner has all messages before this number
-  std::uint64_t assigned_lost_ = 0;   // the lost ones of these
+  std::uint64_t session_ = 0;         // The current link session, or 0 before the first.
+  std::uint64_t expected_ = 0;        // The number of the next message.
+  std::uint64_t expected_bytes_ = 0;  // The size of all messages before `expected_`.
+  std::uint64_t lost_ = 0;            // The messages of this session that never arrived.
+  std::uint64_t dropped_ = 0;         // The messages of this session that a lane has missed.
+  std::uint64_t assigned_ = 0;        // The owner has all messages before this number.
+  std::uint64_t assigned_lost_ = 0;   // The lost messages before `assigned_`.
   std::uint64_t resets_ = 0;
   std::uint64_t stale_before_ = 0;
   outstanding_map outstanding_;
   std::size_t outstanding_bytes_ = 0;
-  std::size_t held_bytes_ = 0;  // of messages that lanes have; each counts once
+  std::size_t held_bytes_ = 0;  // The size of the messages that lanes hold, each counted once.
   std::array<backlog, lane_count_max> backlogs_{};
   std::uint64_t reported_bytes_ = 0;
   time_point report_at_ = time_point::max();

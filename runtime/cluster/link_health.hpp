@@ -34,14 +34,15 @@ class link_health {
     since_ = now;
   }
 
-  /// True once for each `silence_max` without a byte: the connection must be closed.
+  /// Returns true once for each `silence_max` without a byte: the connection must be closed.
   [[nodiscard]] bool times_out(time_point now) {
     if (now - heard_at_ < silence_max_) return false;
     heard_at_ = now;
     return true;
   }
 
-  /// True if the link enters the next worse state now. It enters `unreachable` again and again.
+  /// Moves the link to the next worse state if that is due, and returns true if so. An unreachable
+  /// link enters `unreachable` again after each `unreachable_after`.
   [[nodiscard]] bool worsens(time_point now) {
     if (now < worse_at()) return false;
     state_ = state_ == link_state::connecting ? link_state::missing : link_state::unreachable;
@@ -50,7 +51,7 @@ class link_health {
   }
 
   [[nodiscard]] link_state state() const { return state_; }
-  /// When to call `times_out` and `worsens` next.
+  /// Returns when to call `times_out` and `worsens` next.
   [[nodiscard]] time_point wake() const { return std::min(heard_at_ + silence_max_, worse_at()); }
 
  private:

@@ -1,4 +1,6 @@
-// The limits and times of the link between two nodes.
+// The limits and times of the link between two nodes, and the two properties of a message that
+// decide what happens at those limits. The *sources* are the clients, lanes and threads that send.
+// *Credit* is a receiver's report of what it has handled.
 #pragma once
 
 #include "runtime/base/time.hpp"
@@ -13,17 +15,18 @@ struct link_settings {
   /// consumed. Peers learn this when they meet it, and may have other windows. A message that
   /// is larger than the window may be sent if nothing else is in flight.
   std::size_t window_bytes = 8U << 20U;
-  /// When so much waits for the window of a peer that makes progress, the sources are slowed.
+  /// When this many bytes wait for the window of a peer that makes progress, the sources are
+  /// slowed.
   std::size_t queue_bytes_max = 16U << 20U;
-  /// What sources may still add after that, because a handler cannot be stopped. At twice as much
-  /// the queue is discarded, whatever the peer does.
+  /// What sources may still add beyond `queue_bytes_max`, because a handler cannot be stopped.
+  /// Beyond twice this headroom the queue is discarded, whatever the peer does.
   std::size_t headroom_bytes = 48U << 20U;
   /// Limits what waits for all peers together. Over it, the queue of a stalled peer that holds more
   /// than its share is discarded.
   std::size_t all_links_bytes_max = 256U << 20U;
   std::size_t batch_bytes = 64U << 10U;
 
-  /// After an event, the next ones of that server wait so long, and then share their writes.
+  /// After an event, a server's next events wait for this time, and then share their writes.
   duration write_interval{};
 
   duration heartbeat_interval = seconds(1);
@@ -38,12 +41,12 @@ struct link_settings {
   /// A peer that has messages and has taken none for this time is stalled, and slows no source.
   /// Longer than `lane_timeout`, because one stalled lane does not make a stalled peer.
   duration stalled_after = milliseconds(1500);
-  /// After this time a full queue for such a peer is discarded, and a missing link is reported.
-  /// A new connection takes less.
+  /// After this time a full queue for a stalled peer is discarded, and a missing link is reported.
+  /// Opening a new connection takes less time.
   duration reconnect_within = seconds(5);
   /// A member that has had no working link for this time is unreachable.
   duration unreachable_after = seconds(30);
-  /// Messages wait so long for a member that is down, or whose link is missing.
+  /// How long messages wait for a member that is down, or whose link is missing.
   duration hold_time = seconds(60);
 
   /// The time between the rounds of a busy node, see round_pacer.hpp. With fewer peers than the
@@ -51,24 +54,26 @@ struct link_settings {
   duration round_time_per_peer = std::chrono::microseconds(1500);
   duration round_time_max = milliseconds(35);
   std::size_t paced_peers_min = 7;
-  /// In a storm, rounds are so many times as long.
+  /// Rounds are longer by this factor while many operations wait together.
   int storm_factor = 3;
 };
 
-/// What happens to a message when others wait.
+/// What happens to a message when other messages wait for the link.
 enum class priority : std::uint8_t {
-  optional,  // dropped if anything waits for the window (`errc::dropped`)
-  data,      // its source is slowed or refused, and a stalled lane may miss it
-  control,   // always accepted
-  paced,     // as `control`, but it may wait for the next round unless another message follows it
-  deferred,  // as `paced`, but it causes no write before a deadline; see `exchange::send_by`
+  optional,  // The message is dropped if anything waits for the window (`errc::dropped`).
+  data,      // The source is slowed or refused, and a stalled lane may miss the message.
+  control,   // The message is always accepted.
+  paced,     // Like `control`, but may wait for the next round unless another message follows.
+  deferred,  // Like `paced`, but causes no write before a deadline; see `exchange::send_by`.
 };
 
-/// What happens to a message while its receiver cannot be reached.
+/// What happens to a message while its receiver cannot be reached. A link is *reset* when its peer
+/// is down or unreachable, and a *gap* is the report of a loss to the application. The values are
+/// an ordered scale: the loss of a later kind is worse.
 enum class retention : std::uint8_t {
-  transient,  // a reset drops it, and its protocol copes with that
-  actor,      // a reset drops it, which is a gap that does not affect clients
-  held,       // it waits for `hold_time`, and its loss is a gap
+  transient,  // A reset drops the message, and its protocol copes with that.
+  actor,      // A reset drops the message, which is a gap that does not affect clients.
+  held,       // The message waits for `hold_time`, and its loss is a gap.
 };
 
 static_assert(2 * link_settings().heartbeat_interval < link_settings().silence_max);

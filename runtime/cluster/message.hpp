@@ -6,8 +6,9 @@
 // A `time_point` is on the sender's steady clock, and the receiver's exchange converts it to its
 // own. All times are new in version 6. The clock's epoch means that the time is unknown.
 //
-// Since version 6, a node counts its removals and its broadcasts that are not volatile. A `serial`
-// is that count, including the message itself. 0 means that the message is not counted.
+// Since version 6, a node counts its removals (`sockets_leave`, `sockets_disconnect`,
+// `sockets_close`) and its broadcasts that are not volatile. A `serial` is that count, including
+// the message itself. 0 means that the message is not counted.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -27,12 +28,12 @@ namespace gossamer::cluster {
 /// Identifies a request. It is unique for one boot of the requesting node.
 enum class request_id : std::uint64_t {};
 
-/// `from` is for actors in the room: the id of the socket whose handler emitted the event, or
-/// empty.
+/// An event for the selected sockets. `from` tells actors in the room the id of the socket whose
+/// handler emitted the event, and may be empty.
 struct broadcast {
   event_image image;
   selection to;
-  std::string from;  // since version 2
+  std::string from;  // Since version 2.
   std::uint64_t serial = 0;
   bool operator==(const broadcast&) const = default;
 };
@@ -44,7 +45,7 @@ struct broadcast_ack {
   milliseconds timeout{};
   event_image image;
   selection to;
-  std::string from;  // since version 2
+  std::string from;  // Since version 2.
   bool operator==(const broadcast_ack&) const = default;
 };
 
@@ -65,7 +66,7 @@ struct ack_answer {
   bool operator==(const ack_answer&) const = default;
 };
 
-/// The socket will not answer, because it has gone or its time is over.
+/// Reports that the socket will send no ack, because it has gone or its time is over.
 struct ack_left {
   request_id request{};
   socket_id socket;
@@ -112,8 +113,10 @@ struct fetch_sockets {
   request_id request{};
   std::string nsp;
   selection which;
-  // Since version 6. Earlier releases and Node servers always answer with everything.
-  std::uint64_t limit = UINT64_MAX;  // the sockets with the lowest ids
+  // The next two fields exist since version 6. Earlier releases and Node servers always answer with
+  // everything.
+  /// At most this many sockets are returned, those with the lowest ids.
+  std::uint64_t limit = UINT64_MAX;
   bool with_handshakes = true;
   bool operator==(const fetch_sockets&) const = default;
 };
@@ -124,7 +127,8 @@ struct found_socket {
   std::vector<std::string> rooms;
   bytes data_json;
   bytes handshake_json;
-  std::string foreign_id{};  // of a server on Redis, instead of `id`; links do not carry it
+  /// Replaces `id` for a socket of a server on Redis. Links do not carry this field.
+  std::string foreign_id{};
   bool operator==(const found_socket&) const = default;
 };
 
@@ -134,7 +138,8 @@ struct sockets_found {
   std::uint32_t part = 0;
   bool last = true;
   std::vector<found_socket> sockets;
-  std::uint64_t omitted = 0;  // since version 6, in the last part: the sockets beyond the limit
+  /// The number of sockets beyond the limit. The last part has it, since version 6.
+  std::uint64_t omitted = 0;
   bool operator==(const sockets_found&) const = default;
 };
 
@@ -163,16 +168,16 @@ struct server_answer {
 /// so it also confirms them. A node before version 5 always counts.
 enum class count_purpose : std::uint8_t {
   count,
-  applied,          // only the confirmation is wanted; without rooms, every node is asked
-  published,        // the same, once all members know the rooms of the receiver
-  with_connecting,  // a count that includes the sockets that middleware has put into the rooms
+  applied,          // Only the confirmation is wanted; without rooms, every node is asked.
+  published,        // Like `applied`, but answered once all members know the receiver's rooms.
+  with_connecting,  // A count that includes the sockets that middleware has put into the rooms.
 };
 
 struct count_sockets {
   request_id request{};
   std::string nsp;
   selection which;
-  count_purpose purpose = count_purpose::count;  // since version 5
+  count_purpose purpose = count_purpose::count;  // Since version 5.
   [[nodiscard]] bool only_confirms() const {
     return purpose == count_purpose::applied || purpose == count_purpose::published;
   }
@@ -223,7 +228,7 @@ struct forward_answer {
 struct forward_data {
   std::uint64_t stream = 0;
   std::string engine;
-  bool to_session = false;  // from the client
+  bool to_session = false;  // True for bytes from the client, false for bytes to the client.
   bytes payload;
   bool operator==(const forward_data&) const = default;
 };
@@ -237,12 +242,12 @@ struct forward_credit {
   bool operator==(const forward_credit&) const = default;
 };
 
-/// The connection has closed, or it must close.
+/// Reports that the client's connection has closed, or asks to close it.
 struct forward_close {
   std::uint64_t stream = 0;
   std::string engine;
   bool to_session = false;
-  bool at_once = false;  // without what is still queued
+  bool at_once = false;  // True if data that is still queued is dropped.
   bool operator==(const forward_close&) const = default;
 };
 
@@ -254,7 +259,8 @@ struct layer_message {
   layer owner = layer::directory;
   bytes payload;
   time_point issued_at{};
-  /// Since version 6: a message of the program, not the actor layer's own names and views.
+  /// True for a message of the program, false for the actor layer's own names and views. Since
+  /// version 6.
   bool is_for_actor = false;
   bool operator==(const layer_message&) const = default;
 };
@@ -285,12 +291,12 @@ struct room_watched {
 
 /// The sender could not send a message at this position of the link.
 struct gap_marker {
-  bool affects_clients = true;  // false: it was for an actor
+  bool affects_clients = true;  // False if the lost message was for an actor.
   bool operator==(const gap_marker&) const = default;
 };
 
-/// A WebSocket frame for relayed clients. The receiver keeps one that has an `id`, and a later one
-/// with that id has no `content`.
+/// A WebSocket frame for clients whose connection is on another node than their session. The
+/// receiver keeps a frame that has an `id`, so a later frame with the same id needs no `content`.
 struct relayed_frame {
   std::uint64_t id = 0;
   bytes content;
@@ -337,8 +343,9 @@ struct service_data {
   bool operator==(const service_data&) const = default;
 };
 
-/// Asks for a barrier to the sender and to `source`, at the same point among the receiver's
-/// broadcasts. Each of the two gets its own number.
+/// Asks the receiver to send a `barrier` to two nodes, at the same point among its broadcasts: to
+/// `source`, from which sessions move, with `source_number`, and to the sender with
+/// `target_number`.
 struct barrier_request {
   std::string nsp;
   node_id source;
@@ -347,7 +354,8 @@ struct barrier_request {
   bool operator==(const barrier_request&) const = default;
 };
 
-/// Divides the sender's broadcasts for a handover of sessions.
+/// Divides the sender's broadcasts while sessions move between two nodes. The old node counts the
+/// broadcasts before the barrier, and the new node those after it.
 struct barrier {
   std::string nsp;
   std::uint64_t number = 0;
@@ -357,7 +365,7 @@ struct barrier {
 
 /// The members that a new node must be linked to; see runtime/node/join_rule.hpp.
 struct member_list {
-  bool has_joined = false;  // the sender; if not, it lists nobody
+  bool has_joined = false;  // False if the sender has not joined. It then lists nobody.
   std::vector<node_id> members;
   bool operator==(const member_list&) const = default;
 };
@@ -372,8 +380,8 @@ struct earlier_events {
 /// the receiver's joins.
 struct rooms_skipped {
   struct entry {
-    std::uint64_t room = 0;  // its key in the directory; 0 stands for all rooms
-    time_point issued_at{};  // of the last such event
+    std::uint64_t room = 0;  // The room's key in the directory, or 0 for all rooms.
+    time_point issued_at{};  // The time of the last skipped event.
     bool operator==(const entry&) const = default;
   };
   std::vector<entry> rooms;
@@ -383,7 +391,7 @@ struct rooms_skipped {
 /// A third node has ended while it held messages for the receiver.
 struct source_ended {
   node_id source;
-  bool is_certain = true;  // false: it has only been down for the whole hold time
+  bool is_certain = true;  // False if `source` has only been down for the whole hold time.
   bool operator==(const source_ended&) const = default;
 };
 
@@ -395,8 +403,9 @@ struct cursor_query {
   std::uint64_t number = 0;
   std::uint64_t after = 0;
   std::uint64_t through = 0;
-  std::vector<std::uint64_t> room_keys{};  // in the directory
-  std::vector<std::string> rooms{};        // The port converts them, and links do not carry them.
+  std::vector<std::uint64_t> room_keys{};  // The directory's keys of the namespace and of `rooms`.
+  /// The sessions' rooms. `node_port` converts them to keys, and links do not carry them.
+  std::vector<std::string> rooms{};
   bool operator==(const cursor_query&) const = default;
 };
 
@@ -430,8 +439,8 @@ struct heartbeat {
   std::uint64_t session = 0;
   std::uint64_t position = 0;
   std::uint64_t position_bytes = 0;
-  gap_cause cause = gap_cause::reset;  // since version 3
-  // Since version 6.
+  gap_cause cause = gap_cause::reset;  // Since version 3.
+  // The following fields exist since version 6.
   time_point sent_at{};
   /// How often the sender has reset its requests, streams and services. Of the messages before
   /// `stale_before`, the receiver passes on only those that are held.
@@ -441,7 +450,8 @@ struct heartbeat {
   /// `retention::actor`.
   std::uint64_t held_lost_before = 0;
   std::uint64_t actor_lost_before = 0;
-  /// The serial of the sender's last removal before it knew the receiver, or last discarded.
+  /// The serial of the sender's last removal before it met the receiver, or before it last
+  /// discarded messages for the receiver.
   std::uint64_t missed_removal = 0;
   bool operator==(const heartbeat&) const = default;
 };
@@ -453,6 +463,8 @@ struct directory_head {
   bool operator==(const directory_head&) const = default;
 };
 
+/// The position of a type decides its type byte on the wire, so a new type goes directly before
+/// `credit`. It also needs a row in message_routing.cpp.
 using message_variant =
     std::variant<broadcast, broadcast_ack, ack_expect, ack_answer, ack_left, sockets_join,
                  sockets_leave, sockets_disconnect, fetch_sockets, sockets_found, server_emit,
@@ -463,8 +475,8 @@ using message_variant =
                  earlier_events, rooms_skipped, source_ended, cursor_query, cursor_answer, credit,
                  heartbeat, directory_head>;
 
-/// Its copies and moves are not inline, because those of so large a variant take seconds to compile
-/// in each translation unit.
+/// Any message. Copies and moves are not inline, because for so large a variant they take seconds
+/// to compile in each translation unit.
 struct message : message_variant {
   using message_variant::message_variant;
   message();

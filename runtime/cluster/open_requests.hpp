@@ -31,8 +31,8 @@ struct request_limits {
 /// Who gets the outcome of a request.
 template <class Outcome>
 struct requester {
-  std::function<void(Outcome)> done{};  // may be empty
-  const void* owner = nullptr;          // for `abandon`
+  std::function<void(Outcome)> done{};  // The callback may be empty.
+  const void* owner = nullptr;          // `abandon` ends all requests with the same owner.
 };
 
 /// The outcome of a request that has ended, with its requester.
@@ -61,7 +61,7 @@ class open_requests {
 
   explicit open_requests(request_limits limits) : limits_(limits) {}
 
-  /// `id` must be new.
+  /// Adds a request, whose `id` must be new.
   [[nodiscard]] result<place> open(request_id id, time_point deadline, requester<Outcome> caller) {
     if (open_.size() >= limits_.requests_max) return errc::too_many_requests;
     const auto [entry, is_new] = open_.try_emplace(id);
@@ -75,7 +75,7 @@ class open_requests {
     const auto entry = open_.find(id);
     return entry == open_.end() ? std::nullopt : std::optional(entry);
   }
-  /// Counts bytes of stored answers. False if there is no space for them.
+  /// Counts bytes of stored answers for the request. Returns false if there is no space for them.
   [[nodiscard]] bool keep(place entry, std::size_t size_bytes) {
     if (size_bytes > limits_.bytes_max - kept_bytes_) return false;
     entry->second.kept_bytes += size_bytes;
@@ -98,7 +98,7 @@ class open_requests {
       if (entry->second.caller.owner == owner) forget(entry);
     });
   }
-  /// A request whose time is over.
+  /// Returns a request whose time is over, if there is one.
   [[nodiscard]] std::optional<place> overdue(time_point now) {
     if (deadline() > now) return {};
     return find(deadlines_.begin()->second);
@@ -109,7 +109,7 @@ class open_requests {
     for (auto entry = open_.begin(); entry != open_.end();)
       visit(std::exchange(entry, std::next(entry)));
   }
-  /// The same, but only for one request if `only_request` names it.
+  /// Calls `visit(place)` for `only_request` if it is given, and otherwise for each request.
   template <class Visit>
   void for_each(std::optional<request_id> only_request, Visit&& visit) {
     if (!only_request) return for_each(visit);

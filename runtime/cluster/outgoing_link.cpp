@@ -32,7 +32,8 @@ error_code outgoing_link::push(bytes record, std::uint64_t head, priority urgenc
     return errc::dropped;
   }
   const bool is_urgent = urgency != priority::paced && urgency != priority::deferred;
-  // The peer may be silent about the other messages until the next heartbeat.
+  // The peer may leave paced and deferred messages unconfirmed until the next heartbeat. So the
+  // wait for progress also begins anew with the first urgent message after them.
   const bool begins_wait =
       queue_.empty() || (is_urgent && confirmed_ >= urgent_end_ && !is_stalled(now));
   if (begins_wait && !gap_is_unconfirmed_) progress_at_ = now;
@@ -54,15 +55,15 @@ std::optional<std::uint64_t> outgoing_link::first_removal() const {
 
 // -- batches --------------------------------------------------------------------------------------
 
-/// A message that is larger than the window may be sent alone.
+/// Returns true if the next message fits into the window. A larger message may be sent alone.
 bool outgoing_link::can_send() const {
   if (resuming_ || queued_count() == 0) return false;
   const std::size_t size = queue_[next_ - confirmed_].record.size();
   return flying_bytes() == 0 || flying_bytes() + size <= window_bytes();
 }
 
-/// True if only a few bytes keep a large message back, for which the peer may not send credit
-/// unasked.
+/// Returns true if only a few bytes in flight keep a large message back. The peer may not send
+/// credit for so few bytes unless a heartbeat asks for it.
 bool outgoing_link::needs_credit() const {
   return !resuming_ && queued_count() != 0 && !can_send() && next_ > credit_asked_for_ &&
          flying_bytes() <= window_bytes() / 4;
@@ -84,7 +85,7 @@ void outgoing_link::add_link_records(batch_parts& parts, time_point now) {
     next.sent_at = now;
     parts.push_back(record_of(next));
     credit_asked_for_ = next_;
-    has_lost_held_ = false;  // the peer may know of it from here on
+    has_lost_held_ = false;  // From here on, the peer may already know of the loss.
     heartbeat_at_ = now + settings_.heartbeat_interval;
   }
   if (attached_) parts.push_back(record_of(*std::exchange(attached_, std::nullopt)));
@@ -197,7 +198,7 @@ std::uint64_t outgoing_link::discard(gap_cause cause) {
   if (owed_end() > confirmed_ || version_ < version_holding) losses_.cause = cause;
   losses_.held_lost_before = held_end_;
   losses_.actor_lost_before = actor_end_;
-  confirmed_ = next_ = sent_ = end() + 1;  // one number is never used
+  confirmed_ = next_ = sent_ = end() + 1;  // Skipping a number shows the peer a loss.
   confirmed_bytes_ = next_bytes_ = end_bytes_;
   queue_ = std::move(commands);
   if (!queue_.empty()) {

@@ -1,4 +1,6 @@
-// The sending end of a link to a peer: queue, batches, credit, resending.
+// The sending end of a link to a peer. It queues messages, packs them into batches, and sends them
+// again after a broken connection. At most the peer's *window* of bytes is in flight, and the
+// peer's *credit* reports what it has handled. message.hpp explains removals and serials.
 //
 // Pure. Messages are numbered in the order of `push`, and kept until the peer confirms them. A
 // message either arrives, or `discard` gives it up, and the next heartbeat tells the peer so.
@@ -32,10 +34,10 @@ using batch_parts = std::vector<bytes>;
 
 struct outgoing_counters {
   std::uint64_t resent = 0;
-  std::uint64_t discarded = 0;      // given up; some may have arrived
-  std::uint64_t dropped = 0;        // volatile
-  std::uint64_t dropped_there = 0;  // the peer reports that they did not reach all their lanes
-  std::uint64_t odd_credits = 0;    // of another session, or beyond what was sent
+  std::uint64_t discarded = 0;      // Messages that were given up. Some may have arrived.
+  std::uint64_t dropped = 0;        // Volatile messages that were not queued.
+  std::uint64_t dropped_there = 0;  // Messages that did not reach all their lanes at the peer.
+  std::uint64_t odd_credits = 0;    // Credits for another session, or for more than was sent.
 };
 
 class outgoing_link {
@@ -53,34 +55,35 @@ class outgoing_link {
   /// Errors: errc::dropped, for an optional message.
   [[nodiscard]] error_code push(bytes record, std::uint64_t head, priority urgency, time_point now,
                                 retention kind = retention::held, std::uint64_t removal = 0);
-  /// The deferred messages so far must be sent by this time.
+  /// Makes sure that the messages queued so far with `priority::deferred` are sent by this time.
   void send_by(time_point deadline) { send_at_ = std::min(send_at_, deadline); }
   /// Sends a heartbeat now, which the peer answers with credit for all that it has. A new
   /// connection needs that too.
   void ask_for_credit() { heartbeat_at_ = time_point::min(); }
-  /// The serial of the first removal that the peer has not confirmed. O(messages).
+  /// Returns the serial of the first removal that the peer has not confirmed. O(messages).
   [[nodiscard]] std::optional<std::uint64_t> first_removal() const;
-  /// See `heartbeat::missed_removal`.
+  /// Sets the value that heartbeats carry as `heartbeat::missed_removal`.
   void set_missed_removal(std::uint64_t serial) { losses_.missed_removal = serial; }
   /// Adds the newest credit for the other direction to the next batch.
   void attach(const credit& grant) { attached_ = grant; }
-  /// The batches to send now, in order.
+  /// Returns the batches to send now, in order.
   [[nodiscard]] std::vector<batch_parts> flush(time_point now);
-  /// When to call `flush` next.
+  /// Returns when to call `flush` next.
   [[nodiscard]] time_point wake() const;
-  /// True if `flush` would now send only credit and paced messages, and less than a full batch.
+  /// Returns true if `flush` would now send only credit and paced messages, and less than a full
+  /// batch.
   [[nodiscard]] bool has_only_paced(time_point now) const;
   [[nodiscard]] time_point heartbeat_at() const { return heartbeat_at_; }
 
   /// Handles credit from the peer. Returns how many more messages it reports as dropped.
   [[nodiscard]] std::uint64_t granted(const credit& grant, time_point now);
-  /// The peer's machine takes bytes, although a whole message may not have arrived yet.
+  /// Reports that the peer's machine takes bytes, although no whole message may have arrived yet.
   void progressed(time_point now) { progress_at_ = now; }
 
   /// Messages that are not confirmed are sent again over the next connection.
   void connection_lost();
-  /// Of the messages so far, the peer will pass on only the held ones. It learns of the reset
-  /// first.
+  /// Voids the messages so far, except those of `retention::held`. They are still sent, but the
+  /// peer learns of the reset first, and drops them.
   void reset();
   [[nodiscard]] bool was_reset() const { return losses_.resets != 0; }
   /// Gives up all messages, and returns their number. The peer learns which kinds it lacks. A peer
@@ -88,40 +91,40 @@ class outgoing_link {
   /// that are repeatable or were never sent stay, if they fill at most half of the queue.
   std::uint64_t discard(gap_cause cause);
 
-  /// True if the peer has answered on this connection, and has confirmed one of the messages that
-  /// the last connection lost. A path may carry heartbeats, but no large packets.
+  /// Returns true if the peer has answered on this connection, and has confirmed one of the
+  /// messages that the last connection lost. A path may carry heartbeats, but no large packets.
   [[nodiscard]] bool is_working() const { return !resuming_ && confirmed_ >= works_from_; }
   [[nodiscard]] bool is_stalled(time_point now) const;
-  /// The bytes that should slow the sources: what waits, unless the peer is stalled.
+  /// Returns the bytes that should slow the sources: what waits, unless the peer is stalled.
   [[nodiscard]] std::size_t pressure(time_point now) const;
   [[nodiscard]] bool is_full() const { return queue_cost() > settings_.queue_bytes_max; }
-  /// True if the queue must be discarded.
+  /// Returns true if the queue must be discarded.
   [[nodiscard]] bool overflows(time_point now) const;
-  /// The time at which `is_stalled`, `pressure` or `overflows` may change without an event.
+  /// Returns the time at which `is_stalled`, `pressure` or `overflows` may change without an event.
   [[nodiscard]] time_point progress_deadline(time_point now) const;
 
   [[nodiscard]] std::uint8_t version() const { return version_; }
   [[nodiscard]] std::size_t queued_bytes() const { return end_bytes_ - next_bytes_; }
   [[nodiscard]] std::size_t queued_count() const { return end() - next_; }
-  /// The number of bytes that use the peer's window.
+  /// Returns the number of bytes that use the peer's window.
   [[nodiscard]] std::size_t flying_bytes() const {
     return next_bytes_ > free_bytes_ ? next_bytes_ - free_bytes_ : 0;
   }
-  /// The number of messages that were sent and may not have arrived.
+  /// Returns the number of messages that were sent and may not have arrived.
   [[nodiscard]] std::uint64_t unconfirmed() const { return next_ - confirmed_; }
-  /// The size of the last of those messages. There must be one.
+  /// Returns the size of the last message that was sent. `unconfirmed()` must not be 0.
   [[nodiscard]] std::size_t last_sent_bytes() const {
     return queue_[unconfirmed() - 1].record.size();
   }
-  /// The numbers of the next message to be confirmed, sent, and pushed.
+  /// Returns the numbers of the next message to be confirmed, sent, and pushed.
   [[nodiscard]] std::uint64_t confirmed() const { return confirmed_; }
   [[nodiscard]] std::uint64_t next() const { return next_; }
   [[nodiscard]] std::uint64_t end() const { return confirmed_ + queue_.size(); }
-  /// The number that follows the last message whose loss would be a gap.
+  /// Returns the number that follows the last message whose loss would be a gap.
   [[nodiscard]] std::uint64_t owed_end() const { return std::max(held_end_, actor_end_); }
-  /// The peer has all messages before this number, or knows that it lacks them.
+  /// Returns the number before which the peer has all messages, or knows that it lacks them.
   [[nodiscard]] std::uint64_t acknowledged() const { return acknowledged_; }
-  /// True if the peer will learn of a gap for its clients, whatever else is discarded.
+  /// Returns true if the peer will learn of a gap for its clients, whatever else is discarded.
   [[nodiscard]] bool has_lost_held() const { return has_lost_held_; }
   [[nodiscard]] bool has_unsent_for_actor() const { return actor_end_ > sent_; }
   [[nodiscard]] std::uint64_t window_bytes() const { return window_bytes_.value_or(0); }
@@ -150,32 +153,33 @@ class outgoing_link {
   std::uint8_t version_;
   std::uint64_t session_;
   std::optional<std::uint64_t> window_bytes_;
-  std::deque<entry> queue_;  // from `confirmed_` on
+  std::deque<entry> queue_;  // The messages from `confirmed_` on.
 
   // Each position is a message's number, and the bytes of all messages before it.
-  std::uint64_t confirmed_ = 0;  // all before it have arrived or were discarded
+  std::uint64_t confirmed_ = 0;  // All earlier messages have arrived or were discarded.
   std::uint64_t confirmed_bytes_ = 0;
   std::uint64_t next_ = 0;
   std::uint64_t next_bytes_ = 0;
-  std::uint64_t sent_ = 0;        // the highest `next_` so far
-  std::uint64_t works_from_ = 0;  // see `is_working`
+  std::uint64_t sent_ = 0;        // The highest `next_` so far.
+  std::uint64_t works_from_ = 0;  // The link works once `confirmed_` has reached this number.
   std::uint64_t end_bytes_ = 0;
-  std::uint64_t free_bytes_ = 0;  // no longer use the window
+  std::uint64_t free_bytes_ = 0;  // The bytes of this session that no longer use the window.
   std::uint64_t acknowledged_ = 0;
-  std::uint64_t held_end_ = 0;  // follows the last message of `retention::held`
+  std::uint64_t held_end_ = 0;  // The number after the last message of `retention::held`.
   std::uint64_t actor_end_ = 0;
-  std::uint64_t urgent_end_ = 0;        // follows the last message that is not paced or deferred
-  std::uint64_t credit_asked_for_ = 0;  // `next_` at the last heartbeat
+  /// The number after the last message that is not paced or deferred.
+  std::uint64_t urgent_end_ = 0;
+  std::uint64_t credit_asked_for_ = 0;  // The value of `next_` at the last heartbeat.
 
   bool resuming_ = true;
-  bool gap_is_unconfirmed_ = false;  // the peer has made no progress since `discard`
+  bool gap_is_unconfirmed_ = false;  // The peer has made no progress since `discard`.
   bool has_lost_held_ = false;
   // What heartbeats say of resets and losses. The cause also applies if the peer has forgotten this
   // link.
   heartbeat losses_{.cause = gap_cause::partition};
   std::optional<credit> attached_;
   time_point heartbeat_at_ = time_point::min();
-  time_point send_at_ = time_point::max();  // the first deadline of the queued messages
+  time_point send_at_ = time_point::max();  // The first deadline of the queued messages.
   time_point progress_at_{};
   std::uint64_t reported_dropped_ = 0;
   outgoing_counters counters_;

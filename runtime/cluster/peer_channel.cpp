@@ -59,12 +59,14 @@ void peer_channel::transferred(bool is_incoming, bool is_outgoing, time_point no
 
 error_code peer_channel::push(const bytes& record, priority urgency, retention kind,
                               std::uint64_t removal, time_point now) {
-  // A member that is down drops messages for actors when it returns, so one is enough for its gap.
+  // A member that is down will drop the messages for actors when it returns. One such message is
+  // enough to show it the gap.
   const bool is_dropped = !link_.is_up() && kind == retention::actor;
   if (is_dropped && outgoing_.has_unsent_for_actor()) return {};
   const error_code error = outgoing_.push(record, context_.head, urgency, now, kind, removal);
   if (is_dropped) outgoing_.reset();
-  // An older release cannot tell a late command from a new one.
+  // Nothing waits for a member whose hold is over. Nor does anything wait for an older release,
+  // which cannot tell a late command from a new one.
   if (!link_.is_up() && (link_.is_given_up() || outgoing_.version() < version_holding))
     discard(gap_cause::partition);
   return error;
@@ -114,8 +116,8 @@ error_code peer_channel::take_batch(batch decoded, time_point now) {
       worst = std::max(worst, losses.worst);
     }
   }
-  // A sender of an earlier version begins a session with each connection, a later one only if it
-  // has forgotten this node.
+  // A sender before `version_resuming` begins a link session with each connection. A later sender
+  // does so only if it has forgotten this node.
   const auto default_cause =
       decoded.head.version < version_resuming ? gap_cause::reset : gap_cause::partition;
   auto arrived = incoming_.accept(std::move(decoded), now);
@@ -172,7 +174,8 @@ void peer_channel::end_hold(gap_cause cause) {
   notify(link_event::hold_ended);
 }
 
-/// An older release cannot tell a late command from a new one.
+/// Queues the removals again that the peer lacked when its hold expired. An older release gets
+/// none, because it cannot tell a late command from a new one.
 void peer_channel::repeat_removals(time_point now) {
   if (outgoing_.version() < version_holding) return;
   for (const message& removal : context_.removals.from(owed_removal_)) {
@@ -182,7 +185,8 @@ void peer_channel::repeat_removals(time_point now) {
   }
 }
 
-/// An older release knows no other reset than the loss of all messages.
+/// Voids the messages so far, except the held ones. For an older release, which knows no such
+/// reset, all messages are discarded.
 void peer_channel::reset(gap_cause cause) {
   if (outgoing_.version() < version_holding) return discard(cause);
   outgoing_.reset();
@@ -238,7 +242,7 @@ void peer_channel::greet(time_point now) {
                       was_apart_})}});
 }
 
-/// The queue of a member that is down slows no source.
+/// Serves a member that is down. Its pressure is 0, so that its queue slows no sender.
 peer_load peer_channel::serve_absent(bool is_over_share, time_point now) {
   if (overflows(is_over_share, now)) discard(gap_cause::overflow);
   if (link_.hold_expires(context_.settings.link, now)) end_hold(gap_cause::partition);

@@ -27,7 +27,8 @@ class peer_clock {
     offset_ = sorted[size / 4];
   }
 
-  /// The result is never after `now`. An unknown time stays unknown.
+  /// Converts a time of the peer. The result is never after `now`. It is the clock's epoch, which
+  /// means "unknown", if `remote` is, or if there is no sample yet.
   [[nodiscard]] time_point to_local(time_point remote, time_point now) const {
     return count_ == 0 || remote == time_point{} ? time_point{} : std::min(now, remote + offset_);
   }

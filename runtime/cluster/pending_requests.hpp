@@ -47,11 +47,11 @@ struct request_outcome {
 
 /// Counts ignored answers, by reason.
 struct request_counters {
-  std::uint64_t late = 0;        // the request has ended
-  std::uint64_t duplicates = 0;  // the member has already sent this answer or part
-  std::uint64_t strangers = 0;   // the member was not asked
-  std::uint64_t gaps = 0;        // an earlier part is missing
-  std::uint64_t too_large = 0;   // no space to store it
+  std::uint64_t late = 0;        // The request has ended.
+  std::uint64_t duplicates = 0;  // The member has already sent this answer or part.
+  std::uint64_t strangers = 0;   // The member was not asked.
+  std::uint64_t gaps = 0;        // An earlier part is missing.
+  std::uint64_t too_large = 0;   // There was no space to store the answer.
 };
 
 class pending_requests {
@@ -63,16 +63,17 @@ class pending_requests {
   [[nodiscard]] error_code start(request_id id, std::span<const member> targets, duration timeout,
                                  time_point now, requester<request_outcome> caller = {});
 
-  /// Part number `part` of a member's answer. `size_bytes` is its size on the wire; the size of the
-  /// object is added.
+  /// Stores part number `part` of a member's answer. `size_bytes` is its size on the wire. The size
+  /// of the object counts against the limit too.
   void answer(request_id id, const node_id& sender, std::uint32_t part, bool last, message content,
               std::size_t size_bytes);
-  /// The member will not answer, because it refused or could not be asked. False if this does not
-  /// wait for it.
+  /// Ends the wait for a member that has refused the request, or could not be asked. Returns false
+  /// if the request does not wait for that member.
   bool refuse(request_id id, const node_id& sender);
-  /// With `only_request`, this concerns no other request.
+  /// Ends the wait for this member in all requests, or in `only_request`. The outcomes name it as
+  /// gone.
   void member_gone(const node_id& peer_id, std::optional<request_id> only_request = {});
-  /// No request waits for this member any longer, and each names it as missing.
+  /// Ends the wait for this member in all requests. The outcomes name it as missing.
   void member_silent(const node_id& peer_id);
   void expire(time_point now);
   /// Ends the requests of this owner without an outcome.
@@ -80,11 +81,11 @@ class pending_requests {
   /// Ends the request without a result.
   void cancel(request_id id);
 
-  /// The requests that have ended since the last call, in their order.
+  /// Returns the requests that have ended since the last call, in their order.
   [[nodiscard]] std::vector<finished_request<request_outcome>> take_finished() {
     return open_.take_finished();
   }
-  /// When to call `expire` next.
+  /// Returns when to call `expire` next.
   [[nodiscard]] time_point deadline() const { return open_.deadline(); }
   [[nodiscard]] bool has_finished() const { return open_.has_finished(); }
   [[nodiscard]] bool waits_for(request_id id) const { return open_.contains(id); }

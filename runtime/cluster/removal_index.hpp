@@ -1,4 +1,6 @@
-// The keys of the rooms that one node's latest removals have selected, with their serials.
+// Tells whether a session that has moved between nodes may have missed a *removal*: a command that
+// makes sockets leave rooms or disconnect. It keeps the keys of the rooms that one node's latest
+// removals have selected, with the removals' numbers (*serials*).
 //
 // Pure. Limits: `keys_max`. A removal that is forgotten, or has no keys, counts for every room.
 #pragma once
@@ -17,13 +19,14 @@ class removal_index {
  public:
   static constexpr std::size_t keys_max = 4096;
 
-  /// No key is 0.
+  /// Records a removal that selects the rooms with these keys. No key may be 0.
   void add(std::uint64_t serial, std::span<const std::uint64_t> keys) {
     if (keys.empty()) add({any_key, serial});
     for (const std::uint64_t key : keys) add({key, serial});
   }
 
-  /// True if a removal with a serial in (`after`, `through`] may have selected one of these keys.
+  /// Returns true if a removal with a serial in (`after`, `through`] may have selected one of these
+  /// keys.
   [[nodiscard]] bool selects(std::span<const std::uint64_t> keys, std::uint64_t after,
                              std::uint64_t through) const {
     const auto was_selected = [&](std::uint64_t key) {
@@ -35,7 +38,7 @@ class removal_index {
   }
 
  private:
-  using entry = std::pair<std::uint64_t, std::uint64_t>;  // a key and a serial
+  using entry = std::pair<std::uint64_t, std::uint64_t>;  // A key and a serial.
   static constexpr std::uint64_t any_key = 0;
 
   void add(entry removal) {

@@ -5,7 +5,8 @@
 // operations that have waited. A quiet node sends them at once. This is a token bucket in the form
 // of the generic cell rate algorithm.
 //
-// Longer rounds save nothing if each serves one operation, so they are only for storms.
+// Longer rounds save nothing if each serves one operation. So they are only used in a *storm*,
+// while several operations wait together.
 //
 // Pure. Limits: a message waits at most `round_time_max` times `storm_factor`.
 #pragma once
@@ -21,23 +22,25 @@ namespace gossamer::cluster {
 
 class round_pacer {
  public:
-  /// A quiet node may send so many rounds at once, which is enough for the move of one session.
+  /// A quiet node may send this many rounds at once, which is enough for the move of one session.
   static constexpr int burst_rounds = 5;
-  /// A storm lasts until `storm_time` after so many operations have last waited together.
+  /// A storm begins when this many operations wait together, and ends `storm_time` after they last
+  /// did.
   static constexpr std::size_t storm_operations_min = 3;
   static constexpr milliseconds storm_time{400};
 
   explicit round_pacer(const link_settings& settings) : settings_(settings) {}
 
-  /// Paced messages may go from this time on.
+  /// Returns the time from which paced messages may be sent.
   [[nodiscard]] time_point opens_at() const { return opens_at_; }
 
-  /// So many operations of this node wait for the confirmations of its peers.
+  /// Reports how many operations of this node wait for the confirmations of its peers.
   void set_waiting(std::size_t count, time_point now) {
     if (count >= storm_operations_min) storm_until_ = now + storm_time;
   }
 
-  /// A peer has asked for a barrier. The moves that begin within one round wait together.
+  /// Reports that a peer has asked for a barrier, to move sessions. The moves that begin within one
+  /// round count as operations that wait together.
   void note_move(time_point now) {
     if (now - moves_since_ > settings_.round_time_max) {
       moves_since_ = now;
@@ -46,7 +49,7 @@ class round_pacer {
     set_waiting(++move_count_, now);
   }
 
-  /// Counts the batches that have gone only for paced messages, of a node with so many peers.
+  /// Counts the batches that were sent only for paced messages, and delays the next round for them.
   void sent(std::size_t batch_count, std::size_t peer_count, time_point now) {
     if (batch_count == 0 || peer_count < settings_.paced_peers_min) return;
     const auto peers = static_cast<duration::rep>(peer_count);

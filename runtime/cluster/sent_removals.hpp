@@ -1,4 +1,5 @@
-// This node's latest removals, for peers that return after their hold.
+// Keeps this node's latest *removals*, the commands that make sockets leave rooms or disconnect,
+// for peers that return after their waiting messages were discarded.
 //
 // Such a peer has lost events, but its clients must still lose their rooms. One log serves all
 // peers, so those that never return cost nothing.
@@ -17,9 +18,10 @@ class sent_removals {
  public:
   explicit sent_removals(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
-  /// Serials rise. The record is encoded for `version_max`.
+  /// Stores a removal, encoded for `version_max`. Its `serial` must be higher than all earlier
+  /// ones.
   void add(std::uint64_t serial, bytes record);
-  /// The removals from this serial on, in order.
+  /// Returns the removals from this serial on, in order.
   [[nodiscard]] std::vector<message> from(std::uint64_t serial) const;
 
  private:

@@ -19,25 +19,25 @@
 
 namespace gossamer::cluster {
 
-/// On the links, a name begins with the scope of its server. A scope has no blanks, so the first
-/// one ends it.
+/// On the links, a name begins with the scope of its server and this character. A scope has no
+/// blanks.
 inline constexpr char after_scope = ' ';
 inline constexpr std::size_t service_bytes_max = std::size_t{256} << 20U;
 
 /// Whether another node has a service.
 enum class service_state : std::uint8_t {
-  unknown,      // it has not said yet
-  unsupported,  // its release knows no services and no barriers
+  unknown,      // The node has not listed its services yet.
+  unsupported,  // The node's release knows no services and no barriers.
   absent,
   present,
-  leaving,  // present, but its server stops
+  leaving,  // The node has the service, but its server is stopping.
 };
 
 /// Hashes of a node's zone and host. Nodes that share one of them may fail together.
 struct failure_domain {
   std::uint32_t zone = 0;
   std::uint32_t host = 0;
-  bool is_announced = false;  // Releases up to 0.4 announce none, so their host is their address.
+  bool is_announced = false;  // False for releases up to 0.4, whose address stands for their host.
   bool operator==(const failure_domain&) const = default;
 };
 
@@ -47,38 +47,42 @@ struct roster {
   struct peer {
     node_id id;
     service_state state = service_state::unknown;
-    std::uint64_t first_serial = 0;  // its serial when it met this node; see message.hpp
-    /// The serial of its last removal that may never come here. A service learns of it before any
-    /// later message of that peer is delivered.
+    /// How many broadcasts and removals the peer had sent when it met this node; see message.hpp.
+    std::uint64_t first_serial = 0;
+    /// The serial of the peer's last removal that may never arrive here. A service learns of it
+    /// before any later message of that peer is delivered.
     std::uint64_t missed_removal = 0;
-    std::optional<node_tag> tag{};  // in the ids that it makes
+    std::optional<node_tag> tag{};  // The tag in the ids that the peer makes.
     failure_domain domain{};
-    bool has_original = false;  // See `service::variant_suffix`.
+    /// True if the peer has the original service; see `service::variant_suffix`.
+    bool has_original = false;
     [[nodiscard]] bool serves() const {
       return state == service_state::present || state == service_state::leaving;
     }
     bool operator==(const peer&) const = default;
   };
   node_id self;
-  bool has_joined = false;    // false while it may not have found the cluster, or lacks its name
-  std::vector<peer> peers{};  // by id
+  /// False while this node may not have found the cluster, or another node has its name.
+  bool has_joined = false;
+  std::vector<peer> peers{};  // The peers are sorted by id.
   /// Grows whenever other nodes may have served without this one, or this one without them.
   std::uint64_t merges = 0;
-  /// The other members, which are down or seem to have ended, but may return. Ascending.
+  /// The members that are down or seem to have ended, but may return, sorted by id.
   std::vector<node_id> absent{};
-  /// The last members that have ended, or outlasted their hold, with messages for any node unsent.
+  /// The latest members that had unsent messages for some node when they ended, or when this node
+  /// stopped waiting for them.
   std::vector<node_id> ended_holding{};
   /// How many of the `merges` were pauses of this node.
   std::uint64_t pauses = 0;
   failure_domain domain{};
   /// False while this node hears from fewer than `members_min` members, including itself.
   bool has_quorum = true;
-  /// True if an absent member is still held.
+  /// True if messages still wait for a member in `absent`.
   bool has_held = false;
-  /// True if such a member may be alive, and was not leaving.
+  /// True if messages wait for an absent member that may be alive, and was not leaving.
   bool has_silent = false;
 
-  /// The peer with this id, or null if the roster does not have it.
+  /// Returns the peer with this id, or null if the roster does not have it.
   [[nodiscard]] const peer* find(const node_id& id) const {
     const auto entry = std::ranges::lower_bound(peers, id, {}, &peer::id);
     return entry != peers.end() && entry->id == id ? &*entry : nullptr;
@@ -86,13 +90,14 @@ struct roster {
   [[nodiscard]] bool any(service_state state) const {
     return std::ranges::find(peers, state, &peer::state) != peers.end();
   }
-  /// True if a member stays that has the service, or may have it.
+  /// Returns true if a member stays that has the service, or may have it.
   [[nodiscard]] bool others_stay() const {
     return has_silent || any(service_state::present) || any(service_state::unknown);
   }
   bool operator==(const roster&) const = default;
 };
 
+/// One node's end of a service.
 /// Runs on: the service lane, so it may not wait and may not call the application.
 class service {
  public:
@@ -102,16 +107,17 @@ class service {
   virtual void on_message(const node_id& sender, bytes message) = 0;
   /// Called when messages to or from node `peer_id` are lost.
   virtual void on_lost(const node_id& peer_id) = 0;
-  /// This process has stood still, so other nodes may have served without it. The call comes before
-  /// any message that has waited.
+  /// Called when this process has stood still, so that other nodes may have served without it. The
+  /// call comes before any message that has waited.
   virtual void on_pause() {}
-  /// A part of a large message has arrived here, or at a peer while this service leaves.
+  /// Called when a part of a large message has arrived here, or at a peer while this service
+  /// leaves.
   virtual void on_progress() {}
-  /// True if its messages may go through a third node while a link is broken. They then have no
-  /// order with the sender's events.
+  /// Returns true if the service's messages may go through a third node while a link is broken.
+  /// They then have no order with the sender's events.
   [[nodiscard]] virtual bool is_relayed() const { return false; }
-  /// True if its messages may wait for a round, which suits a service that talks to all nodes. See
-  /// round_pacer.hpp.
+  /// Returns true if the service's messages may wait to share a write, which suits a service that
+  /// talks to all nodes. See round_pacer.hpp.
   [[nodiscard]] virtual bool is_paced() const { return false; }
   /// If not empty, this service replaces the one whose name lacks this suffix. The roster then
   /// shows which peers have that original.
@@ -128,17 +134,19 @@ class service_channel {
   virtual void serve(std::string_view name, const std::shared_ptr<service>& provider) = 0;
   /// Tells the other nodes that the server of this service stops.
   virtual void set_leaving(std::string_view name) = 0;
-  /// Does nothing if `target` is no other member. `message` has at most `service_bytes_max` bytes.
+  /// Sends at most `service_bytes_max` bytes to the service `name` on another node. Does nothing if
+  /// `target` is not another member.
   virtual void send(std::string_view name, const node_id& target, bytes message) = 0;
-  /// The members that may have sockets in the room. Runs on: the service lane.
+  /// Returns the members that may have sockets in the room. Runs on: the service lane.
   [[nodiscard]] virtual std::vector<node_id> nodes_with(std::string_view nsp,
                                                         std::string_view room) = 0;
   /// Converts a time of that member's steady clock to this node's. The result is empty if the time
   /// or the clock is unknown. Runs on: the service lane.
   [[nodiscard]] virtual time_point to_local(const node_id& peer_id, time_point remote) const = 0;
-  /// Calls `on_pause` of all services if that is due. Runs on: the service lane.
+  /// Calls `on_pause` of all services if the process has stood still. Runs on: the service lane.
   virtual void notice_pause() = 0;
-  /// The time after which this process has stood still, unless the service lane runs before.
+  /// Returns the time by which the service lane must run again. If it does not, the process counts
+  /// as having stood still.
   [[nodiscard]] virtual std::shared_ptr<const std::atomic<time_point>> pause_deadline() const = 0;
 };
 

@@ -20,12 +20,12 @@
 
 namespace gossamer::cluster {
 
-/// Which nodes make session ids with which tags.
+/// Which nodes make session ids with which tags. A *tag* is the part of an id that names its node.
 struct tag_owners {
   node_id self;
   std::unordered_set<std::uint32_t> own;
   std::unordered_map<std::uint32_t, std::vector<node_id>> others;
-  time_point met_at{};  // when this node last met another one; its own start at first
+  time_point met_at{};  // When this node last met another node, or else when it started.
 };
 
 class session_channel {
@@ -35,7 +35,8 @@ class session_channel {
    public:
     /// Gets the messages whose names begin with `forward`.
     virtual void receive(const node_id& sender, message content) = 0;
-    /// The node has gone, or messages from and to it may be lost. `tags` shows it already.
+    /// Reports that the node has gone, or that messages from and to it may be lost. `tags` is
+    /// already up to date.
     virtual void lost(const node_id& peer_id) = 0;
     /// Gets the response to `seek`: the other nodes that may have the session.
     virtual void found(std::uint64_t number, std::vector<node_id> nodes) = 0;
@@ -45,12 +46,12 @@ class session_channel {
   };
   virtual ~session_channel() = default;
 
-  /// Messages of other nodes go to `handler` from now on. With null, this returns when no call of
+  /// Sets the receiver for the messages of other nodes. With null, the call waits until no call of
   /// the former receiver runs any more.
   virtual void set_sessions(receiver* handler) = 0;
-  /// True if the cluster has no other members.
+  /// Returns true if the cluster has no other members.
   [[nodiscard]] virtual bool is_alone() const noexcept = 0;
-  /// Which nodes own which tags. Null before the node has started.
+  /// Returns which nodes own which tags, or null before the node has started.
   [[nodiscard]] virtual std::shared_ptr<const tag_owners> tags() const = 0;
 
   /// Publishes that a session whose id has no tag was opened or closed here. `group` names the
@@ -62,7 +63,7 @@ class session_channel {
   /// Sends a message to node `target`, after all that this thread has sent before. A node may send
   /// to itself.
   virtual void send_to(const node_id& target, message content) = 0;
-  /// The bytes of this channel's messages that wait for the link to node `target`.
+  /// Returns the bytes of this channel's messages that wait for the link to node `target`.
   [[nodiscard]] virtual std::size_t backlog_for(const node_id& target) const = 0;
 };
 

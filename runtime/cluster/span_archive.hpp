@@ -31,10 +31,10 @@ class archive_state {
  public:
   explicit archive_state(std::uint8_t version) : version_(version) {}
 
-  /// True if the bytes have the fields that this version added.
+  /// Returns true if the bytes have the fields that this version added.
   [[nodiscard]] bool since(std::uint8_t version) const { return version_ >= version; }
   [[nodiscard]] bool failed() const { return has_failed_; }
-  /// False once any check has failed.
+  /// Makes the archive fail unless the condition holds. Returns false once any check has failed.
   bool check(bool holds) {
     has_failed_ = has_failed_ || !holds;
     return !has_failed_;
@@ -45,7 +45,8 @@ class archive_state {
   bool has_failed_ = false;
 };
 
-/// Only counts bytes until `write_to`, so that a record is written once, into its own memory.
+/// A writer that only counts bytes until `write_to` is called. So a first pass finds the size of a
+/// record, and a second pass writes it into memory of that size.
 class span_writer : public cereal::OutputArchive<span_writer, cereal::AllowEmptyClassElision>,
                     public archive_state {
  public:
@@ -157,7 +158,7 @@ void load(span_reader& reader, Id& id) {
 
 // -- texts and lists ------------------------------------------------------------------------------
 
-/// A `std::string` or `bytes`.
+/// A `std::string` or `bytes` of at most `size_max` bytes, written after its length.
 template <class Text>
 struct text_field {
   Text& value;
@@ -178,8 +179,9 @@ void load(span_reader& reader, text_field<Text>& field) {
   if (reader.check(size <= field.size_max)) field.value = Text(reader.take(size));
 }
 
-/// `field_of(item)` is what the archive gets for an item. `item_bytes_min` is the smallest size of
-/// one, so that a forged count cannot cause a large allocation.
+/// A list, written after its count. `field_of(item)` is what the archive gets for an item.
+/// `item_bytes_min` is the smallest size of an item, so that a forged count cannot cause a large
+/// allocation.
 template <class Item, class FieldOf>
 struct list_field {
   std::vector<Item>& items;

@@ -30,7 +30,8 @@ clock_reading wall_clocks::read(std::uint64_t own_wall, time_point now) const {
   const auto time_of = [&](std::int64_t base) {
     return own_wall + static_cast<std::uint64_t>(base - own_base);
   };
-  // The upper median of all clocks matters only if this node's is below it. Then it is this one.
+  // `bases_` lacks this node's clock. The upper median of all clocks matters only if this node's
+  // clock is below it, and then it has this index.
   const std::int64_t median = bases_[(bases_.size() - 1) / 2].first;
   const auto& farthest = own_base - bases_.front().first > bases_.back().first - own_base
                              ? bases_.front()

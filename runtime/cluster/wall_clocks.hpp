@@ -28,14 +28,15 @@ class wall_clocks {
   void sample(const node_id& member_id, std::uint64_t member_wall, time_point steady_time);
   /// Forgets the members that have ended.
   void keep(const roster& members);
-  /// O(1).
+  /// Returns what the members' clocks show when this node's clock shows `own_wall`. O(1).
   [[nodiscard]] clock_reading read(std::uint64_t own_wall, time_point now) const;
 
-  /// A wall time without the steady time of the same moment. It changes only if the clock is set.
+  /// Returns a wall time minus the steady time of the same moment. This *base* changes only if the
+  /// wall clock is set.
   [[nodiscard]] static std::int64_t base_of(std::uint64_t wall, time_point steady_time);
 
  private:
-  std::vector<std::pair<std::int64_t, node_id>> bases_;  // ascending
+  std::vector<std::pair<std::int64_t, node_id>> bases_;  // The members' bases, in ascending order.
 };
 
 }  // namespace gossamer::cluster

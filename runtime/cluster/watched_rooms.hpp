@@ -39,7 +39,8 @@ class watched_rooms {
     std::int32_t delta = 0;
   };
   using size_function = std::function<std::size_t(const std::string& nsp, const std::string& room)>;
-  /// What has changed since the last call, by `size_of` and by rooms that nobody watches any more.
+  /// Asks `size_of` for each room, and returns the changes since the last call. A room that nobody
+  /// watches any more falls to 0, and is forgotten.
   [[nodiscard]] std::vector<change> compare(time_point now, const size_function& size_of);
 
  private:
@@ -47,7 +48,8 @@ class watched_rooms {
     time_point until;
     std::size_t reported_size = 0;
   };
-  std::map<std::pair<std::string, std::string>, state> rooms_;  // by namespace and name
+  /// The key is a namespace and a room.
+  std::map<std::pair<std::string, std::string>, state> rooms_;
 };
 
 }  // namespace gossamer::cluster

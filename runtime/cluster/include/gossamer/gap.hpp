@@ -9,25 +9,26 @@
 
 namespace gossamer {
 
-/// The numbers are those between nodes.
+/// Why messages were lost. Nodes send these values to each other, so their numbers are fixed.
 enum class gap_cause : std::uint8_t {
-  partition,     // two nodes were apart for longer than the hold time, or before they met
-  unreachable,   // a member had no working link, and has discarded or skipped messages, or ended
-  overflow,      // this node took nothing while the sender's queue was full
-  blocked_lane,  // a handler held a lane of this node while too much waited for it
-  redis,         // the subscription to Redis was lost, and is back
-  refused,       // a message was too large, or too much waited for an actor
-  reset,         // the link to a node of an older release broke
+  partition,     // Two nodes were apart for longer than the hold time, or before they met.
+  unreachable,   // A member had no working link, and has discarded or skipped messages, or ended.
+  overflow,      // This node took nothing while the sender's queue was full.
+  blocked_lane,  // A handler held a lane of this node while too much waited for it.
+  redis,         // The subscription to Redis was lost, and is back.
+  refused,       // A message was too large, or too much waited for an actor.
+  reset,         // The link to a node of an older release broke.
 };
 inline constexpr std::size_t gap_cause_count = 7;
 
-/// The name of the enumerator.
+/// Returns the name of the enumerator.
 [[nodiscard]] std::string_view text(gap_cause cause);
 
 struct gap {
   gap_cause cause = gap_cause::partition;
-  /// The name of the node whose messages are missing. Empty for those from Redis. It is this node
-  /// if a session that has moved here lacks its messages, and an id if this node has never met it.
+  /// The name of the node whose messages are missing, or empty if they came from Redis. It is this
+  /// node's own name if a session that has moved here lacks this node's messages. For a node that
+  /// this node has never met, it is the node's id.
   std::string node;
   /// False if only messages to actors were lost.
   bool affects_clients = true;

@@ -1,4 +1,5 @@
-// Which sockets of a namespace an operation means, by names: the same on every node.
+// Selects the sockets of a namespace for an operation. A selection consists of room names, so it
+// means the same on every node.
 #pragma once
 
 #include <concepts>
@@ -14,10 +15,11 @@ namespace gossamer {
 struct room_names {
   room_names(std::string name) : names{std::move(name)} {}                     // NOLINT
   room_names(std::vector<std::string> several) : names(std::move(several)) {}  // NOLINT
-  /// `{"a", "b"}`. Not an initializer_list, because g++ 12 cannot compile one inside `co_await`.
+  /// Accepts `{"a", "b"}`. This is not an initializer_list, because g++ 12 cannot compile one
+  /// inside `co_await`.
   template <std::convertible_to<std::string_view>... Names>
   room_names(const Names&... several) : names{std::string(several)...} {}  // NOLINT
-  /// An initializer_list with a name.
+  /// Accepts a variable whose type is an initializer_list.
   template <std::same_as<std::initializer_list<std::string>> List>
   room_names(const List& several) : names(several) {}  // NOLINT
   std::vector<std::string> names;
