@@ -33,18 +33,21 @@ class backpressure {
   explicit backpressure(const cluster::link_settings& limits)
       : bytes_max_(limits.queue_bytes_max), headroom_bytes_(limits.headroom_bytes) {}
 
-  /// False if the data must not be sent. Otherwise it counts until `passed_on` or `withdraw`.
+  /// Asks to send data, and may pause the caller's client or lane. Returns false if the data must
+  /// not be sent. Otherwise its bytes count as waiting until `passed_on` or `withdraw`.
   [[nodiscard]] bool admit(std::size_t size_bytes, cluster::priority urgency);
-  /// The data will not be sent after all.
+  /// Stops counting admitted data that will not be sent after all.
   void withdraw(std::size_t size_bytes);
-  /// The data is with the links, and counts until the next `settle`. Runs on: the service lane.
+  /// Reports that admitted data has been given to the links. It counts until the next `settle`.
+  /// Runs on: the service lane.
   void passed_on(std::size_t size_bytes) { passed_bytes_ += size_bytes; }
-  /// `link_bytes` is `cluster::exchange::pressure`. Runs on: the service lane.
+  /// Takes the length of the longest queue (`cluster::exchange::pressure`) at the end of a turn,
+  /// and resumes the sources that may go on. Runs on: the service lane.
   void settle(std::size_t link_bytes, time_point now);
 
-  /// True if data of other threads is refused now.
+  /// Returns true if data of other threads is refused now.
   [[nodiscard]] bool is_full() const { return waiting_bytes() >= bytes_max_; }
-  /// How often a client was charged, a lane was paused, or data was refused.
+  /// Returns how often a client was charged, a lane was paused, or data was refused.
   [[nodiscard]] std::uint64_t slowed() const { return slowed_; }
 
  private:

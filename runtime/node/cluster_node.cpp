@@ -64,7 +64,7 @@ cluster_node::cluster_node(lane_group& lanes, cluster_settings settings,
 // NOLINTNEXTLINE(bugprone-exception-escape): its messages are never valueless variants
 cluster_node::~cluster_node() {
   for (const auto& port : std::exchange(ports_, {})) port->close();
-  network_.reset();  // It may report to the core until it has ended.
+  network_.reset();  // The network may report to the core until it is destroyed.
   signals_->pressure.settle(0, home_.now());
   signals_->pause_deadline = time_point::max();
 }
@@ -239,8 +239,8 @@ void cluster_node::on_message(cluster::exchange_effects::delivery delivery) {
   } else if (callbacks_.message) {
     return callbacks_.message(receipt, std::move(delivery.content));
   }
-  core_.decline(home_.now(), receipt,
-                delivery.content);  // The message is for a server that only other nodes have.
+  // The message is for a server that only other nodes have.
+  core_.decline(home_.now(), receipt, delivery.content);
 }
 
 void cluster_node::on_events(std::span<cluster::arrived_message> events) {
@@ -269,7 +269,7 @@ member_view cluster_node::view_of(const membership::member& peer) const {
     description.dropped += lost->second;
   }
   if (only_emits(peer.record))
-    description.dropped = 0;  // It has no receivers that could miss them.
+    description.dropped = 0;  // An emitter has no receivers that could miss a message.
   return description;
 }
 
@@ -295,8 +295,8 @@ cluster_view cluster_node::view() const {
   snapshot.reached_count = reached.size();
   for (const node_id& id : core_.swim().gone())
     snapshot.members.push_back(view_of(*core_.swim().find(id)));
-  // Of boots that have ended, only the newest one of its name says something, and only if no other
-  // is alive.
+  // A boot that has ended is shown only if it is the newest of its name, and none of that name
+  // lives.
   const auto has_ended = [](const member_view& entry) {
     return entry.state == membership::status::dead || entry.state == membership::status::left;
   };
@@ -336,7 +336,8 @@ void cluster_node::log_member(const membership::notice& notice) {
   if (notice.kind == notice_kind::renewed && std::exchange(has_lacked_name_, false)) {
     line = {log_level::info, "the node with this name has gone, so this node joins again"};
   }
-  // A node without its name forgets the others, which have not left.
+  // A node whose name is taken forgets all members. They have not really left, so nothing is
+  // logged.
   if (core_.swim().name_holder() && notice.kind == notice_kind::left) return;
   home_.log().write(line.level, "cluster: {}", line.text);
 }

@@ -37,21 +37,21 @@ struct node_signals {
 
   backpressure pressure;
   const duration write_interval;
-  /// See `service_channel::pause_deadline`.
+  /// If the service lane has not run by this time, the process counts as having stood still.
   std::atomic<time_point> pause_deadline{time_point::max()};
 };
 
 class cluster_node final : private node_core::listener, private flushable, private timer {
  public:
-  /// What the node's owner hears. None of these may change the node's membership.
+  /// The callbacks of the node's owner. None of them may change the node's membership.
   struct listeners {
     std::function<void(const membership::notice&)> member = [](const auto&) {};
     /// Gets the messages that belong to no server, such as those between actors. Report each one
     /// to `handled`, or decline it. Without this function, all are declined.
     std::function<void(const cluster::receipt&, cluster::message&&)> message{};
-    /// Messages of this member are missing.
+    /// Called when messages of this member are missing.
     std::function<void(const node_id&)> missed = [](const auto&) {};
-    /// `view` may have changed, apart from its counters.
+    /// Called when `view` may have changed, apart from its counters.
     std::function<void()> changed = [] {};
   };
 
@@ -62,11 +62,11 @@ class cluster_node final : private node_core::listener, private flushable, priva
   // NOLINTNEXTLINE(bugprone-exception-escape): its messages are never valueless variants
   ~cluster_node() override;
 
-  /// For calls that change the core: the turn then ends with `node_core::settle`.
+  /// Returns the core for a call that changes it, and makes the turn end with `node_core::settle`.
   [[nodiscard]] node_core& core();
   [[nodiscard]] const node_core& state() const { return core_; }
   [[nodiscard]] const membership::member_record& self() const { return core_.self(); }
-  /// Includes nodes that have left or died lately and have not returned.
+  /// Returns a snapshot of the cluster. It includes nodes that have left or died lately.
   [[nodiscard]] cluster_view view() const;
 
   /// Opens the port of a server, which then gets the messages of its scope. Does nothing if the
@@ -76,7 +76,7 @@ class cluster_node final : private node_core::listener, private flushable, priva
   void detach(const std::shared_ptr<node_port>& port);
   [[nodiscard]] const std::vector<std::shared_ptr<node_port>>& ports() const { return ports_; }
 
-  /// Gives the sender of a message its credit back.
+  /// Reports that a message has been handled, so that its sender may send more.
   void handled(const cluster::receipt& receipt);
   /// Tells all servers that messages of that member are lost on this node.
   void report_gap(const node_id& sender, gap_cause cause, bool affects_clients);
@@ -118,13 +118,14 @@ class cluster_node final : private node_core::listener, private flushable, priva
   std::vector<std::shared_ptr<node_port>> ports_;
 
   std::function<void()> left_;
-  std::map<std::string, std::uint64_t> dropped_;  // by name, over all its boots
+  /// The number of lost messages for each peer's name, over all its boots.
+  std::map<std::string, std::uint64_t> dropped_;
   log_limiter log_limiter_;
-  time_point met_at_;  // see cluster::tag_owners
+  time_point met_at_;  // When this node last met another node.
   bool tags_changed_ = false;
   bool is_settling_ = false;
   bool has_left_ = false;
-  bool has_lacked_name_ = false;  // until it joins again
+  bool has_lacked_name_ = false;  // True from the loss of this node's name until it joins again.
 };
 
 }  // namespace gossamer::node

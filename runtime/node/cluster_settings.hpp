@@ -19,12 +19,13 @@
 namespace gossamer::node {
 
 struct cluster_settings {
-  /// Unique in the cluster. Empty: the machine's name and the port.
+  /// The node's name, unique in the cluster. If empty, it is made of the machine's name and the
+  /// port.
   std::string name;
-  /// For datagrams and links. Port 0: any port that is free for both.
+  /// The address for datagrams and links. Port 0 means any port that is free for both.
   membership::address listen;
-  /// Where the node listens that this one replaces. The two share their name, and this one accepts
-  /// links there too once it is free, so that it stays a seed.
+  /// The address of the node that this node replaces. The two share their name. Once the address is
+  /// free, this node accepts links there too, so that the address stays a seed.
   std::optional<membership::address> predecessor;
   /// Where the others reach this node: `auto`, or an IP address with or without a port.
   std::string advertise = "auto";
@@ -32,11 +33,11 @@ struct cluster_settings {
   std::string label;
   membership::encryption encryption = membership::encryption::off;
   membership::key_ring keys;
-  /// For some of `keys`, another of them: what older releases derive from the same secret. That of
-  /// the primary key takes its place while a node that links with it is a member.
+  /// Maps a key to the key that older releases derive from the same secret. Both are in `keys`. The
+  /// legacy form replaces the primary key while a member links with it.
   std::map<membership::aead_key, membership::aead_key> legacy_keys;
   std::vector<discovery::seed_source> join;
-  /// A folder for `peer_store`. Empty: nothing is remembered.
+  /// The folder in which `peer_store` remembers the members. If empty, nothing is remembered.
   std::string state_dir;
   membership::profile timing;
   /// The protocol versions that this node knows: of membership, and of messages.
@@ -48,16 +49,17 @@ struct cluster_settings {
   std::function<void()> when_unfit;
   /// Whether nodes of releases before TLS get links.
   bool legacy_links = true;
-  /// Of this build, for people.
+  /// The version of this build, which operators see in the list of members.
   std::string version;
   /// The longest search for the cluster; see join_rule.hpp.
   duration join_time = seconds(5);
   /// A node that reaches fewer members, including itself, is unready.
   std::size_t members_min = 1;
-  /// See `cluster::failure_domain`. Without a host, the address counts.
+  /// Nodes with the same zone or host may fail together. An empty `host` stands for the node's
+  /// address.
   std::string zone;
   std::string host;
-  bool only_emits = false;  // See `emitter_metadata`.
+  bool only_emits = false;  // True for a node without clients; see `emitter_metadata`.
   cluster::link_settings link;
   directory::settings rooms;
 };

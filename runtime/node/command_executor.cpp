@@ -59,7 +59,8 @@ void command_executor::execute(commands::outgoing_message& outgoing) {
 
 void command_executor::execute(commands::request& query) {
   if (has_ended_) return;
-  // A confirmation concerns only the nodes that have got the commands.
+  // A count that only confirms earlier commands goes only to the nodes that have got those
+  // commands.
   const auto* const count = std::get_if<cluster::count_sockets>(&query.content);
   const std::vector<node_id> targets =
       count != nullptr && count->only_confirms()
@@ -87,7 +88,7 @@ void command_executor::execute(commands::service_change& change) {
 }
 
 void command_executor::execute(const commands::service_message& outgoing) {
-  // The receiver may ask for a barrier, which is right only if it knows this node's rooms.
+  // The receiver may react by moving sessions, for which it must know this node's current rooms.
   node_->core().flush_interest(service_.now());
   node_->core().services().send(outgoing.name, outgoing.target, outgoing.payload);
 }

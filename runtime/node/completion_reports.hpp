@@ -1,7 +1,8 @@
-// What the lanes have handled of other nodes' messages, until the service lane collects it.
+// Tells the service lane which messages of other nodes the lanes have handled, without waking it
+// for each message.
 //
-// A lane handles the messages of a node in order, so it only notes the last one. Nothing wakes the
-// service lane until much is done, because the reports are needed for credit alone.
+// A lane handles the messages of a node in order, so it only notes the last one. The reports are
+// needed only to let the senders send more, so they may wait until many bytes are done.
 //
 // Runs on: any thread.
 // Limits: a report for each message that the links' windows let in.
@@ -25,7 +26,7 @@ class completion_reports {
 
   explicit completion_reports(std::size_t lanes) : lanes_(lanes) {}
 
-  /// The lane has handled this message, and all earlier ones of its node.
+  /// Reports that the lane has handled this message, and all earlier messages of the same node.
   void add(lane_index lane, const cluster::receipt& receipt) {
     of_lane& reports = lanes_[static_cast<std::size_t>(lane)];
     const std::lock_guard lock(reports.mutex);
@@ -38,7 +39,7 @@ class completion_reports {
     }
   }
 
-  /// All lanes are done with the message. True if `collect` should run now.
+  /// Reports that all lanes are done with the message. Returns true if `collect` should run now.
   [[nodiscard]] bool add_finished(const cluster::receipt& receipt) {
     const std::size_t size = receipt.size_bytes;
     (void)finished_.push(cluster::receipt(receipt));
@@ -68,11 +69,11 @@ class completion_reports {
  private:
   struct alignas(64) of_lane {
     std::mutex mutex;
-    std::vector<cluster::receipt> last;  // one for each node
+    std::vector<cluster::receipt> last;  // The last handled message of each node.
   };
 
   std::vector<of_lane> lanes_;
-  std::atomic<cluster::lane_set> reporting_{0};  // lanes whose `last` is not empty
+  std::atomic<cluster::lane_set> reporting_{0};  // Lanes whose `last` is not empty.
   handoff_queue<cluster::receipt> finished_;
   std::atomic<std::size_t> finished_bytes_{0};
   std::vector<cluster::receipt> collected_;

@@ -6,7 +6,7 @@ namespace gossamer::node {
 
 bool deferred_commands::must_defer(const port_command& command, bool is_joining) const {
   if (empty() && !is_joining) return false;
-  // Volatile events and barriers only keep their place among the others.
+  // Volatile events and barriers need not wait for the join, but must not overtake what waits.
   if (const auto* const outgoing = std::get_if<commands::outgoing_message>(&command)) {
     return !empty() || retention_of(outgoing->content) == cluster::retention::held;
   }

@@ -103,7 +103,7 @@ void gap_detector::filtered(time_point now, std::span<const directory::room_key>
 }
 
 void gap_detector::heard_interest(time_point now, const node_id& sender, time_point issued_at) {
-  // This covers the wait of a join for its publication, and the error of the converted time.
+  // The margin covers the wait of a join for its publication, and the error of the converted time.
   constexpr milliseconds margin{100};
   // An older release sends no times, and holds no events.
   if (issued_at == time_point{}) return;
@@ -144,7 +144,7 @@ bool gap_detector::had_joined(time_point now, const node_id& sender,
 
 // -- sources that end -----------------------------------------------------------------------------
 
-/// Each member may pass on the same end.
+/// Reports the gap of an ended source only once, although each member may pass on the same end.
 void gap_detector::report_ended(const node_id& source) {
   if (std::ranges::count(ended_, source) != 0) return;
   if (ended_.size() == ended_max) ended_.pop_front();
@@ -155,10 +155,10 @@ void gap_detector::report_ended(const node_id& source) {
 void gap_detector::abandoned_by(time_point now, const member_record& source) {
   if (has_unsent_for(source.metadata, core_.self().id)) report_ended(source.id);
   if (core_.exchange().is_up(source.id)) return;
-  // Its messages for another node may be those of a session that has moved here.
+  // The source's unsent messages for another node may be for a session that has moved here.
   if (has_unsent(source.metadata)) core_.services().ended_holding(source.id);
   const cluster::source_ended notice{source.id, core_.exchange().incoming(source.id) == nullptr};
-  // The exchange remembers a limited number of members that are down.
+  // The exchange remembers a limited number of members that are down. The maps here follow it.
   const auto is_forgotten = [this](const auto& entry) {
     return core_.exchange().incoming(entry.first) == nullptr;
   };

@@ -1,5 +1,6 @@
-// Finds the gaps that the numbers of a link cannot show, because the messages never entered the
-// link or their source has ended.
+// Finds the *gaps*, the losses of messages, that the numbers of a link cannot show, because the
+// messages never entered the link or their source has ended. A *serial* numbers this node's
+// broadcasts and removals; see runtime/cluster/message.hpp.
 //
 // - Two nodes meet late. Each says when it last published (`earlier_events`), which is a gap for a
 //   node that had clients by then.
@@ -46,35 +47,39 @@ class gap_detector {
   // What happens on this node.
   void client_arrived(time_point now) { first_client_at_ = std::min(first_client_at_, now); }
   void published(time_point time) { published_at_ = std::max(published_at_, time); }
-  /// Gives a held message its serial, if it has one. See `node_core::publish` for `removed`.
+  /// Gives a message the next serial, if its type has one. `is_filtered` says that some members do
+  /// not get it. `removed` has the keys of the rooms that a removal selects.
   void count(cluster::message& message, bool is_filtered, std::span<const std::uint64_t> removed);
   [[nodiscard]] std::uint64_t serial() const { return serial_; }
-  /// The last counted message, which is for these rooms, has gone only to the nodes `targets`.
+  /// Records that the last counted message, which is for these rooms, has gone only to `targets`.
   void filtered(time_point now, std::span<const directory::room_key> rooms,
                 std::span<const node_id> targets);
 
   // What happens to peers.
-  /// The peer is new, or was down.
+  /// Call it when a peer is new, or was down. A new peer is told when this node last published.
   void met(time_point now, const node_id& peer_id);
-  /// Messages for the peer were given up.
+  /// Records that messages for the peer were given up.
   void discarded(const node_id& target);
-  /// A frame of the peer's directory has arrived. Call it before the directory answers.
+  /// Call it when a frame of the peer's room directory has arrived, before the directory answers.
   void heard_interest(time_point now, const node_id& sender, time_point issued_at);
-  /// Joins of the peer may be on their way. Call it before the directory asks for them.
+  /// Tells the peer which rooms' events it did not get, because its joins may still be on their
+  /// way. Call it before the directory asks for those joins.
   void report_skipped(time_point now, const node_id& target);
-  /// The peer will not send what it holds: it has ended, or its hold is over.
+  /// Reports the gaps that a peer leaves which will not send its waiting messages, because it has
+  /// ended or was unreachable for the whole hold time.
   void abandoned_by(time_point now, const membership::member_record& source);
-  /// The peer was replaced while it could not tell this node what it held.
+  /// Records that a peer was replaced while it could not tell this node of its unsent messages.
   void ended_silently(const membership::member_record& record);
   /// Call it when the link to the peer has begun to work.
   void linked(const node_id& id);
-  /// Call it for each message. False if the message is not for the detector.
+  /// Handles a message of a peer. Returns false if the message is not for the detector.
   bool receive(time_point now, const node_id& sender, const cluster::message& message);
-  /// `sender` may be this node. Its sessions then count as lacking all messages so far.
+  /// Returns whether the sessions of a query may have missed messages of this node. `sender` may be
+  /// this node, whose sessions then count as lacking all messages so far.
   [[nodiscard]] cluster::cursor_answer answer(const node_id& sender,
                                               const cluster::cursor_query& query) const;
 
-  /// The gaps that were found since the last call.
+  /// Returns the gaps that were found since the last call.
   [[nodiscard]] std::vector<cluster::link_notice> take() { return std::exchange(gaps_, {}); }
 
  private:
@@ -83,7 +88,7 @@ class gap_detector {
   struct filtered_event {
     std::uint64_t room = 0;
     time_point issued_at;
-    boost::container::small_vector<std::uint32_t, 2> targets;  // the low bits of the ids
+    boost::container::small_vector<std::uint32_t, 2> targets;  // The low bits of the nodes' ids.
     std::uint64_t first_serial = 0;
     std::uint64_t last_serial = 0;
   };
@@ -101,13 +106,14 @@ class gap_detector {
   // A peer's joins up to this time have arrived, or the skipped rooms are reported.
   std::map<node_id, time_point> known_until_;
   std::uint64_t serial_ = 0;
-  std::uint64_t forgotten_serial_ = 0;  // the last one that has left `filtered_`
-  serial_set unfiltered_;               // broadcasts that went to all peers
+  std::uint64_t forgotten_serial_ = 0;  // The last serial that has left `filtered_`.
+  serial_set unfiltered_;               // The serials of the broadcasts that went to all peers.
   cluster::removal_index removals_;
   // A peer gets all that was sent to it after this serial.
   std::map<node_id, std::uint64_t> complete_after_;
-  std::deque<node_id> ended_;               // sources whose gap is reported
-  std::deque<std::string> silently_ended_;  // names, until their next boot is linked
+  std::deque<node_id> ended_;  // The ended sources whose gap has been reported.
+  /// The names given to `ended_silently`, until their next boot is linked.
+  std::deque<std::string> silently_ended_;
   std::vector<cluster::link_notice> gaps_;
 };
 

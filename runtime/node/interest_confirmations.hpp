@@ -27,7 +27,7 @@ class interest_confirmations {
                   [owner](const caller& waiter) { return waiter.requester.owner == owner; });
   }
   [[nodiscard]] bool has_unasked() const { return !waiting_.empty() && !waiting_.back().head; }
-  /// The peers have been asked to confirm the directory up to this change.
+  /// Records for all new callers that the peers were asked to confirm the changes up to `head`.
   void set_asked(std::uint64_t head) {
     for (auto waiter = waiting_.rbegin(); waiter != waiting_.rend() && !waiter->head; ++waiter)
       waiter->head = head;
@@ -57,7 +57,8 @@ class interest_confirmations {
 
  private:
   struct caller {
-    std::optional<std::uint64_t> head;  // It is empty until the peers have been asked.
+    /// The change to be confirmed; empty until the peers are asked.
+    std::optional<std::uint64_t> head;
     time_point until;
     cluster::requester<names> requester;
   };

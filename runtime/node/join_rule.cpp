@@ -40,14 +40,15 @@ bool join_rule::is_linked_to_all(const membership::swim& members, const cluster:
     if (list == lists_.end()) return false;
     has_joined_member |= list->second.has_joined;
   }
-  // This takes the square of the members, so it comes last.
+  // This check is quadratic in the number of members, so it comes last.
   return has_joined_member && std::ranges::all_of(lists_, [&](const auto& entry) {
            return refusing.contains(entry.first) || !links.is_up(entry.first) ||
                   std::ranges::all_of(entry.second.members, is_known);
          });
 }
 
-// A member that leaves or is suspect may be gone before the receiver hears of it.
+// The list omits members that leave or are suspect, which may be gone before the receiver hears of
+// them.
 cluster::member_list join_rule::own_list(const membership::swim& members) const {
   cluster::member_list list{has_joined_, {}};
   if (!has_joined_) return list;

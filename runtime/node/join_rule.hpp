@@ -30,15 +30,18 @@ class join_rule {
       : search_time_(search_time), search_until_(has_seeds ? now + search_time : now) {}
 
   void hear(const node_id& sender, cluster::member_list list);
-  /// Members in `refusing` refuse connections, and are not awaited.
+  /// Decides again whether the node has joined. Members in `refusing` refuse connections, and are
+  /// not awaited.
   void update(const membership::swim& members, const cluster::exchange& links,
               const std::set<node_id>& refusing, time_point now);
 
   [[nodiscard]] bool has_joined() const { return has_joined_; }
-  /// True while the node searches for its cluster, at most until the time that `wake` returns.
+  /// Returns true while the node searches for its cluster, at most until the time that `wake`
+  /// returns.
   [[nodiscard]] bool is_joining() const { return search_until_.has_value(); }
   [[nodiscard]] time_point wake() const { return search_until_.value_or(time_point::max()); }
-  /// What this node tells each new peer: whether it has joined and, if so, the members to await.
+  /// Returns what this node tells each new peer: whether it has joined and, if so, the members to
+  /// await.
   [[nodiscard]] cluster::member_list own_list(const membership::swim& members) const;
 
  private:
@@ -48,7 +51,8 @@ class join_rule {
 
   const duration search_time_;
   std::optional<time_point> search_until_;
-  std::map<node_id, cluster::member_list> lists_;  // until the node has joined
+  /// The peers' lists, kept until this node has joined.
+  std::map<node_id, cluster::member_list> lists_;
   bool has_joined_ = false;
 };
 

@@ -35,7 +35,7 @@ void lane_pulse::on_timer(time_point now) {
     const bool owes_token = last < posted_[i];
     if (owes_token && now - last > dead_after_ && !new_state.dead)
       new_state.dead = lanes_.at(i).index();
-    // One token at a time, so that a lane that is stalled does not collect them.
+    // A lane gets one token at a time, so that tokens do not pile up on a stalled lane.
     if (last >= posted_[i]) send_token(i, now);
   }
   if (new_state.fresh == state_.fresh && new_state.dead == state_.dead) return;

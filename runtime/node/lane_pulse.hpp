@@ -32,10 +32,10 @@ class lane_pulse final : private timer {
   lane_pulse(lane_group& lanes, duration dead_after, std::function<void(const state&)> on_change);
 
  private:
-  // Shared with tokens that are still in a queue when this object ends.
+  // The tokens share this state, because some may still be in a queue when the pulse is destroyed.
   struct turns {
     explicit turns(std::size_t lanes) : last(lanes) {}
-    std::vector<std::atomic<time_point::rep>> last;  // when a token ran on each lane
+    std::vector<std::atomic<time_point::rep>> last;  // When a token last ran on each lane.
   };
   void on_timer(time_point now) override;
   void reset(time_point now);
@@ -45,7 +45,7 @@ class lane_pulse final : private timer {
   duration dead_after_;
   std::function<void(const state&)> on_change_;
   std::shared_ptr<turns> turns_;
-  std::vector<time_point> posted_;  // the last token of each lane
+  std::vector<time_point> posted_;  // When each lane was last sent a token.
   time_point due_;
   state state_;
 };

@@ -15,10 +15,11 @@ struct log_line {
   std::string text;
 };
 
-/// Names of other nodes are in the text, with `?` for control characters.
+/// Returns the line for a change. Control characters in the names of other nodes become `?`.
 [[nodiscard]] log_line log_line_of(const membership::notice& change);
 
-/// `2 h`, `90 s`: whole hours from two hours on, whole minutes from two minutes on.
+/// Formats a time such as `2 h` or `90 s`: in whole hours from two hours on, and in whole minutes
+/// from two minutes on.
 [[nodiscard]] std::string rough_time(seconds time);
 
 }  // namespace gossamer::node

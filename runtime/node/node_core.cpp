@@ -25,7 +25,7 @@ membership::settings membership_settings(const core_settings& settings) {
   return adjusted;
 }
 
-/// What the directory knows of a member must outlast the member's hold.
+/// Lengthens the directory's times, so that it remembers a member while messages wait for it.
 directory::settings directory_settings(const core_settings& settings) {
   auto adjusted = settings.rooms;
   const duration hold =
@@ -198,12 +198,12 @@ void node_core::on_gone(time_point now, const membership::notice& notice) {
   const bool was_down = exchange_.incoming(peer_id) != nullptr && !exchange_.is_up(peer_id);
   if (notice.kind == notice_kind::replaced && (was_down || exchange_.is_held(peer_id)))
     gaps_.ended_silently(notice.subject);
-  // It may have served behind a partition until its end.
+  // The member may have served behind a partition until its end.
   if (taken_over_.erase(peer_id) != 0 || was_down) services_.merged();
   exchange_.member_gone(peer_id);
   metadata_.remove_unlinked(peer_id);
   refusing_.erase(peer_id);
-  // A node without its name forgets the others, which have not ended.
+  // A node whose name is taken forgets all members. They have not ended, so they leave no gap.
   if (!swim_.name_holder()) gaps_.abandoned_by(now, notice.subject);
 }
 
@@ -257,7 +257,7 @@ void node_core::send_member_list(time_point now, std::span<const node_id> target
 
 void node_core::receive_batch(time_point now, const node_id& sender, const node_id& target,
                               std::string_view batch) {
-  if (target != self().id) return;  // for an earlier boot
+  if (target != self().id) return;  // The batch is for an earlier boot of this node.
   const error_code error = exchange_.receive(sender, batch, now);
   if (error == cluster::errc::unknown_peer) return;
   if (refusing_.erase(sender) != 0) update_ended(sender);
@@ -317,7 +317,7 @@ void node_core::on_link(time_point now, const cluster::link_notice& notice) {
       if (is_live) break;
       taken_over_.erase(notice.peer);
       refusing_.erase(notice.peer);
-      services_.merged();  // It may have served behind a partition, and ended there.
+      services_.merged();  // The member may have served behind a partition, and ended there.
       break;
     case link_event::discarded: gaps_.discarded(notice.peer); [[fallthrough]];
     case link_event::reset:
@@ -424,7 +424,7 @@ error_code node_core::send(time_point now, std::span<const node_id> targets,
   for (const auto& [id, error] : exchange_.send(targets, message, urgency, now)) {
     if (error != cluster::errc::too_large && error != cluster::errc::malformed) continue;
     unsent = error;
-    // The requester of a response gets a refusal instead.
+    // A request or an answer needs no gap, because its requester gets a refusal instead.
     if (urgency == cluster::priority::optional || refusal_of(message, {})) continue;
     (void)exchange_.send(id, cluster::gap_marker{}, cluster::priority::control, now);
   }
@@ -468,7 +468,8 @@ void node_core::execute(time_point now, const directory::actions& orders) {
     // A frame without a deadline has no time either, or the peer would take its wait for a fault.
     const time_point issued_at = order.deadline == time_point::max() ? time_point{} : now;
     const cluster::layer_message frame{cluster::layer::directory, order.frame, issued_at};
-    // It fails only for a node that is no member, or that can read nothing of this one.
+    // Sending fails only for a node that is no member, or that has no version in common with this
+    // node.
     (void)exchange_.send_by(order.to, frame, order.deadline, now);
   }
   listener_.on_directory(orders);

@@ -8,6 +8,9 @@
 // Pure: the driver reports what happens and the time, and gets the results through `transport` and
 // `listener`. It calls `settle` at the end of each turn, and `tick` at `wake`.
 //
+// A member is *held* while it is down or lacks a link, and messages wait for it. A *gap* is the
+// report that messages are lost. A node's *interest* is the set of rooms in which it has members.
+//
 // The rules between the parts:
 // - the exchange learns of a new member before the directory, and of a lost one after it;
 // - the directory's frames are messages like any other, and each message names the change of the
@@ -48,7 +51,7 @@ struct core_settings {
   bool filters_by_room = true;
   /// The longest search for the cluster; see join_rule.hpp.
   duration join_time = seconds(5);
-  /// See `roster::has_quorum`.
+  /// The services have a quorum while the node hears from this many members, including itself.
   std::size_t members_min = 1;
 };
 
@@ -59,33 +62,35 @@ class node_core {
    public:
     /// Sends the datagrams, and the packets for links.
     virtual void transmit(const membership::actions& orders) = 0;
-    /// The batch may be lost if there is no link.
+    /// Sends a batch of messages. The batch may be lost if there is no link.
     virtual void transmit(const membership::member_record& target,
                           const cluster::batch_parts& batch) = 0;
     /// Closes the connection to this member, and reports that with `link_broken`. `error` is empty
-    /// if it was silent.
+    /// if the reason is that the connection was silent.
     virtual void close_link(const membership::member_record& target, error_code error) = 0;
 
    protected:
     ~transport() = default;
   };
 
-  /// Its functions may call the core, except `settle`, and except those that change membership.
+  /// Gets the results of the core. Its functions may call the core, except `settle` and the
+  /// functions that change membership.
   class listener {
    public:
-    /// The directory and the exchange know of the change already.
+    /// Reports a change of membership, which the directory and the exchange already know.
     virtual void on_member(const membership::notice& notice) = 0;
-    /// The core has sent the frames.
+    /// Reports the actions of the directory, whose frames the core has already sent.
     virtual void on_directory(const directory::actions& done) = 0;
     virtual void on_link(const cluster::link_notice& notice) = 0;
-    /// This member has gone, or messages to or from it are lost, so its streams cannot continue.
+    /// Reports that a member has gone, or that messages to or from it are lost, so its streams must
+    /// end.
     virtual void on_lost(const node_id& peer_id) = 0;
-    /// No server of this member has the scope of one here. Called once for each member.
+    /// Reports, once for each member, that none of its servers has the scope of a server here.
     virtual void on_other_scope(const node_id& /*who*/, std::string_view /*its_scope*/) {}
     /// Gets the messages that are neither for the directory nor for a service. Report each one to
     /// the exchange when it is consumed.
     virtual void on_message(cluster::exchange_effects::delivery delivery) = 0;
-    /// The same for consecutive broadcasts of one node to one namespace.
+    /// Works like `on_message`, for consecutive broadcasts of one node to one namespace.
     virtual void on_events(std::span<cluster::arrived_message> events) {
       for (auto& event : events) on_message(std::move(event));
     }
@@ -103,38 +108,38 @@ class node_core {
   void set_seeds(time_point now, std::vector<membership::address> seeds);
   void set_unwell(time_point now, bool is_unwell);
   void drain(time_point now);
-  /// For a node that will leave: true if it is useless to wait any longer for the confirmation of
-  /// what was sent before the first call.
+  /// Call it repeatedly before `leave`. Returns true when the messages from before the first call
+  /// are confirmed, or their receivers cannot be reached.
   [[nodiscard]] bool has_flushed();
-  /// Members that have not confirmed these messages get a gap. To tell them delays the goodbye by
-  /// three rounds of gossip.
+  /// Says goodbye to the cluster. Members that have not confirmed the last messages get a gap.
+  /// Telling them delays the goodbye by three rounds of gossip.
   void leave(time_point now);
 
   // What arrives.
   void receive_packet(time_point now, const membership::address& source, std::string_view packet,
                       membership::channel channel);
-  /// `sender` and `target` are the boots that the link frame names.
+  /// Takes a batch from a link. `sender` and `target` are the ids that the link frame names.
   void receive_batch(time_point now, const node_id& sender, const node_id& target,
                      std::string_view batch);
 
-  // The link to the node at this address.
+  // Events of the link to the node at `endpoint`.
   void link_opened(time_point now, const membership::address& endpoint);
-  /// Something has arrived, and all lanes of that node had turned lately.
+  /// Reports a sign of life: bytes have arrived, and no lane of that node was stalled.
   void link_alive(time_point now, const membership::address& endpoint);
-  /// See `cluster::exchange::transferred`.
+  /// Reports that bytes move on the connection; see `cluster::exchange::transferred`.
   void link_transferred(time_point now, const membership::address& endpoint, bool incoming,
                         bool outgoing);
   void link_broken(time_point now, const membership::address& endpoint);
-  /// Its machine refuses connections, so the process has ended.
+  /// Reports that the node's machine refuses connections, so its process has ended.
   void link_refused(time_point now, const membership::address& endpoint);
 
   // This node's rooms.
   void change_interest(time_point now, const directory::room_key& room, directory::joiner kind,
                        bool joined);
-  /// Tells the members of the changes at once. After many calls in 10 ms, and between the rounds of
-  /// a busy node, the rest is told together.
+  /// Sends the changes of this node's rooms at once. After many calls in 10 ms, or while a busy
+  /// node paces its writes, the changes wait and are sent together.
   void publish_interest(time_point now);
-  /// Sends all changes ahead of the next message.
+  /// Sends all changes of this node's rooms ahead of the next message.
   void flush_interest(time_point now);
   /// Calls the requester when all living members have confirmed this node's rooms, or after a
   /// second, with the names of those that have not. Held members are named without a wait.
@@ -142,13 +147,12 @@ class node_core {
 
   // Messages to members.
   [[nodiscard]] std::vector<node_id> others() const { return selector_.others(); }
-  /// The members that may have any of these rooms, or all if there are no rooms. Publishes this
-  /// node's own rooms first.
+  /// Returns the members that may have any of these rooms, or all if there are no rooms. Publishes
+  /// this node's own rooms first.
   [[nodiscard]] std::vector<node_id> interested(time_point now,
                                                 std::span<const directory::room_key> rooms);
-  /// The targets of a request: the `interested` members, and those that may not know of this node's
-  /// recent join of these rooms, or with `follows_join` of any room. So if two nodes each join and
-  /// then ask, at least one finds the other.
+  /// Returns the targets of a request for these rooms; see `target_selector::to_ask`. Publishes
+  /// this node's own rooms first.
   [[nodiscard]] std::vector<node_id> to_ask(time_point now,
                                             std::span<const directory::room_key> rooms,
                                             bool follows_join);
@@ -169,8 +173,8 @@ class node_core {
   /// Destroys the requesters of this owner, without calling them.
   void abandon(const void* owner);
 
-  /// Membership only acts if `datagrams_read`: after a pause, the answers of others must count
-  /// before any member is suspected.
+  /// Runs the timers. Membership only acts if `datagrams_read`: after a pause, the answers that
+  /// have waited must count before any member is suspected.
   void tick(time_point now, std::uint64_t wall_microseconds, bool datagrams_read = true);
   /// Tells the services once if this node was paused. `tick` and `settle` do that too.
   void notice_pause(time_point now);
@@ -193,34 +197,35 @@ class node_core {
   [[nodiscard]] const service_hub& services() const { return services_; }
   [[nodiscard]] const membership::swim& swim() const { return swim_; }
   [[nodiscard]] const membership::member_record& self() const { return swim_.self(); }
-  /// Null if no member has this address.
+  /// Returns the living member with this address, or null.
   [[nodiscard]] const membership::member* living_at(const membership::address& endpoint) const;
 
-  /// `peer_id` may be this node. The result is the id as text if the node is unknown.
+  /// Returns the name of a node, which may be this node, or its id as text if it is unknown.
   [[nodiscard]] std::string name_of(const node_id& peer_id) const;
 
-  /// The verdict of join_rule.hpp at the last `settle`. Readiness, key owners and services follow
-  /// it.
+  /// Returns the verdict of join_rule.hpp at the last `settle`. Readiness, key owners and services
+  /// follow it.
   [[nodiscard]] bool has_joined() const { return join_rule_.has_joined(); }
   [[nodiscard]] bool is_joining() const { return join_rule_.is_joining(); }
-  /// True if there is no node to which a message could go, now or later.
+  /// Returns true if there is no node to which a message could go, now or later.
   [[nodiscard]] bool is_alone() const {
     return swim_.live().empty() && exchange_.absent().empty() && !is_joining();
   }
-  /// The names of the held members whose process may be alive.
+  /// Returns the names of the held members whose process may be alive.
   [[nodiscard]] std::vector<std::string> missing() const;
-  /// The held members that the services do without, because they are down or seem to have ended.
+  /// Returns the held members that the services do without, because they are down or seem to have
+  /// ended.
   [[nodiscard]] const std::set<node_id>& taken_over() const { return taken_over_; }
-  /// The living members whose link is missing.
+  /// Returns the living members whose link is missing.
   [[nodiscard]] const std::set<node_id>& unlinked() const { return metadata_.unlinked(); }
-  /// The unreachable member because of which this node must be unready, or null. See
+  /// Returns the unreachable member because of which this node must be unready, or null. See
   /// partial_partition.hpp.
   [[nodiscard]] const membership::member* yields() const;
-  /// True for a member that answers no probes, and whose machine refuses connections.
+  /// Returns true for a member that answers no probes, and whose machine refuses connections.
   [[nodiscard]] bool has_ended(const membership::member& peer) const {
     return peer.state != membership::status::alive && refusing_.contains(peer.record.id);
   }
-  /// Grows when others may have taken this node for dead.
+  /// Returns a count that grows when other nodes may have taken this node for dead.
   [[nodiscard]] std::uint64_t refutations() const {
     return self().incarnation - metadata_.own_updates();
   }
@@ -259,16 +264,16 @@ class node_core {
   interest_confirmations confirmations_;
   time_point publishing_since_ = time_point::min();
   int publications_since_ = 0;
-  bool interest_changed_ = false;  // since it was last published
+  bool interest_changed_ = false;  // True if the rooms have changed since the last flush.
 
-  std::set<node_id> refusing_;  // members whose process has ended
+  std::set<node_id> refusing_;  // The members whose machines refuse connections.
   std::set<node_id> taken_over_;
   std::optional<final_messages> final_messages_;  // Empty until this node begins to leave.
   time_point swim_wake_ = time_point::max();
   time_point directory_wake_ = time_point::max();
   time_point leave_at_ = time_point::max();
   time_point reconcile_at_ = time_point::max();
-  time_point noticed_pause_ = time_point::max();  // the last pause deadline that has passed
+  time_point noticed_pause_ = time_point::max();  // The last pause deadline that has passed.
 };
 
 }  // namespace gossamer::node

@@ -17,14 +17,15 @@ namespace gossamer::node {
 
 inline constexpr std::size_t unsent_named_max = 32;
 
-/// `unlinked`: the number of members without a link. `unsent`: the members that have a gap if this
-/// node ends now; more than `unsent_named_max` are written as all members.
+/// Returns the whole text. `unlinked` is the number of members without a link. `unsent` has the
+/// members that lose messages if this node ends now. More than `unsent_named_max` are written as
+/// "all members".
 [[nodiscard]] std::string metadata_of(std::string_view version, std::size_t unlinked,
                                       std::span<const node_id> unsent = {});
-/// What follows the `version` to announce a zone and a host. Both may be empty.
+/// Returns what follows the `version` to announce a zone and a host. Both may be empty.
 [[nodiscard]] std::string domain_metadata(std::string_view zone, std::string_view host);
 [[nodiscard]] cluster::failure_domain domain_of(const membership::member_record& node);
-/// The `version` of a node that starts beside its predecessor.
+/// Marks the `version` of a node that starts beside the node which it replaces.
 [[nodiscard]] std::string as_replacement(std::string_view version);
 [[nodiscard]] bool is_replacement(std::string_view metadata);
 [[nodiscard]] std::string_view version_in(std::string_view metadata);

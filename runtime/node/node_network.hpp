@@ -32,9 +32,9 @@ class node_network : public node_core::transport {
   virtual void start(cluster_node& owner) = 0;
 
   [[nodiscard]] virtual std::uint64_t wall_microseconds() const = 0;
-  /// Reports the datagrams that wait. False if some are left for a later turn.
+  /// Passes the waiting datagrams to the core. Returns false if some are left for a later turn.
   [[nodiscard]] virtual bool read_datagrams() = 0;
-  /// The member at this address has come or gone.
+  /// Reports that the member at this address has come or gone.
   virtual void member_changed(const membership::address& endpoint) = 0;
   /// Reports whether all lanes have turned lately, and whether one counts as dead.
   virtual void lanes_changed(bool all_turn, bool one_is_dead) = 0;

@@ -18,7 +18,8 @@ using directory::room_key;
 
 namespace {
 
-/// Such a message is worth a wake-up, and many of them would fill the queue within one turn.
+/// A message of this size wakes the service lane at once, because many such messages would fill the
+/// queue within one turn.
 constexpr std::size_t urgent_message_bytes = 16U << 10U;
 
 bool caller_has_joined() {
@@ -216,7 +217,7 @@ void node_port::open(cluster_node& node) {
 
 void node_port::close() {
   queue_.close();
-  // What was said before the end is sent, e.g. that a session is unknown.
+  // Commands from before the end still run, such as the answer that a session is unknown.
   while (node_ != nullptr && (next_ < commands_.size() || take_commands())) {
     execute_until(commands_.size());
   }
@@ -236,7 +237,7 @@ bool node_port::is_idle() const {
 
 void node_port::follow_node() {
   const bool is_alone = node_->state().is_alone();
-  if (alone_ != is_alone) alone_ = is_alone;  // All lanes read it, so it is seldom written.
+  if (alone_ != is_alone) alone_ = is_alone;  // All lanes read the flag, so it is seldom written.
   if (!awaits_join() || node_->state().is_joining()) return;
   (void)service_->post([self = shared_from_this()] { self->execute_deferred(); });
 }
@@ -336,8 +337,9 @@ cluster::lane_set node_port::assign(const cluster::receipt& receipt, cluster::la
                                                service_->now(), receipt.count);
 }
 
-/// Interest comes first, because all of it must be published before the messages. It does no harm
-/// that some of it is younger than they are.
+/// Takes the queued commands, and returns false if there are none. The changes of rooms run at
+/// once, because they must be published before the messages. It does no harm that some changes
+/// overtake older messages.
 bool node_port::take_commands() {
   if (signals_->write_interval != duration::zero()) may_space_ = true;
   queue_.take(commands_);
@@ -372,15 +374,16 @@ void node_port::execute_until(std::size_t end) {
   if (backlogs_.has_waiting()) arm_timer();
 }
 
-/// A part of the commands in each turn, because the node has other work.
+/// Executes at most `commands_per_turn` commands, because the node has other work, and schedules
+/// the next run.
 void node_port::run() {
-  if (node_ == nullptr) return;  // `open` calls it
+  if (node_ == nullptr) return;  // `open` will call this function again.
   if (next_ < commands_.size() || take_commands()) {
     execute_until(std::min(commands_.size(), next_ + commands_per_turn));
   }
   const bool has_rest = next_ < commands_.size();
   if (!has_rest) {
-    commands_.clear();  // frees their events
+    commands_.clear();  // This frees the events in the commands.
     next_ = 0;
   }
   if (!has_rest && std::exchange(has_executed_event_, false) && may_space_)
@@ -389,7 +392,8 @@ void node_port::run() {
   (void)service_->post([self = shared_from_this()] { self->run(); });
 }
 
-/// Meanwhile the queue counts as scheduled, so an event wakes nobody.
+/// Runs again after `write_interval`. Meanwhile the queue counts as scheduled, so an event wakes
+/// nobody.
 void node_port::run_after_interval() {
   if (std::exchange(awaits_interval_, true)) return;
   service_->call_at(service_->now() + signals_->write_interval, [self = shared_from_this()] {
@@ -434,8 +438,8 @@ void node_port::execute(commands::outgoing_message& outgoing) {
 }
 
 void node_port::execute(commands::direct_message& direct) {
-  // The answers to these are right only if their sender knows this node's rooms. And who has found
-  // sockets may emit to their rooms next.
+  // The target must know this node's rooms before it answers a barrier request or a cursor query.
+  // It must also know them when it gets found sockets, because it may emit to their rooms next.
   if (std::holds_alternative<cluster::barrier_request>(direct.content) ||
       std::holds_alternative<cluster::sockets_found>(direct.content) ||
       std::holds_alternative<cluster::cursor_query>(direct.content)) {
@@ -493,7 +497,7 @@ void node_port::arm_timer() {
   const auto retry = backlogs_.has_waiting() || unhandled_ != 0 ? service_->now() + poll_interval
                                                                 : time_point::max();
   const auto due = std::min(watching_.wake(service_->now()), retry);
-  // A timer that is set again and again must not move away.
+  // The timer only moves to an earlier time, or frequent calls would keep it from ever firing.
   if (due >= (armed() ? due_ : time_point::max())) return;
   due_ = due;
   service_->arm(*this, due);

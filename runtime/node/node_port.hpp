@@ -56,55 +56,60 @@ class node_port final : public cluster::adapter,
  public:
   static constexpr std::size_t commands_per_turn = 1000;
 
-  /// `scope` has no blanks. All nodes of the cluster have the same `label`.
+  /// `scope` has no blanks, and keeps this server's names apart from those of other servers. All
+  /// nodes of the cluster have the same `label`.
   node_port(lane_group& lanes, std::string scope, std::string_view label,
             std::shared_ptr<node_signals> signals);
 
-  /// True if a message for this namespace is for this port.
+  /// Returns true if a message for this namespace is for this port.
   [[nodiscard]] bool serves(std::string_view scoped_nsp) const {
     return scope_.contains(scoped_nsp);
   }
   [[nodiscard]] bool has_scope(std::string_view scope) const { return scope_.name() == scope; }
 
-  /// The node has started. Runs on: the service lane.
+  /// Begins to execute commands, because the node has started. Runs on: the service lane.
   void open(cluster_node& node);
-  /// The node ends, or this server leaves it. Runs on: the service lane.
+  /// Executes the remaining commands, and accepts no more. Call it when the node ends, or when this
+  /// server leaves it. Runs on: the service lane.
   void close();
-  /// True if all that this server has said is with the node. Runs on: the service lane.
+  /// Returns true if no command or message of this server waits here. Runs on: the service lane.
   [[nodiscard]] bool is_idle() const;
-  /// True while commands wait for the node to join. Runs on: the service lane.
+  /// Returns true while commands wait for the node to join. Runs on: the service lane.
   [[nodiscard]] bool awaits_join() const { return !deferred_.empty(); }
-  /// The node's members, or whether it has joined, may have changed. Runs on: the service lane.
+  /// Call it when the node's members, or whether it has joined, may have changed.
+  /// Runs on: the service lane.
   void follow_node();
-  /// `content` is for this scope. Runs on: the service lane.
+  /// Gives the server a message, which must have this port's scope. Runs on: the service lane.
   void deliver(const cluster::receipt& receipt, cluster::message&& content);
-  /// The same for broadcasts of one node to one namespace.
+  /// Gives the server consecutive broadcasts of one node to one namespace. Runs on: the service
+  /// lane.
   void deliver(std::span<cluster::arrived_message> events);
 
   /// Does the periodic work: collects reports, sends backlogs, and counts watched rooms.
   /// Runs on: the service lane.
   void poll(time_point now);
 
-  /// There is a new member. Runs on: the service lane.
+  /// Tells a new member which rooms this server wants counted. Runs on: the service lane.
   void greet(const node_id& peer_id) { tell_watched({&peer_id, 1}); }
-  /// A count of the other nodes has changed. Any thread.
+  /// Stores a new sum of sockets on the other nodes. Any thread.
   void set_count(std::uint64_t key, std::uint64_t value) { counts_.set(key, value); }
 
-  /// The tags of all nodes have changed.
+  /// Stores the table that `tags` returns.
   void set_tags(std::shared_ptr<const cluster::tag_owners> owners) {
     tags_.store(std::move(owners));
   }
-  /// A member has gone, or messages to or from it are lost. Runs on: the service lane.
+  /// Drops what waits for a member, and tells the sessions. Call it when the member has gone, or
+  /// messages to or from it are lost. Runs on: the service lane.
   void lose(const node_id& peer_id);
-  /// Runs on: the service lane.
+  /// Tells the server that messages for it are lost. Runs on: the service lane.
   void report(const gap& loss);
 
-  /// The other members, and why a broadcast to these rooms reaches them or not. Without rooms: to
-  /// the namespace. Runs on: the service lane.
   struct routing_reason {
     std::string name;
     directory::room_directory::cause cause{};
   };
+  /// Returns for each other member why a broadcast to these rooms reaches it, or that it does not.
+  /// Without rooms, the broadcast is to the namespace. Runs on: the service lane.
   [[nodiscard]] std::vector<routing_reason> explain(std::string_view nsp,
                                                     const std::vector<std::string>& rooms) const;
 
@@ -119,7 +124,7 @@ class node_port final : public cluster::adapter,
   [[nodiscard]] bool is_alone() const noexcept override { return alone_; }
   void set_alone(bool alone) noexcept { alone_ = alone; }
   [[nodiscard]] bool publishes_alone() noexcept override;
-  /// The last time for which `publishes_alone` was true while the node ran.
+  /// Returns the last time for which `publishes_alone` was true while the node ran.
   [[nodiscard]] time_point published_alone_at() const { return published_alone_at_; }
   void socket_changed(std::string_view nsp, bool joined) override;
   void room_changed(std::string_view nsp, std::optional<std::string_view> room,
@@ -148,9 +153,11 @@ class node_port final : public cluster::adapter,
   [[nodiscard]] std::shared_ptr<const std::atomic<time_point>> pause_deadline() const override;
 
  private:
+  /// When a command wakes the service lane: after a running `write_interval`, at the end of the
+  /// caller's turn, or at once.
   enum class wake_up : std::uint8_t { spaced, after_turn, now };
 
-  /// False if the node has ended.
+  /// Queues a command. Returns false if the port is closed.
   bool push(port_command&& command, wake_up wake = wake_up::after_turn);
   template <class Outcome>
   [[nodiscard]] cluster::requester<Outcome> on_first_lane(std::function<void(Outcome)> done) const;
@@ -184,7 +191,7 @@ class node_port final : public cluster::adapter,
   const std::shared_ptr<lane> service_;
   const std::shared_ptr<lane> first_;
   const port_scope scope_;
-  const std::shared_ptr<const manual_clock> virtual_time_;  // null: the steady clock
+  const std::shared_ptr<const manual_clock> virtual_time_;  // Null unless a test controls the time.
   remote_counts counts_;
 
   std::atomic<bool> alone_{true};
@@ -200,20 +207,21 @@ class node_port final : public cluster::adapter,
   session_channel::receiver* sessions_ = nullptr;
   std::atomic<std::shared_ptr<const cluster::tag_owners>> tags_;
 
-  // Only on the service lane.
+  // Only the service lane uses the following fields.
   cluster_node* node_ = nullptr;
-  std::vector<port_command> commands_;  // that are executed
+  /// The commands taken from the queue. Those before `next_` are done.
+  std::vector<port_command> commands_;
   std::size_t next_ = 0;
   bool has_executed_event_ = false;
   bool awaits_interval_ = false;
   deferred_commands deferred_;
   command_executor executor_;
-  std::size_t unhandled_ = 0;  // messages that the receiver has
+  std::size_t unhandled_ = 0;  // The number of delivered messages that the server has not finished.
   room_watching watching_{counts_};
 
-  /// How often it looks at the reports and the backlogs, while there are some.
+  /// How often `poll` runs while there are unhandled messages or backlogs.
   static constexpr duration poll_interval = milliseconds(10);
-  time_point due_{};  // of the timer
+  time_point due_{};  // The time for which the timer is set.
 };
 
 }  // namespace gossamer::node

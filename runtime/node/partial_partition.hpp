@@ -10,8 +10,8 @@
 
 namespace gossamer::node {
 
-/// True if `self` must turn unready because it cannot reach `other`. A node that publishes no
-/// number, or that leaves anyway, makes nobody unready.
+/// Returns true if `self` must turn unready because it cannot reach `other`. A node that publishes
+/// no number, or that leaves anyway, makes nobody unready.
 [[nodiscard]] bool yields_to(const membership::member_record& self,
                              const membership::member_record& other);
 

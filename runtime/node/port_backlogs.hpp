@@ -1,4 +1,5 @@
-// The answers and session messages of one port that wait for space on the links to other nodes.
+// Keeps one server's large answers and forwarded session data until the links to their nodes have
+// space, so that they cannot crowd out broadcasts.
 //
 // Runs on: the service lane, except where marked.
 // Limits: an answer becomes a refusal if more answers wait than their receiver would keep.
@@ -17,9 +18,9 @@ namespace gossamer::node {
 
 class port_backlogs {
  public:
-  /// Returns null for a node that is no member.
+  /// Returns the link to a node, or null if the node is no member.
   using link_function = std::function<const cluster::outgoing_link*(const node_id&)>;
-  /// Returns false for a message that is too large.
+  /// Sends a message. Returns false if the message is too large.
   using send_function = std::function<bool(const node_id&, const cluster::message&)>;
 
   port_backlogs(lane& service, link_function link_to, send_function send);
@@ -29,7 +30,7 @@ class port_backlogs {
   void queue_answer(const node_id& target, cluster::message&& answer);
   /// Sends a refusal in place of an answer that is too large.
   void refuse(const node_id& target, const cluster::message& answer);
-  /// The message must have been counted with `count_as_waiting`.
+  /// Queues a session message, which must have been counted with `count_as_waiting`.
   void queue_for_session(const node_id& target, cluster::message&& message);
   /// Sends what fits on the links. Call it periodically while `has_waiting`.
   void send_all();
@@ -45,10 +46,10 @@ class port_backlogs {
   /// The messages that wait for space on the link to one node.
   struct peer_backlog {
     stream_backlog answers;
-    request_deadlines deadlines;  // of the requests that `answers` belong to
+    request_deadlines deadlines;  // The deadlines of the requests that `answers` belong to.
     stream_backlog sessions;
   };
-  /// Sends what fits on the link, and drops everything if there is none.
+  /// Sends what fits on the link to `target`. Drops the whole backlog if there is no link.
   void send_backlog(const node_id& target, peer_backlog& backlog);
 
   lane& service_;
@@ -57,7 +58,7 @@ class port_backlogs {
   std::map<node_id, peer_backlog> backlogs_;
   bool has_waiting_ = false;
 
-  mutable std::mutex mutex_;  // It guards only `session_bytes_`.
+  mutable std::mutex mutex_;  // The mutex guards only `session_bytes_`.
   std::map<node_id, std::size_t> session_bytes_;
 };
 

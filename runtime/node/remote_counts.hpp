@@ -21,12 +21,12 @@ class remote_counts {
  public:
   using count = cluster::adapter::count;
 
-  /// What is known about `key`. `room` is set if other nodes must be told to count it.
-  /// Null if there are too many such rooms.
+  /// Returns the counter for `key`, and creates it if necessary. `room` is set if other nodes must
+  /// be told to count that room. Returns null if too many rooms are watched.
   [[nodiscard]] count get(std::uint64_t key, std::optional<cluster::room_watched> room = {});
-  /// Does nothing if nobody reads this count.
+  /// Stores a new value. Does nothing if nobody keeps the counter.
   void set(std::uint64_t key, std::uint64_t value);
-  /// The rooms that other nodes must count.
+  /// Returns the rooms that other nodes must count.
   [[nodiscard]] std::vector<cluster::room_watched> rooms();
 
  private:
@@ -39,7 +39,7 @@ class remote_counts {
   std::mutex mutex_;
   std::unordered_map<std::uint64_t, entry> entries_;
   std::size_t rooms_ = 0;
-  std::size_t forget_at_ = 64;  // entries
+  std::size_t forget_at_ = 64;  // At this number of entries, the unused ones are removed.
 };
 
 }  // namespace gossamer::node

@@ -1,5 +1,5 @@
-// When a peer's latest broadcasts stop waiting for acks, so that late ones need not cross a slow
-// link.
+// Remembers when a peer's latest broadcasts stop waiting for acks, so that late acks need not cross
+// a slow link.
 //
 // Pure. Limits: the last `requests_max` requests. Earlier ones count as open.
 #pragma once

@@ -1,5 +1,6 @@
-// Decides when a port repeats the rooms that its server watches, and when it counts the rooms that
-// other nodes watch. The protocol is described in runtime/cluster/watched_rooms.hpp.
+// A server *watches* a room to learn how many sockets other nodes have in it. This class decides
+// when the server's `node_port` repeats that wish, and when it counts the rooms that other nodes
+// watch. The protocol is described in runtime/cluster/watched_rooms.hpp.
 //
 // Runs on: the service lane.
 #pragma once
@@ -18,11 +19,11 @@ class room_watching {
  public:
   explicit room_watching(remote_counts& counts) : counts_(counts) {}
 
-  /// The port has told the other nodes of a room that its server watches.
+  /// Records that the port has told the other nodes of a room that its server watches.
   void announced(time_point now) {
     repeat_at_ = std::min(repeat_at_, now + watched_rooms::repeated_every);
   }
-  /// The rooms to name to a new member, and to all members when `must_repeat`.
+  /// Returns the rooms to name to a new member, and to all members when `must_repeat`.
   [[nodiscard]] std::vector<cluster::room_watched> own_rooms() const {
     if (repeat_at_ == time_point::max()) return {};
     return counts_.rooms();
@@ -32,14 +33,14 @@ class room_watching {
     repeat_at_ = counts_.rooms().empty() ? time_point::max() : now + watched_rooms::repeated_every;
   }
 
-  /// Another node watches this room.
+  /// Records that another node watches this room.
   void hear(const cluster::room_watched& room, time_point now) { by_others_.hear(room, now); }
   [[nodiscard]] std::vector<watched_rooms::change> compare(
       time_point now, const watched_rooms::size_function& size_of) {
     return by_others_.compare(now, size_of);
   }
 
-  /// When to call `must_repeat` and `compare` next.
+  /// Returns when to call `must_repeat` and `compare` next.
   [[nodiscard]] time_point wake(time_point now) const {
     return by_others_.empty() ? repeat_at_ : std::min(repeat_at_, now + watched_rooms::interval);
   }

@@ -15,7 +15,7 @@ class serial_set {
  public:
   static constexpr std::size_t ranges_max = 16'384;
 
-  /// `serial` is larger than all earlier ones.
+  /// Adds a number, which must be larger than all earlier numbers.
   void add(std::uint64_t serial) {
     if (ranges_.empty() || ranges_.back().last + 1 != serial) ranges_.push_back({serial, serial});
     ranges_.back().last = serial;
@@ -23,7 +23,7 @@ class serial_set {
     ranges_[1].first = ranges_[0].first;
     ranges_.pop_front();
   }
-  /// True if a number is above `after`, and at most `through`.
+  /// Returns true if the set has a number that is above `after`, and at most `through`.
   [[nodiscard]] bool has_any(std::uint64_t after, std::uint64_t through) const {
     const auto next = std::ranges::upper_bound(ranges_, after, {}, &range::last);
     return after < through && next != ranges_.end() && next->first <= through;

@@ -1,5 +1,6 @@
-// The base of what drives a pure cluster service: its channel to other nodes, its turns and its
-// life cycle.
+// The base class that runs a *service*, a protocol between the servers of several nodes, on the
+// service lane. It gives the pure protocol its channel to other nodes, its turns and its life
+// cycle. A *shard* is a part of a service's state of which other nodes may keep copies.
 //
 //     start ── begin_leave ── leave ── done, perhaps after give_up ── close
 //
@@ -20,8 +21,8 @@ namespace gossamer::node {
 
 /// What no other node has taken from a service that leaves.
 struct leftover {
-  std::string description;  // such as `3 entities of game`
-  bool is_lost = false;     // These are last copies, and other members stay.
+  std::string description;  // A text for the log, such as `3 entities of game`.
+  bool is_lost = false;     // True if no other copy exists, although other members stay.
 };
 
 class service_driver : public cluster::service,
@@ -29,20 +30,21 @@ class service_driver : public cluster::service,
                        public std::enable_shared_from_this<service_driver> {
  public:
   ~service_driver() override = default;
-  /// Offers the service. Call it once, before the rest.
+  /// Offers the service to the other nodes. Call it once, before the other functions.
   void start();
-  /// The shards whose copies a starting node still waits for. Once it is 0, it stays so.
+  /// Returns the number of shards whose copies a starting node still waits for. Once 0, it stays 0.
   [[nodiscard]] std::size_t awaited_count() const { return awaited_count_; }
   /// The server will stop, so the service begins to give its state away.
   void begin_leave();
   using leave_handler = std::function<void(std::optional<leftover>)>;
-  /// The clients have gone. Calls `done` on the service lane when nothing is left to wait for.
+  /// Call it when the clients have gone. Calls `done` on the service lane when nothing is
+  /// left to wait for.
   void leave(leave_handler done);
-  /// Makes that call at once, unless it has been made.
+  /// Calls the `done` of `leave` at once, unless it has been called.
   void give_up();
-  /// Grows while state moves between nodes.
+  /// Returns a count that grows while state moves between nodes.
   [[nodiscard]] std::uint64_t progress_count() const { return progress_count_; }
-  /// True if the service has replicated shards, and other members stayed at its last turn.
+  /// Returns true if the service has replicated shards, and other members stayed at its last turn.
   [[nodiscard]] bool shares_copies() const { return shares_copies_; }
   /// Ends the service. Call it while the lanes run.
   virtual void close() { end_turns(); }
@@ -54,36 +56,40 @@ class service_driver : public cluster::service,
 
   /// Does what is due, and returns the time of the next turn. Runs on: the service lane.
   [[nodiscard]] virtual time_point turn(time_point now) = 0;
-  // The steps of a stop. They run on the service lane, and the last two after each turn.
+  // The steps of a stop run on the service lane. After `on_leave`, each turn asks `has_left`, and
+  // then `left_over`.
   virtual void on_begin_leave() {}
   virtual void on_leave() {}
   [[nodiscard]] virtual bool has_left() const { return true; }
   [[nodiscard]] virtual std::optional<leftover> left_over() const { return std::nullopt; }
   void on_progress() override { ++progress_count_; }
   void set_awaited_count(std::size_t count) { awaited_count_ = count; }
-  /// Takes the progress and the start of replicated shards. Runs on: the service lane.
+  /// Updates `progress_count`, `shares_copies` and `awaited_count` from the replication.
+  /// Runs on: the service lane.
   void follow(const shards::shard_replication& copies);
 
-  /// Makes `on_pause` precede work that no message or turn has caused. Runs on: the service lane.
+  /// Calls `on_pause` if the process has stood still. Call it before work that no message or turn
+  /// has caused. Runs on: the service lane.
   void notice_pause() const;
-  /// True if `on_pause` is due.
+  /// Returns true if `on_pause` is due.
   [[nodiscard]] bool may_have_paused(time_point now) const {
     return pause_deadline_ != nullptr && now > pause_deadline_->load();
   }
-  /// See `service_channel`. Runs on: the service lane.
+  /// Converts a time of the peer's steady clock. This function and the next run on the service
+  /// lane.
   [[nodiscard]] time_point local_time(const node_id& peer_id, time_point remote) const;
   [[nodiscard]] std::vector<node_id> nodes_with_room(std::string_view nsp,
                                                      std::string_view room) const;
-  /// For a service that is made before its node. Call it before `start`.
+  /// Sets the channel of a service that is made before its node. Call it before `start`.
   void set_channel(std::shared_ptr<cluster::service_channel> nodes);
 
-  /// One turn follows all requests that have come together.
+  /// Schedules a call of `turn`. Requests that come together share one call.
   void request_turn();
-  /// Runs on: the service lane.
+  /// Sends a message to this service on another node. Runs on: the service lane.
   void send(const node_id& target, bytes message) const;
   /// Tells the other nodes that this one stops. Runs on: the service lane.
   void set_leaving() const;
-  /// Call it while the lanes run.
+  /// Stops all further turns, and releases the channel. Call it while the lanes run.
   void end_turns();
   [[nodiscard]] lane& service_lane() const { return *lane_; }
 

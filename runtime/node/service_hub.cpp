@@ -53,7 +53,8 @@ void service_hub::ended_holding(const node_id& peer_id) {
 
 // -- members --------------------------------------------------------------------------------------
 
-// The member has got no broadcast of this node yet, so the barriers are still in their place.
+// Sends the barriers that have waited for this member. It has got no broadcast of this node yet, so
+// they are still at the right point among the broadcasts.
 void service_hub::met(const node_id& peer_id, time_point now) {
   for (const auto& [source, barrier] : early_barriers_) {
     if (source == peer_id) (void)core_.exchange().send(peer_id, barrier, priority::control, now);
@@ -93,7 +94,8 @@ void service_hub::follow_members() {
     check_scope(member->record.id, peer_state);
   }
   std::set<node_id> absent = core_.taken_over();
-  // An absent member costs every session that moves a cursor, and few return after their hold.
+  // Only a few members whose hold is over are listed. Few of them return, and each session that
+  // moves must carry a cursor for every absent member.
   constexpr std::size_t given_up_max = 4;
   const std::size_t count_max = absent.size() + given_up_max;
   const auto& gone_ids = core_.swim().gone();
@@ -233,12 +235,14 @@ void service_hub::note_handover() const {
   }
 }
 
-// On a congested link, even the peer's acknowledgements of the parts may be late.
+// Bytes that the peer's machine takes count as progress, because on a congested link even the
+// acknowledgements of the parts may be late.
 void service_hub::delivered_to(const node_id& peer_id) const {
   if (transfers_.contains(peer_id)) note_handover();
 }
 
-// On a slow link, the queues take more than the patience of a stop. So acknowledgements count.
+// Reports each acknowledged large part as progress. On a slow link, emptying the queues takes
+// longer than a stopping node waits without progress.
 void service_hub::follow_transfers() {
   for (auto entry = transfers_.begin(); entry != transfers_.end();) {
     auto& ends = entry->second;
@@ -290,7 +294,7 @@ bool service_hub::receive(const node_id& sender, const cluster::message& message
   if (list == nullptr && part == nullptr) return false;
   now_ = now;
   update_unreachable(now);
-  refresh();  // a service knows the sender's state before its message
+  refresh();  // A service must know the sender's state before it gets the sender's message.
   const auto peer_entry = peers_.find(sender);
   if (peer_entry == peers_.end()) return true;
   peer& peer_state = peer_entry->second;
@@ -319,7 +323,7 @@ void service_hub::hear(const node_id& id, inbox& path, const cluster::service_da
   const std::size_t end = part.offset + part.payload.size();
   if (part.offset != path.unfinished.size() || end > part.total_bytes ||
       part.total_bytes > cluster::service_bytes_max) {
-    return;  // its beginning is lost
+    return;  // The beginning of the message is lost, or its sizes are invalid.
   }
   bytes message = part.payload;
   if (part.payload.size() != part.total_bytes) {

@@ -1,4 +1,6 @@
-// The services of one node, on its links; see runtime/cluster/service.hpp.
+// Connects the *services* of one node, such as presence and entities, with those of the other
+// nodes. runtime/cluster/service.hpp explains services and rosters, and message.hpp there explains
+// barriers.
 //
 // It exchanges the lists of services with each member, tells each service its roster, cuts large
 // messages into parts and joins them, and answers requests for barriers. It takes the messages of
@@ -39,41 +41,42 @@ class service_hub {
   void add(const std::string& name, std::shared_ptr<cluster::service> service);
   void set_leaving(const std::string& name);
   void remove(const std::string& name);
-  /// Does nothing if `target` is no member. `message` has at most `service_bytes_max` bytes.
+  /// Queues at most `service_bytes_max` bytes for a service on `target`. Does nothing if `target`
+  /// is no member.
   void send(const std::string& name, const node_id& target, const bytes& message);
 
-  /// This member is new. Call it before anything is published to it.
+  /// Call it for a new member, before anything is published to that member.
   void met(const node_id& peer_id, time_point now);
-  /// A member or its link has changed.
+  /// Notes that a member or its link has changed, so that the rosters are made again.
   void members_changed() { is_stale_ = true; }
-  /// See `roster::has_joined`.
+  /// Sets whether this node has joined its cluster, which the rosters show.
   void set_joined(bool has_joined);
-  /// See `roster::merges`.
+  /// Notes that this node and other nodes may have served without each other.
   void merged() {
     ++merges_;
     is_stale_ = true;
   }
-  /// See `roster::pauses`.
+  /// Tells the services that this process has stood still.
   void paused();
-  /// See `roster::peer::missed_removal`.
+  /// Updates the rosters at once, because a peer's `roster::peer::missed_removal` has grown.
   void missed_removals() {
     is_stale_ = true;
     refresh();
   }
-  /// See `roster::ended_holding`.
+  /// Notes that a member has ended, or was given up, while it had unsent messages.
   void ended_holding(const node_id& peer_id);
-  /// This member's machine has taken bytes.
+  /// Reports that this member's machine has taken bytes, which is progress for a large transfer.
   void delivered_to(const node_id& peer_id) const;
-  /// Messages to or from this member are lost.
+  /// Tells the services that messages to or from this member are lost, and drops what waits for it.
   void lost(const node_id& peer_id);
-  /// False if the message is not for the hub.
+  /// Handles a message of a peer. Returns false if the message is not for the hub.
   bool receive(const node_id& sender, const cluster::message& message, time_point now);
 
   /// Tells the services what has changed, and gives the links what they take.
   void settle(time_point now);
-  /// True if no message waits for a link.
+  /// Returns true if no message waits for a link.
   [[nodiscard]] bool is_idle() const { return !has_backlog_ && !has_tunnel_backlog_; }
-  /// When to call `settle` at the latest.
+  /// Returns when to call `settle` at the latest.
   [[nodiscard]] time_point wake() const { return wake_; }
 
  private:
@@ -82,14 +85,16 @@ class service_hub {
     bool leaving = false;
     std::optional<cluster::roster> last_roster{};
   };
-  /// What has arrived from a peer on one path.
+  /// What has arrived from a peer on one path: its link or its tunnel.
   struct inbox {
-    std::optional<std::map<std::string, bool>> services;  // whether each one is leaving
-    std::string unfinished;                               // the parts of a message so far
+    /// The peer's services, each with whether it is leaving.
+    std::optional<std::map<std::string, bool>> services;
+    std::string unfinished;  // The parts of a message so far.
   };
   struct peer : inbox {
     bool is_supported = true;
-    bool has_other_scope = false;  // It has been reported.
+    /// True once it was reported that the peer shares no scope with this node.
+    bool has_other_scope = false;
     std::uint64_t first_serial = 0;
     stream_backlog backlog;
     cluster::failure_domain domain;
@@ -98,7 +103,7 @@ class service_hub {
     service_tunnel stream;
   };
 
-  /// No server can have this service, because its name has no scope.
+  /// The name under which the packets of tunnels travel. It has no scope, so no server can use it.
   static constexpr std::string_view tunnel_service = "~";
   static constexpr std::size_t early_barriers_max = 4096;
   static constexpr std::size_t large_bytes = std::size_t{32} << 10U;
@@ -113,13 +118,13 @@ class service_hub {
   void update_quorum();
   [[nodiscard]] cluster::service_list own_list(bool wants_answer) const;
   [[nodiscard]] cluster::service* find(const std::string& name) const;
-  /// Tells the services that leave of progress.
+  /// Calls `on_progress` of the services that are leaving.
   void note_handover() const;
   void follow_transfers();
   void hear(inbox& path, const cluster::service_list& list);
   void hear(const node_id& id, inbox& path, const cluster::service_data& part);
 
-  // service_hub_tunnels.cpp has these.
+  // The following functions are in service_hub_tunnels.cpp.
   [[nodiscard]] bool is_linked(const node_id& peer_id) const;
   [[nodiscard]] bool uses_tunnel(const cluster::service* service, const node_id& peer_id) const;
   tunnel& tunnel_to(const node_id& peer_id);
@@ -143,8 +148,8 @@ class service_hub {
   /// The numbers on their links of the large parts that the peers have not acknowledged.
   std::map<node_id, std::deque<std::uint64_t>> transfers_;
   std::uint64_t last_epoch_ = 0;
-  std::set<node_id>
-      unreachable_;  // Relayed services do without these members, as if they were down.
+  /// The members that neither link nor tunnel reaches. Relayed services treat them as down.
+  std::set<node_id> unreachable_;
   time_point now_{};
   time_point wake_ = time_point::max();
   time_point quorum_check_at_ = time_point::min();
@@ -156,7 +161,8 @@ class service_hub {
   std::uint64_t pauses_ = 0;
   bool has_joined_ = false;
   bool is_stale_ = true;
-  bool awaits_lists_ = false;  // a peer may turn out to know no services
+  /// True while a peer's list is missing. Its release may turn out to know no services.
+  bool awaits_lists_ = false;
   bool has_backlog_ = false;
 };
 

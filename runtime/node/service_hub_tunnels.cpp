@@ -1,4 +1,5 @@
-// The tunnels of this node, and the packets that it relays for others.
+// Runs the *tunnels* of this node, which take the messages of services around a broken link, and
+// relays the packets of other nodes' tunnels. See service_tunnel.hpp.
 #include "runtime/base/field_codec.hpp"
 #include "runtime/base/timeouts.hpp"
 #include "runtime/node/node_core.hpp"
@@ -53,7 +54,8 @@ void service_hub::announce(tunnel& route) {
   route.stream.push(wire::write_fields(list));
 }
 
-// The source of a dropped packet sends it again.
+// Queues a packet for the next node on its path. The packet is dropped if that link is broken or
+// full, and its source then sends it again.
 void service_hub::send_packet(const node_id& hop, const bytes& packet) {
   constexpr std::size_t backlog_bytes_max = std::size_t{64} << 20U;
   const auto found = peers_.find(hop);
@@ -94,7 +96,8 @@ void service_hub::hear_packet(const node_id& hop, const bytes& packet, time_poin
   hear(tunnel_to(incoming->source), list);
 }
 
-// The releases that announce a domain know tunnels too.
+// Returns the possible first nodes on the way to a peer. Only releases that announce a failure
+// domain can relay.
 std::vector<node_id> service_hub::hops_to(const node_id& peer_id) const {
   if (is_linked(peer_id)) return {peer_id};
   std::vector<node_id> hops;
@@ -116,7 +119,7 @@ void service_hub::settle_tunnels(time_point now) {
   has_tunnel_backlog_ = false;
   for (auto entry = tunnels_.begin(); entry != tunnels_.end();) {
     service_tunnel& stream = entry->second.stream;
-    // A tunnel that this end does not need only answers.
+    // A tunnel that this node does not need only sends its answer, and is then removed.
     const bool is_needed = stream.is_open() || core_.unlinked().contains(entry->first);
     const auto hops = is_needed ? hops_to(entry->first) : std::vector<node_id>();
     for (const auto& [hop, packet] : stream.take(hops, now))

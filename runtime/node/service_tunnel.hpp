@@ -29,8 +29,9 @@ struct tunnel_packet {
   std::uint64_t source_epoch = 0;
   std::uint64_t target_epoch = 0;
   bool is_open = false;
-  std::uint64_t attempt = 0;  // An answer repeats it, so that one loss causes one retry.
-  std::uint64_t number = 0;   // Without data, this is the next number to send or to receive.
+  std::uint64_t attempt = 0;  // An answer repeats this number, so that one loss causes one retry.
+  /// The number of the payload, or without one the next number to send or to receive.
+  std::uint64_t number = 0;
   bytes payload{};
 };
 
@@ -56,7 +57,7 @@ class service_tunnel {
   service_tunnel(const node_id& self, const node_id& peer, std::uint64_t epoch)
       : self_(self), peer_(peer), epoch_(epoch) {}
 
-  /// The tunnel must be open.
+  /// Queues a message. The tunnel must be open.
   void push(bytes message);
   [[nodiscard]] arrival receive(const node_id& hop, const tunnel_packet& incoming, bool is_linked,
                                 time_point now);
@@ -79,7 +80,7 @@ class service_tunnel {
   std::uint64_t peer_epoch_ = 0;
   bool is_open_ = false;
   node_id hop_;
-  std::deque<bytes> queue_;  // The first one has the number `acknowledged_`.
+  std::deque<bytes> queue_;  // The first message has the number `acknowledged_`.
   std::uint64_t acknowledged_ = 0;
   std::size_t sent_count_ = 0;
   std::size_t sent_bytes_ = 0;

@@ -47,7 +47,8 @@ net::checked<std::unique_ptr<socket_network>> socket_network::open(
   return network;
 }
 
-/// Both protocols use one port.
+/// Binds UDP and TCP to the same port. With port 0, it tries several ports until one is free for
+/// both.
 std::optional<net::setup_error> socket_network::bind(const links::carrier_factory& make_carrier) {
   for (int tries = 0;; ++tries) {
     auto datagrams = net::gossip_socket::open(home_, settings_.listen, *this);
@@ -100,7 +101,8 @@ void socket_network::start(cluster_node& owner) {
         node_->core().set_seeds(home_.now(), std::move(seeds));
       });
   if (const auto old = settings_.predecessor) {
-    // If the predecessor crashes, refused connections tell its peers that it is not just cut off.
+    // This node takes the old address only when the predecessor is no longer a member. If the
+    // predecessor crashes, refused connections must tell its peers that it is not just cut off.
     links_->listen_when_free(*old, [this, endpoint = *old] {
       return node_->state().has_joined() && node_->state().living_at(endpoint) == nullptr;
     });
@@ -193,7 +195,7 @@ void socket_network::member_changed(const address& endpoint) {
   if (!is_live) choose_key(endpoint);
   links_->set_member(endpoint, is_live);
   discovery_->set_alone(core.swim().live().empty());
-  // A node without its name forgets the others, which have not left.
+  // A node whose name is taken forgets all members. They have not left, so the stored list stays.
   if (!core.swim().name_holder()) remember_members();
 }
 

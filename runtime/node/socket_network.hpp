@@ -33,12 +33,13 @@ class socket_network final : public node_network,
   [[nodiscard]] static net::checked<std::unique_ptr<socket_network>> open(
       lane& home, cluster_settings settings, const links::carrier_factory& make_carrier);
 
-  /// The keys of the cluster. Without a key, the node speaks without encryption until it ends.
+  /// Returns the keys of the cluster. Without a key, the node speaks without encryption until it
+  /// ends.
   [[nodiscard]] membership::key_ring& keys() { return envelope_.keys(); }
-  /// Also removes the secret's legacy key, and closes the links that were opened with either.
+  /// Removes a key and its legacy form, and closes the links that were opened with either.
   /// Errors: those of `key_ring::remove`.
   [[nodiscard]] result<void> remove_key(const membership::aead_key& key);
-  /// The names of the keys, the primary key first.
+  /// Returns the names of the keys, the primary key first.
   [[nodiscard]] std::string key_names() const;
 
   void complete(core_settings& settings) override;
@@ -67,7 +68,8 @@ class socket_network final : public node_network,
   void on_transfer(const membership::address& endpoint, bool incoming, bool outgoing) override;
 
   void remember_members();
-  /// See `cluster_settings::legacy_keys`. Call it when the node at this address has changed.
+  /// Switches between the primary key and its legacy form; see `cluster_settings::legacy_keys`.
+  /// Call it when the node at this address has changed.
   void choose_key(const membership::address& changed);
   [[nodiscard]] links::link_attempt::identity identity() const;
 

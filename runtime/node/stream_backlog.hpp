@@ -86,8 +86,8 @@ class stream_backlog {
 
   std::deque<cluster::message> waiting_;
   std::size_t bytes_ = 0;
-  std::size_t in_link_ = 0;  // at most so much is in the link's queue
-  std::uint64_t last_ = 0;   // it has left when the link has reached this number
+  std::size_t in_link_ = 0;  // At most this many bytes of the backlog are in the link's queue.
+  std::uint64_t last_ = 0;   // Those bytes are sent when the link has reached this message number.
 };
 
 }  // namespace gossamer::node

@@ -20,9 +20,10 @@ std::vector<node_id> target_selector::interested(std::span<const directory::room
   return ids;
 }
 
-// A member that has confirmed the join has told its own earlier joins before, and asks this node in
-// its later requests. Any other member may have joined and asked meanwhile. A join that takes
-// longer is a fault, and its member must not hold up requests.
+// A member that has confirmed this node's join has published its own earlier joins before, and will
+// include this node in its later requests. Any other member may have joined and asked meanwhile, so
+// it is asked too. Silent members, and joins that stay unconfirmed beyond `late_join`, are faults
+// that must not hold up requests.
 std::vector<node_id> target_selector::to_ask(time_point now,
                                              std::span<const directory::room_key> rooms,
                                              bool follows_join) const {
