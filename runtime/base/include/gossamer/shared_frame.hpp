@@ -62,7 +62,7 @@ class shared_frame {
   /// is `plain_only`, this returns the frame itself.
   template <class Make>
   [[nodiscard]] shared_frame smaller(Make&& make) const {
-    if (rep_->stage.load(std::memory_order_acquire) < made && begin_smaller()) {
+    if (is_pending(rep_->stage.load(std::memory_order_acquire)) && begin_smaller()) {
       filling guard(*rep_);
       guard.store(std::forward<Make>(make)(*this));
     }
@@ -80,6 +80,9 @@ class shared_frame {
  private:
   // The stages of the compressed form. `plain` means that compression is forbidden.
   static constexpr std::uint8_t unmade = 0, making = 1, made = 2, plain = 3;
+  static constexpr bool is_pending(std::uint8_t stage) {
+    return stage == unmade || stage == making;
+  }
   struct adds_reference {};
   struct rep {
     std::atomic<std::uint32_t> references{1};
