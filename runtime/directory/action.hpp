@@ -1,4 +1,6 @@
-// What the directory learns about members, what it wants its caller to do, and what it reports.
+// The inputs and outputs of `room_directory`, which is pure: what it learns about members, what its
+// caller must do, and what it reports. A peer's *table* is this node's copy of the peer's
+// *interest*, the rooms in which the peer has members.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -15,39 +17,40 @@ namespace gossamer::directory {
 struct member {
   node_id id;
   std::uint64_t epoch = 0;
-  /// Its current and former tags. It may have made ids with these.
+  /// The node's current and former tags. Each socket id contains a tag of the node that made it.
   std::vector<node_tag> tags;
-  /// Releases up to 0.4 count a peer as late if the ack of any change is, and then filter no more.
+  /// True for releases up to 0.4, which need a prompt ack for every change. Otherwise they count
+  /// the reader as late, and turn its filtering by rooms off.
   bool awaits_all_acks = false;
 };
 
 /// What membership reports about a member.
 enum class member_change : std::uint8_t {
-  up,         // new, or back from death
-  updated,    // its tags may have changed
-  suspected,  // no effect: it may be alive
-  recovered,  // no effect
-  down,       // dead: it gets no more frames, and its table is kept for a while
-  left,       // for good: its table is purged
-  replaced,   // for good, by a later boot
+  up,         // The member is new, or back from death.
+  updated,    // The member's tags may have changed.
+  suspected,  // The directory ignores this, because the member may be alive.
+  recovered,  // The directory ignores this too.
+  down,       // The member gets no more frames, and its table is kept for a while.
+  left,       // The member has gone for good, and its table is purged.
+  replaced,   // Like `left`, but a later boot has taken the member's place.
 };
 
 /// One frame for the link to `to`, in order with all other frames and before later data.
 struct send {
   node_id to;
   bytes frame;
-  /// Until this time it may wait for another write to that node. Only joins, and what somebody
-  /// waits for, are urgent.
+  /// Until this time the frame may wait for another write to that node. Only joins, and frames that
+  /// somebody waits for, are urgent.
   time_point deadline = time_point::min();
 };
 
 enum class notice_kind : std::uint8_t {
-  synced,      // the peer's interest is known
-  lost_sync,   // no longer known: the peer counts as interested in everything
-  mismatch,    // its digest differs from that of our table: a repair begins
-  overflowed,  // it is behind by more than the window, and needs a sync
-  purged,      // its table is gone
-  unplaced,    // there is no space for its table: it counts as interested in everything
+  synced,      // The peer's interest is known.
+  lost_sync,   // The interest is no longer known, so the peer counts as interested in everything.
+  mismatch,    // The peer's digest differs from that of its table here, so a repair begins.
+  overflowed,  // The peer lacks changes that are no longer kept, and needs a sync.
+  purged,      // The peer's table is gone.
+  unplaced,    // There is no space for the peer's table, so it counts as interested in everything.
 };
 [[nodiscard]] std::string_view text_of(notice_kind kind);
 
@@ -68,7 +71,7 @@ struct actions {
 /// Counts of events, for metrics.
 struct counters {
   std::uint64_t updates_sent = 0;
-  std::uint64_t changes = 0;  // published by this node
+  std::uint64_t changes = 0;  // Changes that this node has published.
   std::uint64_t parts_sent = 0;
   std::uint64_t syncs_sent = 0;
   std::uint64_t asked = 0;
@@ -78,10 +81,10 @@ struct counters {
   std::uint64_t purges = 0;
   std::uint64_t malformed = 0;
   std::uint64_t wrong_version = 0;
-  std::uint64_t skipped = 0;      // of unknown type
-  std::uint64_t strangers = 0;    // from nodes that are not living members
-  std::uint64_t stale_epoch = 0;  // about another boot
-  std::uint64_t stale_round = 0;  // frames sent before the peer got the last request
+  std::uint64_t skipped = 0;      // Frames of unknown type.
+  std::uint64_t strangers = 0;    // Frames from nodes that are not living members.
+  std::uint64_t stale_epoch = 0;  // Frames about another boot of a node.
+  std::uint64_t stale_round = 0;  // Frames sent before the peer got the last request.
   std::uint64_t unplaced = 0;
 };
 

@@ -30,7 +30,7 @@ class bucket_table {
   [[nodiscard]] std::size_t size() const { return size_; }
   [[nodiscard]] std::size_t size(std::size_t bucket) const { return buckets_[bucket].size; }
 
-  /// Pointers are valid until the next insert or erase.
+  /// Returns the value for `key`, or null. The pointer is valid until the next insert or erase.
   [[nodiscard]] Value* find(std::uint64_t key) {
     return const_cast<Value*>(std::as_const(*this).find(key));
   }

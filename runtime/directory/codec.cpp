@@ -16,11 +16,11 @@ using wire::reader;
 
 enum class type : std::uint8_t { update = 1, part = 2, digest = 3, want = 4, ack = 5 };
 
-constexpr std::uint8_t flag_more = 1;  // of an update
+constexpr std::uint8_t flag_more = 1;  // This flag and the next belong to an `update`.
 constexpr std::uint8_t flag_ask = 2;
-constexpr std::uint8_t flag_last = 1;     // of a part
-constexpr std::uint8_t flag_fresh = 1;    // of a section
-constexpr std::uint8_t flag_damaged = 1;  // of a want
+constexpr std::uint8_t flag_last = 1;     // This flag belongs to a `part`.
+constexpr std::uint8_t flag_fresh = 1;    // This flag belongs to a `section`.
+constexpr std::uint8_t flag_damaged = 1;  // This flag and the next belong to a `change_request`.
 constexpr std::uint8_t flag_digests = 2;
 
 constexpr std::uint64_t sequence_max = std::uint64_t{1} << 62U;
@@ -42,7 +42,7 @@ void put_op(std::string& output, const op& change) {
   if (change.kind == op_kind::count) put_varint(output, change.value);
 }
 
-/// Fails the reader for key 0, which is never used, and for unknown kinds.
+/// Reads one change. Fails the reader for key 0, which is never used, and for unknown kinds.
 op take_op(reader& input) {
   const std::uint8_t kind = input.u8();
   op change{input.fixed(hash_bytes), 0, static_cast<op_kind>(kind)};
@@ -98,7 +98,7 @@ void put_section(std::string& output, const section& bucket_section) {
   }
 }
 
-/// The extras bucket may only hold counts.
+/// Reads an entry of the extras bucket, which may only hold counts above 0.
 op take_extra(reader& input) {
   const op change = take_op(input);
   if (change.kind != op_kind::count || change.value == 0) input.fail();
@@ -151,7 +151,7 @@ part take_part(reader& input) {
   return content;
 }
 
-// digest, want, ack
+// The messages `digest`, `change_request` (`want` on the wire) and `ack`.
 
 std::string encoded(const digest& content) {
   std::string output = begin(type::digest);

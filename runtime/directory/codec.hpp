@@ -25,7 +25,7 @@ inline constexpr std::uint8_t version_max = 1;
 [[nodiscard]] std::string encode(const message& content);
 [[nodiscard]] result<message> decode(std::string_view frame);
 
-/// The size of one change in a section, which is needed to fill a part up to its limit.
+/// Returns the size of one change in a section, which is needed to fill a part up to its limit.
 [[nodiscard]] std::size_t encoded_bytes(const op& change, std::uint32_t bucket);
 
 }  // namespace gossamer::directory

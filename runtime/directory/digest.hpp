@@ -1,5 +1,6 @@
-// 257 numbers that summarise what a node publishes: for each bucket of rooms the XOR of its hashes,
-// and one number for the counts. Tables with equal digests count as equal.
+// Lets two nodes compare their copies of a table of rooms without sending it. 257 numbers summarise
+// the table: for each bucket of rooms the XOR of its hashes, and one number for the counts. Tables
+// with equal digests count as equal.
 #pragma once
 
 #include "runtime/directory/bucket_table.hpp"
@@ -10,11 +11,11 @@
 
 namespace gossamer::directory {
 
-/// The number of the extras bucket, after the buckets of rooms.
+/// The index of the digest for the counts, which follows the buckets of rooms.
 inline constexpr std::size_t extras_bucket = bucket_count;
 inline constexpr std::size_t digest_count = bucket_count + 1;
 
-/// splitmix64's finisher.
+/// Scrambles the bits of a number, with the finisher of splitmix64.
 [[nodiscard]] inline std::uint64_t mixed(std::uint64_t bits) {
   bits = (bits ^ (bits >> 30U)) * 0xbf58476d1ce4e5b9U;
   bits = (bits ^ (bits >> 27U)) * 0x94d049bb133111ebU;

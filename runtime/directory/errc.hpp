@@ -10,10 +10,10 @@
 namespace gossamer::directory {
 
 enum class errc {
-  malformed = 1,  // ends early, or a field exceeds its limit
-  too_large,      // more bytes than a frame may have
-  wrong_version,  // a version that this node does not read
-  unknown_type,   // a message of a later version; skip it
+  malformed = 1,  // The frame ends early, or a field exceeds its limit.
+  too_large,      // The frame has more bytes than `frame_bytes_max`.
+  wrong_version,  // This node does not read the frame's version.
+  unknown_type,   // The message is from a later version, and must be skipped.
 };
 
 [[nodiscard]] const boost::system::error_category& category() noexcept;

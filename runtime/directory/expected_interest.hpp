@@ -1,5 +1,5 @@
-// Expected interest: other nodes have been told to let sockets join rooms, and have not yet
-// published their interest.
+// Remembers the nodes that were told to let sockets join rooms, and may not yet have published
+// their *interest*: that they have members there.
 //
 // After sending such a message, this node may broadcast to the room at once. The link keeps the
 // order, so the sockets have joined when the broadcast arrives, and the broadcast must go there,
@@ -33,7 +33,7 @@ class expected_interest {
 
   void expect(time_point now, const node_id& peer_id, std::uint64_t room);
   void expire(time_point now);
-  /// Call it when this boot has gone for good.
+  /// Drops all expectations for a node that has gone for good.
   void forget(const node_id& peer_id);
 
   /// Calls `visit` for each node that is expected in any of `rooms`, perhaps more than once.
@@ -57,7 +57,7 @@ class expected_interest {
   duration lasts_;
   std::size_t max_;
   std::unordered_map<std::uint64_t, std::vector<expectation>> rooms_;
-  std::deque<end> order_;  // by time; one for each call of `expect`
+  std::deque<end> order_;  // One entry for each call of `expect`, the oldest first.
   std::map<node_id, time_point> everything_;
 };
 

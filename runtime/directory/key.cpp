@@ -6,8 +6,8 @@
 
 namespace gossamer::directory {
 
-/// The text begins with the size of the first part, so that different pairs never give the same
-/// text.
+/// Hashes the kind, the size of `first`, and both names. The size makes sure that different pairs
+/// of names never give the same input.
 std::uint64_t key_maker::make(kind key_kind, std::string_view first,
                               std::string_view second) const {
   constexpr std::size_t head_bytes = 5;

@@ -30,9 +30,10 @@ class key_maker {
   explicit key_maker(key_secret secret) : secret_(secret) {}
 
   [[nodiscard]] room_key room(std::string_view nsp, std::string_view name) const;
-  /// The key of a node's interest in a namespace, and of the count of its sockets there.
+  /// Returns the key of a node's interest in a namespace, and of the count of its sockets there.
   [[nodiscard]] std::uint64_t nsp(std::string_view name) const;
-  /// The key of a count that is summed over the whole cluster, such as the number of all sockets.
+  /// Returns the key of a count that is summed over the whole cluster, such as the number of all
+  /// sockets.
   [[nodiscard]] std::uint64_t total(std::string_view name) const;
 
  private:

@@ -13,7 +13,7 @@
 
 namespace gossamer::directory {
 
-/// The owner among these nodes; null if there are none.
+/// Returns the owner among these nodes; null if there are none.
 [[nodiscard]] const std::string* owner_of(std::string_view key, std::span<const std::string> nodes);
 
 /// Numbers the views that a node has of its members. After a change, a node's number is higher than
@@ -25,10 +25,10 @@ class view_number {
   explicit view_number(std::uint64_t wall_microseconds) : now_(wall_microseconds) {}
 
   [[nodiscard]] std::uint64_t now() const { return now_; }
-  /// Another node has this number. It counts from this node's next change on: an owner that stood
-  /// still, and does not know yet that it was replaced, must keep its old number.
+  /// Notes the number of another node. It counts only from this node's next change on: an owner
+  /// that stood still, and does not know yet that it was replaced, must keep its old number.
   void heard(std::uint64_t number) { highest_ = std::max(highest_, number); }
-  /// A member has come or gone.
+  /// Raises the number. Call it when a member has come or gone.
   void changed(std::uint64_t wall_microseconds) {
     now_ = std::max({now_ + 1, highest_ + 1, wall_microseconds});
   }

@@ -1,4 +1,5 @@
-// The interest of this node itself. It counts what makes the node interested in each room.
+// Counts the members of this node's rooms, and decides when other nodes must be told that a room
+// has become occupied or empty.
 //
 //     0 -> 1  dirty at once           1 -> 0  lingers for the hysteresis, then dirty
 //     dirty   compared with what was last published; a change only if it differs
@@ -25,10 +26,10 @@ class local_interest {
   local_interest(duration hysteresis, time_point now) : hysteresis_(hysteresis), began_(now) {}
 
   void join(std::uint64_t hash);
-  /// Call it only after a `join`.
+  /// Undoes one earlier `join` of the room.
   void leave(std::uint64_t hash, time_point now);
 
-  /// Rooms whose last member left long enough ago become dirty.
+  /// Marks the rooms as dirty that have been empty for the time of the hysteresis.
   void expire(time_point now);
   [[nodiscard]] time_point next_expiry() const {
     return lingering_.empty() ? time_point::max() : lingering_.front().due;
@@ -61,10 +62,11 @@ class local_interest {
  private:
   struct room {
     std::uint32_t members = 0;
-    std::uint32_t left_at = 0;  // milliseconds since began_, wrapping
+    /// When the last member left, in wrapping milliseconds since `began_`.
+    std::uint32_t left_at = 0;
     bool published = false;
     bool dirty = false;
-    bool lingering = false;  // is in lingering_
+    bool lingering = false;  // True while the room is in `lingering_`.
   };
   struct lingering_room {
     time_point due;

@@ -1,8 +1,11 @@
 // The messages of the directory, as values. `docs/internals/wire/directory.md` describes their
 // bytes.
 //
-// Only the node itself writes its stream. update, part and digest go from the writer to a reader;
-// change_request and ack go back. `epoch` is always the boot epoch of the writer.
+// Each node is the only *writer* of a *stream*: the numbered changes of its rooms and counts. Its
+// peers are the *readers*. A reader that cannot catch up by changes gets a *sync*, a copy of the
+// buckets that differ. `update`, `part` and `digest` go from the writer to a reader, and
+// `change_request` and `ack` go back. `epoch` is always the boot epoch of the writer, and `round`
+// numbers a reader's requests.
 #pragma once
 
 #include "runtime/directory/digest.hpp"
@@ -36,7 +39,7 @@ struct section {
   std::uint32_t bucket = 0;
   /// True if this replaces the bucket, false if it continues the previous section.
   bool fresh = true;
-  std::vector<op> ops;  // only `room_on`; in the extras bucket only `count`
+  std::vector<op> ops;  // All entries are `room_on`, or `count` in the extras bucket.
   bool operator==(const section&) const = default;
 };
 
@@ -67,12 +70,13 @@ struct change_request {
   std::uint32_t round = 0;
   std::uint64_t seq = 0;
   bool damaged = false;
-  /// Absent if the reader's table is empty.
+  /// The digests of the reader's table, or nothing if the table is empty.
   std::optional<bucket_digests::numbers> digests;
   bool operator==(const change_request&) const = default;
 };
 
-/// The reader has applied all changes up to `seq`, and so many parts of the sync `round`.
+/// Confirms that the reader has applied all changes up to `seq`, and the first `parts` parts of the
+/// sync that answers `round`.
 struct ack {
   std::uint64_t epoch = 0;
   std::uint64_t seq = 0;

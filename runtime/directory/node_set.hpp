@@ -1,4 +1,5 @@
-// A set of nodes, by slot number. It allocates memory only beyond 128 slots.
+// A set of nodes, with one bit for each. A node's *slot* is the small number that
+// remote_interest.hpp gives it. The set allocates memory only beyond 128 slots.
 #pragma once
 
 #include <boost/container/small_vector.hpp>
@@ -12,7 +13,7 @@ namespace gossamer::directory {
 // NOLINTNEXTLINE(bugprone-exception-escape): a move of a small_vector does not allocate
 class node_set {
  public:
-  /// A *page* has the bits of so many slots.
+  /// A *page* is one word, with the bits of this many slots.
   static constexpr std::size_t page_slots = 64;
   [[nodiscard]] static std::uint64_t bit_of(std::size_t slot) {
     return 1ULL << (slot % page_slots);
@@ -53,7 +54,7 @@ class node_set {
     return *this;
   }
 
-  /// Calls `visit(slot)` for each, in order.
+  /// Calls `visit(slot)` for each node in the set, in ascending order.
   template <class Visit>
   void for_each(Visit&& visit) const {
     for (std::size_t i = 0; i < pages_.size(); ++i) {
@@ -68,7 +69,7 @@ class node_set {
     while (!pages_.empty() && pages_.back() == 0) pages_.pop_back();
   }
 
-  boost::container::small_vector<std::uint64_t, 2> pages_;  // The last one is not 0.
+  boost::container::small_vector<std::uint64_t, 2> pages_;  // The last page is never 0.
 };
 
 }  // namespace gossamer::directory

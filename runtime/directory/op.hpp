@@ -1,4 +1,5 @@
-// One change in a node's stream: the current state of one key, not a difference.
+// One change that a node publishes about its rooms and counts. It holds the new state of one key,
+// not a difference.
 #pragma once
 
 #include <cstdint>
@@ -6,9 +7,9 @@
 namespace gossamer::directory {
 
 enum class op_kind : std::uint8_t {
-  room_on = 1,   // interested
-  room_off = 2,  // no longer interested
-  count = 3,     // the count for this key is now `value`
+  room_on = 1,   // The node has members in the room.
+  room_off = 2,  // The node no longer has members in the room.
+  count = 3,     // The count for this key is now `value`.
 };
 
 struct op {

@@ -1,8 +1,8 @@
-// The newest changes of this node's stream, numbered from 1. A peer that is behind can still get
-// these.
+// Keeps the newest changes of this node's rooms and counts, numbered from 1, so that a peer that is
+// behind can still get them. All changes of one boot are its *stream*.
 //
-// Limits: `window` changes. Older ones are dropped, and a peer that needs them needs a sync
-// instead.
+// Limits: `window` changes. A peer that lacks older changes needs a *sync* instead, which copies
+// the current state.
 #pragma once
 
 #include "runtime/base/time.hpp"
@@ -21,28 +21,28 @@ class op_log {
  public:
   explicit op_log(std::size_t window) : window_(window) {}
 
-  /// The number of the newest change; 0 before the first.
+  /// Returns the number of the newest change; 0 before the first.
   [[nodiscard]] std::uint64_t head() const { return forgotten_ + ops_.size(); }
   [[nodiscard]] std::size_t size() const { return ops_.size(); }
-  /// True if all changes after `seq` are still here.
+  /// Returns true if all changes after `seq` are still here.
   [[nodiscard]] bool reaches_back_to(std::uint64_t seq) const {
     return seq >= forgotten_ && seq <= head();
   }
   [[nodiscard]] const op& at(std::uint64_t seq) const { return ops_[seq - forgotten_ - 1].change; }
-  /// When the change was published.
+  /// Returns when the change was published.
   [[nodiscard]] time_point time_of(std::uint64_t seq) const {
     return ops_[seq - forgotten_ - 1].published_at;
   }
 
-  /// The number of the last change that has added this room, or 0 if it is not here.
+  /// Returns the number of the last change that has added this room, or 0 if the log has none.
   [[nodiscard]] std::uint64_t last_join(std::uint64_t room) const {
     const auto found = joins_.find(room);
     return found == joins_.end() ? 0 : found->second;
   }
 
-  /// The number of the last change that has added any room, or that begins the stream.
+  /// Returns the number of the last change that has added any room, or that begins the stream.
   [[nodiscard]] std::uint64_t last_join() const { return last_join_; }
-  /// The same among the changes that were published by that time, or 0 if none of them is here.
+  /// Returns what `last_join()` was at the time `until`, or 0 if the log has no change that old.
   [[nodiscard]] std::uint64_t last_join_by(time_point until) const {
     const auto later = std::ranges::upper_bound(ops_, until, {}, &entry::published_at);
     return later == ops_.begin() ? 0 : std::prev(later)->last_join;

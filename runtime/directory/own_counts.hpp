@@ -24,7 +24,7 @@ class own_counts {
   void flush(std::vector<op>& changes, bucket_digests& digests);
 
   [[nodiscard]] std::uint32_t value(std::uint64_t key) const;
-  /// All published counts, as changes.
+  /// Returns all published counts, as changes.
   [[nodiscard]] std::vector<op> published() const;
 
  private:

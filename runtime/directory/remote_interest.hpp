@@ -1,5 +1,5 @@
-// The interest of the other nodes, as they have published it. One look-up for each 64 nodes finds
-// all nodes for a room.
+// Stores the rooms in which the other nodes have members, and their counts, as they have published
+// them. One look-up for each 64 nodes finds all nodes for a room.
 //
 //     bucket_table: hash -> bits of 64 slots   (16 bytes a place)
 //     slot -> digests, extras                  (per node)
@@ -35,14 +35,15 @@ class remote_interest {
 
   explicit remote_interest(bounds limits) : bounds_(limits) {}
 
-  /// Nothing if no slot is free.
+  /// Reserves a slot for a node. Returns nothing if no slot is free.
   [[nodiscard]] std::optional<std::size_t> take_slot();
   void give_up(std::size_t slot);
-  /// Clears the bits of given-up slots in some buckets. True while there is more to do.
+  /// Clears the bits of given-up slots in the next `buckets` buckets. Returns true while more
+  /// remain.
   bool sweep(std::size_t buckets);
   [[nodiscard]] bool sweeping() const { return buckets_to_sweep_ != 0; }
 
-  /// False if a limit does not allow the change.
+  /// Applies a change of the node in this slot. Returns false if a limit does not allow it.
   [[nodiscard]] bool apply(std::size_t slot, const op& change);
   /// Removes the slot's entries from one bucket (`extras_bucket`: its counts).
   void clear(std::size_t slot, std::size_t bucket);
@@ -53,7 +54,7 @@ class remote_interest {
     const auto found = sums_.find(key);
     return found == sums_.end() ? 0 : found->second;
   }
-  /// The keys whose sums have changed since the last call.
+  /// Returns the keys whose sums have changed since the last call.
   [[nodiscard]] std::vector<std::uint64_t> take_changed_sums() {
     return std::exchange(changed_sums_, {});
   }
@@ -89,7 +90,7 @@ class remote_interest {
   std::vector<std::unique_ptr<slot_state>> slots_;
   std::unordered_map<std::uint64_t, std::uint64_t> sums_;
   std::vector<std::uint64_t> changed_sums_;
-  node_set given_up_;  // their bits must still be cleared
+  node_set given_up_;  // The slots whose bits must still be cleared.
   std::size_t buckets_to_sweep_ = 0;
   std::size_t sweep_at_ = 0;
 };

@@ -21,8 +21,9 @@ room_directory::room_directory(const settings& config, const member& self, rando
   for (const node_tag tag : self.tags) add_tag(tag);
 }
 
-/// True if a socket's own room must be in the directory: its id was made by another node. If that
-/// node's tag later becomes ours, this still holds until the last such socket has left.
+/// Returns true if a join or leave must be recorded. The room named after a socket's id is recorded
+/// only if another node made the id. If this node later takes over that node's tag, such rooms are
+/// still recorded until the last of those sockets has left.
 bool room_directory::enters_directory(const room_key& room, joiner kind, bool joins) {
   if (kind != joiner::own_id || !room.hint) return true;
   const auto foreign = foreign_.find(room.hint->value);
@@ -124,7 +125,7 @@ actions room_directory::tick(time_point now) {
   for (auto& [id, peer_state] : peers_) {
     if (peer_state.is_up) run_peer(peer_state, now);
   }
-  // The last bucket is clear, so slots are free again.
+  // When the sweep has cleared its last bucket, slots are free again.
   if (remote_.sweeping() && !remote_.sweep(buckets_per_sweep)) place_waiting(now);
   return finish(now);
 }

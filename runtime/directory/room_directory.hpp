@@ -1,4 +1,6 @@
-// The directory of one node, as one object: it knows which nodes are interested in which rooms.
+// Knows which nodes are *interested* in which rooms, that is, have members there, so that a
+// broadcast goes only to those nodes. Each node publishes its changes as a numbered *stream*, and
+// keeps a *table* of each peer's rooms.
 //
 // Pure: no socket, timer, clock or thread. Every method that changes it takes the time and returns
 // actions. The caller sends the frames in order, and calls `tick` at `wake`.
@@ -45,9 +47,10 @@ namespace gossamer::directory {
 
 /// What makes this node interested in a room.
 enum class joiner : std::uint8_t {
-  members,  // sockets or actors: once for each lane that has some
-  own_id,   // a socket whose id is the room's name. Not in the directory as long as others can find
-            // it by the tag in the id.
+  members,  // Sockets or actors. They count once for each lane that has some.
+  /// A socket whose id is the room's name. The room is not published as long as other nodes can
+  /// find this node by its tag, which is a part of the id.
+  own_id,
 };
 
 class room_directory {
@@ -57,7 +60,7 @@ class room_directory {
 
   // Events on this node.
   [[nodiscard]] actions join(time_point now, const room_key& room, joiner kind);
-  /// Call it only after a `join` of the same kind.
+  /// Undoes one earlier `join` of the same kind.
   [[nodiscard]] actions leave(time_point now, const room_key& room, joiner kind);
   /// Changes one of this node's counts: the sockets of a namespace or room, or a total. The change
   /// may have happened `age` ago.
@@ -68,26 +71,27 @@ class room_directory {
   [[nodiscard]] actions flush(time_point now, bool ask = false);
   /// Adds a tag of this node. Ids with its former tags still belong to it.
   void add_tag(node_tag tag) { own_tags_.insert(tag.value); }
-  /// This node has a new id and epoch, and begins a new stream.
+  /// Begins a new stream, because this node has a new id and epoch.
   [[nodiscard]] actions renew(time_point now, const node_id& id, std::uint64_t epoch);
 
   // Events elsewhere.
   [[nodiscard]] actions tick(time_point now);
   [[nodiscard]] actions receive(time_point now, const node_id& sender, std::string_view frame);
-  /// The connection broke or was replaced, so frames may be missing in both directions.
+  /// Reports that the connection broke or was replaced, so frames may be missing in both
+  /// directions.
   [[nodiscard]] actions link_lost(time_point now, const node_id& peer);
   /// Frames of the peer were lost although the link still holds. Requests its stream again.
   [[nodiscard]] actions frames_lost(time_point now, const node_id& peer);
-  /// Data from `sender` has arrived that was sent when its `head()` was `seq`.
+  /// Reports a message that `sender` sent when its `head()` was `seq`. Until that change has
+  /// arrived, the sender counts as interested in everything.
   [[nodiscard]] actions depends(time_point now, const node_id& sender, std::uint64_t seq);
   [[nodiscard]] actions member_changed(time_point now, member_change change,
                                        const member& identity);
   /// Call it every 30 s. Peers that are not in `living` count as dead, and missing ones are added.
   [[nodiscard]] actions reconcile(time_point now, std::span<const member> living);
 
-  /// Call it when you tell the nodes `nodes` to let sockets join `rooms`. They count as interested
-  /// in these rooms for `settings::expected_for`, so that a broadcast after that message reaches
-  /// them too.
+  /// Call it when you tell `nodes` to let sockets join `rooms`. They count as interested in these
+  /// rooms for `settings::expected_for`, so that a broadcast after that message reaches them too.
   [[nodiscard]] actions expect(time_point now, std::span<const node_id> nodes,
                                std::span<const room_key> rooms);
 
@@ -96,40 +100,42 @@ class room_directory {
   /// Replaces `nodes` by the other nodes that must get a message to any of `rooms`: each once, in
   /// any order.
   void targets(std::span<const room_key> rooms, std::vector<node_id>& nodes) const;
-  /// Why `targets` contains this node, or that it does not. For people.
+  /// Why `targets` returns a node, or that it does not. Commands show this to the operator.
   enum class cause : std::uint8_t {
-    none,      // it has no members in these rooms
-    interest,  // it has some
-    tag,       // a room is the id of a socket that it made
-    expected,  // it was told to let sockets join
-    unsynced,  // its rooms are not known here, so it gets everything
+    none,      // The node has no members in these rooms.
+    interest,  // The node has members in one of the rooms.
+    tag,       // A room is the id of a socket that the node made.
+    expected,  // The node was told to let sockets join a room.
+    unsynced,  // The node's rooms are not known here, so it gets everything.
   };
   [[nodiscard]] cause why(const node_id& id, std::span<const room_key> rooms) const;
-  /// The sum over the other living nodes. O(1).
+  /// Returns the sum of this count over the other living nodes. O(1).
   [[nodiscard]] std::uint64_t count_elsewhere(std::uint64_t key) const { return remote_.sum(key); }
-  /// The number of the newest published change.
+  /// Returns the number of the newest published change.
   [[nodiscard]] std::uint64_t head() const { return log_.head(); }
-  /// A peer that has this change knows all published rooms. Later ones are leaves and counts.
+  /// Returns the number of the last change that added a room. A peer that has it knows all
+  /// published rooms, because later changes are only leaves and counts.
   [[nodiscard]] std::uint64_t last_join() const { return log_.last_join(); }
-  /// True if all living members have acknowledged this node's changes up to `seq`.
+  /// Returns true if all living members have acknowledged this node's changes up to `seq`.
   [[nodiscard]] bool everybody_has(std::uint64_t seq) const;
-  /// True if this member has, if it is not alive, or if it was late and has confirmed that it sends
-  /// this node everything.
+  /// Returns true if nothing needs to wait for this member: it has acknowledged the changes up to
+  /// `seq`, or is not alive, or was late and has confirmed that it sends this node everything.
   [[nodiscard]] bool has(const node_id& id, std::uint64_t seq) const;
-  /// The number of the last change since that time that has added one of these rooms, or 0.
+  /// Returns the number of the last change since that time that has added one of these rooms, or 0.
   [[nodiscard]] std::uint64_t last_join(std::span<const room_key> rooms, time_point since) const;
-  /// The rooms that this node has joined before `until` without a confirmation of that peer, each
-  /// with the earliest possible time of the join. Empty if the log no longer has all of them.
+  /// Returns the rooms that this node has joined before `until` without a confirmation of that
+  /// peer, each with the earliest possible time of the join, or nothing if the log no longer has
+  /// all of them.
   [[nodiscard]] std::optional<std::unordered_map<std::uint64_t, time_point>> unconfirmed_joins(
       const node_id& id, time_point until) const;
 
   [[nodiscard]] bool has_members(std::uint64_t hash) const { return local_.has_members(hash); }
   [[nodiscard]] bool published(std::uint64_t hash) const { return local_.published(hash); }
   [[nodiscard]] std::uint64_t root() const { return digests_.root(); }
-  /// Null if this boot is unknown.
+  /// Returns the state of a peer, or null if the id is unknown.
   [[nodiscard]] const peer* find(const node_id& id) const;
   [[nodiscard]] bool synced(const node_id& id) const;
-  /// True if the peer has published its interest. False if it has no table here.
+  /// Returns true if the peer has a table here, and has published an interest in this room.
   [[nodiscard]] bool said(const node_id& id, std::uint64_t hash) const;
   [[nodiscard]] std::uint64_t root_of(const node_id& id) const;
   [[nodiscard]] const std::map<node_id, peer>& peers() const { return peers_; }
@@ -144,8 +150,9 @@ class room_directory {
   static constexpr time_point never = time_point::max();
   static constexpr std::size_t buckets_per_sweep = 16;
 
-  // room_directory.cpp: events, timers, output
-  /// With `only_peer`, the event has set no timer of another peer, and the wake may be too early.
+  // Events, timers and output are in room_directory.cpp.
+  /// Returns the collected actions with the next wake time. With `only_peer`, the timers of the
+  /// other peers must be unchanged. They are not read again, so the wake time may be too early.
   [[nodiscard]] actions finish(time_point now, const peer* only_peer = nullptr);
   [[nodiscard]] actions finish_local(time_point now);
   [[nodiscard]] bool enters_directory(const room_key& room, joiner kind, bool joins);
@@ -158,7 +165,7 @@ class room_directory {
     actions_.notices.push_back({kind, peer_state.identity.id});
   }
 
-  // room_directory_members.cpp
+  // The handling of members is in room_directory_members.cpp.
   void meet(time_point now, const member& identity);
   void come_back(time_point now, peer& peer_state, const member& identity);
   void lose(time_point now, peer& peer_state);
@@ -170,7 +177,7 @@ class room_directory {
   void refresh(peer& peer_state);
   void set_tags(peer& peer_state, const std::vector<node_tag>& tags);
 
-  // room_directory_reader.cpp
+  // The reading of the peers' streams is in room_directory_reader.cpp.
   void ask(peer& peer_state, time_point now);
   void on(const update& incoming, peer& peer_state, time_point now);
   void on(const part& incoming, peer& peer_state, time_point now);
@@ -180,7 +187,7 @@ class room_directory {
   [[nodiscard]] bool take(peer& peer_state, const op& change);
   [[nodiscard]] bool take(peer& peer_state, const section& bucket_section);
 
-  // room_directory_writer.cpp
+  // The sending of this node's stream is in room_directory_writer.cpp.
   void on(const change_request& request, peer& peer_state, time_point now);
   void on(const ack& incoming, peer& peer_state, time_point now);
   void find_late_peers(time_point now);
@@ -203,7 +210,7 @@ class room_directory {
 
   local_interest local_;
   own_counts counts_;
-  bucket_digests digests_;  // of this node's published state
+  bucket_digests digests_;  // The digests of this node's published state.
   op_log log_;
   std::unordered_set<std::uint32_t> own_tags_;
   /// By tag: how many sockets' own rooms are in the directory, because another node made their ids.
@@ -213,20 +220,21 @@ class room_directory {
   expected_interest expected_;
   std::map<node_id, peer> peers_;
   std::vector<peer*> by_slot_;
-  node_set synced_;      // living nodes whose tables are complete
-  node_set everything_;  // living nodes whose tables are not
+  node_set synced_;      // Living nodes whose tables are complete.
+  node_set everything_;  // Living nodes with incomplete tables, which get every broadcast.
   std::vector<node_id> slotless_;
   std::unordered_map<std::uint32_t, node_set> by_tag_;
 
   counters counters_;
   actions actions_;
   std::uint32_t next_round_;
-  update last_update_;  // without round, and its bytes, because most peers get the same
+  /// The last update that answered no request. Most peers get the same, so its bytes are kept too.
+  update last_update_;
   bytes last_update_bytes_;
   time_point wake_ = never;
   time_point flush_at_ = never;
   time_point counts_at_ = never;
-  time_point counts_deadline_ = never;  // of the counts that have changed
+  time_point counts_deadline_ = never;  // When the changed counts must be sent at the latest.
   struct published_counts {
     std::uint64_t seq = 0;
     time_point published_at = time_point::min();

@@ -1,4 +1,5 @@
-// Members of the cluster: peers, their slots and their tags.
+// Follows the members of the cluster: adds and removes peers, gives each a slot for its table of
+// rooms, and indexes the tags by which their socket ids are recognised.
 #include "runtime/directory/room_directory.hpp"
 
 #include <algorithm>
@@ -63,14 +64,14 @@ void room_directory::come_back(time_point now, peer& peer_state, const member& i
     place(now, peer_state);
     return;
   }
-  // Its table is still here. Only the changes since its death are missing.
+  // The peer's table is still here. Only the changes since its death are missing.
   remote_.set_counting(*peer_state.reads.slot, true);
   refresh(peer_state);
   ask(peer_state, now);
 }
 
-/// The peer is dead, or perhaps only cut off. It gets no more frames, and its table is kept for its
-/// return.
+/// Marks a peer as dead, although it may only be cut off. It gets no more frames, and its table is
+/// kept for its return.
 void room_directory::lose(time_point now, peer& peer_state) {
   peer_state.is_up = false;
   peer_state.purge_at = now + settings_.dead_hold;
@@ -176,8 +177,8 @@ actions room_directory::link_lost(time_point now, const node_id& id) {
   const auto entry = peers_.find(id);
   if (entry == peers_.end() || !entry->second.is_up) return finish(now);
   peer& peer_state = entry->second;
-  show_gap(
-      peer_state);  // The peer may not have noticed the break, and would wait for changes in vain.
+  // The peer may not have noticed the break, and would wait for changes in vain.
+  show_gap(peer_state);
   ask(peer_state, now);
   return finish(now);
 }
@@ -203,7 +204,7 @@ actions room_directory::renew(time_point now, const node_id& id, std::uint64_t e
   epoch_ = epoch;
   log_.restart();
   last_counts_.seq = 0;
-  // They have the old epoch.
+  // The cached bytes contain the old epoch.
   last_update_bytes_ = {};
   for (auto& [other, peer_state] : peers_) {
     peer_state.writes = write_state{};

@@ -14,7 +14,7 @@ void room_directory::ask(peer& peer_state, time_point now) {
   if (!peer_state.is_up || !reads.slot) return;
   reads.attached = reads.current = false;
   if (reads.asked_at != time_point::min() && now < reads.asked_at + settings_.ask_pace) {
-    reads.round = 0;  // the answer may be from the broken link
+    reads.round = 0;  // An answer to the last request may be from the broken link.
     reads.retry_at = std::min(reads.retry_at, reads.asked_at + settings_.ask_pace);
     refresh(peer_state);
     return;
@@ -56,8 +56,8 @@ void room_directory::on(const update& incoming, peer& peer_state, time_point now
   if (!reads.slot) return;
   if (incoming.round != 0 && incoming.round == reads.round) reads.attached = true;
   if (!reads.attached) {
-    // This was sent before the peer got the request. The request describes the current content of
-    // this table, so the table must not change until the answer arrives.
+    // The update was sent before the peer got the request. The request describes the current
+    // content of the table, so the table must not change until the answer arrives.
     ++counters_.stale_round;
     return;
   }
@@ -70,7 +70,7 @@ void room_directory::on(const update& incoming, peer& peer_state, time_point now
   for (std::uint64_t seq = reads.applied + 1; seq <= last; ++seq) {
     if (!take(peer_state, incoming.ops[seq - incoming.first])) return;
   }
-  // An old update that arrived twice.
+  // An old update that has arrived twice changes nothing.
   if (last < reads.applied) return;
   reads.applied = last;
   reads.current = !incoming.more;
@@ -150,8 +150,8 @@ void room_directory::on(const digest& incoming, peer& peer_state, time_point now
     return;
   }
   if (incoming.seq < reads.applied) {
-    // Once may be a digest that was overtaken. Twice means that this node has applied changes that
-    // the peer never made.
+    // One old digest may have been overtaken by changes. Two in a row mean that this node has
+    // applied changes that the peer never made.
     if (++reads.ahead < 2) return;
     reads.ahead = 0;
     reads.applied = reads.acked = reads.needed = 0;

@@ -1,4 +1,6 @@
-// Sends this node's stream to others: changes with credit, syncs in parts, and digests.
+// Sends the changes of this node's rooms to its peers. A peer's *credit* is the number of further
+// changes that may be unacknowledged. A peer that is too far behind gets a *sync*, the current
+// state in parts, and digests let each peer check its copy.
 #include "runtime/directory/room_directory.hpp"
 
 #include <algorithm>
@@ -7,7 +9,7 @@
 namespace gossamer::directory {
 
 void room_directory::on(const change_request& request, peer& peer_state, time_point now) {
-  // So that the answer contains everything up to now.
+  // Pending changes are published first, so that the answer contains everything up to now.
   if (flush_at_ != never) publish(now);
   if (request.seq <= log_.head())
     peer_state.confirmed = std::max(peer_state.confirmed, request.seq);
@@ -26,7 +28,7 @@ void room_directory::on(const change_request& request, peer& peer_state, time_po
   writes.sent = writes.acked = log_.head();
   writes.sync.emplace();
   writes.sync->round = request.round;
-  // In reverse order, because parts take buckets from the end.
+  // The buckets are listed in reverse order, because parts take them from the end.
   for (std::uint32_t bucket = digest_count; bucket-- > 0;) {
     const std::uint64_t peer_digest = request.digests ? (*request.digests)[bucket] : 0;
     if (digests_.all()[bucket] != peer_digest) writes.sync->buckets.push_back(bucket);
@@ -46,8 +48,9 @@ void room_directory::on(const ack& incoming, peer& peer_state, time_point) {
   serve(peer_state);
 }
 
-/// A peer that does not filter needs no change, so joins need not wait for it. This is for single
-/// sick peers: if many are late, the cause is probably this node, and more traffic would not help.
+/// Tells peers that confirm joins late to send this node all broadcasts, so that joins need not
+/// wait for them. At most a quarter of the peers, or one, is told so: if many are late, the cause
+/// is probably this node, and more traffic would not help.
 void room_directory::find_late_peers(time_point now) {
   const auto is_unfiltered = [](const auto& entry) {
     return entry.second.is_up && entry.second.unfiltered_from;
@@ -88,8 +91,8 @@ void room_directory::serve(peer& peer_state) {
   send_updates(peer_state);
 }
 
-/// The peer will see the gap and ask for what it lacks. Then it gets changes, or a sync if they are
-/// too old. The number is one higher than the next change, so a peer that has everything asks too.
+/// Makes the peer ask for what it lacks, with an empty update that skips a number. So even a peer
+/// that has everything asks. It then gets the changes, or a sync if they are too old.
 void room_directory::show_gap(peer& peer_state) {
   peer_state.writes = write_state{};
   post(peer_state, update{epoch_, 0, log_.head() + 2, true, false, {}});
@@ -114,14 +117,16 @@ void room_directory::send_updates(peer& peer_state) {
   writes.told_more = has_more;
 }
 
-/// A peer that learns late of a leave only sends some events in vain.
+/// Returns until when the update may wait for another write. Joins are urgent, and counts have a
+/// deadline. Leaves have none, because a peer that learns of them late only sends some events in
+/// vain.
 time_point room_directory::deadline_of(const update& outgoing, const write_state& writes) const {
   if (writes.must_tell || outgoing.more || writes.told_more || outgoing.first <= log_.last_join())
     return time_point::min();
   return outgoing.first <= last_counts_.seq ? last_counts_.deadline : never;
 }
 
-/// Most peers need the same update, so they share its bytes.
+/// Sends the next `count` changes. Most peers need the same update, so they share its bytes.
 void room_directory::send_update(peer& peer_state, std::size_t count, bool has_more) {
   write_state& writes = peer_state.writes;
   update outgoing{
@@ -205,8 +210,9 @@ void room_directory::send_part(peer& peer_state, sync_job& job, part& next_part,
   ++counters_.parts_sent;
 }
 
-/// Sends no digest while changes are in flight to the peer, because the peer would think that they
-/// are lost. But if there was no ack since the last time, they are lost.
+/// Sends the periodic digest, unless changes are in flight, which the peer would then take for
+/// lost. If the peer has acknowledged nothing since the last call, they really are lost, and the
+/// digest is sent.
 void room_directory::send_digest(peer& peer_state, time_point now) {
   const auto quarter = static_cast<std::uint64_t>((settings_.digest_interval / 4).count());
   const duration jitter(static_cast<duration::rep>(random_.below(2 * quarter + 1)));

@@ -1,4 +1,5 @@
-// The times and limits of the directory, each with what happens when a limit is reached.
+// The times and limits of the room directory, each with what happens when a limit is reached.
+// room_directory.hpp explains interest and tables, and message.hpp explains syncs and digests.
 #pragma once
 
 #include "runtime/base/time.hpp"
@@ -27,7 +28,8 @@ struct settings {
   duration ask_pace = milliseconds(100);
   /// Received joins are acknowledged within this delay, or at once if much of the window is in use.
   duration ack_delay = milliseconds(20);
-  /// Nobody waits for the ack of other changes. It follows after this time, with any other write.
+  /// Nobody waits for the ack of leaves and counts. It follows after this time, with any other
+  /// write.
   duration idle_ack_delay = seconds(1);
   /// A peer that has not confirmed a join after this time is late. Until `unfiltered_for` after
   /// it was last late, it is told to treat this node as interested in everything.
@@ -53,7 +55,7 @@ struct settings {
   /// Rooms of all other nodes together. A peer that would add more counts as interested in
   /// everything.
   std::size_t remote_rooms_max = 16U << 20U;
-  /// Counts of one node. More are not published.
+  /// The most counts that one node publishes. Further counts are left out.
   std::size_t counts_max = 65'536;
   /// Known members, the same limit as in membership. If there are more, dead members are dropped
   /// first, and then new ones are ignored.
