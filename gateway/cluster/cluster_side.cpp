@@ -63,9 +63,10 @@ void cluster_handle::on_owner_change(std::string_view key,
 namespace detail {
 namespace {
 
-/// The lane may run calls that were scheduled together in any order, so each runs the oldest one.
-/// Only scheduled calls own the queue. A waiting function may own this caller, and must be
-/// destroyed when a server that stops drops its calls.
+/// Wraps `call` so that functions run in the order in which they were given. The lane may run calls
+/// that were scheduled together in any order, so each call runs the oldest waiting function. Only
+/// scheduled calls own the queue, because a waiting function may own this wrapper, and must be
+/// destroyed when a stopping server drops its calls.
 cluster_side::caller in_order(cluster_side::caller call) {
   using queue = std::deque<std::function<void()>>;
   struct state {

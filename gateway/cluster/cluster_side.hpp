@@ -1,4 +1,6 @@
-// A server's part in its cluster, behind `server::cluster`.
+// Connects one server to its cluster, and implements `server::cluster`. It joins and leaves through
+// the node that the server shares with other servers, and calls the application's handlers for
+// members and for gaps (lost messages). It also works for a server without a cluster.
 //
 // Runs on: any thread, except where marked.
 #pragma once
@@ -28,15 +30,15 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   cluster_side(lane_group& lanes, caller call, std::shared_ptr<remote_actors> actors);
   cluster_side(const cluster_side&) = delete;
   cluster_side& operator=(const cluster_side&) = delete;
-  ~cluster_side() { leave(); }  // the server may not have come to life
+  ~cluster_side() { leave(); }  // The server may never have started, and so never stopped.
   /// Takes part in a cluster. Call it at most once, before the other functions.
   /// Errors: throws std::invalid_argument for a bad option.
   void enter(lane_group& lanes, const cluster_options& options, const std::string& scope,
              const network_choice& network);
 
-  /// What the server has, for `gossamer rooms` and others.
+  /// Lets commands such as `gossamer rooms` read this server's state.
   void set_inventory(const control::inventory& inventory);
-  /// The three interfaces to the node. Each is null without a cluster.
+  /// These three functions return the server's interfaces to the node, or null without a cluster.
   [[nodiscard]] std::shared_ptr<cluster::adapter> adapter() const { return port_; }
   [[nodiscard]] std::shared_ptr<cluster::session_channel> sessions() const { return port_; }
   [[nodiscard]] std::shared_ptr<cluster::service_channel> services() const { return port_; }
@@ -45,57 +47,60 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   void mark_as_emitter() {
     if (node_ != nullptr) node_->mark_as_emitter();
   }
-  /// These do nothing without a cluster. Not on a lane.
+  /// Starts the node if necessary, and connects this server to it. Like `drain`, `leave` and `end`,
+  /// it changes no node without a cluster, and must not be called on a lane.
   [[nodiscard]] result<void> join();
-  /// Tells the other nodes that this one will leave soon, if this is its last server.
+  /// Tells the other nodes that this node will leave soon, if this is its last server.
   void drain();
-  /// Tells the other nodes that this one leaves, if this is its last server.
+  /// Tells the other nodes that this node leaves, if this is its last server.
   void leave();
+  /// Ends a node that is leaving. The other nodes get the time up to `until` to hear of it.
   void end(time_point until);
-  /// The server has ended. Any thread.
+  /// Detaches the server from the node. Call it on any thread when the server has ended.
   void disconnect();
 
-  /// The named actors of the cluster, or of this server if it is in none.
+  /// Returns the named actors of the cluster, or of this server if it is in none.
   [[nodiscard]] remote_actors& actors() const { return *actors_; }
   [[nodiscard]] key_owners& owners() const { return *owners_; }
 
-  /// See runtime/node/join_rule.hpp. True without a cluster.
+  /// Returns true if the node has joined (runtime/node/join_rule.hpp), or if there is no cluster.
   [[nodiscard]] bool has_joined() const;
-  /// False if clients that leave this node would find no other one: the others leave as well. True
-  /// without a cluster, because a load balancer may know other servers.
+  /// Returns true if another living node is not leaving, so that this node's clients can go there.
+  /// Without a cluster it returns true, because a load balancer may know other servers.
   [[nodiscard]] bool others_stay() const;
-  /// Null before the node has started.
+  /// Returns the latest snapshot of the cluster, or null before the node has started.
   [[nodiscard]] std::shared_ptr<const node::cluster_view> view() const;
-  /// True while too much waits for another node; see `node::backpressure`.
+  /// Returns true while too much waits for another node; see `node::backpressure`.
   [[nodiscard]] bool is_full() const {
     return node_ != nullptr && node_->signals()->pressure.is_full();
   }
-  /// The keys that all nodes use for TLS session tickets. Empty without a cluster.
+  /// Returns the keys that all nodes use for TLS session tickets, or nothing without a cluster.
   [[nodiscard]] http::ticket_key_source ticket_keys() const;
   void on_member(std::function<void(const member&)> callback);
   void on_gap(std::function<void(const gap&)> callback);
   /// Calls the handlers of `on_gap`.
   void notify(const gap& loss);
-  /// This server does not know the session. Logs it, at most once a minute, if no member can have
-  /// made its id.
+  /// Call it when a client names a session that this server does not have. Logs a warning, at most
+  /// once a minute, if no member can have made the session's id.
   void unknown_session(std::string_view sid, const logger& log);
 
  private:
   void notify(const member& changed);
 
-  /// Shared by all its calls, because it may have state.
+  /// All calls of a handler share one copy of it, because a handler may have state.
   template <class T>
   using handler = std::shared_ptr<const std::function<void(const T&)>>;
   template <class T>
   void call_handlers(const std::vector<handler<T>>& handlers, const T& event);
 
-  const caller call_;  // in order
+  const caller call_;  // Runs functions in the order in which they were given.
   const std::shared_ptr<key_owners> owners_;
   std::shared_ptr<remote_actors> actors_;
   std::shared_ptr<shared_node> node_;
   std::shared_ptr<node::node_port> port_;
   std::string scope_;
-  std::atomic<bool> is_entered_{false};  // the node may run already, for another server
+  /// The node may run before `enter` returns, for another server.
+  std::atomic<bool> is_entered_{false};
   std::atomic<bool> has_left_{false};
 
   log_limiter log_limiter_;

@@ -1,4 +1,7 @@
-// The result of a call that has begun before its task is awaited. Any thread.
+// Keeps the result of a call that begins before its task is awaited, so that `set` and `wait` may
+// come in either order.
+//
+// Runs on: any thread.
 #pragma once
 
 #include "gossamer/errc.hpp"
@@ -24,7 +27,8 @@ class early_result {
     lock.unlock();
     waiter_(std::move(value));
   }
-  /// The task lets go of the result while it waits, so a call that is abandoned destroys it.
+  /// Awaits the result. The task drops its reference while it waits, so this object is destroyed if
+  /// the call is abandoned.
   static task<outcome<T>> wait(std::shared_ptr<early_result> shared) {
     co_return co_await completion<outcome<T>>([&](auto done) {
       const auto self = std::move(shared);

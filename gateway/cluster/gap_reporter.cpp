@@ -13,7 +13,7 @@ void gap_reporter::report(const gap& loss, cluster::lane_set lanes) {
   ++counts_.at(static_cast<std::size_t>(loss.cause));
   const bool is_first = !std::exchange(is_scheduled_, true);
   lock.unlock();
-  // At once, because the first lane may be the one that is held.
+  // The gap is logged at once, because the first lane may be the lane that is blocked.
   log_.warn("cluster: gap ({}): messages from {} for {} may be lost", text(loss.cause),
             loss.node.empty() ? "Redis" : links::printable(loss.node),
             loss.affects_clients ? "clients" : "the program");
@@ -40,7 +40,7 @@ void gap_reporter::notify_all() {
     const auto& [cause, node, affects_clients] = gap_key;
     on_gap_({cause, node, affects_clients}, lanes);
   }
-  // Timers run in the order of their times, so this follows the handlers.
+  // Timers run in the order of their times, so the count falls after the handlers have run.
   constexpr milliseconds after_handlers{10};
   call_later_(after_handlers,
               [self = shared_from_this(), gap_count = gaps.size()] { self->untold_ -= gap_count; });

@@ -1,7 +1,8 @@
-// Makes a server's gaps known: in the log, in a metric, and to the application.
+// Makes a server's gaps known: in the log, in a metric, and to the application. A *gap* says that
+// messages from another node or from Redis may be lost.
 //
-// A lane that is held loses one event after the other. So gaps are reported at most once a second,
-// equal ones together, and every loss is followed by a report.
+// A blocked lane loses one event after the other. So gaps are reported at most once a second, equal
+// gaps together, and every loss is followed by a report.
 //
 // Runs on: any thread.
 #pragma once
@@ -30,7 +31,7 @@ class gap_reporter final : public std::enable_shared_from_this<gap_reporter> {
 
   /// Calls a function on the first lane after a time, or never if the server stops.
   using later = std::function<void(milliseconds, std::function<void()>)>;
-  /// Gets the lanes whose clients may be affected. Runs on: the first lane.
+  /// Gets a gap, and the lanes whose clients may be affected. Runs on: the first lane.
   using listener = std::function<void(const gap&, cluster::lane_set)>;
   using counts = std::array<std::uint64_t, gap_cause_count>;
 
@@ -38,9 +39,9 @@ class gap_reporter final : public std::enable_shared_from_this<gap_reporter> {
       : log_(std::move(log)), call_later_(std::move(call_later)), on_gap_(std::move(on_gap)) {}
 
   void report(const gap& loss, cluster::lane_set lanes);
-  /// True from `report` until the calls that the listener has scheduled for it have run.
+  /// Returns true from `report` until the calls that the listener has scheduled for it have run.
   [[nodiscard]] bool has_untold() const { return untold_ != 0; }
-  /// By cause.
+  /// Returns the number of gaps so far, indexed by `gap_cause`.
   [[nodiscard]] counts counted() const;
 
  private:

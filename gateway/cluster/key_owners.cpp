@@ -112,7 +112,8 @@ void key_owners::check_agreement() {
   publish(std::move(next), 0);
 }
 
-// `new_view` is announced when the handlers have run; 0 if there is none.
+// Makes `next` the current state, and tells the handlers. When they have run, the view with the
+// number `new_view` is announced to the other nodes. 0 means that there is no new view.
 void key_owners::publish(state next, std::uint64_t new_view) {
   if (next.is_agreed) next.earlier.clear();
   const auto snapshot = std::make_shared<const state>(std::move(next));
@@ -182,7 +183,7 @@ void key_owners::notify_if_changed(watched_key& watcher, const state& snapshot) 
       lane::current()->report_exception();
     }
   };
-  // Others have suspected this node, so one of them may have owned the key in between.
+  // Other nodes have suspected this node, so one of them may have owned the key in between.
   if (is_same) notify({});
   notify(*owner);
 }

@@ -1,4 +1,5 @@
-// `owner_of` and `on_owner_change` of one server.
+// Decides which node owns a key of the application, so that one node does the work for that key. It
+// implements `owner_of` and `on_owner_change` for one server.
 //
 // A node gives a key up as soon as its view of the members says so. It takes a key only when the
 // others have given it up and their handlers have run; see view_agreement.hpp.
@@ -30,13 +31,13 @@ class key_owners final : public node::service_driver {
   using caller = std::function<void(std::function<void()>)>;
   using handler = std::function<void(const key_owner&)>;
 
-  /// Without `enter` this node owns all keys, with this fence.
+  /// Until `enter` is called, this node owns all keys, and their `key_owner` has this `fence`.
   key_owners(lane_group& lanes, caller call, std::uint64_t fence);
-  /// No key has an owner until `update`. Call it before the rest.
+  /// Takes part in a cluster. No key has an owner until `update`. Call it before other functions.
   void enter(const std::shared_ptr<cluster::service_channel>& port);
-  /// Runs on: the service lane.
+  /// Chooses the owners again for a new view of the members. Runs on: the service lane.
   void update(const node::cluster_view& view);
-  /// No key has an owner any more.
+  /// Ends the service. Afterwards no key has an owner.
   void close() override {
     if (!has_ended_.exchange(true)) end_turns();
   }
@@ -50,20 +51,21 @@ class key_owners final : public node::service_driver {
   struct candidates {
     std::vector<std::string> names;
     std::vector<node_id> ids;
-    std::size_t self = ~std::size_t{0};  // its index, if it is among them
+    std::size_t self = ~std::size_t{0};  // The index of this node, if it is a candidate.
     [[nodiscard]] std::size_t owner_of(const std::string& key) const;
     bool operator==(const candidates&) const = default;
   };
   struct state {
     candidates current;
     bool is_agreed = false;
-    /// Until `now` is agreed: the views since the last agreed one, in all of which a key must be
-    /// this node's. Empty: none is.
+    /// The candidates from the last agreed view on, kept until `current` is agreed. Meanwhile this
+    /// node owns a key only if it also owned the key in all of these views, and no key if the list
+    /// is empty.
     std::vector<candidates> earlier{};
     std::uint64_t fence = 0;
-    /// Epoch and refutations of this node, if it stays.
+    /// This node's boot epoch and its count of refuted suspicions, or zeros while it leaves.
     std::pair<std::uint64_t, std::uint64_t> life{};
-    /// Empty for a key that this node may not take yet.
+    /// Returns the owner, or nothing for a key that this node may not take yet.
     [[nodiscard]] std::optional<key_owner> owner_of(const std::string& key) const;
   };
   struct watched_key {
@@ -85,7 +87,8 @@ class key_owners final : public node::service_driver {
   time_point turn(time_point now) override {
     return now < leaves_at_ ? leaves_at_ : time_point::max();
   }
-  /// The node must drain by then, so that the handlers learn of the successors.
+  /// Waits for the handlers. The node must already be draining, so that they learn of the new
+  /// owners.
   void on_leave() override;
   [[nodiscard]] bool has_left() const override;
   [[nodiscard]] std::shared_ptr<key_owners> shared() {
@@ -93,14 +96,15 @@ class key_owners final : public node::service_driver {
   }
 
   const caller call_;
-  time_point leaves_at_ = time_point::max();  // only on the service lane
+  time_point leaves_at_ = time_point::max();  // Only the service lane uses this field.
   std::atomic<bool> have_handlers_run_{false};
   std::atomic<bool> has_ended_{false};
   std::atomic<bool> is_watched_{false};
-  shards::view_agreement agreement_;  // only on the service lane
-  std::vector<watched_key> keys_;     // only on the first lane
+  shards::view_agreement agreement_;  // Only the service lane uses this field.
+  std::vector<watched_key> keys_;     // Only the first lane uses this field.
 
-  mutable std::mutex mutex_;  // also keeps the calls in the order of the states
+  /// Guards `latest_`, and keeps the handlers' calls in the order of the states.
+  mutable std::mutex mutex_;
   std::shared_ptr<const state> latest_;
 };
 

@@ -1,4 +1,4 @@
-// Which node a new client should connect to, from what the nodes report about themselves.
+// Chooses the node to which a new client should connect, from the load that the nodes report.
 //
 // Of two nodes at random it names the one with fewer clients, and counts that client until the
 // node's next report. Always naming the emptiest would overload it, since all nodes answer at once
@@ -31,14 +31,15 @@ class node_loads {
   static constexpr milliseconds report_lasts{2'000};
 
   void hear(const std::string& node, load_report report, time_point now);
-  /// Empty if no node is ready. `is_reachable` is asked for the name of each one that is.
+  /// Returns the URL of the chosen node, or nothing if no node is ready and reachable.
+  /// `is_reachable` is called with the name of each ready node.
   [[nodiscard]] std::optional<std::string> assign(
       time_point now, std::uint64_t random,
       const std::function<bool(const std::string&)>& is_reachable);
 
  private:
   struct entry {
-    load_report report;  // its sessions include those assigned since
+    load_report report;  // `sessions` includes the clients that were assigned since the report.
     time_point reported_at;
   };
   std::map<std::string, entry> nodes_;

@@ -11,7 +11,7 @@ namespace {
 
 secret_text secret_in(std::string_view saved, std::string_view as_in_old_releases) {
   secret_text secret{std::string(stripped(plain_text(saved))), std::string(as_in_old_releases)};
-  // One that is long enough only with its blanks stays as it is.
+  // A secret that is long enough only with its blanks keeps them.
   if (secret.value.size() < links::secret_bytes_min) secret.value = as_in_old_releases;
   return secret;
 }

@@ -11,7 +11,7 @@
 #include <map>
 #include <utility>
 
-#ifndef GOSSAMER_VERSION  // for tools that do not use the build
+#ifndef GOSSAMER_VERSION  // Tools that do not use the build lack the macro.
 #define GOSSAMER_VERSION "unknown"
 #endif
 
@@ -26,7 +26,7 @@ namespace {
 // Reading the state of the last start may take some time on a busy disk.
 constexpr duration start_time_max = seconds(60);
 constexpr duration last_messages_take = cluster::link_settings{}.reconnect_within;
-constexpr int unwell_exit_code = 70;  // EX_SOFTWARE
+constexpr int unwell_exit_code = 70;  // This is EX_SOFTWARE of sysexits.h.
 
 struct all_nodes {
   std::mutex mutex;
@@ -73,7 +73,8 @@ net::checked<std::shared_ptr<shared_node>> shared_node::enter(
     const network_choice& network, std::shared_ptr<remote_actors> actors, listener callbacks) {
   auto node_options = options;
   node_options.scope.clear();
-  std::shared_ptr<shared_node> entered;  // its destructor locks the mutex
+  // The node must outlive the lock, because its destructor locks the mutex.
+  std::shared_ptr<shared_node> entered;
   const std::lock_guard lock(shared_nodes().mutex);
   const bool is_shared = !network.make_network;
   if (is_shared) entered = shared_nodes().by_lanes[&lanes].lock();
@@ -107,7 +108,7 @@ shared_node::shared_node(lane_group& lanes, cluster_options options, network_cho
 shared_node::~shared_node() {
   const std::lock_guard lock(shared_nodes().mutex);
   const auto entry = shared_nodes().by_lanes.find(&lanes_);
-  // A new node may have taken the place.
+  // A new node for the same lanes may have taken over the entry.
   if (entry != shared_nodes().by_lanes.end() && entry->second.expired())
     shared_nodes().by_lanes.erase(entry);
 }
@@ -206,7 +207,8 @@ remote_actors::node_side shared_node::side_for_actors() {
 }
 
 void shared_node::connect(std::shared_ptr<node::node_port> port) {
-  port->set_alone(false);  // What the server sends from now on waits for the node's verdict.
+  // From now on the server queues what it sends, until the node says that it is alone.
+  port->set_alone(false);
   (void)lanes_.service().post([self = shared_from_this(), port = std::move(port)] {
     if (self->node_ == nullptr) return;
     self->node_->attach(port);
@@ -248,7 +250,7 @@ void shared_node::drain(const std::string& scope) {
   (void)lanes_.service().post([self = shared_from_this()] {
     if (self->node_ == nullptr) return;
     self->node_->core().drain(self->lanes_.service().now());
-    self->flush();  // its keys have other owners from now on
+    self->flush();  // This node's keys have other owners from now on.
   });
 }
 
@@ -266,8 +268,9 @@ void shared_node::leave(const std::string& scope) {
   });
 }
 
-/// The goodbye is a datagram. It would overtake what waits for the links, and the others would drop
-/// that.
+/// Says goodbye once the last messages are confirmed, or their time is over. The goodbye is a
+/// datagram. It would overtake the messages that wait for the links, and the other nodes would drop
+/// them.
 void shared_node::say_goodbye_when_idle() {
   // A node that is still joining gives its events to the members that it has, while there is time.
   if (lanes_.service().now() + seconds(1) >= goodbye_->deadline) {
@@ -298,7 +301,7 @@ void shared_node::say_goodbye_when_idle() {
         node_->state().name_of(id));
   }
   const auto done = std::exchange(goodbye_, std::nullopt)->done;
-  // Nobody needs time to hear it if there is nobody.
+  // Without other members, nobody needs time to hear the goodbye.
   if (node_->state().swim().live().empty()) {
     done();
   } else {
@@ -323,17 +326,17 @@ void shared_node::end(time_point until) {
     self->actors_->close();
     self->sockets_ = nullptr;
     self->node_.reset();
-    // In the next turn: the node may have marked this object for the end of this one.
+    // The end is reported in the next turn, because this turn may still call `flush`.
     (void)current_lane.post([self, ended] { ended->set_value(); });
   });
   const bool in_time =
       posted == post_result::accepted && lanes_.await(ended->get_future(), until + seconds(1));
-  if (!in_time) leave_for_ever(shared_from_this());  // the service lane may still use it
+  if (!in_time) leave_for_ever(shared_from_this());  // The service lane may still use this object.
 }
 
 // -- what the node says ---------------------------------------------------------------------------
 
-/// Publishes once in a turn, however many members have changed.
+/// Publishes a new view of the cluster, once in a turn however many members have changed.
 void shared_node::flush() {
   if (node_ == nullptr) return;
   auto view = node_->view();
@@ -387,13 +390,13 @@ void shared_node::notify_actors(const membership::notice& notice) {
     case notice_kind::left:
     case notice_kind::replaced: return actors_->gone(notice.subject.id);
     case notice_kind::renewed: return actors_->renewed(notice.subject.id);
-    case notice_kind::updated: return actors_->changed();  // it may be leaving
+    case notice_kind::updated: return actors_->changed();  // The member may be leaving.
     default: return;
   }
 }
 
 void shared_node::on_notice(const membership::notice& notice) {
-  if (node_ == nullptr) return;  // it says nothing about others before it has started
+  if (node_ == nullptr) return;  // A node reports no other members before it has started.
   notify_actors(notice);
   lanes_.set_tag(node_->self().tag);
   const auto state = status_after(notice.kind);

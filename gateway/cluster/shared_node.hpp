@@ -1,4 +1,6 @@
-// The node of an actor system in a cluster. All servers on the system share it.
+// Lets all servers on one actor system share one cluster node. It starts and ends the node, and
+// publishes the node's view of the cluster for other threads. Each server has its own *scope*, a
+// name that keeps its messages apart.
 //
 //     server -> cluster_side -+
 //                             +-> shared_node -+-> cluster_node
@@ -44,8 +46,8 @@ class shared_node final : private timer,
   static constexpr duration publish_interval = seconds(1);
   /// What a server wants to hear. Runs on: the service lane.
   struct listener {
-    std::function<void(const member&)> changed;  // another node's state
-    std::function<void()> viewed;                // there is a newer view, see `latest`
+    std::function<void(const member&)> changed;  // Another node's state has changed.
+    std::function<void()> viewed;                // `latest` has a newer view.
   };
 
   /// Takes part in the node of these lanes, and makes it if there is none. `scope` is that of
@@ -66,22 +68,24 @@ class shared_node final : private timer,
   [[nodiscard]] result<void> start();
   /// Connects the port of a server. Does nothing if it is connected, or if the node does not run.
   void connect(std::shared_ptr<node::node_port> port);
-  /// This port's server has ended.
+  /// Detaches and closes the port of a server that has ended.
   void disconnect(std::shared_ptr<node::node_port> port);
-  /// What the server with this scope has, for the commands that ask this node.
+  /// Lets the commands that ask this node read the state of the server with this scope.
   void set_inventory(const std::string& scope, const control::inventory& inventory);
-  /// The server with this scope will stop soon. If it is the last one, the others are told.
+  /// Tells the other nodes that this node will leave soon, if only the server with this scope uses
+  /// it.
   void drain(const std::string& scope);
-  /// The server with this scope stops. If it was the last one, the node tells the others that it
-  /// leaves, and `end` ends it.
+  /// Removes the server with this scope. After the last server, the node tells the other nodes that
+  /// it leaves, and `end` ends it.
   void leave(const std::string& scope);
-  /// Gives the others until then to hear of it. Does nothing if other servers remain.
+  /// Ends the node when the other nodes have heard that it leaves, or at `until`. Does nothing if
+  /// servers remain.
   void end(time_point until);
 
   [[nodiscard]] const std::shared_ptr<remote_actors>& actors() const { return actors_; }
   [[nodiscard]] const std::shared_ptr<node::node_signals>& signals() const { return signals_; }
   [[nodiscard]] bool is_ending() const;
-  /// Null before the node has started. Any thread.
+  /// Returns the latest view of the cluster, or null before the node has started. Any thread.
   [[nodiscard]] std::shared_ptr<const node::cluster_view> latest() const;
 
  private:
@@ -91,7 +95,7 @@ class shared_node final : private timer,
     control::inventory inventory{};
   };
   using outcome = std::promise<std::optional<net::setup_error>>;
-  // These run on the service lane.
+  // The following functions run on the service lane.
   [[nodiscard]] std::vector<control::control_socket::server> servers() const;
   void open(node::cluster_settings settings, outcome& done);
   [[nodiscard]] node::cluster_node::listeners listeners();
@@ -113,22 +117,22 @@ class shared_node final : private timer,
   std::mutex starting_;
   bool started_ = false;
   std::optional<control::control_socket> control_;
-  // Only the service lane uses these.
+  // Only the service lane uses the following fields.
   std::unique_ptr<node::cluster_node> node_;
-  node::socket_network* sockets_ = nullptr;  // the network of `node_`; null in the test kit
+  node::socket_network* sockets_ = nullptr;  // The network of `node_`, or null in the test kit.
   struct goodbye {
     time_point deadline;
     std::function<void()> done;
   };
-  std::optional<goodbye> goodbye_;  // while it waits for the last messages
-  std::vector<member> changes_;     // Their handlers wait for a view that has them.
+  std::optional<goodbye> goodbye_;  // Set while the goodbye waits for the last messages.
+  std::vector<member> changes_;     // Changed members, whose handlers wait for the next view.
   bool is_member_ = true;
 
   mutable std::mutex mutex_;
   std::vector<user> users_;
   std::shared_ptr<const node::cluster_view> latest_;
-  bool ending_ = false;                    // the last user has gone
-  std::optional<std::future<void>> left_;  // while it ends
+  bool ending_ = false;                    // True once the last server has left.
+  std::optional<std::future<void>> left_;  // Becomes ready when the goodbye has spread.
 };
 
 }  // namespace gossamer::detail

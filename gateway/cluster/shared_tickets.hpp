@@ -20,7 +20,8 @@ namespace gossamer::detail {
 
 class shared_tickets {
  public:
-  /// `secrets` are `cluster_view::ticket_secrets`, and `now` counts from 1970.
+  /// Returns the keys for this hour. `secrets` are `cluster_view::ticket_secrets`, and `now` counts
+  /// from 1970.
   [[nodiscard]] std::shared_ptr<const http::ticket_keys> keys(
       const std::vector<membership::aead_key>& secrets, std::chrono::microseconds now);
 
@@ -28,7 +29,7 @@ class shared_tickets {
   std::mutex mutex_;
   std::vector<membership::aead_key> secrets_;
   std::chrono::hours hour_{};
-  std::shared_ptr<const http::ticket_keys> keys_;  // for these two
+  std::shared_ptr<const http::ticket_keys> keys_;  // The keys for `secrets_` and `hour_`.
 };
 
 }  // namespace gossamer::detail

@@ -41,10 +41,11 @@ std::optional<setup_error> add_keys(const cluster_options& options,
     if (!added) return setup_error{added.error().message()};
   }
   for (const auto& secret : secrets) {
-    // The node seals with its own line ends, because a node of release 0.3 accepts only those.
+    // A secret is accepted with either kind of line end. The node still encrypts with the secret as
+    // it was saved, because a node of release 0.3 accepts only that form.
     for (const auto& variant : with_other_line_ends(secret.value)) {
       if (const auto added = settings.keys.add(links::cluster_key(variant)); !added)
-        break;  // no room
+        break;  // The key ring is full.
     }
     if (!options.legacy_links || secret.as_in_old_releases == secret.value) continue;
     const auto key = links::cluster_key(secret.as_in_old_releases);

@@ -1,4 +1,4 @@
-// Translates `cluster_options` for the node.
+// Checks the public `cluster_options`, and translates them into the settings of a node.
 //
 // Errors: a sentence for the operator, which names options as `cluster.secret`.
 #pragma once
@@ -13,10 +13,10 @@
 
 namespace gossamer::detail {
 
-/// What contradicts in values that are allowed one by one. Pure.
+/// Returns an error text if options that are each valid contradict each other. Pure.
 [[nodiscard]] std::optional<std::string> contradiction_in(const cluster_options& options);
 
-/// Reads the files with secrets. The options have no contradictions.
+/// Makes the settings, and reads the files with secrets. The options must have no contradiction.
 [[nodiscard]] net::checked<node::cluster_settings> settings_of(const cluster_options& options);
 
 [[nodiscard]] cluster::link_settings link_settings_of(const cluster_options& options);
