@@ -277,6 +277,9 @@ TEST(ServerEnd, IsSafeWhileThreadsUseTheServer) {
       w.settle();
     }
     over = true;
+    threads.clear();
+    EXPECT_EQ(all->to("r").emit("x"), errc::server_stopped);
+    EXPECT_EQ(all->room_size("r"), 0U);
   }
 }
 

@@ -100,11 +100,12 @@ class arena {
   caf::actor_system& system() { return runtime_->system(); }
 
   void run();
+  void expect_each_message_once_and_in_order();
+  /// Stops the server, and returns true if the stop is clean.
+  bool stop();
 
  private:
   void start();
-  void check();
-  void stop();
   // Sends one batch of a sender; `emit(message)` sends each message.
   template <class Emit>
   void send_batch(sender& from, Emit&& emit) {

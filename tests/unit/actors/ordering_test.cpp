@@ -242,11 +242,9 @@ void arena::run() {
   std::printf("[ numbers  ] %llu deliveries in %.1f s, %llu comings and goings\n",
               static_cast<unsigned long long>(delivered.load()), took.count(),
               static_cast<unsigned long long>(churned_.load()));
-  check();
-  stop();
 }
 
-void arena::check() {
+void arena::expect_each_message_once_and_in_order() {
   EXPECT_EQ(refused_, 0U);
   for (std::size_t i = 0; i < faults; ++i) EXPECT_EQ(faults_[i], 0U) << "fault " << i;
   EXPECT_GT(churned_, 0U);
@@ -277,7 +275,7 @@ void arena::check() {
   for (const auto& book : heard_) EXPECT_EQ(book.faults(), 0U);
 }
 
-void arena::stop() {
+bool arena::stop() {
   handles_.clear();
   for (const auto& each : speakers_) caf::anon_send_exit(each, caf::exit_reason::user_shutdown);
   speakers_.clear();
@@ -287,7 +285,7 @@ void arena::stop() {
   settle();
   listeners_.clear();
   server_->stopped();
-  EXPECT_TRUE(runtime_->stop(milliseconds(20'000), {}).clean());
+  return runtime_->stop(milliseconds(20'000), {}).clean();
 }
 
 namespace {
@@ -295,6 +293,8 @@ namespace {
 TEST(Ordering, IsFifoWithoutDuplicatesForEachSenderAndReceiver) {
   arena all;
   all.run();
+  all.expect_each_message_once_and_in_order();
+  EXPECT_TRUE(all.stop());
 }
 
 }  // namespace

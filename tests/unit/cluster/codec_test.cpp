@@ -266,6 +266,7 @@ TEST(ClusterCodec, RefusesToEncodeAnythingOverALimit) {
 }
 
 TEST(ClusterCodec, RefusesGarbageWithoutThrowing) {
+  int refused_count = 0;
   seeded_random random(1);
   for (int i = 0; i < 5'000; ++i) {
     std::string noise(
@@ -273,8 +274,16 @@ TEST(ClusterCodec, RefusesGarbageWithoutThrowing) {
     for (std::uint64_t n = 1 + random.below(4); n > 0; --n) {
       noise[random.below(noise.size())] = static_cast<char>(random.next());
     }
-    (void)decode(noise);
+    const auto decoded = decode(noise);
+    if (!decoded) {
+      ++refused_count;
+      continue;
+    }
+    // Damage within a field may give another message, but that message must be valid.
+    for (const auto& entry : decoded->messages)
+      EXPECT_TRUE(encode(entry.content, decoded->head.version).has_value()) << i;
   }
+  EXPECT_GT(refused_count, 0);
 }
 
 }  // namespace

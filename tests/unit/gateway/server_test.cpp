@@ -102,11 +102,16 @@ TEST(After, DoesNotCallACancelledFunction) {
 }
 
 TEST(After, SurvivesAFunctionThatThrows) {
-  server io(two_lanes());
+  std::promise<void> throwing;
   std::promise<void> later;
-  (void)io.after(milliseconds(1), [] { throw std::runtime_error("x"); });
+  server io(two_lanes());
+  (void)io.after(milliseconds(1), [&] {
+    throwing.set_value();
+    throw std::runtime_error("x");
+  });
+  throwing.get_future().wait();
   (void)io.after(milliseconds(20), [&] { later.set_value(); });
-  later.get_future().wait();
+  EXPECT_EQ(later.get_future().wait_for(std::chrono::minutes(1)), std::future_status::ready);
 }
 
 // Resumes on a thread that is not a lane.

@@ -95,7 +95,7 @@ class record_cluster {
     for (int i = 0; i < 100'000 && !links_.empty(); ++i) deliver();
     for (auto& [id, one] : nodes_) ASSERT_TRUE(one.open.empty());
   }
-  void check() {
+  void expect_records_match_answers() {
     auto& reader = nodes_.begin()->second;
     std::string all;
     for (int key = 0; key < 8; ++key) {
@@ -214,7 +214,7 @@ TEST(Records, KeepEachConfirmedWriteThroughCrashes) {
       all.run(500);
       all.settle();
     }
-    all.check();
+    all.expect_records_match_answers();
   }
 }
 

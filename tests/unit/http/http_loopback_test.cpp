@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include <atomic>
+#include <set>
 #include <string>
 #include <string_view>
 #include <unistd.h>
@@ -219,12 +220,16 @@ TEST_F(HttpLoopback, LetsAHandlerAnswerOneRequestWhenAnotherIsAborted) {
   std::vector<std::shared_ptr<exchange>> held;
   std::promise<void> both;
   std::promise<void> gone;
-  routes.handler->abort = [&](std::uint64_t) {
+  std::set<std::uint64_t> requests;
+  std::set<std::uint64_t> aborts;
+  routes.handler->abort = [&](std::uint64_t number) {
+    aborts.insert(number);
     if (held.empty()) return gone.set_value();
     for (auto& each : held) each->respond(plain_response(200));
     held.clear();
   };
   start([&](std::shared_ptr<exchange> x) {
+    requests.insert(x->number());
     held.push_back(std::move(x));
     if (held.size() == 2) both.set_value();
   });
@@ -233,6 +238,7 @@ TEST_F(HttpLoopback, LetsAHandlerAnswerOneRequestWhenAnotherIsAborted) {
   both.get_future().wait();
   c.close();
   gone.get_future().wait();
+  EXPECT_EQ(aborts, requests);
 }
 
 TEST_F(HttpLoopback, PassesOnTheHeadBeforeTheBodyArrives) {

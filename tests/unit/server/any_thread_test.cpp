@@ -53,6 +53,7 @@ class called_server {
 
   std::uint16_t listen() { return server_->listen({.host = "127.0.0.1", .port = 0}).value().port; }
   stop_report stop() { return server_->stop({1s}); }
+  error_code emit() { return server_->emit("x"); }
   /// Waits until every thread has made every call once more.
   void await_rounds() {
     std::array<std::uint64_t, callers> before{};
@@ -130,6 +131,7 @@ TEST(AnyThread, MayCallEverythingUntilTheServerIsGone) {
     called.await_rounds();
     (void)called.stop();
     called.await_rounds();
+    EXPECT_EQ(called.emit(), errc::server_stopped);
     over = true;
   }
 }

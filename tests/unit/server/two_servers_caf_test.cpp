@@ -149,7 +149,9 @@ TEST(TwoServers, MayStopWhileTheOtherSchedulesACall) {
     });
     asked.get_future().wait();
     (void)ends->stop({1s});
+    EXPECT_EQ(ends->emit("x"), errc::server_stopped);
     ends.reset();
+    EXPECT_FALSE(stays.emit("x"));
   }
 }
 
@@ -161,6 +163,8 @@ TEST(Server, MayBeCountedWhileItStartsToListen) {
   });
   for (int i = 0; i < 50; ++i) (void)port_of(io);
   over = true;
+  const socket_client visitor(port_of(io));
+  EXPECT_GE(io.counts().connections, 1U);
 }
 
 TEST(Groups, EndWithTheServerEvenForAParentNamespace) {

@@ -220,7 +220,8 @@ TEST(Json, NeverReadsPastTheEnd) {
     const std::string_view view(exact.data(), exact.size());
     const bool good = valid(view);
     if (!good) continue;
-    EXPECT_EQ(json_reader(view).take().size() <= view.size(), true);
+    const auto start = view.find_first_not_of(' ');
+    EXPECT_EQ(json_reader(view).take(), view.substr(start, view.find_last_not_of(' ') + 1 - start));
   }
 }
 

@@ -195,13 +195,16 @@ TEST(Middleware, AnswersHeldRequestsWith503AtTheEnd) {
 
 TEST(Middleware, MayOutliveTheServer) {
   std::optional<middleware_next> kept;
+  std::atomic<bool> has_continued{false};
   {
     gated_server one;
+    one.list->add([&](const http::request&, const middleware_next&) { has_continued = true; });
     auto client = one.server.connect();
     client.request("GET", url("polling"));
     kept = one.at.take();
   }
   (*kept)();
+  EXPECT_FALSE(has_continued);
 }
 
 }  // namespace
