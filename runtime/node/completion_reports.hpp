@@ -28,7 +28,7 @@ class completion_reports {
 
   /// Reports that the lane has handled this message, and all earlier messages of the same node.
   void add(lane_index lane, const cluster::receipt& receipt) {
-    of_lane& reports = lanes_[static_cast<std::size_t>(lane)];
+    lane_reports& reports = lanes_[static_cast<std::size_t>(lane)];
     const std::lock_guard lock(reports.mutex);
     if (reports.last.empty()) reporting_ |= cluster::set_of(lane);
     const auto found = std::ranges::find(reports.last, receipt.from, &cluster::receipt::from);
@@ -49,8 +49,8 @@ class completion_reports {
 
   /// Calls `on_lane_report(receipt, lane)` and `on_finished(receipt)` for the reports. Runs on: the
   /// service lane.
-  template <class ByLane, class Whole>
-  void collect(ByLane on_lane_report, Whole on_finished) {
+  template <class OnLaneReport, class OnFinished>
+  void collect(OnLaneReport on_lane_report, OnFinished on_finished) {
     for (cluster::lane_set rest = reporting_.exchange(0); rest != 0; rest &= rest - 1) {
       const auto index = static_cast<std::size_t>(std::countr_zero(rest));
       collected_.clear();
@@ -67,12 +67,12 @@ class completion_reports {
   }
 
  private:
-  struct alignas(64) of_lane {
+  struct alignas(64) lane_reports {
     std::mutex mutex;
     std::vector<cluster::receipt> last;  // The last handled message of each node.
   };
 
-  std::vector<of_lane> lanes_;
+  std::vector<lane_reports> lanes_;
   std::atomic<cluster::lane_set> reporting_{0};  // Lanes whose `last` is not empty.
   handoff_queue<cluster::receipt> finished_;
   std::atomic<std::size_t> finished_bytes_{0};

@@ -18,40 +18,38 @@ std::string clock_text(seconds ahead) {
                      ahead < seconds(0) ? "behind" : "ahead");
 }
 
-std::string refused(const notice& change, const std::string& member_text) {
+std::string refused(const notice& change, const std::string& subject) {
   switch (change.reason) {
     case refusal::clock:
       return fmt::format("clock of {} is {}: refused until one of the two clocks is corrected",
-                         member_text, clock_text(change.clock_ahead));
+                         subject, clock_text(change.clock_ahead));
     case refusal::epoch:
       return fmt::format("{} refused: its boot epoch is damaged; remove its cluster_state_dir",
-                         member_text);
+                         subject);
     case refusal::versions:
-      return fmt::format("{} refused: no common protocol version; update the older node",
-                         member_text);
-    case refusal::full:
-      return fmt::format("{} refused: this node has too many members", member_text);
+      return fmt::format("{} refused: no common protocol version; update the older node", subject);
+    case refusal::full: return fmt::format("{} refused: this node has too many members", subject);
     case refusal::other: break;
   }
-  return fmt::format("{} refused", member_text);
+  return fmt::format("{} refused", subject);
 }
 
-std::string refused_by(const notice& change, const std::string& member_text) {
+std::string refused_by(const notice& change, const std::string& subject) {
   switch (change.reason) {
     case refusal::clock:
-      return fmt::format("{} refuses this node: this clock is {}; correct one of the two",
-                         member_text, clock_text(-change.clock_ahead));
+      return fmt::format("{} refuses this node: this clock is {}; correct one of the two", subject,
+                         clock_text(-change.clock_ahead));
     case refusal::epoch:
       return fmt::format(
-          "{} refuses this node: its boot epoch is damaged; remove cluster_state_dir", member_text);
+          "{} refuses this node: its boot epoch is damaged; remove cluster_state_dir", subject);
     case refusal::versions:
       return fmt::format("{} refuses this node: no common protocol version; update the older node",
-                         member_text);
+                         subject);
     case refusal::full:
-      return fmt::format("{} refuses this node: it has too many members", member_text);
+      return fmt::format("{} refuses this node: it has too many members", subject);
     case refusal::other: break;
   }
-  return fmt::format("{} refuses this node", member_text);
+  return fmt::format("{} refuses this node", subject);
 }
 
 }  // namespace
@@ -65,27 +63,25 @@ std::string rough_time(seconds time) {
 log_line log_line_of(const notice& change) {
   const std::string name = links::printable(change.subject.name);
   const std::string address_text = change.subject.endpoint.text();
-  const std::string member_text = fmt::format("{} at {}", name, address_text);
+  const std::string subject = fmt::format("{} at {}", name, address_text);
   switch (change.kind) {
-    case notice_kind::up: return {log_level::info, fmt::format("member {} is up", member_text)};
+    case notice_kind::up: return {log_level::info, fmt::format("member {} is up", subject)};
     case notice_kind::suspected:
       return {log_level::warn,
-              fmt::format("member {} is suspect: it does not answer probes", member_text)};
+              fmt::format("member {} is suspect: it does not answer probes", subject)};
     case notice_kind::recovered:
-      return {log_level::info, fmt::format("member {} answers again", member_text)};
+      return {log_level::info, fmt::format("member {} answers again", subject)};
     case notice_kind::down:
-      return {log_level::warn,
-              fmt::format("member {} is down: nobody could reach it, and it did not object",
-                          member_text)};
+      return {
+          log_level::warn,
+          fmt::format("member {} is down: nobody could reach it, and it did not object", subject)};
     case notice_kind::found_down:
-      return {log_level::info,
-              fmt::format("member {} is down, as another node reports", member_text)};
-    case notice_kind::left:
-      return {log_level::info, fmt::format("member {} has left", member_text)};
+      return {log_level::info, fmt::format("member {} is down, as another node reports", subject)};
+    case notice_kind::left: return {log_level::info, fmt::format("member {} has left", subject)};
     case notice_kind::replaced:
-      return {log_level::info, fmt::format("member {} was restarted", member_text)};
+      return {log_level::info, fmt::format("member {} was restarted", subject)};
     case notice_kind::updated:
-      return {log_level::debug, fmt::format("member {} has changed", member_text)};
+      return {log_level::debug, fmt::format("member {} has changed", subject)};
     case notice_kind::joined:
       return {log_level::info, fmt::format("{} has joined the cluster", name)};
     case notice_kind::refuted:
@@ -119,8 +115,8 @@ log_line log_line_of(const notice& change) {
               fmt::format("members answer on links, but not by UDP: does a firewall block UDP port "
                           "{}?",
                           change.subject.endpoint.port)};
-    case notice_kind::refused: return {log_level::warn, refused(change, member_text)};
-    case notice_kind::refused_by: return {log_level::warn, refused_by(change, member_text)};
+    case notice_kind::refused: return {log_level::warn, refused(change, subject)};
+    case notice_kind::refused_by: return {log_level::warn, refused_by(change, subject)};
   }
   return {};
 }

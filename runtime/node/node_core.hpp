@@ -86,7 +86,7 @@ class node_core {
     /// end.
     virtual void on_lost(const node_id& peer_id) = 0;
     /// Reports, once for each member, that none of its servers has the scope of a server here.
-    virtual void on_other_scope(const node_id& /*who*/, std::string_view /*its_scope*/) {}
+    virtual void on_other_scope(const node_id& /*peer_id*/, std::string_view /*peer_scope*/) {}
     /// Gets the messages that are neither for the directory nor for a service. Report each one to
     /// the exchange when it is consumed.
     virtual void on_message(cluster::exchange_effects::delivery delivery) = 0;

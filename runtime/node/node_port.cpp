@@ -87,21 +87,21 @@ void node_port::room_changed(std::string_view nsp, std::optional<std::string_vie
   push(commands::room_change{key, kind, joined});
 }
 
-cluster::adapter::count node_port::read(std::uint64_t key,
-                                        std::optional<cluster::room_watched> room) {
+cluster::adapter::count node_port::track_count(std::uint64_t key,
+                                               std::optional<cluster::room_watched> room) {
   auto counter = counts_.get(key, room);
   if (counter != nullptr) push(commands::count_watch{key, std::move(room)});
   return counter;
 }
 
 cluster::adapter::count node_port::sockets_elsewhere(std::string_view nsp) {
-  return read(scope_.keys().nsp(scope_.scoped(nsp)), std::nullopt);
+  return track_count(scope_.keys().nsp(scope_.scoped(nsp)), std::nullopt);
 }
 
 cluster::adapter::count node_port::watch(std::string_view nsp, std::string_view room) {
   std::string name = scope_.scoped(nsp);
   const auto key = scope_.keys().room(name, room).hash;
-  return read(key, cluster::room_watched{std::move(name), std::string(room)});
+  return track_count(key, cluster::room_watched{std::move(name), std::string(room)});
 }
 
 void node_port::when_published(published_handler done) {
@@ -467,7 +467,7 @@ void node_port::execute(commands::direct_message& direct) {
 
 // -- watched rooms --------------------------------------------------------------------------------
 
-void node_port::tell_watched(std::span<const node_id> targets) {
+void node_port::announce_watched_rooms(std::span<const node_id> targets) {
   for (const auto& room : watching_.own_rooms())
     executor_.transmit(targets, room, priority::control);
 }
@@ -481,7 +481,7 @@ void node_port::poll(time_point now) {
   collect_reports();
   backlogs_.send_all();
   if (watching_.must_repeat(now)) {
-    tell_watched(node_->state().others());
+    announce_watched_rooms(node_->state().others());
     watching_.repeated(now);
   }
   const auto changes = watching_.compare(

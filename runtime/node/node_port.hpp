@@ -90,7 +90,7 @@ class node_port final : public cluster::adapter,
   void poll(time_point now);
 
   /// Tells a new member which rooms this server wants counted. Runs on: the service lane.
-  void greet(const node_id& peer_id) { tell_watched({&peer_id, 1}); }
+  void greet(const node_id& peer_id) { announce_watched_rooms({&peer_id, 1}); }
   /// Stores a new sum of sockets on the other nodes. Any thread.
   void set_count(std::uint64_t key, std::uint64_t value) { counts_.set(key, value); }
 
@@ -182,8 +182,8 @@ class node_port final : public cluster::adapter,
   void execute(commands::server_ends);
   void collect_reports();
 
-  [[nodiscard]] count read(std::uint64_t key, std::optional<cluster::room_watched> room);
-  void tell_watched(std::span<const node_id> targets);
+  [[nodiscard]] count track_count(std::uint64_t key, std::optional<cluster::room_watched> room);
+  void announce_watched_rooms(std::span<const node_id> targets);
   [[nodiscard]] std::size_t size_of(std::string_view nsp, std::string_view room);
   void on_timer(time_point now) override { poll(now); }
   void arm_timer();
