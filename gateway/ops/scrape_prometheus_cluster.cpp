@@ -134,8 +134,8 @@ void collect_forwarded(scrape& output, const cluster_view& view, const sources& 
     requests.add(number(counters->second->requests), {{"peer", peer}});
     websockets.add(number(counters->second->websockets), {{"peer", peer}});
     bytes.add(number(counters->second->bytes), {{"peer", peer}});
-    for (std::size_t i = 0; i < transport::forward_refusal_names.size(); ++i) {
-      const std::string reason(transport::forward_refusal_names.at(i));
+    for (std::size_t i = 0; i < transport::forward_refusal_count; ++i) {
+      const std::string reason(transport::label_of(static_cast<transport::forward_refusal>(i)));
       refusals.add(number(counters->second->refusals.at(i)), {{"peer", peer}, {"reason", reason}});
     }
   }

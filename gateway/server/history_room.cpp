@@ -6,7 +6,7 @@
 #include "gossamer/history.hpp"
 #include "gossamer/waiting.hpp"
 #include "runtime/directory/key.hpp"
-#include "runtime/history/stored_page.hpp"
+#include "runtime/history/database/stored_page.hpp"
 
 #include <fmt/format.h>
 #include <mutex>
@@ -155,7 +155,7 @@ task<outcome<history_receipt>> history_room::append(std::string_view event,
   return write_log(*driver_, {.op = history_op::append,
                               .room = room_,
                               .new_entry = {0, key_hash_, digest, number_min_, encode(stored)},
-                              .read_position = replaced,
+                              .replaces = replaced,
                               .is_deletion = is_deletion_});
 }
 
