@@ -1,3 +1,5 @@
+// Drives libcurl's multi interface with epoll. A transfer is a reusable slot for one request at a
+// time, with a connection of its own.
 #include "gateway/outbound/http_client.hpp"
 
 #include "gateway/outbound/url.hpp"

@@ -1,3 +1,4 @@
+// Checks the registered claims of a JWT (RFC 7519), and finds its user.
 #include "gateway/tokens/claims.hpp"
 
 #include "gateway/tokens/foreign_json.hpp"

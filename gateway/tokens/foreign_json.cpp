@@ -1,3 +1,4 @@
+// Accepts the JSON that backends and issuers really send, and says where a text is wrong.
 #include "gateway/tokens/foreign_json.hpp"
 
 #include "actors/socketio/json_scan.hpp"

@@ -1,3 +1,4 @@
+// Finds the keys that may have signed a JWT, and verifies its signature with them.
 #include "gateway/tokens/key_set.hpp"
 
 #include "gateway/tokens/foreign_json.hpp"

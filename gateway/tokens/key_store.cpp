@@ -1,3 +1,5 @@
+// The thread that reloads an issuer's public keys: at intervals, and when a token names an unknown
+// key.
 #include "gateway/tokens/key_store.hpp"
 
 #include "gateway/outbound/url.hpp"

@@ -1,3 +1,4 @@
+// Checks JWTs for an application, and offers that check as middleware for sockets and HTTP routes.
 #include "gossamer/tokens.hpp"
 
 #include "gateway/tokens/claims.hpp"

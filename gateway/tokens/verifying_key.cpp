@@ -1,3 +1,4 @@
+// Imports secrets, JWKs and PEM files into OpenSSL, and verifies the signatures of JWTs with them.
 #include "gateway/tokens/verifying_key.hpp"
 
 #include "gateway/tokens/foreign_json.hpp"

@@ -1,3 +1,5 @@
+// Writes one line for each change of a client's access, such as a refusal or a ban, at a bounded
+// rate.
 #include "gateway/program/backend/access_log.hpp"
 
 #include "runtime/base/log_alias.hpp"

@@ -1,3 +1,5 @@
+// The middleware that admits clients, and the refresh of their tokens. Both carry out a decision of
+// `decide_admission`. A grant is what a token or the backend allows a client.
 #include "gateway/program/backend/admission.hpp"
 
 #include "gateway/program/backend/admission_attempt.hpp"
@@ -130,7 +132,7 @@ task<> admit_client(context& app, const socket& client, const next& proceed) {
     co_await pausing;
     if (client.stop_token().stop_requested()) co_return;
   }
-  admission_attempt attempt(app, client, token_of(client), false);
+  admission_attempt attempt(app, client, token_of(client), /*is_refresh=*/false);
   if (const auto error = check_auth_history(app, client)) {
     app.note_refusal("connect", client, attempt.claimed_user(), {}, *error);
     co_return proceed(refusal{error->code, json_of(*error)});
@@ -177,7 +179,7 @@ void serve_admission(const context_ptr& app) {
 }
 
 task<std::optional<denial>> refresh(context& app, socket client, std::string token) {
-  admission_attempt attempt(app, client, std::move(token), true);
+  admission_attempt attempt(app, client, std::move(token), /*is_refresh=*/true);
   admission_decision decision = co_await attempt.advance();
   if (decision.step == admission_step::close) close_for(app, client, "outdated");
   if (decision.step != admission_step::admit) co_return decision.error;

@@ -1,3 +1,6 @@
+// The rules of admission, in the order in which they apply. A grant is what a token or the
+// backend's `connect` hook (an HTTP request to the backend) allows a client, and a bar revokes one
+// room for a user's earlier tokens.
 #include "gateway/program/backend/admission_decision.hpp"
 
 #include "gateway/program/backend/crypto.hpp"
@@ -58,7 +61,8 @@ objection judge_token(const admission_facts& facts) {
 
 objection judge_hook(const admission_facts& facts, const settings& config) {
   if (!config.has_hook(hook_type::connect)) return std::nullopt;
-  // This check only spares the backend a request, so its failure does not matter.
+  // The early lookup only spares the backend a request. An error of that lookup is ignored, because
+  // `judge_revocation` checks again.
   const auto& is_revoked = facts.is_revoked_before_hook;
   if (!is_revoked) return go_to(admission_step::check_revocation_before_hook);
   if (is_revoked->has_value() && **is_revoked) return deny_revoked();

@@ -1,3 +1,5 @@
+// Authenticates the requests of the HTTP API, and runs their commands on the cluster. A bar revokes
+// one room for a user's earlier tokens, and a publish adds an entry to a room's history.
 #include "gateway/program/backend/api.hpp"
 
 #include "gateway/program/backend/api_history.hpp"
@@ -210,7 +212,7 @@ task<http::reply<names>> run_commands(context& app, route op, std::span<const co
 task<http::reply<names>> find_positions(const std::vector<command>& commands,
                                         batch_publishes& publishes) {
   for (const command& instruction : commands) {
-    if (instruction.op == route::publish) publishes.begin(instruction, true);
+    if (instruction.op == route::publish) publishes.begin(instruction, /*is_repeat=*/true);
   }
   const auto publish_error = co_await publishes.finish();
   if (publish_error) co_return *publish_error;

@@ -1,3 +1,5 @@
+// Parses the JSON body of an API request into commands. A `leave` with `until` sets bars, each of
+// which revokes one room for a user's earlier tokens.
 #include "gateway/program/backend/api_commands.hpp"
 
 #include "gateway/program/backend/json_fields.hpp"
@@ -59,14 +61,16 @@ class command_reader {
     }
     if (name == "user") return tokens::read_user(reader_, command_.user);
     if (name == "until") return read_until(reader_, command_.until.emplace());
-    if (name == "to") return (has_to_ = read_rooms(reader_, command_.to, true));
-    if (name == "except") return read_rooms(reader_, command_.except, true);
+    if (name == "to")
+      return (has_to_ = read_rooms(reader_, command_.to, /*allows_user_rooms=*/true));
+    if (name == "except") return read_rooms(reader_, command_.except, /*allows_user_rooms=*/true);
     if (name == "all") return reader_.boolean(command_.all);
     if (name == "event") return read_event(reader_, command_.event);
     if (name == "args") return read_arguments(reader_, command_.arguments);
     if (name == "volatile") return reader_.boolean(command_.is_volatile);
     if (name == "reconnect") return reader_.boolean(command_.reconnect);
-    if (name == "rooms") return (has_rooms_ = read_rooms(reader_, command_.rooms, false));
+    if (name == "rooms")
+      return (has_rooms_ = read_rooms(reader_, command_.rooms, /*allows_user_rooms=*/false));
     if (name == "limit") return read_integer(reader_, command_.limit, 0, sockets_limit_max);
     std::size_t timeout = 0;
     if (!read_integer(reader_, timeout, 1, ask_timeout_max)) return false;
@@ -119,7 +123,7 @@ bool read_batch_command(json_reader& reader, command& parsed) {
     return reader.fail("op must be emit, join, leave, disconnect or publish");
   parsed.op = row->op;
   reader.rewind(begin);
-  return command_reader(reader, parsed).read(true);
+  return command_reader(reader, parsed).read(/*is_in_batch=*/true);
 }
 
 bool read_batch(json_reader& reader, std::vector<command>& commands) {
@@ -156,9 +160,10 @@ outcome<std::vector<command>> read_commands(route op, std::string_view body) {
                    "the body must be a JSON object in UTF-8" + tokens::place_of_fault(body)};
   json_reader reader(*json);
   std::vector<command> commands;
-  const bool is_read = op == route::batch
-                           ? read_batch(reader, commands)
-                           : command_reader(reader, commands.emplace_back(command{op})).read(false);
+  const bool is_read =
+      op == route::batch
+          ? read_batch(reader, commands)
+          : command_reader(reader, commands.emplace_back(command{op})).read(/*is_in_batch=*/false);
   if (!is_read) return failure{"bad_request", reader.take_error().message()};
   return commands;
 }

@@ -1,3 +1,4 @@
+// Turns API commands into calls of a room's history, and the errors of these into HTTP statuses.
 #include "gateway/program/backend/api_history.hpp"
 
 #include "gateway/program/backend/room_history.hpp"

@@ -1,3 +1,5 @@
+// Asks the cluster for what an API request wants to know. Each answer says whether it is
+// `complete`, and names the nodes that are `missing` (silent) or `gone` (ended).
 #include "gateway/program/backend/api_queries.hpp"
 
 #include "gateway/program/backend/json_fields.hpp"
@@ -73,7 +75,7 @@ std::string answer_for_nobody(route op) {
   return op == route::count ? answer_of(counted_sockets()) : answer_of(found_sockets({}));
 }
 
-/// One selection that reaches each node and lane that the commands change.
+/// One selection that reaches each node and lane (event-loop thread) that the commands change.
 command concerned_by(const context& app, std::span<const command> commands) {
   command combined;
   for (const command& instruction : commands) {

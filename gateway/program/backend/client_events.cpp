@@ -1,3 +1,6 @@
+// Checks each event of a client on arrival, and queues it in the socket's `event_sequence`. An
+// event runs while it holds the sequence's `turn`, and may ask a hook (an HTTP request to the
+// backend). A whisper goes straight to the other members of a room.
 #include "gateway/program/backend/client_events.hpp"
 
 #include "gateway/program/backend/admission.hpp"
@@ -105,7 +108,7 @@ args refuse_join(context& app, const socket& client, const std::string& room, co
 task<args> join_room(context& app, const socket& client, const std::string& room,
                      std::string_view start_json, turn& current_turn) {
   const bool has_history = app.has_history(room);
-  const auto start = read_range(app.histories ? start_json : "", true);
+  const auto start = read_range(app.histories ? start_json : "", /*is_start=*/true);
   if (!start && has_history) co_return refuse_join(app, client, room, start.error());
   if (start && (start->last || start->since)) {
     if (const auto error = check_history(app, room, *start))
@@ -143,7 +146,7 @@ task<keyed_semaphore::permit> permit_of(const keyed_semaphore& limit, std::uint6
 task<args> read_room(context& app, const socket& client, const std::string& room,
                      const args& arguments, turn& current_turn) {
   constexpr std::size_t entries_max = 100;
-  const auto range = read_range(arguments.raw(1), false);
+  const auto range = read_range(arguments.raw(1), /*is_start=*/false);
   if (!range) co_return ack_of(range.error());
   if (range->count() > entries_max)
     co_return ack_of(failure{"bad_arguments", "a client reads at most 100 entries at a time"});
@@ -355,7 +358,7 @@ struct pending_disconnect {
 
 task<> report_disconnect(const context_ptr& app, const socket& client, disconnect_reason reason) {
   client_state& state = state_of(client);
-  auto events = std::move(state.events);  // A session that waits for its client needs no sequence.
+  auto events = std::move(state.events);  // A session that is kept for recovery needs no queue.
   if (!app->config.has_hook(hook_type::disconnect)) co_return;
   pending_disconnect hook{app, std::move(events), reason, account_of(client, state.allowed.user)};
   if (!state.allowed.user) co_return;

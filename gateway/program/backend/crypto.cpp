@@ -1,3 +1,4 @@
+// Wraps OpenSSL for the digests of API keys and the signatures of webhooks and tokens.
 #include "gateway/program/backend/crypto.hpp"
 
 #include "runtime/base/base64.hpp"

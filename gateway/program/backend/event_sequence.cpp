@@ -1,3 +1,5 @@
+// Runs the queued events ("steps") of one socket one after the other. A step ends when it releases
+// its `turn`, which may happen on any thread.
 #include "gateway/program/backend/event_sequence.hpp"
 
 #include "gossamer/waiting.hpp"
@@ -52,8 +54,8 @@ void event_sequence::end_turn() {
   const bool is_gone = final_socket_.has_value();
   lock.unlock();
   if (is_gone) return advance();
-  // Unlike `post`, `switch_to` reaches a lane whose queue is full. If the socket disconnects first,
-  // `close` runs the remaining steps.
+  // Unlike `post`, `switch_to` reaches a lane (event-loop thread) whose queue is full. If the
+  // socket disconnects first, `close` runs the remaining steps.
   const auto go_on = [](event_sequence& self) -> task<> {
     if (co_await switch_to(self.client_)) self.advance();
   };

@@ -1,7 +1,8 @@
 // Runs the events of one socket one at a time, in the order of their arrival.
 //
-// Each event is a step. While the socket is connected, each step begins on its lane. After the
-// disconnect the remaining steps still run, on any thread, because the lanes may end first.
+// Each event is a step. While the socket is connected, each step begins on its lane (event-loop
+// thread). After the disconnect the remaining steps still run, on any thread, because the lanes may
+// end first.
 //
 // Runs on: any thread, except where marked.
 #pragma once

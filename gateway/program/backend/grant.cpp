@@ -1,3 +1,4 @@
+// Parses grants, which are what a token or the backend allows a client, and applies them to rooms.
 #include "gateway/program/backend/grant.hpp"
 
 #include "gateway/program/backend/json_fields.hpp"
@@ -50,11 +51,11 @@ bool read_grant_field(json_reader& reader, std::string_view name, grant& granted
   if (name == "sub") return tokens::read_user(reader, granted.user.emplace());
   if (name == "iat") return tokens::read_iat(reader, granted.iat);
   if (name == "exp") return tokens::read_exp(reader, granted.exp.emplace());
-  if (name == "join") return read_rooms(reader, granted.join, true);
+  if (name == "join") return read_rooms(reader, granted.join, /*allows_user_rooms=*/true);
   if (name == "info") return read_object(reader, granted.info, info_bytes_max);
   if (name == "data") return read_object(reader, granted.data, data_bytes_max);
   if (name != "rooms") return !reader.take().empty();
-  if (!read_rooms(reader, granted.rooms, false)) return false;
+  if (!read_rooms(reader, granted.rooms, /*allows_user_rooms=*/false)) return false;
   std::ranges::sort(granted.rooms);
   granted.rooms.erase(std::unique(granted.rooms.begin(), granted.rooms.end()), granted.rooms.end());
   return true;
@@ -83,8 +84,8 @@ join_rule rule_for(std::string_view room, const permissions& allowed,
       std::binary_search(allowed.rooms.begin(), allowed.rooms.end(), room)) {
     return join_rule::allowed;
   }
-  // A name without a colon could be the room of another socket's id, so no pattern or hook opens
-  // it.
+  // A name without a colon could be the room of another socket's id, so no pattern or hook (an HTTP
+  // request to the backend) opens it.
   if (room.find(':') == std::string_view::npos) return join_rule::forbidden;
   return matches_room(open_rooms, room) || matches_room(allowed.join, room)
              ? join_rule::allowed

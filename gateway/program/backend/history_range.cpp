@@ -1,3 +1,4 @@
+// Parses which entries of a room's history a request asks for.
 #include "gateway/program/backend/history_range.hpp"
 
 #include "gateway/program/backend/json_fields.hpp"

@@ -1,3 +1,6 @@
+// Chooses which waiting hook (an HTTP request to the backend) gets the next connection. Requests
+// for which a client waits are "urgent". An account is a user, or else an address, and may use only
+// its share of the connections.
 #include "gateway/program/backend/hook_queue.hpp"
 
 #include <algorithm>
@@ -63,7 +66,7 @@ hook_request hook_queue::take(std::uint64_t number, bool starts) {
 
 std::optional<hook_request> hook_queue::take_late(time_point now) {
   if (urgent_.empty() || urgent_.begin()->second.deadline > now) return std::nullopt;
-  return take(urgent_.begin()->first, false);
+  return take(urgent_.begin()->first, /*starts=*/false);
 }
 
 time_point hook_queue::next_disconnect_at() const {
@@ -88,8 +91,8 @@ std::optional<hook_request> hook_queue::start_next(time_point now) {
   if (!startable_.empty() && running_ < requests_max_) {
     ++running_;
     const auto [fewest, oldest] = *startable_.begin();
-    if (urgent_.at(oldest).deadline - now >= timeout_ / 2) return take(oldest, true);
-    return take(std::prev(startable_.lower_bound({fewest + 1, 0}))->second, true);
+    if (urgent_.at(oldest).deadline - now >= timeout_ / 2) return take(oldest, /*starts=*/true);
+    return take(std::prev(startable_.lower_bound({fewest + 1, 0}))->second, /*starts=*/true);
   }
   if (next_disconnect_at() > now) return std::nullopt;
   ++running_;
@@ -120,7 +123,7 @@ time_point hook_queue::next_deadline() const {
 
 std::vector<hook_request> hook_queue::take_all() {
   std::vector<hook_request> requests;
-  while (!urgent_.empty()) requests.push_back(take(urgent_.begin()->first, false));
+  while (!urgent_.empty()) requests.push_back(take(urgent_.begin()->first, /*starts=*/false));
   while (!disconnects_.empty() || !retries_.empty()) requests.push_back(take_disconnect({}));
   return requests;
 }

@@ -1,3 +1,5 @@
+// Claims and settles the `Idempotency-Key`s of API requests, in tables that are spread over the
+// cluster. The "old" tables are those of release 0.3, which matter during a rolling upgrade.
 #include "gateway/program/backend/idempotency.hpp"
 
 #include "gossamer/cluster.hpp"

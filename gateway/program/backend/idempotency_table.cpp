@@ -1,3 +1,5 @@
+// One table of `Idempotency-Key`s. A request claims its key before it runs, and settles it
+// afterwards.
 #include "gateway/program/backend/idempotency_table.hpp"
 
 #include "gateway/program/backend/crypto.hpp"

@@ -1,3 +1,5 @@
+// Keeps the latest `leave` and `disconnect` commands, so that a decision which was under way can
+// tell whether one of them has outdated it. A position is a count of commands.
 #include "gateway/program/backend/recent_removals.hpp"
 
 #include "runtime/base/room_pattern.hpp"

@@ -1,3 +1,4 @@
+// Reads pages of a room's history as JSON, and replays its entries to a socket as events.
 #include "gateway/program/backend/room_history.hpp"
 
 #include "gateway/program/backend/grant.hpp"

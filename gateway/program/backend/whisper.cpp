@@ -1,3 +1,4 @@
+// Checks a whisper, which is an event that a client sends straight to the other members of a room.
 #include "gateway/program/backend/whisper.hpp"
 
 #include "gateway/program/backend/grant.hpp"
