@@ -1,3 +1,9 @@
+// Schedules the calls and timers of one entity (the one actor of a key), so that only one handler
+// at a time sees its state. The entity is *busy* while it waits for a coroutine, the database or
+// its replicas.
+//
+// A *fence* is the number by which a database refuses an earlier owner's saves. The *store* is the
+// database that saves entities.
 #include "actors/entities/entity_actor_caf.hpp"
 
 #include "actors/handlers/user_call.hpp"
@@ -37,7 +43,8 @@ task<std::optional<args>> within(entity_run* run, task<std::optional<args>> hand
   co_return co_await handler;
 }
 
-// In a shard that will move, only calls that another entity's handler awaits may start.
+// In a shard (a group of keys that move together) that will move, only calls that another entity's
+// handler awaits may start.
 bool may_start(const entities::entity_call& call, const entity_home::shard_status& status) {
   return !status.is_reassigned || !call.callers.empty();
 }
@@ -180,7 +187,7 @@ void entity_actor::start_coroutine(const std::shared_ptr<handler_run>& new_run) 
   new_run->kept_actor = ctrl();
   coroutine_ = new_run;
   set_busy(activity::coroutine);
-  // The coroutine may end at once, or on another lane.
+  // The coroutine may end at once, or on another lane (event-loop thread).
   const auto on_end = [this, new_run](std::optional<args> answer,
                                       const std::exception_ptr& exception) {
     (void)home().post([this, new_run, answer = std::move(answer), exception] {
@@ -250,6 +257,7 @@ void entity_actor::abandon() {
   run_stop_hook(entity_stop::replaced);
 }
 
+// Calls the application's stop handler, if the entity has started and is not erased.
 void entity_actor::run_stop_hook(entity_stop reason) {
   const bool has_run =
       std::exchange(is_started_, false) || (state_.exists() && !type_->has_start_hook);
@@ -312,6 +320,7 @@ void entity_actor::arm_timer() {
   if (awaits_idleness_) home().arm(*this, idle_time);
 }
 
+// Also updates the counts by which the table delays a shard's move and limits background loads.
 void entity_actor::set_busy(activity next_activity) {
   auto& counts = shard();
   if (is_busy()) --counts.busy_count;

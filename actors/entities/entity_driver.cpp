@@ -1,3 +1,8 @@
+// Validates an entity type, and carries its calls between callers, other nodes and the *tables*,
+// which hold the entities (one actor for each key) of each lane (event-loop thread). The *service
+// lane* runs the cluster's protocols.
+//
+// The *store* is the database that saves entities.
 #include "actors/entities/entity_driver.hpp"
 
 #include "actors/entities/entity_run.hpp"
@@ -20,7 +25,7 @@ namespace {
 
 constexpr std::size_t name_bytes_max = 256;
 constexpr milliseconds due_keys_interval{2'000};
-/// Timers wait this long after the process has stood still. The node needs that time to rejoin, and
+/// Timers wait this long after the process was suspended. The node needs that time to rejoin, and
 /// to read what other nodes have changed.
 constexpr seconds hold_after_pause{6};
 
@@ -114,7 +119,7 @@ entity_driver::entity_driver(entity_definition type, lane_group& lanes,
     copies_ = std::make_shared<entity_copies>(*this, lanes, nodes);
   if (copies_ != nullptr) set_awaited_count(shards::shard_count);
   if (type_.limits.due_keys) find_due_at_ = lanes.now() + due_keys_interval;
-  add_handler(entity_erase_event, {true, [](void*, entity& self, const args&) {
+  add_handler(entity_erase_event, {/*changes_state=*/true, [](void*, entity& self, const args&) {
                                      self.erase();
                                      return args();
                                    }});
@@ -156,10 +161,12 @@ std::optional<node::leftover> entity_driver::left_over() const {
       entities == 0 && has_left() && core_.owners().roster().any(cluster::service_state::present);
   if (!type_.save && !has_given_all && core_.owners().roster().others_stay()) {
     const std::size_t count = has_copies() ? copies_->last_item_count() : entities.load();
-    if (count != 0) return node::leftover{fmt::format("{} {}", count, description), true};
+    if (count != 0)
+      return node::leftover{fmt::format("{} {}", count, description), /*is_lost=*/true};
     const std::size_t sent_count = has_copies() ? 0 : core_.owners().in_transit_count();
     if (sent_count != 0)
-      return node::leftover{fmt::format("{} shards of {}", sent_count, description), true};
+      return node::leftover{fmt::format("{} shards of {}", sent_count, description),
+                            /*is_lost=*/true};
   }
   if (has_left()) return std::nullopt;
   return node::leftover{description};

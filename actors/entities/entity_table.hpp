@@ -1,6 +1,8 @@
-// Holds the entities of one type on one lane: creates them for their calls, and hands them over
-// when their shard moves. A *shard* is a group of keys that move between nodes together, and a
-// *term* is one period in which a node serves a shard.
+// Holds the entities of one type on one lane (event-loop thread): creates them for their calls, and
+// hands them over when their shard moves. A *shard* is a group of keys that move between nodes
+// together, and a *term* is one period in which a node serves a shard.
+//
+// The *store* is the database that saves entities.
 //
 //     call ──> [load] ──> handlers of all waiting calls ──> [save or copy] ──> answers ──> idle
 //
@@ -56,7 +58,7 @@ class entity_table {
     /// handler, or else on the first lane.
     [[nodiscard]] virtual error_code call(entities::entity_call outgoing, reply_handler done) = 0;
     [[nodiscard]] virtual bool has_copies() const = 0;
-    /// False after this process has stood still, because other nodes may have taken its entities.
+    /// False after this process was suspended, because other nodes may have taken its entities.
     /// Also false for stored timers of a stopping node, whose calls could find no other entity.
     [[nodiscard]] virtual bool may_fire_timers(time_point now) const = 0;
 

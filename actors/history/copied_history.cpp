@@ -1,3 +1,7 @@
+// Runs a room history that is replicated in memory. It passes new entries to each lane (event-loop
+// thread) that has readers, and reports lost entries in logs and metrics.
+//
+// A *reader* is one socket in one room.
 #include "actors/history/copied_history.hpp"
 
 #include "runtime/history/memory/reader_table.hpp"
@@ -10,7 +14,7 @@ using room_history::reader_table;
 
 copied_history::copied_history(history_options options, lane_group& lanes,
                                std::shared_ptr<cluster::service_channel> nodes)
-    : history_driver(std::move(options), false, lanes, std::move(nodes)),
+    : history_driver(std::move(options), /*uses_store=*/false, lanes, std::move(nodes)),
       watched_(lanes.size()),
       core_(*this, limits_of(options_), kernel_random().next()) {
   set_awaited_count(shards::shard_count);
@@ -115,7 +119,8 @@ void copied_history::on_begin_leave() {
 std::optional<node::leftover> copied_history::left_over() const {
   const std::size_t count = core_.copies().last_item_count();
   if (count != 0 && core_.copies().roster().others_stay())
-    return node::leftover{fmt::format("{} rooms of the history of {}", count, options_.nsp), true};
+    return node::leftover{fmt::format("{} rooms of the history of {}", count, options_.nsp),
+                          /*is_lost=*/true};
   if (count != 0)
     service_lane().log().info("history: no other node stays to take its {} rooms", count);
   if (has_left()) return std::nullopt;

@@ -1,3 +1,8 @@
+// Follows the joins and leaves of sockets, and sends them the entries of room history as events. A
+// *replay* sends earlier entries. A session is *away* while it is kept for connection state
+// recovery.
+//
+// A *reader* is one socket in one room.
 #include "actors/history/lane_readers.hpp"
 
 #include "actors/handlers/user_call.hpp"
@@ -274,7 +279,7 @@ void lane_readers::send(const std::string& room, table::cached_entry& cached,
       // events can send another event in between.
       if (!event || socket.watches_outgoing)
         event.emplace(nsp.server().recovering, nsp, home_->index(), frames, 0);
-      (void)send_now(socket, *event, false);
+      (void)send_now(socket, *event, /*is_volatile=*/false);
     }
     receiver->state.cursor = cached.place;
   }

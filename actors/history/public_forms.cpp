@@ -1,3 +1,5 @@
+// Turns the internal replies of room history into the entries, pages and failures that an
+// application gets, whether the history is in memory or in a database.
 #include "actors/history/public_forms.hpp"
 
 #include "actors/socketio/image.hpp"

@@ -1,3 +1,8 @@
+// Schedules the database queries of room history: commits, reads, checks for missed entries, and
+// the deletion of old entries.
+//
+// A *reader* is one socket in one room. A *push* brings readers a new entry. The *store* is the
+// cluster's database.
 #include "actors/history/stored_history.hpp"
 
 #include "runtime/base/check.hpp"
@@ -10,7 +15,7 @@ using room_history::stored_readers;
 
 stored_history::stored_history(history_options options, std::shared_ptr<store_service> store,
                                lane_group& lanes, std::shared_ptr<cluster::service_channel> nodes)
-    : history_driver(std::move(options), true, lanes, std::move(nodes)),
+    : history_driver(std::move(options), /*uses_store=*/true, lanes, std::move(nodes)),
       store_(std::move(store)),
       calls_(limits_of(options_), options_.entry_bytes_max, kernel_random().next()),
       rules_(options_.rooms, limits_of(options_)) {
@@ -58,8 +63,8 @@ void stored_history::on_lost(const node_id& peer_id) {
   request_turn();
 }
 
-// A lane whose queue is full misses the push. It learns of the entry when the room's newest
-// position is next compared with the store.
+// A lane (event-loop thread) whose queue is full misses the push. It learns of the entry when the
+// room's newest position is next compared with the store.
 void stored_history::deliver(std::uint64_t lanes, const room_history::stored_push& message) {
   for (std::size_t i = 0; i < readers_.size(); ++i) {
     if (((lanes >> i) & 1U) == 0) continue;

@@ -1,3 +1,5 @@
+// Sends presence events a slice at a time, so that a large room does not block its thread. A
+// *publication* is a numbered batch of user lists and their changes.
 #include "actors/presence/subscribers.hpp"
 
 #include "actors/sending/emit.hpp"
@@ -51,15 +53,16 @@ std::optional<presence_subscribers::outgoing_event> presence_subscribers::event_
   if (index < publication.diffs.size()) {
     const presence_change& diff = publication.diffs[index];
     outgoing_event event{diff.room, "gossamer:presence_diff",
-                         receivers_of(diff.room, publication.number, false)};
+                         receivers_of(diff.room, publication.number, /*are_new=*/false)};
     if (!event.receivers.empty()) event.json = json_with_updates(diff);
     return event;
   }
   index -= publication.diffs.size();
   if (index < publication.renewed_lists.size())
-    return list_event(publication.renewed_lists[index], false);
+    return list_event(publication.renewed_lists[index], /*are_new=*/false);
   index -= publication.renewed_lists.size();
-  if (index < publication.lists.size()) return list_event(publication.lists[index], true);
+  if (index < publication.lists.size())
+    return list_event(publication.lists[index], /*are_new=*/true);
   return std::nullopt;
 }
 
@@ -82,7 +85,7 @@ void presence_subscribers::send_next(outgoing_event& event) const {
                            : nullptr;
   if (socket == nullptr) return;
   lane_event unstored_event(nullptr, socket->nsp, socket_handle.home, event.frames, 0);
-  (void)send_now(*socket, unstored_event, false);
+  (void)send_now(*socket, unstored_event, /*is_volatile=*/false);
 }
 
 void presence_subscribers::ask_for_all_lists(const list_request& request_list) {

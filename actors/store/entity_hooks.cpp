@@ -1,3 +1,5 @@
+// Implements the callbacks that load and save entities (one actor for each key) with the server's
+// database.
 #include "actors/store/entity_hooks.hpp"
 
 #include <stdexcept>

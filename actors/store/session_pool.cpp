@@ -1,3 +1,5 @@
+// Lends database connections, the *sessions*, to threads in the order of their arrival, and tracks
+// outages. A *probe* is the periodic query that shows whether the database works.
 #include "actors/store/session_pool.hpp"
 
 #include "runtime/base/check.hpp"
@@ -94,6 +96,7 @@ void session_pool::run(const work& action) {
   release(std::move(session));
 }
 
+// Opens further sessions in the background while more threads wait than sessions are idle.
 void session_pool::grow() try {
   std::unique_lock lock(mutex_);
   while (waiters_.size() > idle_.size() && clock::now() >= limited_until_) {

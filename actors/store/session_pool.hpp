@@ -3,7 +3,7 @@
 // After a lost connection only `probe` tries the database, so that other work fails quickly instead
 // of waiting for one timeout after the other.
 //
-// Work that finds all sessions busy waits for its turn, while another session is opened in the
+// Work that finds all sessions busy waits in a queue, while another session is opened in the
 // background. So a database that refuses further connections only slows the work down. The pool
 // then also gives up half of its sessions for a while, because another node may have none.
 //

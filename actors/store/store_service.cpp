@@ -1,3 +1,5 @@
+// Runs database work on background threads, and stops a node whose database is not that of the
+// cluster. A *claim* is the message in which a node names its database.
 #include "actors/store/store_service.hpp"
 
 #include "runtime/base/check.hpp"

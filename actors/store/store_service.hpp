@@ -1,6 +1,6 @@
-// Gives a server's services their database, the *store*, without blocking a lane. It runs their
-// work on its own threads, probes the database, and admits work only once the other nodes are known
-// to have the same store.
+// Gives a server's services their database, the *store*, without blocking a lane (event-loop
+// thread). It runs their work on its own threads, probes the database, and admits work only once
+// the other nodes are known to have the same store.
 //
 // Runs on: any thread.
 #pragma once
@@ -31,7 +31,8 @@ class store_service final : public node::service_driver {
                 const logger& log, std::function<void()> stop_server);
 
   session_pool sessions;
-  /// The hooks of entities run here, so that they hold up neither history nor `server::blocking`.
+  /// The callbacks that load and save entities run here, so that they hold up neither history nor
+  /// `server::blocking`.
   blocking_pool entity_pool;
 
   using done_handler = std::function<void(std::optional<storage::fault>)>;

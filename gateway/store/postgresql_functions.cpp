@@ -1,3 +1,5 @@
+// Generates PL/pgSQL from the *routines* of schema.hpp, each of which is a list of SQL steps that
+// run in one transaction.
 #include "gateway/store/postgresql_functions.hpp"
 
 #include "gateway/store/sql_connection.hpp"

@@ -1,3 +1,5 @@
+// Sends queries through libpq without its blocking calls, so that they can time out, and classifies
+// each error by whether the transaction may have committed.
 #include "gateway/store/postgresql_link.hpp"
 
 #include <array>

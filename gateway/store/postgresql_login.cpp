@@ -1,3 +1,5 @@
+// Logs in to PostgreSQL, and reads libpq's error texts to decide whether another attempt can help.
+// It also steps through a URL's addresses in the search for the primary.
 #include "gateway/store/postgresql_login.hpp"
 
 #include "gateway/store/sql_connection.hpp"

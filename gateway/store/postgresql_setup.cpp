@@ -1,3 +1,5 @@
+// The queries with which a new connection checks PostgreSQL's settings and the role's rights, and
+// creates the missing parts of the schema.
 #include "gateway/store/postgresql_setup.hpp"
 
 #include "gateway/store/postgresql_functions.hpp"

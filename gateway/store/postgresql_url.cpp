@@ -1,3 +1,5 @@
+// Parses a PostgreSQL URL, so that one written for another driver, such as Prisma or JDBC, works
+// with libpq. Its errors never show a password.
 #include "gateway/store/postgresql_url.hpp"
 
 #include "runtime/base/form.hpp"
@@ -86,6 +88,7 @@ void read_parameters(std::string_view query, std::span<const std::string> known_
   }
 }
 
+// Turns Prisma's sslaccept=strict and sslrootcert=system into libpq's full verification.
 void settle_verification(std::map<std::string, std::string>& parameters) {
   if (parameters.erase("sslaccept") != 0) {
     if (std::exchange(parameters["sslmode"], "verify-full") == "disable")

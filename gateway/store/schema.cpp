@@ -1,3 +1,7 @@
+// The SQL that keeps room history, entities and revocations in SQLite or PostgreSQL. A *routine* is
+// a list of steps that run in one transaction, once for each row of arguments.
+//
+// A *forget* removes all earlier entries of a room.
 #include "gateway/store/schema.hpp"
 
 #include "runtime/base/random.hpp"
@@ -83,7 +87,7 @@ routine write_routine() {
       "UPDATE gossamer.entries SET event = NULL, extra = NULL WHERE room = " + of_room("id");
   return {
       "write",
-      true,
+      /*writes=*/true,
       "ibbiiiiiibbiiiii",
       "iiiiiiiiii",
       {{change, 12, R"(INSERT INTO gossamer.rooms AS r (nsp, name) VALUES (?2, ?3)
@@ -170,7 +174,7 @@ routine read_routine() {
       "SELECT ?1, 1, time_us, seq, previous_us, number, ordinal, 0, 0, NULL, NULL, 0, 0, 0 FROM " +
       in_room;
   return {"read",
-          false,
+          /*writes=*/false,
           "ibbiiiiiiiii",
           "iiiiiiiiibbiii",
           {{result, 0, R"(
@@ -197,7 +201,7 @@ std::vector<routine> removal_routines() {
   };
   return {
       {"rooms",
-       false,
+       /*writes=*/false,
        "bbi",
        "biiiiii",
        {{result, 0,
@@ -207,7 +211,7 @@ std::vector<routine> removal_routines() {
       // Arguments: 1 end, 2 namespace, 3 room, 4 ordinal, 5 time, 6 spared after. A result that is
       // sent before the commit must be small, or a node that pauses would keep the locks.
       {"remove",
-       true,
+       /*writes=*/true,
        "ibbiii",
        "i",
        {{change, 0,
@@ -222,11 +226,11 @@ std::vector<routine> removal_routines() {
          "SELECT 1 WHERE ?1 = (SELECT seq FROM " + entries_of_room() + " ORDER BY seq LIMIT 1)"}},
        "SELECT 1 WHERE false"},
       {"rules",
-       false,
+       /*writes=*/false,
        "b",
        "biii",
        {{result, 0, "SELECT pattern, is_rule, size, age_us FROM gossamer.rules WHERE nsp = ?1"}}},
-      {"record_rules", true, "bbiii", "i", {{change, 0, R"(
+      {"record_rules", /*writes=*/true, "bbiii", "i", {{change, 0, R"(
           INSERT INTO gossamer.rules VALUES (?1, ?2, ?3, ?4, ?5)
           ON CONFLICT (nsp, pattern, is_rule) DO UPDATE SET size = ?4, age_us = ?5)"}}}};
 }
@@ -235,20 +239,20 @@ std::vector<routine> removal_routines() {
 // raises the fence, the number by which `save` refuses an earlier owner.
 std::vector<routine> entity_routines() {
   return {
-      {"claim", true, "bbi", "i", {{change, 0, R"(
+      {"claim", /*writes=*/true, "bbi", "i", {{change, 0, R"(
           INSERT INTO gossamer.entities AS e (type, key, fence) VALUES (?1, ?2, ?3)
           ON CONFLICT (type, key) DO UPDATE SET fence = ?3 WHERE e.fence < ?3)"}}},
       {"load",
-       false,
+       /*writes=*/false,
        "bb",
        "bbb",
        {{result, 0,
          "SELECT state, attachments, timers FROM gossamer.entities WHERE type = ?1 AND key = ?2"}}},
-      {"save", true, "bbibbbi", "i", {{result, 0, R"(
+      {"save", /*writes=*/true, "bbibbbi", "i", {{result, 0, R"(
           UPDATE gossamer.entities SET state = CASE WHEN length(?4) > 0 THEN ?4 END,
             attachments = ?5, timers = ?6, due_ms = nullif(?7, 0), fence = ?3
           WHERE type = ?1 AND key = ?2 AND fence <= ?3 RETURNING 1)"}}},
-      {"due_keys", false, "bi", "b", {{result, 0, R"(
+      {"due_keys", /*writes=*/false, "bi", "b", {{result, 0, R"(
           SELECT key FROM gossamer.entities WHERE type = ?1 AND due_ms <= ?2
           ORDER BY due_ms LIMIT 100000)"}}}};
 }
@@ -258,7 +262,7 @@ std::vector<routine> entity_routines() {
 std::vector<routine> revocation_routines() {
   return {
       {"revoke",
-       true,
+       /*writes=*/true,
        "bbii",
        "i",
        {{change, 0,
@@ -268,11 +272,15 @@ std::vector<routine> revocation_routines() {
           VALUES (?1, ?2, ?3, ?4, (SELECT revocation_number FROM gossamer.meta))
           ON CONFLICT (list, key) DO UPDATE SET at_us = ?3, until_us = ?4, number = excluded.number
           WHERE (r.at_us, r.until_us) < (?3, ?4))"}}},
-      {"flush", true, "i", "i", {{change, 0, "UPDATE gossamer.meta SET version = version"}}},
-      {"revocations", false, "bii", "biii", {{result, 0, R"(
+      {"flush",
+       /*writes=*/true,
+       "i",
+       "i",
+       {{change, 0, "UPDATE gossamer.meta SET version = version"}}},
+      {"revocations", /*writes=*/false, "bii", "biii", {{result, 0, R"(
           SELECT key, at_us, until_us, number FROM gossamer.revocations
           WHERE list = ?1 AND number > ?2 ORDER BY number LIMIT ?3)"}}},
-      {"remove_revocations", true, "bi", "i", {{change, 0, R"(
+      {"remove_revocations", /*writes=*/true, "bi", "i", {{change, 0, R"(
           DELETE FROM gossamer.revocations
           WHERE list = ?1 AND greatest(at_us, until_us) < now_us() - ?2
             AND number <= (SELECT max(number) FROM (SELECT number FROM gossamer.revocations
@@ -305,7 +313,7 @@ void check_version(std::uint64_t version) {
 const std::vector<routine>& all_routines() {
   static const std::vector<routine> routines = [] {
     std::vector<routine> list{{"identify",
-                               false,
+                               /*writes=*/false,
                                "i",
                                "iii",
                                {{result, 0, "SELECT version, id, now_us() FROM gossamer.meta"}}},

@@ -70,7 +70,7 @@ class postgresql_connector final : public sql_connector {
 
   std::string examine() override {
     const auto connection = reach_primary();
-    (void)plan_migration(connection->link, true);
+    (void)plan_migration(connection->link, /*may_create=*/true);
     return "PostgreSQL " + connection->facts.version;
   }
 
@@ -110,7 +110,7 @@ class postgresql_connector final : public sql_connector {
     timeline latest = timeline_of(first);
     try {
       for (int i = 0; i < servers_max; ++i) {
-        postgresql_link other(log_in(url, false));
+        postgresql_link other(log_in(url, /*needs_cause=*/false));
         // A standby would log the query for its timeline as an error.
         const timeline server_timeline =
             greet_server(other).is_read_only ? timeline() : timeline_of(other);

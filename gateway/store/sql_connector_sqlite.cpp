@@ -237,7 +237,7 @@ class sqlite_connector final : public sql_connector {
   std::string examine() override {
     const std::lock_guard lock(mutex_);
     await_matching_files();
-    (void)sqlite_connection(path_, false).missing_tables(true);
+    (void)sqlite_connection(path_, /*may_create=*/false).missing_tables(/*may_create=*/true);
     return fmt::format("SQLite {}", sqlite3_libversion());
   }
 
@@ -275,7 +275,7 @@ class sqlite_connector final : public sql_connector {
       if (open_files != nullptr) {
         if (*open_files == present_files) return;
       } else if (!present_files.database || (present_files.log && present_files.index) ||
-                 !sqlite_connection(path_, false).is_shared()) {
+                 !sqlite_connection(path_, /*may_create=*/false).is_shared()) {
         return;
       }
       if (!await_lock(deadline))

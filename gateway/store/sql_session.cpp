@@ -1,3 +1,5 @@
+// Converts each request for the database into the arguments of a *routine*, a named list of SQL
+// steps in schema.cpp, and converts the resulting rows back.
 #include "gateway/store/sql_session.hpp"
 
 #include "runtime/base/field_codec.hpp"

@@ -1,3 +1,5 @@
+// Runs SQLite's checkpoints while writers are locked out, and rescues the commits of a write-ahead
+// log whose file has been deleted.
 #include "gateway/store/sqlite_checkpoints.hpp"
 
 #include <algorithm>

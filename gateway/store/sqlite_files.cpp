@@ -1,3 +1,5 @@
+// Inspects the files of a SQLite database by their paths, to notice deleted files and unsafe
+// locations before they cost commits.
 #include "gateway/store/sqlite_files.hpp"
 
 #include <algorithm>

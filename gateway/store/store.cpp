@@ -1,3 +1,5 @@
+// Implements `open_store`. A permanent error fails the start, but a database that is only down or
+// full does not. All connections must find the same store id.
 #include "gossamer/store.hpp"
 
 #include "gateway/store/sql_connector.hpp"

@@ -1,3 +1,5 @@
+// Tracks each open call to an entity (the one actor of a key), so that the calls for a key keep
+// their order when the entity moves to another node.
 #include "runtime/entities/entity_calls.hpp"
 
 #include "runtime/base/check.hpp"
@@ -60,6 +62,8 @@ void entity_calls::send_waiting(shard_index shard) {
                 [this](std::uint64_t number) { return try_send(calls_.at(number)); });
 }
 
+// Changes the destination of a route. Calls that were sent elsewhere hold up later calls for their
+// keys.
 void entity_calls::set_served(route& shard_route, const destination& served) {
   if (std::exchange(shard_route.served, served) == served) return;
   shard_route.earlier.clear();

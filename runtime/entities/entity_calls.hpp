@@ -2,6 +2,8 @@
 // move between nodes. A *shard* is a group of keys that move together, and a *term* is one period
 // in which a node serves a shard.
 //
+// The *driver* is the calling code, which does the I/O.
+//
 // A call waits here until its shard's owner has said that it serves the shard, and then carries
 // that term. A node that no longer serves in the term refuses the call and all later calls, which
 // are sent again in their order. No other answer, and no silence, repeats a call.

@@ -1,3 +1,4 @@
+// Lists the fields of each message about entities. Their order is the wire format.
 #include "runtime/entities/entity_codec.hpp"
 
 #include "runtime/base/field_codec.hpp"

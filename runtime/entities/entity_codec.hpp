@@ -2,6 +2,8 @@
 // together, and a *term* is one period in which a node serves a shard. shard_ownership.hpp and
 // entity_calls.hpp describe the protocols.
 //
+// `sharding::driver` is the calling code, which does the I/O.
+//
 // Pure.
 #pragma once
 

@@ -1,3 +1,8 @@
+// Tracks whether the state of an entity (the one actor of a key) is saved, and chooses between
+// competing states. A *record* is the state as the replicas have it, and its *stamp* identifies the
+// write that has made it.
+//
+// The *store* is the database that saves entities.
 #include "runtime/entities/entity_state.hpp"
 
 #include "runtime/base/check.hpp"
@@ -98,7 +103,7 @@ bool entity_state::merge(moved_entity moved, bool is_busy) {
 bool entity_state::merge_arrived() {
   bool is_replaced = false;
   for (moved_entity& arrival : std::exchange(arrived_, {}))
-    is_replaced |= merge(std::move(arrival), false);
+    is_replaced |= merge(std::move(arrival), /*is_busy=*/false);
   return is_replaced;
 }
 

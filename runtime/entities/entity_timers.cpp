@@ -1,3 +1,5 @@
+// Keeps an entity's named timers sorted by their due time, and encodes them as text, so that they
+// can be saved with its state.
 #include "runtime/entities/entity_timers.hpp"
 
 #include "runtime/base/field_codec.hpp"

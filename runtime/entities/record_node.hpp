@@ -1,6 +1,8 @@
 // Keeps the states of entities on several nodes, as one *record* for each key. A *stamp* identifies
-// the write that has made a record. The driver *watches* the shards whose entities run on this
-// node. runtime/shards/shard_replication.hpp explains shards, owners and terms.
+// the write that has made a record. The driver *watches* the shards (groups of keys that move
+// together) whose entities run on this node.
+//
+// The *driver* is the calling code, which does the I/O.
 //
 //     write ══ put ══> the shard's owner: compares, and stores ══ update ══> the replicas
 //     on_written <══ put_reply ══╝ <════════════════════════ confirmation ══╝
@@ -58,7 +60,8 @@ class record_node final : private shards::shard_replication::driver {
 
   class driver {
    public:
-    /// Sends another node a batch with the messages of one turn, each after its length.
+    /// Sends another node a batch with the messages of one turn (one pass of the event loop), each
+    /// after its length.
     virtual void send(const node_id& target, bytes encoded) = 0;
     /// Called once for each write. The result is newer than the records of any earlier `restore`.
     virtual void on_written(shard_index shard, write_result result) = 0;
@@ -87,7 +90,7 @@ class record_node final : private shards::shard_replication::driver {
   /// Suspends and restores the shard, if it is watched. Call it before entities arrive from another
   /// node.
   void doubt(shard_index shard);
-  /// Suspends all shards after this process has stood still, because another node may serve them.
+  /// Suspends all shards after this process was suspended, because another node may serve them.
   void on_pause();
   void on_progress() { copies_.note_progress(); }
   /// Sends batches and restores shards. Call it at the time that it returns, and soon after each

@@ -1,3 +1,7 @@
+// Applies writes to *records*, the replicated states of entities. When two copies of a record
+// differ after a crash or a partition, it picks the winner and counts the loser's lost calls.
+//
+// A *term* is one period in which a node serves a shard (a group of keys that move together).
 #include "runtime/entities/record_store.hpp"
 
 #include "runtime/base/field_codec.hpp"
@@ -126,6 +130,7 @@ std::vector<record_value> record_store::values(shard_index shard) const {
   return list;
 }
 
+// Remembers a deletion, and forgets the oldest deletion beyond the limit.
 void record_store::track_tombstone(shard_index shard, const record_value& written) {
   if (!written.content.empty()) return;
   auto& [records, tombstones] = shards_[shard];

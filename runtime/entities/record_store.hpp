@@ -1,6 +1,7 @@
 // Holds this node's copies of entity states, and decides which of two diverged copies stays. A
 // *record* is the value of one key, which a write replaces as a whole.
-// runtime/shards/shard_replication.hpp explains shards and terms.
+//
+// A *term* is one period in which a node serves a shard (a group of keys that move together).
 //
 // Pure. Limits: a shard remembers its last `tombstones_max` deletions, so that an outdated copy
 // does not bring those records back.

@@ -1,3 +1,6 @@
+// Moves each shard (a group of keys that move together) of an entity type to its owner. In a
+// *round*, the owner *claims* its shards from all peers. It then *pulls* the entities from the
+// nodes that still hold them.
 #include "runtime/entities/shard_ownership.hpp"
 
 #include "runtime/base/check.hpp"
@@ -42,7 +45,8 @@ void shard_ownership::set_roster(const cluster::roster& members, time_point now)
   change_view(now);
   // A member that was wrongly taken for dead does not know that this node has taken its shards.
   for (const node_id& id : other_providers()) {
-    if (has_merged && std::ranges::count(old_providers, id) == 0) announce_served(id, true);
+    if (has_merged && std::ranges::count(old_providers, id) == 0)
+      announce_served(id, /*includes_target_shards=*/true);
   }
 }
 
@@ -145,6 +149,7 @@ void shard_ownership::on(const node_id& sender, const claim_answer& message, tim
   if (unanswered_.empty()) end_round(now);
 }
 
+// Runs when all peers have answered the claim.
 void shard_ownership::end_round(time_point now) {
   is_round_open_ = false;
   claim_at_ = time_point::max();
@@ -215,7 +220,7 @@ void shard_ownership::renew(shard_index shard, std::uint64_t term, time_point no
 void shard_ownership::on(const node_id& sender, const shard_pull& message, time_point) {
   shard_state& state = shards_[message.shard];
   if (is_closed_ || !state.is_held || state.owner != sender || state.is_busy()) {
-    return driver_.send(sender, pull_end{message.shard, false});
+    return driver_.send(sender, pull_end{message.shard, /*is_given=*/false});
   }
   state.term = 0;
   state.is_stopping = true;
@@ -239,7 +244,7 @@ void shard_ownership::on_stopped(shard_index shard, const std::vector<bytes>& pa
       driver_.import(shard, part);
     }
   }
-  if (target) driver_.send(*target, pull_end{shard, true});
+  if (target) driver_.send(*target, pull_end{shard, /*is_given=*/true});
   send_leave_notices();
   advance(now);
 }
@@ -270,12 +275,13 @@ void shard_ownership::on(const node_id& sender, const pull_end& message, time_po
 void shard_ownership::send_leave_notices() {
   if (!is_leaving_ || std::ranges::any_of(shards_, &shard_state::is_held)) return;
   for (const node_id& id : other_providers()) {
-    if (leave_notices_.try_emplace(id, false).second) driver_.send(id, leave_notice{false});
+    if (leave_notices_.try_emplace(id, false).second)
+      driver_.send(id, leave_notice{/*is_answer=*/false});
   }
 }
 
 void shard_ownership::on(const node_id& sender, const leave_notice& message, time_point) {
-  if (!message.is_answer) return driver_.send(sender, leave_notice{true});
+  if (!message.is_answer) return driver_.send(sender, leave_notice{/*is_answer=*/true});
   if (const auto notice = leave_notices_.find(sender); notice != leave_notices_.end())
     notice->second = true;
 }

@@ -1,6 +1,9 @@
 // Lets only one node at a time serve each shard of an entity type, and moves shards when nodes come
 // and go. A *shard* is a group of keys, and a *term* is one period in which a node serves it.
 //
+// The *roster* lists the other nodes of a service. The *store* is the database that saves entities.
+// The *driver* is the calling code, which does the I/O.
+//
 // A shard's owner follows from the nodes that have the type and stay (rendezvous hashing). Whenever
 // those nodes change, every node claims its shards from all others in a *round*:
 //
@@ -14,9 +17,9 @@
 //
 // A term is higher than all terms that any node of the round has heard of, and than the wall clock.
 //
-// After a merge (`roster::merges`), and when a shard has had two holders, another node may have
-// changed the store. The shard is then *doubted*: its entities load again, at once and in the next
-// term, and none of them moves on with its old state.
+// After a partition has healed (`roster::merges`), and when a shard has had two holders, another
+// node may have changed the store. The shard is then *doubted*: its entities load again, at once
+// and in the next term, and none of them moves on with its old state.
 //
 // A node that has just been met may have served the same shards. So it learns a shard's term, and
 // can send calls for it, only when a round has settled that shard, or has found no shard held

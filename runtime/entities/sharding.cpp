@@ -1,3 +1,5 @@
+// Dispatches the messages of one entity type. Messages to this node itself are queued and handled
+// at the end of each call, so that no part is re-entered.
 #include "runtime/entities/sharding.hpp"
 
 #include "runtime/base/check.hpp"
@@ -43,7 +45,8 @@ void sharding::dispatch(const node_id& sender, entity_message& message, time_poi
           for (const auto& served : content.shards) {
             owners_.note_term(served.term);
             owners_.note_served(served.shard);
-            // If another node serves a shard that this node owns, a new claim must fetch that copy.
+            // If another node serves a shard (a group of keys that move together) that this node
+            // owns, a new claim must fetch that copy.
             const std::uint64_t own_term = owners_.term_of(served.shard);
             if (sender == self_ && own_term == served.term)
               driver_.on_served(served.shard, own_term);
@@ -77,6 +80,8 @@ void sharding::run(const node_id& sender, entity_call call) {
   driver_.execute(ticket, shard, std::move(call));
 }
 
+// Runs after the owners may have changed: announces the shards that will move away, and reroutes
+// calls.
 void sharding::follow_owners() {
   for (std::size_t i = 0; i < shard_count; ++i) {
     const auto shard = static_cast<shard_index>(i);

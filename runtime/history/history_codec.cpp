@@ -1,3 +1,5 @@
+// Encodes the messages of room history, and rejects those whose offsets contradict each other. The
+// order of the fields is the wire format.
 #include "runtime/history/history_codec.hpp"
 
 #include "runtime/base/field_codec.hpp"

@@ -1,3 +1,5 @@
+// Converts positions in a room's history to and from the text that clients keep, and checks whether
+// a log has a position.
 #include "runtime/history/log_head.hpp"
 
 #include "runtime/directory/key.hpp"
@@ -25,6 +27,7 @@ wall_time log_limits::longest_age() const {
   return longest;
 }
 
+// Nodes compare this digest, to warn if their retention rules differ.
 std::uint64_t log_limits::digest_of_rules() const {
   std::uint64_t digest = 0;
   for (const auto& [pattern, limits] : rules)
@@ -68,6 +71,7 @@ std::uint64_t log_head::before_last(std::uint64_t count) const {
   return std::max(first - 1, end - std::min(end, count));
 }
 
+// A merge uses the result to find where two copies of a log have diverged.
 std::uint64_t log_head::fork_with(const log_head& other) const {
   for (std::size_t i = epochs.size(); i-- != 0;) {
     const auto shared_epoch = std::ranges::find(other.epochs, epochs[i].id, &epoch::id);

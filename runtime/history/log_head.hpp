@@ -1,6 +1,10 @@
 // Names the places in a room's history, its *log*, so that a returning reader can learn whether it
 // has missed entries. The *head* of a log in memory is all its state except the entries.
 //
+// A *term* is one period in which a node serves a shard (a group of keys that move together). A
+// *reader* is one socket in one room. A *fetch* reads earlier entries for readers. A *push* brings
+// readers a new entry.
+//
 // Entries have the offsets 1, 2, ... Two logs that have the same position have the same entries up
 // to it. In memory, an *epoch* is the run of entries that one owner has added in one term, and a
 // *branch* is the log on one side of a partition. A *forget* is an entry without content, which
@@ -56,7 +60,8 @@ struct log_limits {
 /// A place in a room's log: right after the entry with this offset, or with 0 before all entries.
 struct position {
   /// Tells apart the versions of a log that have used the same offset, as after a partition or a
-  /// restored backup. The number is opaque, except to the engine that has made the position.
+  /// restored backup. The number is opaque, except to the storage engine (memory or database) that
+  /// has made the position.
   std::uint64_t epoch = 0;
   std::uint64_t offset = 0;
   bool operator==(const position&) const = default;
@@ -121,7 +126,7 @@ struct log_head {
   /// The offset after which the last `count` entries begin.
   [[nodiscard]] std::uint64_t before_last(std::uint64_t count) const;
   /// True if the `count` entries up to the offset `last` may include lost entries. Only the latest
-  /// gap is known, so all offsets before that gap are in doubt.
+  /// gap (a place where entries are lost) is known, so all offsets before that gap are in doubt.
   [[nodiscard]] bool spans_gap(std::uint64_t last, std::uint64_t count) const {
     return gap > base && count + gap > last + 1;
   }

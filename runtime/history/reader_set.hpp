@@ -1,9 +1,13 @@
-// Gives each reader of one lane the entries after its start once and in order, or else a reset.
-// `reader_table` implements this promise for a history in memory, and `stored_readers` for a store.
+// Gives each reader of one lane (event-loop thread) the entries after its start once and in order,
+// or else a reset. `reader_table` implements this promise for a history in memory, and
+// `stored_readers` for a store.
 //
-// A *reader* is one socket in one room; reader_state.hpp explains its start, its cursor and resets.
-// A *feed* is what the lane keeps for one room. A reader catches up by *fetches*, which ask for
-// earlier entries. It is then *live*, and gets each new entry as a *push*.
+// The *store* is the cluster's database. The *driver* is the calling code, which does the I/O.
+//
+// A *reader* is one socket in one room. Its *start* is the point after which it wants entries, and
+// its *cursor* is the position that it has reached. A *reset* tells its client that the cursor has
+// jumped. A *feed* is what the lane keeps for one room. A reader catches up by *fetches*, which ask
+// for earlier entries. It is then *live*, and gets each new entry as a *push*.
 //
 // Pure. The driver may call `add`, `restart` and `remove` from its own functions.
 #pragma once
@@ -73,7 +77,8 @@ class reader_set {
 
   class driver {
    public:
-    /// Makes the request for this lane, and later gives the reply to the engine's `on_fetched`.
+    /// Makes the request for this lane, and later gives the reply to the implementation's
+    /// `on_fetched`.
     virtual void fetch(request query) = 0;
     virtual void unwatch(const std::string& room) = 0;
     /// Sends the entry to each reader that is not removed, and moves that reader's cursor to it.

@@ -1,5 +1,6 @@
 // Decides where a reader continues when it asks for a replay, so that it gets no entry twice or out
-// of order without a reset. Both engines of history use this rule.
+// of order without a reset. Both storage *engines* of history, in memory and in a database, use
+// this rule.
 //
 // A *reader* is one socket in one room with history. Its *start* is the point after which it wants
 // entries, and its *cursor* is the position up to which it has got them. A *reset* tells its client
@@ -15,7 +16,8 @@
 
 namespace gossamer::room_history {
 
-/// Where a reader stands. This state is all that must follow a session to another lane or node.
+/// Where a reader stands. This state is all that must follow a session to another lane (event-loop
+/// thread) or node.
 struct reader_state {
   /// A start that has no offset yet: a position, a count of the latest entries, or a time. At most
   /// one of the three is set.

@@ -1,3 +1,5 @@
+// Passes the presence changes of small rooms on at once, and collects those of large rooms into
+// occasional summaries, so that the traffic does not grow with the square of a room's size.
 #include "runtime/presence/diff_limiter.hpp"
 
 #include <algorithm>

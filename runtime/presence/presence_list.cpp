@@ -1,3 +1,4 @@
+// Writes the lists of present users, and their changes, as the JSON that clients get.
 #include "gossamer/presence_list.hpp"
 
 #include "gossamer/json_string.hpp"

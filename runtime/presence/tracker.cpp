@@ -1,3 +1,6 @@
+// Exchanges the users of each room with every peer, as numbered updates with receipts, and decides
+// when changes are published to the application. A user *lingers*, or stays listed, for a while
+// after its last socket has gone.
 #include "runtime/presence/tracker.hpp"
 
 #include "runtime/base/check.hpp"
@@ -8,7 +11,7 @@ namespace gossamer::room_presence {
 namespace {
 
 // Each user adds this much to an update's size, even if it is skipped. That bounds the time of one
-// turn.
+// turn (one pass of the event loop).
 constexpr std::size_t entry_bytes_min = 32;
 constexpr std::size_t spare_changes = 1024;
 
@@ -32,6 +35,7 @@ void tracker::set_info(const user_key& key, bytes info) {
   if (users_.set_info(key, std::move(info))) note_change(key);
 }
 
+// Queues a changed user for each peer. A peer with too many queued changes gets all users instead.
 void tracker::note_change(const user_key& key) {
   for (auto& [id, peer_state] : peers_) {
     peer_state.outgoing.changed.insert(key);
@@ -149,7 +153,7 @@ std::optional<receipt> tracker::next_receipt(incoming_stream& incoming, time_poi
     return receipt{incoming.number};
   if (!incoming.ask_at || *incoming.ask_at > now) return std::nullopt;
   incoming.ask_at = now + retry_interval;
-  return receipt{incoming.number, true, is_new_ && wants_others_};
+  return receipt{incoming.number, /*wants_all=*/true, is_new_ && wants_others_};
 }
 
 // -- time -----------------------------------------------------------------------------------------
@@ -161,6 +165,7 @@ bool tracker::awaits_users() const {
          });
 }
 
+// Returns when to publish next. A new node first waits for the users of its peers.
 time_point tracker::publication_due(time_point now) {
   const time_point changes_at = is_wanted_ ? now : users_.changes_at();
   if (changes_at > now) return changes_at;

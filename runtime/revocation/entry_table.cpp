@@ -1,3 +1,5 @@
+// Stores the latest revocation of each user, and keeps a digest for each bucket of users, by which
+// two nodes find the parts of their tables that differ.
 #include "runtime/revocation/entry_table.hpp"
 
 #include "runtime/base/check.hpp"

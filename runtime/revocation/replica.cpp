@@ -1,3 +1,5 @@
+// Spreads revocations of tokens: a node *pushes* its own at once, and *pulls* the buckets of the
+// list that differ at a peer. The list is *current* once this node has caught up.
 #include "runtime/revocation/replica.hpp"
 
 #include <algorithm>
@@ -43,7 +45,7 @@ bool replica::revoke(std::string user, wall_time until, time_point now, wall_tim
                      wall_time time_min) {
   auto new_entry = table_.set(std::move(user), until, wall, time_min);
   if (!new_entry) return false;
-  extend(*new_entry, true, wall);
+  extend(*new_entry, /*is_fresh=*/true, wall);
   if (until > wall) effects_.revoked.push_back(new_entry->user);
   calls_.push_back({++last_call_, std::move(*new_entry), now + call_time_max});
   return true;

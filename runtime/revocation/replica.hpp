@@ -40,8 +40,8 @@ class replica {
   static constexpr seconds pull_interval{1};
   /// A node that has a list waits this long for a silent peer before `is_current` becomes true.
   static constexpr seconds silence_max{1};
-  /// Replaces `silence_max` after this node has stood still. Its links must open again first, and
-  /// the peers that answer at once may have been paused with it.
+  /// Replaces `silence_max` after this node was suspended. Its links must open again first, and the
+  /// peers that answer at once may have been paused with it.
   static constexpr seconds silence_after_pause_max{4};
 
   struct effects {
@@ -71,7 +71,9 @@ class replica {
   void receive(const node_id& sender, const message& incoming, time_point now, wall_time wall);
   void lost(const node_id& peer_id);
   /// Takes entries of another node or of a file.
-  void merge(const std::vector<entry>& entries, wall_time wall) { merge(entries, false, wall); }
+  void merge(const std::vector<entry>& entries, wall_time wall) {
+    merge(entries, /*are_fresh=*/false, wall);
+  }
 
   /// Notes that a database has the list. This node is then not current before it has got the list
   /// from there or from a peer.

@@ -1,3 +1,5 @@
+// Encodes the messages and the file of a list of revocations. The order of the fields is the
+// format.
 #include "runtime/revocation/replica_codec.hpp"
 
 #include "runtime/base/field_codec.hpp"

@@ -1,6 +1,8 @@
-// Keeps calls to a replicated shard from being lost when its owner changes. The caller keeps each
-// call until its reply, and the owner holds each reply until the replicas have the write.
-// shard_replication.hpp explains terms and routes.
+// Keeps calls to a replicated shard (a group of keys that move together) from being lost when its
+// owner changes. The caller keeps each call until its reply, and the owner holds each reply until
+// the replicas have the write.
+//
+// A *term* is one period in which a node serves a shard. A *route* is a shard's owner and term.
 //
 //     open_calls ══ request ══> the owner ══ update ══> the replicas
 //     open_calls <══ reply ══ held_replies <══ confirmation ══╝

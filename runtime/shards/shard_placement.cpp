@@ -1,3 +1,5 @@
+// Ranks the nodes for each shard (a group of keys that move together) by rendezvous hashing, so
+// that all nodes choose the same *holders*, an owner and its replicas, without a coordinator.
 #include "runtime/shards/shard_placement.hpp"
 
 #include "runtime/directory/key.hpp"

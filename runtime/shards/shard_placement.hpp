@@ -1,4 +1,7 @@
-// Chooses the nodes that hold each shard of a service, so that its copies do not fail together.
+// Chooses the nodes that hold each shard (a group of keys that move together) of a service, so that
+// its copies do not fail together.
+//
+// The *roster* lists the other nodes of a service.
 //
 // Pure. Nodes with the same roster get the same result, by rendezvous hashing over the nodes that
 // have the service and stay. If all such nodes leave, they all count. Once all nodes announce their

@@ -1,3 +1,9 @@
+// Replicates each shard (a group of keys that move together) from its owner to its replicas. In a
+// *takeover*, a new owner asks all peers for the versions of their copies (a *survey*), merges
+// those copies, and updates the replicas before it serves.
+//
+// A *term* is one period in which a node serves a shard. The *roster* lists the other nodes of a
+// service. A *route* is a shard's owner and term.
 #include "runtime/shards/shard_replication.hpp"
 
 #include "runtime/base/check.hpp"
@@ -93,6 +99,7 @@ void shard_replication::doubt_terms() {
   for (const shard_index i : all_shards) end_term(i);
 }
 
+// Stops relying on a peer that has gone, or whose messages may be lost.
 void shard_replication::forget(const node_id& peer_id) {
   for (const shard_index i : all_shards) {
     if (std::ranges::count(shards_[i].replicas, peer_id) != 0) end_term(i);

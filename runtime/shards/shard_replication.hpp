@@ -3,6 +3,8 @@
 // *replicas* keep copies; both are its *holders*. A *provider* is a node that has the service, and
 // the *roster* lists the other nodes.
 //
+// The *driver* is the calling code, which does the I/O.
+//
 //     owner ── survey ──> all ── report: the versions of their copies ──> owner
 //     owner ── pull ──> one holder of each version that it lacks ── pulled ──> owner: merges
 //     owner ── update ──> each replica, until it equals the owner's copy ── confirmation ──> owner
@@ -52,7 +54,8 @@ class shard_store {
   /// Begins a term on the merged copy, and returns the first write of the term. With `is_lost`, the
   /// shard has been served before, but no whole copy was found.
   [[nodiscard]] virtual bytes open(shard_index shard, bool is_lost) = 0;
-  /// Takes a page or a write of the owner, which replaces what differs.
+  /// Applies a page or a write of the owner to this replica. The owner's data overwrites any local
+  /// version of the same rooms or records.
   virtual void apply(shard_index shard, const bytes& data) = 0;
   virtual void drop(shard_index shard) = 0;
   /// Returns the number of rooms or records with content in this node's copy.

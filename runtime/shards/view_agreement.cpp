@@ -1,3 +1,5 @@
+// Exchanges numbered digests of each node's *view*, its set of members, so that a node takes over
+// keys only after their earlier owners have released them.
 #include "runtime/shards/view_agreement.hpp"
 
 #include "runtime/base/field_codec.hpp"
@@ -30,7 +32,7 @@ std::uint64_t view_agreement::change(std::uint64_t digest, time_point now) {
 void view_agreement::on_released(std::uint64_t number) {
   if (number != current_.number) return;
   announced_ = current_;
-  for (const auto& [id, peer_state] : peers_) announce(id, true);
+  for (const auto& [id, peer_state] : peers_) announce(id, /*wants_answer=*/true);
 }
 
 void view_agreement::announce(const node_id& target, bool wants_answer) {
@@ -45,7 +47,7 @@ void view_agreement::set_roster(const cluster::roster& members) {
     return member == nullptr || !member->serves();
   });
   for (const auto& member : members.peers) {
-    if (member.serves() && !peers_.contains(member.id)) announce(member.id, true);
+    if (member.serves() && !peers_.contains(member.id)) announce(member.id, /*wants_answer=*/true);
   }
 }
 
@@ -54,11 +56,11 @@ void view_agreement::receive(const node_id& peer_id, std::string_view message) {
   const auto peer_entry = peers_.find(peer_id);
   if (!notice || peer_entry == peers_.end()) return;
   peer_entry->second = {{notice->number, notice->digest}, notice->heard_number};
-  if (notice->wants_answer) announce(peer_id, false);
+  if (notice->wants_answer) announce(peer_id, /*wants_answer=*/false);
 }
 
 void view_agreement::lost(const node_id& peer_id) {
-  if (peers_.contains(peer_id)) announce(peer_id, true);
+  if (peers_.contains(peer_id)) announce(peer_id, /*wants_answer=*/true);
 }
 
 bool view_agreement::is_agreed(time_point now) const {

@@ -1,3 +1,5 @@
+// Writes log lines so that a full pipe or a stopped terminal never blocks the server, and
+// implements the default log sink.
 #include "runtime/sync/line_output.hpp"
 
 #include "gossamer/log.hpp"

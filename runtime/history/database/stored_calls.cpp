@@ -1,3 +1,8 @@
+// Queues the writes and reads of room history, batches them for the database, and decides after a
+// fault whether to repeat or fail each call.
+//
+// A *reader* is one socket in one room, and its *cursor* is the position that it has reached. A
+// *push* brings readers a new entry.
 #include "runtime/history/database/stored_calls.hpp"
 
 #include "runtime/base/check.hpp"
@@ -165,12 +170,13 @@ std::vector<stored_push> stored_calls::end_write(std::vector<storage::log_receip
   }
   commit_.clear();
   if (has_met_lock) {
-    expire_writes(now - retry_time_max, storage::fault::locked, true);
+    expire_writes(now - retry_time_max, storage::fault::locked, /*only_locked=*/true);
     std::erase_if(locked_rooms_, [&](const auto& room) { return room.second + lock_memory < now; });
   }
   return pushes;
 }
 
+// A rejected batch is repeated write by write, so that one bad write does not fail the others.
 void stored_calls::fail_write(storage::fault cause, time_point now) {
   const bool tries_each = cause == storage::fault::rejected && commit_.size() > 1;
   if (tries_each) alone_until_ = commit_.back()->number;
@@ -193,6 +199,7 @@ bool stored_calls::follows_write(const open_call& read_call) const {
   return pending != written_rooms_.end() && pending->second.ended_number < read_call.awaited_write;
 }
 
+// Returns true if a query may begin. Reads that only serve joins wait, so that many share a query.
 bool stored_calls::is_due(time_point now) const {
   if (is_reading_ || now < read_at_) return false;
   return now >= join_at_ || reads_.size() >= query_ranges_max / 2 ||

@@ -1,6 +1,9 @@
 // Converts a read of room history into a range of the database's rows, and those rows into the
 // reply. runtime/store/log_rows.hpp describes ranges and rows.
 //
+// A *reader* is one socket in one room. A *fetch* reads earlier entries for readers. The *store* is
+// the cluster's database.
+//
 // Pure. Limits: a page has at most `page_entries_max` entries, and ends after `page_bytes_max`.
 #pragma once
 
@@ -16,7 +19,8 @@ inline constexpr std::uint64_t page_entries_max = 10'000;
 inline constexpr std::uint64_t page_bytes_max = std::uint64_t{16} << 20U;
 
 /// A store gives an offset out again only with a later time, so an entry's time can serve as its
-/// epoch. Only this function and `entry_id_of` rely on that encoding.
+/// epoch. The epoch tells such entries apart. Only this function and `entry_id_of` rely on that
+/// encoding.
 [[nodiscard]] inline position position_of(const storage::entry_id& id) {
   return {id.time, id.offset};
 }

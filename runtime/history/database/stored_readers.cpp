@@ -1,3 +1,9 @@
+// Lets the readers of room history catch up from the database, with shared queries, and then follow
+// new entries, which may arrive out of order.
+//
+// A *reader* is one socket in one room. A *feed* is the state that the readers of one room share. A
+// *fetch* reads earlier entries for readers. A *push* brings readers a new entry. The *store* is
+// the cluster's database. The *driver* is the calling code, which does the I/O.
 #include "runtime/history/database/stored_readers.hpp"
 
 #include "runtime/base/check.hpp"

@@ -1,3 +1,7 @@
+// Compares this node's retention rules, the size and age of history for each pattern of rooms, with
+// the rules that other nodes have recorded in the database.
+//
+// The *store* is the cluster's database.
 #include "runtime/history/database/stored_rules.hpp"
 
 #include <algorithm>
@@ -50,12 +54,12 @@ stored_rules::stored_rules(std::vector<std::string> patterns, log_limits limits)
       own_rules_.push_back({pattern, is_rule, bounds.size == unlimited ? 0 : bounds.size,
                             bounds.age == unlimited ? 0 : bounds.age});
   };
-  for (const retention_rule& rule : limits_.rules) add(rule.pattern, true, rule.limits);
+  for (const retention_rule& rule : limits_.rules) add(rule.pattern, /*is_rule=*/true, rule.limits);
   if (const log_limits defaults; limits_.size == defaults.size && limits_.age == defaults.age)
     return;
   for (const std::string& pattern : patterns_) {
     if (rule_for(limits_.rules, pattern) == nullptr)
-      add(pattern, false, {limits_.size, limits_.age});
+      add(pattern, /*is_rule=*/false, {limits_.size, limits_.age});
   }
 }
 

@@ -1,3 +1,5 @@
+// Dispatches the messages of a history in memory to its parts. Messages to this node itself wait
+// for `tick`, so that no part is re-entered.
 #include "runtime/history/memory/history_node.hpp"
 
 #include <algorithm>
@@ -92,6 +94,8 @@ time_point history_node::time_of_call(const node_id& sender, const request& quer
                                     : now_ - bounded_microseconds(query.repeated_after);
 }
 
+// Confirms received bytes now and then, so that the sender goes on, and drops entries of an earlier
+// owner.
 void history_node::take_push(const node_id& sender, push incoming) {
   std::size_t& owed = owed_credit_[sender];
   owed += incoming.cost_bytes();

@@ -1,5 +1,8 @@
 // One node's part of a room history that is kept in the memory of several nodes. It joins the parts
-// below to one service. runtime/shards/shard_replication.hpp explains shards, owners and replicas.
+// below to one service.
+//
+// A *fetch* reads earlier entries for readers. A *push* brings readers a new entry. The *driver* is
+// the calling code, which does the I/O.
 //
 //     call ──> call_router ══ request ══> log_server ──> memory_logs ══ update ══> the replicas
 //     done <── call_router <══ reply ════ log_server <══════════ confirmation ══╝
@@ -19,14 +22,16 @@ namespace gossamer::room_history {
 
 class history_node final : private shards::shard_replication::driver {
  public:
-  /// The driver must pass these calls, and the replies to fetches, to each lane in their order.
+  /// The driver must pass these calls, and the replies to fetches, to each lane (event-loop thread)
+  /// in their order.
   class driver {
    public:
     /// Sends a message to another node, never to this node itself.
     virtual void send(const node_id& target, bytes encoded) = 0;
     /// Passes a new entry to `reader_table::on_push` of the lanes that the push names.
     virtual void deliver(push incoming) = 0;
-    /// Tells the `reader_table` of each lane that it may have missed pushes of the shard.
+    /// Tells the `reader_table` of each lane that it may have missed pushes of the shard (a group
+    /// of keys that move together).
     virtual void on_interrupted(shard_index shard) = 0;
     /// Passes the report to the `reader_table` of each lane.
     virtual void on_progress_report(const progress& report) = 0;
@@ -51,7 +56,7 @@ class history_node final : private shards::shard_replication::driver {
   void set_time(time_point now, wall_time wall);
   void set_roster(const cluster::roster& members) { copies_.set_roster(members); }
   void lost(const node_id& peer_id) { copies_.lost(peer_id); }
-  /// Call it after this process has stood still, because other nodes may have taken its shards.
+  /// Call it after this process was suspended, because other nodes may have taken its shards.
   void on_pause() { copies_.doubt_terms(); }
   void on_progress() { copies_.note_progress(); }
   void receive(const node_id& sender, std::string_view encoded);

@@ -1,3 +1,8 @@
+// Counts the memory of all room logs on this node, expires and evicts their entries, and exchanges
+// the logs of a shard (a group of keys that move together) with other nodes.
+//
+// A *term* is one period in which a node serves a shard. A *reader* is one socket in one room. An
+// *epoch* is a run of entries that one owner has added.
 #include "runtime/history/memory/memory_logs.hpp"
 
 #include "runtime/base/check.hpp"
@@ -210,7 +215,7 @@ bool memory_logs::sweep() {
 
 shards::shard_page memory_logs::page(shard_index shard, const std::string& cursor) {
   const auto& [rooms, times, seed] = shards_[shard];
-  shard_data data{times, true};
+  shard_data data{times, /*has_whole_logs=*/true};
   auto next = rooms.lower_bound(cursor);
   for (std::size_t size = 0; next != rooms.end() && size < page_bytes; ++next) {
     const room_log& log = next->second.log;
@@ -222,6 +227,7 @@ shards::shard_page memory_logs::page(shard_index shard, const std::string& curso
   return {encode(data, now()), next->first};
 }
 
+// Merges the times of another copy of the shard into those of this copy.
 void memory_logs::combine(shard_index shard, const shard_times& remote) {
   shard_times& times = shards_[shard].times;
   // The copy that began earlier decides, because it has the entries that the later copy has lost.
@@ -253,6 +259,7 @@ void memory_logs::merge(shard_index shard, const bytes& page) {
   }
 }
 
+// Runs when this node begins to serve the shard. Returns the shard's times for the replicas.
 bytes memory_logs::open(shard_index shard, bool is_lost) {
   auto& [rooms, times, seed] = shards_[shard];
   seed = random_.next();

@@ -1,5 +1,8 @@
 // One copy of a room's history in memory, and the merge of two copies that a partition has
-// separated. runtime/history/log_head.hpp explains offsets, epochs and forgets.
+// separated.
+//
+// An *epoch* is a run of entries that one owner has added. A *forget* removes all earlier entries
+// of a room.
 //
 //     begin() ... receipts ... head.first ... entries with content ... head.end
 //
