@@ -24,7 +24,7 @@ namespace gossamer::detail {
 
 class cluster_side final : public std::enable_shared_from_this<cluster_side> {
  public:
-  /// Calls a function once, on the first lane, or never if the server stops.
+  /// Calls a function once, on the first lane (event-loop thread), or never if the server stops.
   using caller = std::function<void(std::function<void()>)>;
 
   cluster_side(lane_group& lanes, caller call, std::shared_ptr<remote_actors> actors);
@@ -43,7 +43,7 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   [[nodiscard]] std::shared_ptr<cluster::session_channel> sessions() const { return port_; }
   [[nodiscard]] std::shared_ptr<cluster::service_channel> services() const { return port_; }
 
-  /// Tells the other nodes that this one only emits, and has no clients. Call it before `join`.
+  /// Tells the other nodes that this node only emits, and has no clients. Call it before `join`.
   void mark_as_emitter() {
     if (node_ != nullptr) node_->mark_as_emitter();
   }

@@ -1,3 +1,6 @@
+// Assigns keys to nodes by rendezvous hashing. A *view* is the list of members that a node sees. It
+// is *agreed* once the other nodes have announced the same view, or after a timeout, and only then
+// does a node take new keys.
 #include "gateway/cluster/key_owners.hpp"
 
 #include "runtime/base/timeouts.hpp"
@@ -24,7 +27,8 @@ key_owners::key_owners(lane_group& lanes, caller call, std::uint64_t fence)
       call_(std::move(call)),
       agreement_(
           [this](const node_id& target, bytes message) { send(target, std::move(message)); }),
-      latest_(std::make_shared<const state>(state{{{""}, {{}}, 0}, true, {}, fence})) {}
+      latest_(
+          std::make_shared<const state>(state{{{""}, {{}}, 0}, /*is_agreed=*/true, {}, fence})) {}
 
 void key_owners::enter(const std::shared_ptr<cluster::service_channel>& port) {
   set_channel(port);
@@ -37,6 +41,7 @@ void key_owners::enter(const std::shared_ptr<cluster::service_channel>& port) {
 
 // -- who owns a key -------------------------------------------------------------------------------
 
+/// Returns the living members by name. Members that are leaving count only if all are leaving.
 key_owners::candidates key_owners::candidates_in(const node::cluster_view& view) {
   const bool any_stays = std::ranges::any_of(
       view.members, [](const auto& peer) { return is_living(peer) && !peer.record.leaving; });
@@ -104,12 +109,13 @@ void key_owners::update(const node::cluster_view& view) {
   publish(std::move(next), new_view);
 }
 
+/// Lets this node take its new keys as soon as the current view is agreed.
 void key_owners::check_agreement() {
   const auto snapshot = latest();
   if (snapshot->is_agreed || !agreement_.is_agreed(lane::current()->now())) return;
   state next = *snapshot;
   next.is_agreed = true;
-  publish(std::move(next), 0);
+  publish(std::move(next), /*new_view=*/0);
 }
 
 // Makes `next` the current state, and tells the handlers. When they have run, the view with the
@@ -169,6 +175,7 @@ void key_owners::watch(std::string key, handler on_change) {
   });
 }
 
+/// Calls a key's handler if the owner has changed, or may have changed and changed back.
 void key_owners::notify_if_changed(watched_key& watcher, const state& snapshot) {
   const auto owner = snapshot.owner_of(watcher.key);
   if (!owner) return;

@@ -1,3 +1,6 @@
+// Starts the node for the first server of an actor system, and ends it after the last. The node
+// runs on the service lane (event-loop thread), so other threads post their calls there, and read
+// snapshots (*views*).
 #include "gateway/cluster/shared_node.hpp"
 
 #include "gateway/cluster/terms.hpp"
@@ -50,6 +53,7 @@ std::optional<status> status_after(notice_kind kind) {
   }
 }
 
+/// Logs when the node begins to serve, and when it falls below or regains `cluster_members_min`.
 void log_reach(const logger& log, const node::cluster_view* before,
                const node::cluster_view& after) {
   const auto lacks_members = [](const auto& view) {
@@ -187,6 +191,7 @@ node::cluster_node::listeners shared_node::listeners() {
   return callbacks;
 }
 
+/// Makes the callbacks through which actors send to other nodes, and report dropped messages.
 remote_actors::node_side shared_node::side_for_actors() {
   remote_actors::node_side side;
   side.send = [this](const node_id& target, bytes frame, cluster::priority priority,
@@ -196,11 +201,11 @@ remote_actors::node_side shared_node::side_for_actors() {
         priority, lanes_.service().now());
   };
   side.dropped_for = [this](const node_id& target) {
-    (void)node_->core().exchange().send(target, cluster::gap_marker{false},
+    (void)node_->core().exchange().send(target, cluster::gap_marker{/*affects_clients=*/false},
                                         cluster::priority::control, lanes_.service().now());
   };
   side.dropped_from = [this](const node_id& sender) {
-    node_->report_gap(sender, gap_cause::refused, false);
+    node_->report_gap(sender, gap_cause::refused, /*affects_clients=*/false);
   };
   side.pressure = {signals_, &signals_->pressure};
   return side;
@@ -326,7 +331,8 @@ void shared_node::end(time_point until) {
     self->actors_->close();
     self->sockets_ = nullptr;
     self->node_.reset();
-    // The end is reported in the next turn, because this turn may still call `flush`.
+    // The end is reported in the next turn (one pass of the event loop), because this turn may
+    // still call `flush`.
     (void)current_lane.post([self, ended] { ended->set_value(); });
   });
   const bool in_time =

@@ -8,7 +8,9 @@
 //
 // The first server that listens starts the node, and the last one that stops ends it.
 //
-// Runs on: any thread that is not a lane, except where marked.
+// A *port* (`node_port`) is one server's queue to its node.
+//
+// Runs on: any thread that is not a lane (event-loop thread), except where marked.
 #pragma once
 
 #include "actors/remote/remote_actors.hpp"
@@ -32,7 +34,7 @@
 
 namespace gossamer::detail {
 
-/// How a node reaches the others. The test kit sets `make_network`; without it the node opens
+/// How a node reaches the other nodes. The test kit sets `make_network`; without it the node opens
 /// sockets, and `make_carrier` carries its links.
 struct network_choice {
   links::carrier_factory make_carrier;

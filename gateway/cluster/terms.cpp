@@ -1,3 +1,5 @@
+// Turns the operator's cluster options into addresses, keys and timings, and refuses combinations
+// that cannot work or would expose a node without a secret.
 #include "gateway/cluster/terms.hpp"
 
 #include "gateway/cluster/secret.hpp"

@@ -1,3 +1,5 @@
+// Counts, for each broadcast with acks and each node, the sockets that have answered or gone, so
+// that the caller gets its result as soon as no ack is outstanding.
 #include "runtime/cluster/ack_gatherer.hpp"
 
 namespace gossamer::cluster {
@@ -10,7 +12,7 @@ error_code ack_gatherer::start(request_id id, std::span<const member> targets, d
   request.result.id = id;
   for (const member& target : targets) request.nodes[target.id].identity = target;
   request.open_nodes = request.nodes.size();
-  if (request.open_nodes == 0) finish(*opened, false);
+  if (request.open_nodes == 0) finish(*opened, /*timed_out=*/false);
   return {};
 }
 
@@ -114,12 +116,12 @@ void ack_gatherer::member_silent(const node_id& peer_id) {
 }
 
 void ack_gatherer::expire(time_point now) {
-  while (const auto entry = open_.overdue(now)) finish(*entry, true);
+  while (const auto entry = open_.overdue(now)) finish(*entry, /*timed_out=*/true);
 }
 
 /// Finishes the request if `node` was the last open node. `node` must not have been done before.
 void ack_gatherer::check_done(open_set::place entry, const asked_node& node) {
-  if (node.done() && --entry->second.open_nodes == 0) finish(entry, false);
+  if (node.done() && --entry->second.open_nodes == 0) finish(entry, /*timed_out=*/false);
 }
 
 void ack_gatherer::finish(open_set::place entry, bool timed_out) {

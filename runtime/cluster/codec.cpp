@@ -1,3 +1,6 @@
+// Converts the messages between nodes to bytes and back. A *record* is one encoded message, and a
+// *batch* is several records under one header. The *hello* is a node's first message to a peer,
+// with its protocol versions.
 #include "runtime/cluster/codec.hpp"
 
 #include "runtime/base/check.hpp"

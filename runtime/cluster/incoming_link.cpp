@@ -1,3 +1,7 @@
+// Accounts for each message of a peer from its arrival until every lane (event-loop thread) has
+// handled it, so that the peer sends no faster than this node works. A link's *window* is the
+// number of unhandled bytes that its receiver accepts. *Credit* is a receiver's report of what it
+// has handled, which lets the sender go on.
 #include "runtime/cluster/incoming_link.hpp"
 
 #include "runtime/cluster/message_routing.hpp"
@@ -35,6 +39,7 @@ void incoming_link::handed_over() {
   assigned_lost_ = lost_;
 }
 
+/// Skips the messages before `position` that will never arrive, and returns their number.
 std::uint64_t incoming_link::advance_over(std::uint64_t position, std::uint64_t position_bytes) {
   if (position <= expected_) return 0;
   const bool all_assigned = assigned_ == expected_;
@@ -47,6 +52,7 @@ std::uint64_t incoming_link::advance_over(std::uint64_t position, std::uint64_t 
   return missing;
 }
 
+/// Returns the messages of a batch that are new, and counts them against the window.
 result<incoming_link::arrival> incoming_link::accept(batch decoded, time_point now) {
   arrival accepted;
   const std::uint64_t end = decoded.head.sequence + decoded.count;
@@ -192,6 +198,7 @@ void incoming_link::consumed_through(const message_place& place, lane_index lane
   next = std::max(next, place.sequence + 1);
 }
 
+/// Notes that `lanes` have handled a message. After its last lane, its bytes leave the window.
 void incoming_link::release(outstanding_map::iterator entry, lane_set lanes, time_point now) {
   unhandled_message& unhandled = entry->second;
   const bool was_assigned = unhandled.lanes != 0;

@@ -1,3 +1,5 @@
+// Decides in one table how each type of message between nodes is routed, and whether it is kept for
+// an unreachable node. A type without a row does not compile.
 #include "runtime/cluster/message_routing.hpp"
 
 #include <string>
@@ -140,7 +142,7 @@ std::optional<request_refusal> refusal_of(const message& content, std::string_vi
 
 std::optional<message> denial_of(const message& content) {
   if (const auto* const request = std::get_if<forward_request>(&content)) {
-    return forward_close{request->stream, request->engine, false, false};
+    return forward_close{request->stream, request->engine, /*to_session=*/false, /*at_once=*/false};
   }
   auto refusal = refusal_of(content, "no such server on this node");
   if (!refusal) return std::nullopt;

@@ -1,3 +1,7 @@
+// Keeps the messages for one peer until the peer confirms them, so that a broken connection loses
+// none. A link's *window* is the number of unhandled bytes that its receiver accepts. *Credit* is a
+// receiver's report of what it has handled, which lets the sender go on. A *removal* is a command
+// that makes sockets leave rooms or disconnect.
 #include "runtime/cluster/outgoing_link.hpp"
 
 #include "runtime/base/check.hpp"
@@ -32,7 +36,7 @@ error_code outgoing_link::push(bytes record, std::uint64_t head, priority urgenc
     return errc::dropped;
   }
   const bool is_urgent = urgency != priority::paced && urgency != priority::deferred;
-  // The peer may leave paced and deferred messages unconfirmed until the next heartbeat. So the
+  // The peer may leave messages that are not urgent unconfirmed until the next heartbeat. So the
   // wait for progress also begins anew with the first urgent message after them.
   const bool begins_wait =
       queue_.empty() || (is_urgent && confirmed_ >= urgent_end_ && !is_stalled(now));
@@ -75,8 +79,10 @@ bytes outgoing_link::record_of(const message& content) const {
   return std::move(*record);
 }
 
+/// Begins a batch with a heartbeat and with credit, if they are due.
 void outgoing_link::add_link_records(batch_parts& parts, time_point now) {
-  // While the link resumes, any batch may be the first that the peer gets after a gap.
+  // While the link resumes, any batch may be the first that the peer gets after a gap (a possible
+  // loss of messages).
   if (now >= heartbeat_at_ || resuming_ || needs_credit()) {
     heartbeat next = losses_;
     next.session = session_;
@@ -91,6 +97,7 @@ void outgoing_link::add_link_records(batch_parts& parts, time_point now) {
   if (attached_) parts.push_back(record_of(*std::exchange(attached_, std::nullopt)));
 }
 
+/// Fills a batch with the queued messages that fit into it and into the window.
 void outgoing_link::add_messages(batch_parts& parts) {
   const std::uint64_t begin_bytes = next_bytes_;
   std::uint64_t depends_on = 0;

@@ -1,6 +1,6 @@
 // The sending end of a link to a peer. It queues messages, packs them into batches, and sends them
 // again after a broken connection. At most the peer's *window* of bytes is in flight, and the
-// peer's *credit* reports what it has handled. message.hpp explains removals and serials.
+// peer's *credit* reports what it has handled.
 //
 // Pure. Messages are numbered in the order of `push`, and kept until the peer confirms them. A
 // message either arrives, or `discard` gives it up, and the next heartbeat tells the peer so.
@@ -12,6 +12,10 @@
 // peer's credit says where it stands. Nothing is sent before the peer has announced its window.
 //
 // Limits: link_settings.hpp. The owner enforces those of the queue; see `pressure` and `overflows`.
+//
+// A *removal* is a command that makes sockets leave rooms or disconnect. A *serial* is the sequence
+// number of a broadcast or removal at its sender. A busy node collects its less urgent (*paced*)
+// messages, and writes them to all peers in one *round*.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -87,8 +91,9 @@ class outgoing_link {
   void reset();
   [[nodiscard]] bool was_reset() const { return losses_.resets != 0; }
   /// Gives up all messages, and returns their number. The peer learns which kinds it lacks. A peer
-  /// before `version_holding` sees a gap even if there are none. After an overflow, the commands
-  /// that are repeatable or were never sent stay, if they fill at most half of the queue.
+  /// before `version_holding` sees a gap (a possible loss of messages) even if there are none.
+  /// After an overflow, the commands that are repeatable or were never sent stay, if they fill at
+  /// most half of the queue.
   std::uint64_t discard(gap_cause cause);
 
   /// Returns true if the peer has answered on this connection, and has confirmed one of the

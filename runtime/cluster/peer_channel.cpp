@@ -1,3 +1,8 @@
+// Reacts to one peer's batches and outages, so that each loss of events is reported as a gap (a
+// possible loss of messages). During a *hold*, events and commands are queued (*held*) for an
+// unreachable member, for a limited time. A *reset* of a link voids its pending requests and
+// streams, but not its events and commands. A *removal* is a command that makes sockets leave rooms
+// or disconnect.
 #include "runtime/cluster/peer_channel.hpp"
 
 #include "runtime/cluster/errc.hpp"
@@ -82,6 +87,7 @@ error_code peer_channel::receive(std::string_view batch_bytes, time_point now) {
   return take_batch(std::move(*decoded), now);
 }
 
+/// Handles the peer's greeting, and opens the link with the newest common protocol version.
 error_code peer_channel::meet(std::string_view hello_bytes) {
   const auto greeting = decode_hello(hello_bytes);
   if (!greeting) return greeting.error();
@@ -90,11 +96,13 @@ error_code peer_channel::meet(std::string_view hello_bytes) {
   if (!version) return errc::no_common_version;
   outgoing_.open(*version, greeting->window_bytes);
   if (!is_first || *version >= version_holding) return {};
-  if (was_apart_ && greeting->was_apart) report_gap(gap_cause::partition, true);
+  if (was_apart_ && greeting->was_apart) report_gap(gap_cause::partition, /*affects_clients=*/true);
   if (outgoing_.was_reset()) discard(gap_cause::partition);
   return {};
 }
 
+/// Applies a batch's credit and heartbeat, reports the losses that they show, and then passes on
+/// its messages.
 error_code peer_channel::take_batch(batch decoded, time_point now) {
   const std::uint64_t session_before = incoming_.session();
   const bool peer_holds = decoded.head.version >= version_holding;
@@ -133,11 +141,13 @@ error_code peer_channel::take_batch(batch decoded, time_point now) {
   return {};
 }
 
+/// Drops a message that a reset has voided, or a repeated removal. Otherwise converts its times to
+/// this node's clock, and passes it on.
 void peer_channel::dispatch(numbered_message& numbered, time_point now) {
   const message_place place{incoming_.session(), numbered.sequence};
   if (incoming_.is_stale(numbered.sequence)) {
     const retention kind = retention_of(numbered.content);
-    if (kind == retention::actor) report_gap(gap_cause::partition, false);
+    if (kind == retention::actor) report_gap(gap_cause::partition, /*affects_clients=*/false);
     if (kind != retention::held) return incoming_.consumed(place, now);
   }
   // After an overflow, the peer repeats the removals that this node had not confirmed.
@@ -168,6 +178,7 @@ void peer_channel::begin_hold(time_point since) {
   context_.tracker.member_silent(identity_.id);
 }
 
+/// Discards what has waited for the whole hold, and remembers which removals must be sent again.
 void peer_channel::end_hold(gap_cause cause) {
   owed_removal_ = outgoing_.first_removal().value_or(context_.last_removal + 1);
   discard(cause);
@@ -180,7 +191,7 @@ void peer_channel::repeat_removals(time_point now) {
   if (outgoing_.version() < version_holding) return;
   for (const message& removal : context_.removals.from(owed_removal_)) {
     if (const auto record = encode(removal, outgoing_.version()))
-      (void)outgoing_.push(*record, 0, priority::control, now, retention::held,
+      (void)outgoing_.push(*record, /*head=*/0, priority::control, now, retention::held,
                            removal_serial_of(removal));
   }
 }
@@ -220,6 +231,7 @@ bool peer_channel::overflows(bool is_over_share, time_point now) const {
   return is_over_share && outgoing_.is_stalled(now);
 }
 
+/// Applies the timeouts and the queue's limit to the link of a member that is up.
 void peer_channel::check_link(bool is_over_share, time_point now) {
   if (link_.health().times_out(now)) notify(link_event::timed_out);
   if (overflows(is_over_share, now)) discard(gap_cause::overflow);
@@ -247,7 +259,7 @@ peer_load peer_channel::serve_absent(bool is_over_share, time_point now) {
   if (overflows(is_over_share, now)) discard(gap_cause::overflow);
   if (link_.hold_expires(context_.settings.link, now)) end_hold(gap_cause::partition);
   time_point due = link_.wake();
-  // The limit of all links applies from the moment when this one counts as stalled.
+  // The limit of all links applies from the moment when this link counts as stalled.
   if (!outgoing_.is_stalled(now)) due = std::min(due, outgoing_.progress_deadline(now));
   return {due, outgoing_.queued_bytes(), 0};
 }

@@ -4,6 +4,8 @@
 // hold begins when the peer goes down or its link is missing, and lasts until the link works. A
 // peer that is still down after `hold_time` is given up until it returns.
 //
+// A link's *window* is the number of unhandled bytes that its receiver accepts.
+//
 // Pure. `peer_channel` decides what each change means for messages and requests.
 #pragma once
 

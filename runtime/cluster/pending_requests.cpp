@@ -1,3 +1,5 @@
+// Collects the answers of members part by part, and ends a request when no member is awaited any
+// more or its time is over.
 #include "runtime/cluster/pending_requests.hpp"
 
 namespace gossamer::cluster {
@@ -10,7 +12,7 @@ error_code pending_requests::start(request_id id, std::span<const member> target
   for (const member& target : targets)
     pending.members.try_emplace(target.id, asked_member{target, state::waiting, {}});
   pending.waiting_count = pending.members.size();
-  if (pending.waiting_count == 0) finish(*opened, false);
+  if (pending.waiting_count == 0) finish(*opened, /*timed_out=*/false);
   return {};
 }
 
@@ -69,7 +71,7 @@ void pending_requests::member_silent(const node_id& peer_id) {
 }
 
 void pending_requests::expire(time_point now) {
-  while (const auto entry = open_.overdue(now)) finish(*entry, true);
+  while (const auto entry = open_.overdue(now)) finish(*entry, /*timed_out=*/true);
 }
 
 void pending_requests::cancel(request_id id) {
@@ -79,7 +81,7 @@ void pending_requests::cancel(request_id id) {
 
 void pending_requests::settle(open_set::place entry, asked_member& target, state new_state) {
   target.status = new_state;
-  if (--entry->second.waiting_count == 0) finish(entry, false);
+  if (--entry->second.waiting_count == 0) finish(entry, /*timed_out=*/false);
 }
 
 void pending_requests::finish(open_set::place entry, bool timed_out) {

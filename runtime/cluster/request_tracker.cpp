@@ -1,3 +1,5 @@
+// Sorts the answers of other nodes into the table of plain requests and the table of broadcasts
+// with acks.
 #include "runtime/cluster/request_tracker.hpp"
 
 #include <algorithm>
@@ -15,10 +17,10 @@ bool request_tracker::take_answer(const node_id& sender, message& content, std::
     requests_.answer(id, sender, part, last, std::move(content), size_bytes);
   } else if (auto* answered = std::get_if<server_answer>(&content)) {
     const request_id id = answered->request;
-    requests_.answer(id, sender, 0, true, std::move(content), size_bytes);
+    requests_.answer(id, sender, /*part=*/0, /*last=*/true, std::move(content), size_bytes);
   } else if (auto* counted = std::get_if<socket_count>(&content)) {
     const request_id id = counted->request;
-    requests_.answer(id, sender, 0, true, std::move(content), size_bytes);
+    requests_.answer(id, sender, /*part=*/0, /*last=*/true, std::move(content), size_bytes);
   } else if (const auto* refusal = std::get_if<request_refusal>(&content)) {
     if (!requests_.refuse(refusal->request, sender)) (void)acks_.refuse(refusal->request, sender);
   } else if (const auto* expected = std::get_if<ack_expect>(&content)) {

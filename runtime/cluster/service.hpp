@@ -2,6 +2,12 @@
 //
 // A service has a name. Each node tells the others which services it has, and carries their
 // messages in order, at any size up to `service_bytes_max`.
+//
+// A *scope* is the prefix that keeps the names of one server apart from those of other servers on
+// its node. A *removal* is a command that makes sockets leave rooms or disconnect. A *serial* is
+// the sequence number of a broadcast or removal at its sender. A *barrier* is a marker among a
+// node's broadcasts that tells from where on a moving session gets them at its new node. A *tag* is
+// the part of a socket or session id that names the node which made the id.
 #pragma once
 
 #include "gossamer/bytes.hpp"
@@ -65,7 +71,8 @@ struct roster {
   /// False while this node may not have found the cluster, or another node has its name.
   bool has_joined = false;
   std::vector<peer> peers{};  // The peers are sorted by id.
-  /// Grows whenever other nodes may have served without this one, or this one without them.
+  /// Grows whenever a partition or a pause may have ended, so that the nodes' states may have
+  /// diverged.
   std::uint64_t merges = 0;
   /// The members that are down or seem to have ended, but may return, sorted by id.
   std::vector<node_id> absent{};
@@ -98,7 +105,8 @@ struct roster {
 };
 
 /// One node's end of a service.
-/// Runs on: the service lane, so it may not wait and may not call the application.
+/// Runs on: the service lane (event-loop thread), so it may not wait and may not call the
+/// application.
 class service {
  public:
   virtual ~service() = default;
@@ -107,8 +115,8 @@ class service {
   virtual void on_message(const node_id& sender, bytes message) = 0;
   /// Called when messages to or from node `peer_id` are lost.
   virtual void on_lost(const node_id& peer_id) = 0;
-  /// Called when this process has stood still, so that other nodes may have served without it. The
-  /// call comes before any message that has waited.
+  /// Called when this process was paused, for example by SIGSTOP, so that other nodes may have
+  /// taken over its work. The call comes before any message that has waited.
   virtual void on_pause() {}
   /// Called when a part of a large message has arrived here, or at a peer while this service
   /// leaves.
@@ -143,10 +151,10 @@ class service_channel {
   /// Converts a time of that member's steady clock to this node's. The result is empty if the time
   /// or the clock is unknown. Runs on: the service lane.
   [[nodiscard]] virtual time_point to_local(const node_id& peer_id, time_point remote) const = 0;
-  /// Calls `on_pause` of all services if the process has stood still. Runs on: the service lane.
+  /// Calls `on_pause` of all services if the process was paused. Runs on: the service lane.
   virtual void notice_pause() = 0;
   /// Returns the time by which the service lane must run again. If it does not, the process counts
-  /// as having stood still.
+  /// as paused.
   [[nodiscard]] virtual std::shared_ptr<const std::atomic<time_point>> pause_deadline() const = 0;
 };
 

@@ -30,7 +30,8 @@ struct tag_owners {
 
 class session_channel {
  public:
-  /// Runs on: the service lane, so it may not wait and may not call the application.
+  /// Runs on: the service lane (event-loop thread), so it may not wait and may not call the
+  /// application.
   class receiver {
    public:
     /// Gets the messages whose names begin with `forward`.

@@ -1,3 +1,5 @@
+// Estimates the members' wall clocks without asking them each time. A member's *base* is its wall
+// time minus this node's steady time.
 #include "runtime/cluster/wall_clocks.hpp"
 
 #include <algorithm>

@@ -1,3 +1,6 @@
+// Converts the messages with which nodes publish their rooms to bytes and back. Rooms are hashes in
+// 256 *buckets*, and a further *extras* bucket has the counts of sockets. A *sync* copies a node's
+// current rooms to a peer that cannot catch up by single changes.
 #include "runtime/directory/codec.hpp"
 
 #include "runtime/base/wire.hpp"
@@ -70,7 +73,8 @@ std::string encoded(const update& content) {
 }
 
 update take_update(reader& input) {
-  update content{input.fixed(8), take_u32(input), input.varint(sequence_max), false, false, {}};
+  update content{input.fixed(8), take_u32(input), input.varint(sequence_max),
+                 /*more=*/false, /*ask=*/false,   {}};
   if (content.first == 0) input.fail();
   const std::uint8_t flags = input.u8();
   content.more = (flags & flag_more) != 0;
@@ -177,7 +181,8 @@ std::string encoded(const change_request& content) {
 }
 
 change_request take_change_request(reader& input) {
-  change_request content{input.fixed(8), take_u32(input), input.varint(sequence_max), false, {}};
+  change_request content{
+      input.fixed(8), take_u32(input), input.varint(sequence_max), /*damaged=*/false, {}};
   const std::uint8_t flags = input.u8();
   content.damaged = (flags & flag_damaged) != 0;
   if ((flags & flag_digests) == 0) return content;

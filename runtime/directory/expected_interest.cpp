@@ -1,3 +1,5 @@
+// Makes broadcasts reach a node that was just told to let sockets join a room, before that node has
+// published the room. Each such *expectation* expires after a fixed time.
 #include "runtime/directory/expected_interest.hpp"
 
 #include <algorithm>

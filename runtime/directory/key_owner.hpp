@@ -26,7 +26,7 @@ class view_number {
 
   [[nodiscard]] std::uint64_t now() const { return now_; }
   /// Notes the number of another node. It counts only from this node's next change on: an owner
-  /// that stood still, and does not know yet that it was replaced, must keep its old number.
+  /// that was paused, and does not know yet that it was replaced, must keep its old number.
   void heard(std::uint64_t number) { highest_ = std::max(highest_, number); }
   /// Raises the number. Call it when a member has come or gone.
   void changed(std::uint64_t wall_microseconds) {

@@ -1,3 +1,6 @@
+// Counts the members of this node's rooms. An empty room *lingers*, that is, stays published for a
+// short time, so that a quick rejoin causes no traffic. A *dirty* room is checked at the next
+// flush.
 #include "runtime/directory/local_interest.hpp"
 
 #include "runtime/base/check.hpp"

@@ -1,3 +1,5 @@
+// Collects the changes of this node's socket counts, so that each flush publishes only the last
+// value of each count.
 #include "runtime/directory/own_counts.hpp"
 
 #include "runtime/base/check.hpp"

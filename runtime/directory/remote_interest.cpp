@@ -1,3 +1,5 @@
+// Stores for each room one bit per peer, so that a broadcast finds its target nodes quickly. A
+// peer's *slot* is the index of its bit. A *sweep* clears the bits of freed slots in small steps.
 #include "runtime/directory/remote_interest.hpp"
 
 #include "runtime/base/check.hpp"
@@ -39,8 +41,8 @@ bool remote_interest::sweep(std::size_t buckets) {
 bool remote_interest::apply(std::size_t slot, const op& change) {
   slot_state& state = *slots_[slot];
   switch (change.kind) {
-    case op_kind::room_on: return set_room(slot, change.key, true);
-    case op_kind::room_off: return set_room(slot, change.key, false);
+    case op_kind::room_on: return set_room(slot, change.key, /*is_interested=*/true);
+    case op_kind::room_off: return set_room(slot, change.key, /*is_interested=*/false);
     case op_kind::count: return set_count(state, change.key, change.value);
   }
   return true;

@@ -1,3 +1,7 @@
+// Publishes this node's joins and leaves as a *stream* of numbered changes, and finds the nodes
+// that a broadcast must reach. A node is *interested* in a room if it has members there. A *tag* is
+// the part of a socket or session id that names the node which made the id. A *slot* is the index
+// under which a peer's rooms are stored here.
 #include "runtime/directory/room_directory.hpp"
 
 #include <algorithm>
@@ -38,13 +42,13 @@ bool room_directory::enters_directory(const room_key& room, joiner kind, bool jo
 }
 
 actions room_directory::join(time_point now, const room_key& room, joiner kind) {
-  if (!enters_directory(room, kind, true)) return finish_local(now);
+  if (!enters_directory(room, kind, /*joins=*/true)) return finish_local(now);
   local_.join(room.hash);
   return finish_local(now);
 }
 
 actions room_directory::leave(time_point now, const room_key& room, joiner kind) {
-  if (!enters_directory(room, kind, false)) return finish_local(now);
+  if (!enters_directory(room, kind, /*joins=*/false)) return finish_local(now);
   local_.leave(room.hash, now);
   return finish_local(now);
 }
@@ -130,6 +134,7 @@ actions room_directory::tick(time_point now) {
   return finish(now);
 }
 
+/// Runs the timers of one living peer.
 void room_directory::run_peer(peer& peer_state, time_point now) {
   if (now >= peer_state.reads.ack_at) send_ack(peer_state, now);
   if (now >= peer_state.reads.retry_at) ask(peer_state, now);

@@ -1,5 +1,8 @@
 // Follows the members of the cluster: adds and removes peers, gives each a slot for its table of
 // rooms, and indexes the tags by which their socket ids are recognised.
+//
+// A *slot* is the index under which a peer's rooms are stored here. A *tag* is the part of a socket
+// or session id that names the node which made the id.
 #include "runtime/directory/room_directory.hpp"
 
 #include <algorithm>
@@ -26,6 +29,7 @@ actions room_directory::member_changed(time_point now, member_change change,
   return finish(now);
 }
 
+/// Adds a member that is up, or revives it. A higher epoch means a restart, which voids its table.
 void room_directory::meet(time_point now, const member& identity) {
   if (identity.id == self_) return;
   const auto entry = peers_.find(identity.id);
@@ -118,6 +122,7 @@ void room_directory::place(time_point now, peer& peer_state) {
   refresh(peer_state);
 }
 
+/// Gives the slots that have become free to living peers without one.
 void room_directory::place_waiting(time_point now) {
   for (auto& [id, peer_state] : peers_) {
     if (!peer_state.is_up || peer_state.reads.slot || peer_state.too_large) continue;

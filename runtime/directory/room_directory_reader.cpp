@@ -1,5 +1,8 @@
-// Reads the streams of other nodes: applies changes in order, applies complete syncs, and compares
-// digests.
+// Keeps this node's copy (*table*) of each peer's rooms up to date, so that broadcasts find their
+// targets. Each peer sends its changes as a numbered *stream*.
+//
+// A node is *interested* in a room if it has members there. A *sync* copies a node's current rooms
+// to a peer that cannot catch up by single changes. A *digest* is a checksum of a node's rooms.
 #include "runtime/directory/room_directory.hpp"
 
 #include <algorithm>
@@ -51,6 +54,7 @@ bool room_directory::take(peer& peer_state, const section& bucket_section) {
                      [&](const op& change) { return take(peer_state, change); });
 }
 
+/// Applies a peer's changes in order, and asks again if earlier changes are missing.
 void room_directory::on(const update& incoming, peer& peer_state, time_point now) {
   read_state& reads = peer_state.reads;
   if (!reads.slot) return;
@@ -83,6 +87,7 @@ void room_directory::on(const update& incoming, peer& peer_state, time_point now
   progressed(peer_state, now, is_awaited ? now : is_expected ? now + settings_.ack_delay : never);
 }
 
+/// Applies the next part of a sync. Parts that answer an earlier request (*round*) are ignored.
 void room_directory::on(const part& incoming, peer& peer_state, time_point now) {
   read_state& reads = peer_state.reads;
   if (!reads.slot) return;
@@ -141,6 +146,8 @@ void room_directory::send_ack(peer& peer_state, time_point now) {
        std::exchange(reads.ack_deadline, never));
 }
 
+/// Checks the copy of the peer's rooms against its periodic digest, and asks for a repair if they
+/// differ.
 void room_directory::on(const digest& incoming, peer& peer_state, time_point now) {
   read_state& reads = peer_state.reads;
   if (!reads.slot) return;

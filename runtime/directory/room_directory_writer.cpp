@@ -8,6 +8,8 @@
 
 namespace gossamer::directory {
 
+/// Answers a peer's request with the changes that it lacks, or with a sync if the log no longer has
+/// them or the peer's copy is damaged.
 void room_directory::on(const change_request& request, peer& peer_state, time_point now) {
   // Pending changes are published first, so that the answer contains everything up to now.
   if (flush_at_ != never) publish(now);
@@ -36,6 +38,7 @@ void room_directory::on(const change_request& request, peer& peer_state, time_po
   serve(peer_state);
 }
 
+/// Notes what the peer has applied, which gives it credit for further changes and parts.
 void room_directory::on(const ack& incoming, peer& peer_state, time_point) {
   if (incoming.seq <= log_.head())
     peer_state.confirmed = std::max(peer_state.confirmed, incoming.seq);
@@ -69,6 +72,7 @@ void room_directory::find_late_peers(time_point now) {
   }
 }
 
+/// Lets a peer that is no longer late choose its broadcasts by this node's rooms again.
 void room_directory::filter_again(peer& peer_state) {
   peer_state.unfiltered_from.reset();
   peer_state.unfiltered_until = never;
@@ -95,9 +99,11 @@ void room_directory::serve(peer& peer_state) {
 /// that has everything asks. It then gets the changes, or a sync if they are too old.
 void room_directory::show_gap(peer& peer_state) {
   peer_state.writes = write_state{};
-  post(peer_state, update{epoch_, 0, log_.head() + 2, true, false, {}});
+  post(peer_state, update{epoch_, /*round=*/0, log_.head() + 2, /*more=*/true, /*ask=*/false, {}});
 }
 
+/// Sends the changes that the credit allows. While `more` is set, the peer sends this node all
+/// broadcasts.
 void room_directory::send_updates(peer& peer_state) {
   write_state& writes = peer_state.writes;
   const std::uint64_t credit =
@@ -126,7 +132,9 @@ time_point room_directory::deadline_of(const update& outgoing, const write_state
   return outgoing.first <= last_counts_.seq ? last_counts_.deadline : never;
 }
 
-/// Sends the next `count` changes. Most peers need the same update, so they share its bytes.
+/// Sends the next `count` changes, marked with `epoch_`, which identifies this run of the node.
+/// `must_ask` makes the peer acknowledge at once. Most peers need the same update, so they share
+/// its bytes.
 void room_directory::send_update(peer& peer_state, std::size_t count, bool has_more) {
   write_state& writes = peer_state.writes;
   update outgoing{
@@ -159,12 +167,14 @@ std::vector<op> room_directory::content(std::uint32_t bucket) const {
   return rooms;
 }
 
+/// Continues a sync as far as `parts_in_flight` allows. If no bucket differs, one empty part ends
+/// it.
 void room_directory::send_parts(peer& peer_state) {
   sync_job& job = *peer_state.writes.sync;
   bool last = job.buckets.empty() && job.sent == 0;
   if (last) {
     part nothing;
-    send_part(peer_state, job, nothing, true);
+    send_part(peer_state, job, nothing, /*last=*/true);
   }
   while (!last && job.sent - job.acked < settings_.parts_in_flight) {
     send_some_parts(peer_state, job);
@@ -183,13 +193,14 @@ void room_directory::send_some_parts(peer& peer_state, sync_job& job) {
   do {
     const std::uint32_t bucket = job.buckets.back();
     job.buckets.pop_back();
-    section bucket_section{bucket, true, {}};
+    section bucket_section{bucket, /*fresh=*/true, {}};
     for (const op& change : content(bucket)) {
       const std::size_t change_bytes = encoded_bytes(change, bucket);
       if (size > 0 && size + change_bytes > settings_.part_bytes) {
         if (!bucket_section.ops.empty())
-          next_part.sections.push_back(std::exchange(bucket_section, {bucket, false, {}}));
-        send_part(peer_state, job, next_part, false);
+          next_part.sections.push_back(
+              std::exchange(bucket_section, {bucket, /*fresh=*/false, {}}));
+        send_part(peer_state, job, next_part, /*last=*/false);
         size = 0;
       }
       size += change_bytes;

@@ -1,5 +1,8 @@
-// The times and limits of the room directory, each with what happens when a limit is reached.
-// room_directory.hpp explains interest and tables, and message.hpp explains syncs and digests.
+// The times and limits of the room directory, each with what happens when a limit is reached. A
+// peer's *table* is this node's copy of the peer's rooms.
+//
+// A node is *interested* in a room if it has members there. A *sync* copies a node's current rooms
+// to a peer that cannot catch up by single changes. A *digest* is a checksum of a node's rooms.
 #pragma once
 
 #include "runtime/base/time.hpp"

@@ -1,3 +1,5 @@
+// Drives the pure `node_core` with real time, and passes its results to the servers and the log. A
+// *port* (`node_port`) is one server's queue to its node. A *boot* is one run of a node's process.
 #include "runtime/node/cluster_node.hpp"
 
 #include "runtime/lanes/lane_report.hpp"
@@ -138,6 +140,8 @@ void cluster_node::catch_up() {
   callbacks_.changed();
 }
 
+/// Runs at the end of each turn (one pass of the event loop) that has changed the core: delivers
+/// and sends what waits, and updates the state that other threads read.
 void cluster_node::flush() {
   const time_point now = home_.now();
   const std::pair before(core_.has_joined(), core_.is_joining());
@@ -157,6 +161,8 @@ void cluster_node::flush() {
   if (!has_left_) home_.arm(*this, core_.wake());
 }
 
+/// Runs when a lane (event-loop thread) stalls or recovers. While a lane counts as dead, the node
+/// is down for its peers.
 void cluster_node::on_lanes(const lane_pulse::state& pulse) {
   for (const stuck_lane& stuck : hanging_lanes(lanes_, settings_.lane_dead / 2)) {
     if (stuck.index != pulse.dead) continue;

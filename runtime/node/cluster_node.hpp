@@ -1,8 +1,12 @@
-// Runs one `node_core` on the service lane: gives it the time and the ends of turns, logs what it
-// reports, and passes its messages to the servers of this node.
+// Runs one `node_core` on the service lane (event-loop thread): gives it the time and the ends of
+// turns, logs what it reports, and passes its messages to the servers of this node.
 //
 //     node_port --> node_core <--> node_network
 //                       └--> cluster_node --> node_port, listeners
+//
+// The *service lane* has no clients, and runs the cluster. A *port* (`node_port`) is one server's
+// queue to its node. A *scope* is the prefix that keeps the names of one server apart from those of
+// other servers on its node.
 //
 // Runs on: the service lane.
 // Owns: the core and the network.
@@ -37,7 +41,7 @@ struct node_signals {
 
   backpressure pressure;
   const duration write_interval;
-  /// If the service lane has not run by this time, the process counts as having stood still.
+  /// If the service lane has not run by this time, the process counts as paused.
   std::atomic<time_point> pause_deadline{time_point::max()};
 };
 
@@ -62,7 +66,8 @@ class cluster_node final : private node_core::listener, private flushable, priva
   // NOLINTNEXTLINE(bugprone-exception-escape): its messages are never valueless variants
   ~cluster_node() override;
 
-  /// Returns the core for a call that changes it, and makes the turn end with `node_core::settle`.
+  /// Returns the core for a call that changes it, and makes the turn (one pass of the event loop)
+  /// end with `node_core::settle`.
   [[nodiscard]] node_core& core();
   [[nodiscard]] const node_core& state() const { return core_; }
   [[nodiscard]] const membership::member_record& self() const { return core_.self(); }
@@ -80,7 +85,8 @@ class cluster_node final : private node_core::listener, private flushable, priva
   void handled(const cluster::receipt& receipt);
   /// Tells all servers that messages of that member are lost on this node.
   void report_gap(const node_id& sender, gap_cause cause, bool affects_clients);
-  /// Announces that this node leaves, and calls `done` when the others have had time to hear it.
+  /// Announces that this node leaves, and calls `done` when the other nodes have had time to hear
+  /// it.
   void leave(std::function<void()> done);
   /// Does at once the periodic work that publishes counts and confirmations. The test kit calls it,
   /// because its time stands still.

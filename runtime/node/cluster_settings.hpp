@@ -1,4 +1,6 @@
 // How a node takes part in a cluster.
+//
+// A *seed* is an address through which a node joins.
 #pragma once
 
 #include "runtime/cluster/codec.hpp"
@@ -27,7 +29,7 @@ struct cluster_settings {
   /// The address of the node that this node replaces. The two share their name. Once the address is
   /// free, this node accepts links there too, so that the address stays a seed.
   std::optional<membership::address> predecessor;
-  /// Where the others reach this node: `auto`, or an IP address with or without a port.
+  /// Where the other nodes reach this node: `auto`, or an IP address with or without a port.
   std::string advertise = "auto";
   /// Nodes with another label never join.
   std::string label;
@@ -43,7 +45,8 @@ struct cluster_settings {
   /// The protocol versions that this node knows: of membership, and of messages.
   membership::version_range versions = membership::own_versions;
   cluster::known_versions message_versions;
-  /// If a lane has not turned for this time, the node counts as unwell.
+  /// If a lane (event-loop thread) is blocked for this time, the node is *unwell*: its peers treat
+  /// it as down.
   duration lane_dead = seconds(15);
   /// Called when the node cannot be a member: it is unwell, or another node has its name.
   std::function<void()> when_unfit;

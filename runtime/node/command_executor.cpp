@@ -1,3 +1,5 @@
+// Applies a server's queued calls to its node: finds the target nodes of each event or request from
+// its rooms, and hands it to the links.
 #include "runtime/node/command_executor.hpp"
 
 #include "runtime/node/cluster_node.hpp"

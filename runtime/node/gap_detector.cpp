@@ -1,3 +1,7 @@
+// Finds each gap (a possible loss of messages) whose messages never entered a link, or whose sender
+// has ended. A *serial* is the sequence number of a message at its sender. During a *hold*, events
+// and commands are queued (*held*) for an unreachable member, for a limited time. A *boot* is one
+// run of a node's process.
 #include "runtime/node/gap_detector.hpp"
 
 #include "runtime/base/timeouts.hpp"
@@ -129,6 +133,8 @@ void gap_detector::report_skipped(time_point now, const node_id& target) {
   (void)core_.exchange().send(target, skipped, priority::control, now);
 }
 
+/// Returns true if this node may have joined a room before the sender left it out of an event
+/// there.
 bool gap_detector::had_joined(time_point now, const node_id& sender,
                               const cluster::rooms_skipped& skipped) const {
   const auto joins = core_.directory().unconfirmed_joins(sender, now - timeouts::late_join());
@@ -176,8 +182,8 @@ void gap_detector::ended_silently(const member_record& record) {
   silently_ended_.push_back(record.name);
 }
 
-// If the next boot has run apart from this node, then the silence was a partition and no crash. The
-// earlier boot may have held messages.
+// If the next boot had been running for a while before it met this node, then the silence was a
+// partition and no crash. The earlier boot may have held messages.
 void gap_detector::linked(const node_id& id) {
   std::erase(ended_, id);
   const auto* const greeting = core_.exchange().hello_of(id);

@@ -1,5 +1,5 @@
 // The callers that wait until all members know this node's rooms. One request to each peer serves
-// all that have waited for the same round.
+// all callers that have come since the last request.
 //
 // Pure. Limits: a caller waits for at most `timeouts::publication`.
 #pragma once

@@ -1,3 +1,5 @@
+// Decides when a starting node is linked to the whole cluster, so that it serves no client while
+// its broadcasts would miss a member.
 #include "runtime/node/join_rule.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// Detects a blocked lane (event-loop thread) by posting a small task, the *token*, to each lane and
+// watching when it runs.
 #include "runtime/node/lane_pulse.hpp"
 
 #include <algorithm>
@@ -23,7 +25,7 @@ void lane_pulse::reset(time_point now) {
 }
 
 void lane_pulse::on_timer(time_point now) {
-  // The whole process was stopped, so the other lanes had no chance to turn either.
+  // The whole process was stopped, so the other lanes could not run either.
   if (now > due_ + 2 * interval) reset(now);
   due_ = now + interval;
   lanes_.service().arm(*this, due_);

@@ -1,5 +1,5 @@
-// Notices lanes that are stalled, so that a node whose clients get no answers does not look healthy
-// to the other nodes.
+// Notices lanes (event-loop threads) that are stalled, so that a node whose clients get no answers
+// does not look healthy to the other nodes.
 //
 // Each second a token goes through the queue of every clients' lane.
 //
@@ -23,9 +23,9 @@ class lane_pulse final : private timer {
   static constexpr duration interval = seconds(1);
 
   struct state {
-    /// All lanes have turned within the last three intervals.
+    /// True if all lanes have run their token within the last three intervals.
     bool fresh = true;
-    /// A lane that has not turned for `dead_after`.
+    /// A lane that has been blocked for `dead_after`.
     std::optional<lane_index> dead;
   };
   /// Calls `on_change` when the state changes. `lanes` must outlive the object.

@@ -1,3 +1,5 @@
+// Words the changes of membership for the operator's log, with the likely cause and the remedy
+// where there is one.
 #include "runtime/node/membership_log.hpp"
 
 #include "runtime/links/verdict.hpp"

@@ -2,6 +2,8 @@
 // no link to, and which members would miss messages if it ended now. node_metadata.hpp has the
 // format.
 //
+// The *incarnation* is the version number of a node's own gossip record.
+//
 // Pure.
 #pragma once
 

@@ -1,3 +1,7 @@
+// Passes the results of membership (SWIM), the room directory, the links and the services to each
+// other in the right order, once per turn (one pass of the event loop). During a *hold*, events and
+// commands are queued (*held*) for an unreachable member, for a limited time. A *boot* is one run
+// of a node's process.
 #include "runtime/node/node_core.hpp"
 
 #include "runtime/node/node_metadata.hpp"
@@ -183,6 +187,7 @@ void node_core::on_member(time_point now, const membership::notice& notice) {
     lose(record.id);
 }
 
+/// Begins the hold of a member that is down, and lets the services take over its work.
 void node_core::on_down(time_point now, const node_id& peer_id) {
   const auto* const peer = swim_.find(peer_id);
   const time_point since = peer == nullptr ? now : peer->since;
@@ -193,6 +198,7 @@ void node_core::on_down(time_point now, const node_id& peer_id) {
   taken_over_.insert(peer_id);
 }
 
+/// Forgets a member that has left or was restarted, and reports the messages that it never sent.
 void node_core::on_gone(time_point now, const membership::notice& notice) {
   const node_id& peer_id = notice.subject.id;
   const bool was_down = exchange_.incoming(peer_id) != nullptr && !exchange_.is_up(peer_id);
@@ -203,10 +209,13 @@ void node_core::on_gone(time_point now, const membership::notice& notice) {
   exchange_.member_gone(peer_id);
   metadata_.remove_unlinked(peer_id);
   refusing_.erase(peer_id);
-  // A node whose name is taken forgets all members. They have not ended, so they leave no gap.
+  // A node whose name is taken forgets all members. They have not ended, so they leave no gap (a
+  // possible loss of messages).
   if (!swim_.name_holder()) gaps_.abandoned_by(now, notice.subject);
 }
 
+/// Tells requests and services whether the member's process seems to have ended, so that they need
+/// not wait until it is declared down.
 void node_core::update_ended(const node_id& peer_id) {
   const auto* const peer = swim_.find(peer_id);
   if (peer == nullptr) return;
@@ -382,13 +391,15 @@ void node_core::when_published(time_point now,
   exchange_.set_waiting(confirmations_.size(), now);
 }
 
+/// Asks the peers to acknowledge this node's rooms, once for all new callers of `when_published`.
 void node_core::ask_for_confirmations(time_point now) {
   if (!confirmations_.has_unasked() || now < exchange_.next_round()) return;
   interest_changed_ = false;
-  execute(now, directory_.flush(now, true));
+  execute(now, directory_.flush(now, /*ask=*/true));
   confirmations_.set_asked(directory_.last_join());
 }
 
+/// Answers the callers of `when_published` whose rooms are confirmed, or whose time is over.
 void node_core::finish_publications(time_point now) {
   confirmations_.finish(now, [this](std::uint64_t head, bool is_late) {
     const auto is_awaited = [&](const membership::member* peer) {
@@ -526,6 +537,7 @@ void node_core::report_gaps() {
   for (const cluster::link_notice& notice : gaps_.take()) listener_.on_link(notice);
 }
 
+/// Delivers messages in order. Consecutive broadcasts to one namespace go to the listener together.
 void node_core::deliver_all(time_point now, std::span<cluster::arrived_message> arrivals) {
   while (!arrivals.empty()) {
     const std::span events = arrivals.first(leading_events(arrivals));

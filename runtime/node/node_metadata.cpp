@@ -1,3 +1,5 @@
+// Writes and reads the text that a node attaches to its gossip: its version, followed by flags and
+// `key=value` words with blanks between them.
 #include "runtime/node/node_metadata.hpp"
 
 #include "runtime/base/siphash.hpp"

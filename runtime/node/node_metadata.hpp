@@ -18,8 +18,8 @@ namespace gossamer::node {
 inline constexpr std::size_t unsent_named_max = 32;
 
 /// Returns the whole text. `unlinked` is the number of members without a link. `unsent` has the
-/// members that lose messages if this node ends now. More than `unsent_named_max` are written as
-/// "all members".
+/// members that lose messages if this node ends now. A list of more than `unsent_named_max` ids is
+/// written as `*`, which stands for all members.
 [[nodiscard]] std::string metadata_of(std::string_view version, std::size_t unlinked,
                                       std::span<const node_id> unsent = {});
 /// Returns what follows the `version` to announce a zone and a host. Both may be empty.

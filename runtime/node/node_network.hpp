@@ -1,7 +1,9 @@
 // How a node reaches other nodes: by `socket_network` in production, and through memory in the test
 // kit. Everything above it is the same for both.
 //
-// Runs on: the service lane.
+// A *seed* is an address through which a node joins.
+//
+// Runs on: the service lane (event-loop thread).
 #pragma once
 
 #include "runtime/net/node_address.hpp"
@@ -36,7 +38,7 @@ class node_network : public node_core::transport {
   [[nodiscard]] virtual bool read_datagrams() = 0;
   /// Reports that the member at this address has come or gone.
   virtual void member_changed(const membership::address& endpoint) = 0;
-  /// Reports whether all lanes have turned lately, and whether one counts as dead.
+  /// Reports whether all lanes have been responsive lately, and whether a lane counts as dead.
   virtual void lanes_changed(bool all_turn, bool one_is_dead) = 0;
   /// Adds the state of the connections and of the keys.
   virtual void describe(cluster_view& view) const = 0;

@@ -1,3 +1,7 @@
+// Queues a server's calls from any thread, runs them in order on the service lane (event-loop
+// thread), and hands the messages of other nodes to the server. A *barrier* is a marker among a
+// node's broadcasts that tells from where on a moving session gets them at its new node. A *cursor*
+// records how far a moved session has got the broadcasts of one node.
 #include "runtime/node/node_port.hpp"
 
 #include "runtime/lanes/source_pause.hpp"
@@ -22,6 +26,7 @@ namespace {
 /// queue within one turn.
 constexpr std::size_t urgent_message_bytes = 16U << 10U;
 
+/// Returns true if the handler that runs on this thread has joined a room.
 bool caller_has_joined() {
   return source_scope::current() != nullptr && source_scope::current()->has_joined_room;
 }
@@ -277,6 +282,7 @@ std::shared_ptr<const std::atomic<time_point>> node_port::pause_deadline() const
   return {signals_, &signals_->pause_deadline};
 }
 
+/// Tells the links which messages the lanes have handled, so that their senders may send more.
 void node_port::collect_reports() {
   if (node_ == nullptr) return;
   reports_.collect(

@@ -1,3 +1,5 @@
+// Feeds large answers and forwarded session data to the links a little at a time, so that
+// broadcasts do not wait behind them.
 #include "runtime/node/port_backlogs.hpp"
 
 #include "runtime/cluster/message_routing.hpp"

@@ -1,8 +1,10 @@
 // Keeps one server's large answers and forwarded session data until the links to their nodes have
 // space, so that they cannot crowd out broadcasts.
 //
-// Runs on: the service lane, except where marked.
+// Runs on: the service lane (event-loop thread), except where marked.
 // Limits: an answer becomes a refusal if more answers wait than their receiver would keep.
+//
+// A *port* (`node_port`) is one server's queue to its node.
 #pragma once
 
 #include "runtime/lanes/lane.hpp"

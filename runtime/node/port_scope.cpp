@@ -1,3 +1,5 @@
+// Prefixes names with their server's *scope*, so that servers which share a node do not get each
+// other's messages, and hashes rooms into the keys by which messages are routed.
 #include "runtime/node/port_scope.hpp"
 
 #include "runtime/cluster/message_routing.hpp"

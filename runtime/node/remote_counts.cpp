@@ -1,3 +1,5 @@
+// Shares the socket counts of other nodes as atomic counters, which any thread reads without a
+// request. A counter is forgotten when its last reader has dropped it.
 #include "runtime/node/remote_counts.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// Schedules the work of a *service*, a protocol between nodes such as presence, on the service
+// lane (event-loop thread), and takes it through the steps of a stop.
 #include "runtime/node/service_driver.hpp"
 
 #include <utility>
@@ -17,7 +19,7 @@ void service_driver::set_channel(std::shared_ptr<cluster::service_channel> nodes
 
 void service_driver::start() {
   if (nodes_ != nullptr) return nodes_->serve(name_, shared_from_this());
-  (void)lane_->post([self = shared_from_this()] { self->on_roster({{}, true}); });
+  (void)lane_->post([self = shared_from_this()] { self->on_roster({{}, /*has_joined=*/true}); });
 }
 
 void service_driver::request_turn() {

@@ -1,8 +1,11 @@
 // The base class that runs a *service*, a protocol between the servers of several nodes, on the
-// service lane. It gives the pure protocol its channel to other nodes, its turns and its life
-// cycle. A *shard* is a part of a service's state of which other nodes may keep copies.
+// service lane (event-loop thread). It gives the pure protocol its channel to other nodes, its
+// *turns* (the calls of `turn`) and its life cycle. A *shard* is a part of a service's state of
+// which other nodes may keep copies.
 //
 //     start ── begin_leave ── leave ── done, perhaps after give_up ── close
+//
+// A *roster* is the list of the other nodes, as one service sees them.
 //
 // Runs on: any thread, except where marked. A std::shared_ptr must own it.
 #pragma once
@@ -68,8 +71,8 @@ class service_driver : public cluster::service,
   /// Runs on: the service lane.
   void follow(const shards::shard_replication& copies);
 
-  /// Calls `on_pause` if the process has stood still. Call it before work that no message or turn
-  /// has caused. Runs on: the service lane.
+  /// Calls `on_pause` if the process was paused. Call it before work that no message or turn has
+  /// caused. Runs on: the service lane.
   void notice_pause() const;
   /// Returns true if `on_pause` is due.
   [[nodiscard]] bool may_have_paused(time_point now) const {
@@ -87,7 +90,7 @@ class service_driver : public cluster::service,
   void request_turn();
   /// Sends a message to this service on another node. Runs on: the service lane.
   void send(const node_id& target, bytes message) const;
-  /// Tells the other nodes that this one stops. Runs on: the service lane.
+  /// Tells the other nodes that this node stops. Runs on: the service lane.
   void set_leaving() const;
   /// Stops all further turns, and releases the channel. Call it while the lanes run.
   void end_turns();

@@ -1,3 +1,8 @@
+// Carries the messages of *services*, such as presence and entities, in parts, and tells each
+// service which nodes have it. A *barrier* is a marker among a node's broadcasts that tells from
+// where on a moving session gets them at its new node. During a *hold*, events and commands are
+// queued (*held*) for an unreachable member, for a limited time. A *cursor* records how far a moved
+// session has got the broadcasts of one node.
 #include "runtime/node/service_hub.hpp"
 
 #include "runtime/base/release_memory.hpp"
@@ -62,6 +67,8 @@ void service_hub::met(const node_id& peer_id, time_point now) {
   std::erase_if(early_barriers_, [&peer_id](const auto& entry) { return entry.first == peer_id; });
 }
 
+/// Reports once if no server of the peer has the scope (name prefix) of a server here, because then
+/// no events pass between the two nodes.
 void service_hub::check_scope(const node_id& id, peer& peer_state) {
   if (peer_state.has_other_scope || own_services_.empty() || !peer_state.services ||
       peer_state.services->empty())
@@ -76,6 +83,7 @@ void service_hub::check_scope(const node_id& id, peer& peer_state) {
   core_.report_other_scope(id, scope_of(*peer_state.services->begin()));
 }
 
+/// Brings the peers, tunnels and absent members in line with membership, and greets new peers.
 void service_hub::follow_members() {
   std::erase_if(peers_, [this](const auto& entry) { return !core_.exchange().is_up(entry.first); });
   const bool is_renewed = std::exchange(self_, core_.self().id) != core_.self().id;
@@ -89,7 +97,7 @@ void service_hub::follow_members() {
     peer& peer_state = entry->second;
     peer_state.domain = domain_of(member->record);
     peer_state.is_supported = link->version() >= cluster::version_services;
-    if (is_new || is_renewed) announce(peer_state, true);
+    if (is_new || is_renewed) announce(peer_state, /*wants_answer=*/true);
     awaits_lists_ |= peer_state.is_supported && !peer_state.services;
     check_scope(member->record.id, peer_state);
   }
@@ -105,6 +113,7 @@ void service_hub::follow_members() {
   absent_.assign(absent.begin(), absent.end());
 }
 
+/// Makes the roster of a service: the other nodes, and whether each has that service.
 cluster::roster service_hub::roster_for(const std::string& name) const {
   cluster::roster roster{self_, has_joined_, {}, merges_, absent_, ended_holding_, pauses_};
   roster.domain = domain_of(core_.self());
@@ -141,6 +150,7 @@ cluster::roster service_hub::roster_for(const std::string& name) const {
   return roster;
 }
 
+/// Checks whether this node still hears from `members_min_` nodes, including itself.
 void service_hub::update_quorum() {
   constexpr milliseconds interval{100};
   if (members_min_ <= 1 || (has_quorum_ && !is_stale_ && now_ < quorum_check_at_)) return;
@@ -160,6 +170,7 @@ void service_hub::update_quorum() {
   is_stale_ |= std::exchange(has_quorum_, has_quorum) != has_quorum;
 }
 
+/// Gives each service its new roster, if that has changed.
 void service_hub::refresh() {
   update_quorum();
   if (!std::exchange(is_stale_, false) && !awaits_lists_) return;
@@ -178,7 +189,7 @@ void service_hub::lost(const node_id& peer_id) {
   peer_entry->second.backlog = {};
   transfers_.erase(peer_id);
   release_memory(peer_entry->second.unfinished);
-  announce(peer_entry->second, true);
+  announce(peer_entry->second, /*wants_answer=*/true);
   if (!core_.exchange().is_up(peer_id)) tunnels_.erase(peer_id);
   for (const auto& [name, offer] : own_services_) {
     if (!uses_tunnel(offer.service.get(), peer_id)) offer.service->on_lost(peer_id);
@@ -200,7 +211,7 @@ void service_hub::announce(peer& peer_state, bool wants_answer) {
 }
 
 void service_hub::announce_to_all() {
-  for (auto& [id, peer_state] : peers_) announce(peer_state, false);
+  for (auto& [id, peer_state] : peers_) announce(peer_state, /*wants_answer=*/false);
   for (auto& [id, route] : tunnels_) announce(route);
 }
 
@@ -301,7 +312,7 @@ bool service_hub::receive(const node_id& sender, const cluster::message& message
   if (list != nullptr) {
     if (!peer_state.services) peer_state.first_serial = list->serial;
     hear(peer_state, *list);
-    if (list->asks) announce(peer_state, false);
+    if (list->asks) announce(peer_state, /*wants_answer=*/false);
   } else if (part->service == tunnel_service) {
     hear_packet(sender, part->payload, now);
   } else if (tunnels_.empty() || !uses_tunnel(find(part->service), sender)) {

@@ -1,10 +1,14 @@
 // Connects the *services* of one node, such as presence and entities, with those of the other
-// nodes. runtime/cluster/service.hpp explains services and rosters, and message.hpp there explains
-// barriers.
+// nodes.
 //
 // It exchanges the lists of services with each member, tells each service its roster, cuts large
 // messages into parts and joins them, and answers requests for barriers. It takes the messages of
 // relayed services around a broken link; see service_tunnel.hpp.
+//
+// A *roster* is the list of the other nodes, as one service sees them. A *barrier* is a marker
+// among a node's broadcasts that tells from where on a moving session gets them at its new node. A
+// *scope* is the prefix that keeps the names of one server apart from those of other servers on its
+// node.
 //
 // Pure. `node_core` owns it, and reports the changes of members and links to it.
 // Limits: messages take only a share of a link (stream_backlog.hpp). The rest waits here without a
@@ -51,12 +55,12 @@ class service_hub {
   void members_changed() { is_stale_ = true; }
   /// Sets whether this node has joined its cluster, which the rosters show.
   void set_joined(bool has_joined);
-  /// Notes that this node and other nodes may have served without each other.
+  /// Notes that a partition or a pause may have ended, so that the nodes' states may have diverged.
   void merged() {
     ++merges_;
     is_stale_ = true;
   }
-  /// Tells the services that this process has stood still.
+  /// Tells the services that this process was paused.
   void paused();
   /// Updates the rosters at once, because a peer's `roster::peer::missed_removal` has grown.
   void missed_removals() {

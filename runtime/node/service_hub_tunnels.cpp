@@ -67,6 +67,7 @@ void service_hub::send_packet(const node_id& hop, const bytes& packet) {
   has_backlog_ = true;
 }
 
+/// Relays a packet that is for another node, or else gives its content to the service here.
 void service_hub::hear_packet(const node_id& hop, const bytes& packet, time_point now) {
   const auto incoming = wire::read_fields<tunnel_packet>(packet.view());
   if (!incoming || !peers_.contains(incoming->source)) return;
@@ -91,8 +92,10 @@ void service_hub::hear_packet(const node_id& hop, const bytes& packet, time_poin
   if (!message->part.service.empty())
     return hear(incoming->source, tunnel_to(incoming->source), message->part);
   cluster::service_list list;
-  for (const std::string& name : message->present) list.services.push_back({name, false});
-  for (const std::string& name : message->leaving) list.services.push_back({name, true});
+  for (const std::string& name : message->present)
+    list.services.push_back({name, /*leaving=*/false});
+  for (const std::string& name : message->leaving)
+    list.services.push_back({name, /*leaving=*/true});
   hear(tunnel_to(incoming->source), list);
 }
 
@@ -107,6 +110,7 @@ std::vector<node_id> service_hub::hops_to(const node_id& peer_id) const {
   return hops;
 }
 
+/// Creates tunnels to the members without a link, and sends the packets that are due.
 void service_hub::settle_tunnels(time_point now) {
   const auto is_relayed = [](const auto& entry) { return entry.second.service->is_relayed(); };
   for (const node_id& id : core_.unlinked()) {
@@ -130,6 +134,7 @@ void service_hub::settle_tunnels(time_point now) {
   }
 }
 
+/// Finds the members that neither link nor tunnel reaches. The return of one ends a partition.
 void service_hub::update_unreachable(time_point now) {
   if (tunnels_.empty() && unreachable_.empty()) return;
   std::set<node_id> nodes;

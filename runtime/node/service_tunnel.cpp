@@ -1,3 +1,6 @@
+// Delivers messages once and in order through a third node while the direct link is broken. It
+// resends from the first unacknowledged message (go-back-N), and tries the next relay (*hop*) if no
+// answer comes.
 #include "runtime/node/service_tunnel.hpp"
 
 #include "runtime/base/check.hpp"

@@ -1,3 +1,5 @@
+// Connects the pure `node_core` to the real network: UDP for gossip, TCP links for messages, and
+// the discovery of addresses to join.
 #include "runtime/node/socket_network.hpp"
 
 #include "runtime/net/ip_socket.hpp"

@@ -3,7 +3,9 @@
 //
 //     gossip_socket, discovery, node_links --> node_core --> gossip_socket, node_links
 //
-// Runs on: the service lane.
+// A *seed* is an address through which a node joins.
+//
+// Runs on: the service lane (event-loop thread).
 // Owns: all sockets and links of the node.
 #pragma once
 
@@ -28,7 +30,8 @@ class socket_network final : public node_network,
                              private links::link_events,
                              private net::gossip_socket::receiver {
  public:
-  /// Binds the sockets. Give the result to a `cluster_node` in the same turn.
+  /// Binds the sockets. Give the result to a `cluster_node` in the same turn (one pass of the event
+  /// loop).
   /// Errors: a sentence for the operator.
   [[nodiscard]] static net::checked<std::unique_ptr<socket_network>> open(
       lane& home, cluster_settings settings, const links::carrier_factory& make_carrier);

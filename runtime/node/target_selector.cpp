@@ -1,3 +1,5 @@
+// Chooses the nodes for a message from the rooms that they have published, and adds the nodes whose
+// rooms may have changed unseen.
 #include "runtime/node/target_selector.hpp"
 
 #include "runtime/base/timeouts.hpp"
