@@ -1,3 +1,5 @@
+// Writes a contract, the typed list of a namespace's events, as TypeScript declarations and as an
+// AsyncAPI document.
 #include "gossamer/contract.hpp"
 
 #include "gossamer/ascii.hpp"
@@ -262,9 +264,11 @@ std::string contract::typescript() const {
   for (const auto& [name, shape] : sorted(types_, type_names))
     text += types.definition(name, *shape);
   text += "\nexport interface ClientToServerEvents {\n";
-  for (const auto& description : from_clients_) text += types.event(description, true);
+  for (const auto& description : from_clients_)
+    text += types.event(description, /*answers_may_fail=*/true);
   text += "}\nexport interface ServerToClientEvents {\n";
-  for (const auto& description : to_clients_) text += types.event(description, false);
+  for (const auto& description : to_clients_)
+    text += types.event(description, /*answers_may_fail=*/false);
   return text + "}\n";
 }
 

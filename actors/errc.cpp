@@ -1,3 +1,5 @@
+// Gives the public error codes their names and texts, and converts them to the `failure` that a
+// client gets in an ack.
 #include "gossamer/errc.hpp"
 
 #include "runtime/base/error_category.hpp"

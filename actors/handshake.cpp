@@ -1,3 +1,4 @@
+// Reads the auth payload and the cookies of a socket's handshake for the application.
 #include "gossamer/handshake.hpp"
 
 #include "runtime/base/cookie_field.hpp"

@@ -1,3 +1,4 @@
+// Creates, connects and stops the parts of a server's Socket.IO side, in the order that they need.
 #include "actors/socketio_server.hpp"
 
 #include "actors/handlers/user_call.hpp"

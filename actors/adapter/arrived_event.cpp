@@ -1,3 +1,4 @@
+// Decodes an event from another node, and encodes it for clients, each at most once.
 #include "actors/adapter/arrived_event.hpp"
 
 #include "actors/socketio/image.hpp"

@@ -1,3 +1,7 @@
+// Executes each message of another node as the same operation on this node alone, and sends back
+// the answer. The work is posted to each lane (event-loop thread) with receivers as one task, a
+// delivery. A message's receipt goes back to the adapter, which carries messages between nodes,
+// when all lanes are done. A gap is a possible loss of messages.
 #include "actors/adapter/node_messages.hpp"
 
 #include "actors/adapter/arrived_event.hpp"
@@ -110,7 +114,7 @@ class ack_forwarder final : public ack_sink {
 
 void send_found(cluster::adapter& nodes, const node_id& requester, cluster::request_id request,
                 const fetched_sockets& fetched, bool with_handshakes) {
-  cluster::sockets_found part{request, 0, false, {}};
+  cluster::sockets_found part{request, 0, /*last=*/false, {}};
   std::size_t part_bytes = 0;
   std::size_t sent_bytes = 0;
   for (const auto& snapshot : fetched.sockets) {
@@ -121,7 +125,7 @@ void send_found(cluster::adapter& nodes, const node_id& requester, cluster::requ
     part_bytes += last.handshake_json.size() + last.data_json.size();
     for (const auto& room : last.rooms) part_bytes += room.size();
     if (part.sockets.size() < part_sockets_max && part_bytes < part_bytes_max) continue;
-    nodes.send_to(requester, std::exchange(part, {request, part.part + 1, false, {}}));
+    nodes.send_to(requester, std::exchange(part, {request, part.part + 1, /*last=*/false, {}}));
     sent_bytes += std::exchange(part_bytes, 0);
   }
   part.last = true;
@@ -131,13 +135,13 @@ void send_found(cluster::adapter& nodes, const node_id& requester, cluster::requ
 
 void send_found(cluster::adapter& nodes, const node_id& requester, cluster::request_id request,
                 std::vector<std::string> rooms) {
-  cluster::rooms_found part{request, 0, false, {}};
+  cluster::rooms_found part{request, 0, /*last=*/false, {}};
   std::size_t part_bytes = 0;
   for (auto& room : rooms) {
     part_bytes += sizeof(std::string) + room.size();
     part.rooms.push_back(std::move(room));
     if (part_bytes < part_bytes_max) continue;
-    nodes.send_to(requester, std::exchange(part, {request, part.part + 1, false, {}}));
+    nodes.send_to(requester, std::exchange(part, {request, part.part + 1, /*last=*/false, {}}));
     part_bytes = 0;
   }
   part.last = true;
@@ -211,8 +215,8 @@ cluster::lane_set node_messages::assign_lanes(const cluster::receipt& receipt,
 
 /// Consecutive events for the same lanes. They share one receipt, and one delivery to each lane.
 struct node_messages::event_group {
-  /// Groups stay small, because a lane can end its turn only between two deliveries, and because
-  /// the link drops a group as a whole.
+  /// Groups stay small, because a lane can return to its other work only between two deliveries,
+  /// and because the link drops a group as a whole.
   static constexpr std::size_t events_max = 16;
   static constexpr std::size_t bytes_max = 64U << 10U;
 
@@ -475,7 +479,8 @@ void node_messages::call_handlers(const request& incoming, cluster::event_image 
         requester, cluster::server_answer{*request_id, as_array(*values), attachments_of(*values)});
   };
   lane& home = server_.lanes().at(std::size_t{0});
-  if (assign_lanes(incoming.receipt, cluster::set_of(home.index()), priority::data, false) == 0) {
+  if (assign_lanes(incoming.receipt, cluster::set_of(home.index()), priority::data,
+                   /*is_for_clients=*/false) == 0) {
     return answer(errc::lane_full);
   }
   const auto cost = delivery_cost + image.size_bytes();

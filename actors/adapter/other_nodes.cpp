@@ -1,3 +1,4 @@
+// Decides whether an operation on sockets also goes to other nodes, and converts it for them.
 #include "actors/adapter/other_nodes.hpp"
 
 namespace gossamer::detail {

@@ -1,6 +1,8 @@
 // Decides whether an operation on sockets must go to other nodes, and converts its selection, event
 // and errors between the local forms and those of the cluster.
 //
+// The adapter carries messages between nodes.
+//
 // Runs on: any thread.
 #pragma once
 

@@ -1,3 +1,6 @@
+// Handles the Socket.IO packets of one connection: joins and leaves namespaces, and passes events
+// and acks to the client's sockets. It runs on the connection's lane (event-loop thread). A
+// client's budget is the limit on its unsent bytes. Protocol 4 is that of clients 1.x and 2.x.
 #include "actors/client/client_core.hpp"
 
 #include "actors/client/client_core_parts.hpp"
@@ -200,7 +203,7 @@ void client_core::on_decoded(result<std::optional<socketio::packet>> packet) {
 }
 
 /// A client that never reads must not collect answers without a limit. Its budget is checked in a
-/// later delivery, because the check may close the session and destroy this object.
+/// posted task, because the check may close the session and destroy this object.
 void client_core::send(const socketio::frame_set& frames) {
   if (session_.send(frames.frames()) != send_status::over_limit) return;
   if (std::exchange(cold().is_budget_check_posted, true)) return;
@@ -288,7 +291,7 @@ void client_core::disconnect(socket_core& socket, bool close) {
     if (nsp_entry.socket == nullptr) {
       erase(nsp_entry);
     } else {
-      disconnect(*nsp_entry.socket, false);
+      disconnect(*nsp_entry.socket, /*close=*/false);
     }
   }
   session.close(disconnect_reason::forced_server_close);
@@ -427,7 +430,7 @@ void client_core::ask_parent(entry& joining) {
   };
   const handler_scope watchdog_label(session_.home(), "of_matching");
   if (!call_user(parent, "of_matching", [&] { parent.matcher(name, client_handshake, reply); }))
-    reply(false);
+    reply(/*is_match=*/false);
 }
 
 void client_core::make_child(entry& joining) {
@@ -458,7 +461,8 @@ void client_core::make_child(entry& joining) {
 void client_core::claim_session(entry& joining) {
   auto& join = *joining.pending;
   const auto current_lane = session_.home().index();
-  // The CONNECT may have lain unread during a pause, while its client has gone on to another node.
+  // The CONNECT may have lain unread while this process was paused, while its client has gone on to
+  // another node.
   join.ticket->presented_at = guard_ != nullptr ? guard_->opened_at : session_.home().now();
   const auto request_number = begin_request(join);
   server().recovering->claim(
@@ -501,7 +505,8 @@ void client_core::ask_middleware(entry& joining) {
     return admit(joining);
   }
   const auto socket_handle = socket.ref();
-  // The `resumption` below remembers this turn, and takes it again for a later decision.
+  // The `resumption` below remembers this lock of single_lane handlers, and takes it again for a
+  // later decision.
   const turn_scope turn(socket.nsp.turns());
   const next on_decision([context = resumption(), socket_handle,
                           request_number = begin_request(join)](admission decision) {

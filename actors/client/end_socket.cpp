@@ -1,3 +1,4 @@
+// Ends a socket in the order that handlers and connection state recovery rely on.
 #include "actors/client/end_socket.hpp"
 
 #include "actors/handlers/dispatch.hpp"
@@ -21,7 +22,7 @@ void end_socket(socket_core& socket, disconnect_reason reason) {
   const auto pid = recovery == nullptr ? session_id() : recovery->pid_of(socket);
   if (!was_connected && socket.recovered) recovery->give_up(socket.home_lane, pid);
   if (was_connected) dispatch_disconnecting(socket, reason);
-  // A session that waits for its client takes over the socket's rooms, so recovery must see the
+  // A session that is kept for recovery takes over the socket's rooms, so recovery must see the
   // socket before it leaves them.
   const bool is_away = recovery != nullptr && recovery->leave(socket, reason);
   socket.state = socket_state::closed;

@@ -4,7 +4,7 @@
 // and this class bounds their sum. Over the bound, the account (a user, or else an address) that
 // holds most bytes loses its oldest packet, because an ordinary packet is complete within moments.
 //
-// Runs on: its lane.
+// Runs on: its lane (event-loop thread).
 // Limits: `bytes_max`.
 #pragma once
 
@@ -45,7 +45,8 @@ class unfinished_packets {
     std::vector<holding> holdings;
     holdings.reserve(packets_.size());
     for (const auto& [holder, packet] : packets_)
-      holdings.push_back({packet.account, packet.bytes, ~packet.order, false, holder});
+      holdings.push_back(
+          {packet.account, packet.bytes, ~packet.order, /*is_stalled=*/false, holder});
     std::vector<client_core*> evicted;
     for (const std::size_t i : choose_evictions(holdings, bytes_max))
       evicted.push_back(static_cast<client_core*>(holdings[i].holder));

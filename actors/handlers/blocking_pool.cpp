@@ -1,3 +1,5 @@
+// Runs blocking functions on a pool of threads, so that they do not stall an event loop. It counts
+// the waiting and running functions, to bound the queue and to let a stop wait for them.
 #include "actors/handlers/blocking_pool.hpp"
 
 #include "gossamer/errc.hpp"

@@ -1,3 +1,5 @@
+// Calls the application's handlers when a socket connects, gets or sends an event, or disconnects.
+// The namespace's handlers run before the socket's own handlers.
 #include "actors/handlers/dispatch.hpp"
 
 #include "actors/handlers/user_call.hpp"

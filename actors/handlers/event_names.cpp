@@ -1,3 +1,4 @@
+// Lists the event names for which a handler is certainly or probably a mistake, each with advice.
 #include "actors/handlers/event_names.hpp"
 
 #include "actors/handlers/user_call.hpp"

@@ -73,6 +73,9 @@ void report_exception(const nsp_ref& nsp, std::string_view handler_name,
   }
 }
 
+// Sends an ack to a client. `packet_origin` provides the namespace's name and parser. The default
+// parser (a null `parser`) returns no frames for arguments that it cannot encode, and the client
+// then gets an error instead.
 error_code answer(const socket_ref& target, socketio::ack_id id, const args_view& arguments) {
   const packet_origin origin(target.in());
   if (!origin) return errc::disconnected;

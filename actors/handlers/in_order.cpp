@@ -75,6 +75,8 @@ void next_ordered(const socket_ref& socket_handle) {
 
 }  // namespace
 
+// Starts the handler now, or queues the event behind the socket's running handler. A client that
+// overfills the queue is closed.
 void run_in_order(const invocation& call, ordered_events::runner runner) {
   auto* socket = call.who.nsp->server().find(call.who);
   if (socket == nullptr) return;

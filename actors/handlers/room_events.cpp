@@ -1,3 +1,5 @@
+// Reports joins and leaves to the tracer, to the namespace's observer and to the application's
+// handlers. A `turn_scope` holds the lock that lets room handlers of all threads run one at a time.
 #include "actors/handlers/room_events.hpp"
 
 #include "actors/handlers/user_call.hpp"

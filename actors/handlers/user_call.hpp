@@ -38,7 +38,7 @@ struct outlet {
 
 /// Calls a function of the application for a socket, in the turn of its namespace. Returns false if
 /// the function throws; a client that waits for the ack `id` then gets an error.
-/// Runs on: the socket's lane.
+/// Runs on: the socket's lane (event-loop thread).
 template <class Call>
 bool call_user(const socket_ref& socket_handle, std::optional<socketio::ack_id> id,
                std::string_view handler_name, Call&& call) noexcept {

@@ -1,6 +1,7 @@
-// Keeps the sessions of one lane that are *away*: their clients have lost the connection, and may
-// come back. A broadcast finds them by room or socket id, a returning client by its private id
-// (`pid`), expiry by age, and eviction by account (a user, or else an address). Pure.
+// Keeps the sessions of one lane (event-loop thread) that are *away*: their clients have lost the
+// connection, and may come back. A broadcast finds them by room or socket id, a returning client by
+// its private id (`pid`), expiry by age, and eviction by account (a user, or else an address).
+// Pure.
 #pragma once
 
 #include "actors/recovery/recovery_log.hpp"

@@ -1,12 +1,12 @@
-// Finds the session of a returning client on the lanes of this node, and brings it to the client's
-// lane. Only the sources of recovery include this.
+// Finds the session of a returning client on the lanes (event-loop threads) of this node, and
+// brings it to the client's lane. Only the sources of recovery include this.
 //
 // The session may still be connected, but its old connection must be dead, since the client has
 // come back. The session's lane first runs a few turns, to read what the old connection has sent
 // and perhaps its end. Then it closes that connection.
 //
-// A session moves from lane A to lane B without gaps or duplicates. B takes a new stamp, the
-// *fence*, and subscribes to the session's rooms under one lock; see session_router.hpp. So an
+// A session moves from lane A to lane B without losing or repeating an event. B takes a new stamp,
+// the *fence*, and subscribes to the session's rooms under one lock; see session_router.hpp. So an
 // event with a lower stamp is in A's queue already, and B gets all later events:
 //
 //     B: asks A ──> A: describes the session, and goes on recording its events
@@ -14,6 +14,10 @@
 //     B: puts those events in front of its own
 //
 // runtime/recovery/lane_move.hpp decides the order of these steps.
+//
+// A stamp is a number that orders an event against the moves of recoverable sessions. A ticket is
+// the session's private id and the last event's offset, as a returning client sends them. A session
+// is away while it is kept for recovery after a disconnect. A turn is one pass of the event loop.
 //
 // Runs on: the lane that is named, in a callback scope.
 // Limits: a client waits `timeouts::lane_answer` for another lane, and then begins a new session.

@@ -1,3 +1,5 @@
+// Encodes a socket's data, so that its session can recover on another node. Each type of
+// `data<T>()` registers its codec here, and travels under its C++ name.
 #include "actors/recovery/moved_data.hpp"
 
 #include "gossamer/detail/data_types.hpp"

@@ -1,3 +1,6 @@
+// Begins, stores, expires and resumes the sessions of connection state recovery, separately on each
+// lane (event-loop thread). A session is away while it is kept for recovery after a disconnect. Its
+// tail is its stored events, and its pid is its private id. A turn is one pass of the event loop.
 #include "actors/recovery/recovery.hpp"
 
 #include "actors/handlers/dispatch.hpp"
@@ -69,6 +72,7 @@ bool shows_offset(const stored_event& event) {
   });
 }
 
+// A session is kept unless one side has disconnected it on purpose, or its input was malformed.
 bool is_recoverable(disconnect_reason reason) {
   return reason != disconnect_reason::client_namespace_disconnect &&
          reason != disconnect_reason::server_namespace_disconnect &&
@@ -139,6 +143,7 @@ void recovery::lane_part::on_timer(time_point) {
   sweep();
 }
 
+// Destroys revoked sessions first, and then expired sessions, until the turn's work is used up.
 void recovery::lane_part::discard_due() {
   constexpr std::size_t steps_per_session = 100;
   for (std::size_t steps = 0; steps < steps_per_turn; steps += steps_per_session) {

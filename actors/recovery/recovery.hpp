@@ -1,7 +1,7 @@
 // Connection state recovery: a client that loses its connection and returns in time gets back its
 // id, rooms and data, and the events that it has missed. Meanwhile its session is *away*. The
 // client returns with a *ticket*: the session's private id (`pid`), and the offset of its last
-// event. Each lane stores the events of its sessions in a recovery_log.
+// event. Each lane (event-loop thread) stores the events of its sessions in a recovery_log.
 //
 //     socket ends ──> away session on its lane: stays interested in its rooms, events are stored
 //     client back ──> claim(pid): at most one ──┬ away on this lane ────────────────────┐
@@ -9,15 +9,21 @@
 //     socket is admitted ──> resume: rooms, data, what was missed, then CONNECT <───────┘
 //
 // session_router.hpp knows the lane of each session, and stamps events so that a session can move
-// without gaps or duplicates. lane_mover.hpp brings a session to the lane of its returning client.
+// without losing or repeating an event. lane_mover.hpp brings a session to the lane of its
+// returning client.
 //
 // Events for a single socket are stamped like broadcasts, and go to the lane where the session is
 // at that stamp. So they keep their order with the broadcasts of the same sender.
 //
 // A session that is on no lane is fetched from another node. The two nodes divide its events at
-// *barriers* (runtime/recovery/session_handover.hpp), and each barrier gets a stamp too. A
-// broadcast goes to the other nodes under the router's shared lock, and this node sends its own
-// barrier under the exclusive lock. So both nodes agree on which events came before the barrier.
+// *barriers*, which are markers among the broadcasts of each node
+// (runtime/recovery/session_handover.hpp), and each barrier gets a stamp too. A broadcast goes to
+// the other nodes under the router's shared lock, and this node sends its own barrier under the
+// exclusive lock. So both nodes agree on which events came before the barrier.
+//
+// A stamp is a number that orders an event against the moves of recoverable sessions. An account is
+// the user, or else the address, that is charged for memory. The service lane has no clients, and
+// runs the cluster.
 //
 // Runs on: the lane that is named, unless said otherwise.
 // Owns: the sessions that are away.
@@ -98,7 +104,7 @@ class recovery {
   void enter_cluster();
   /// Returns the service that moves sessions between nodes, or null without a cluster.
   [[nodiscard]] std::shared_ptr<node::service_driver> service() const;
-  /// Closes that service: it posts nothing to the lanes after this has returned.
+  /// Closes `service()`: it posts nothing to the lanes after this has returned.
   void leave_cluster();
   /// Notes the serial, the sequence number, of another node's message. Locks `lock`, unless an
   /// earlier call has done so. Keep the lock until the lanes have the message, so that this node's

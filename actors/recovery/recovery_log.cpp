@@ -1,3 +1,7 @@
+// Stores events for clients that may reconnect, and decides which events to drop. A tail is the
+// list of one session's events. Its base is the offset of the last event dropped from its front,
+// and the oldest offset from which a client can resume. A gap (a possible loss of messages) forbids
+// recovery for each client that may have been disconnected at that time.
 #include "actors/recovery/recovery_log.hpp"
 
 #include "runtime/base/check.hpp"
@@ -26,6 +30,7 @@ recovery_tail::~recovery_tail() {
 
 // -- events ---------------------------------------------------------------------------------------
 
+// The low bits name this log's thread, so that no two logs of a node make the same offset.
 recovery_offset recovery_log::next_offset() {
   constexpr unsigned lane_bits = 6;
   return (++last_offset_ << lane_bits) | static_cast<std::uint64_t>(lane_);
@@ -106,8 +111,8 @@ std::size_t recovery_log::pop(recovery_tail& tail) {
   tail.is_from_start_ = false;
   ++tail.begin_;
   ++steps_;
-  // Once an event after the last gap is the base, each offset that the tail accepts proves that the
-  // client was connected after that gap.
+  // The tail now accepts only the offset of this event or of a later event. If this event came
+  // after the last gap, a client with such an offset was still connected after that gap.
   if (position >= after_gap_ && !gaps_end_all_) tail.gaps_passed_ = gaps_;
   return release(position) ? 1 : 0;
 }
@@ -261,6 +266,8 @@ void recovery_log::count_usage(const recovery_tail& tail) {
   usage_entry.shares += share_of(tail);
 }
 
+// If the log is still too large, the next pass limits each account (a user or an address) to 7/8 of
+// the largest account's bytes. Otherwise the sweep ends.
 void recovery_log::end_pass(time_point now) {
   if (const auto usage = std::exchange(usage_, {}); target_bytes_ && !usage.empty()) {
     std::size_t largest_bytes = 0;

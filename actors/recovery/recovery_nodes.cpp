@@ -1,4 +1,8 @@
-// Passes messages, barriers and waiting clients between recovery and other nodes.
+// Passes messages, barriers and waiting clients between recovery and other nodes. It moves
+// recoverable sessions to and from each lane (event-loop thread). A barrier is a marker among a
+// node's broadcasts, at which the old and the new node of a session divide these events. Where a
+// barrier is missing, a cursor says up to which sequence number the session had the events. A gap
+// is a possible loss of messages. A turn is one pass of the event loop.
 #include "actors/recovery/recovery_nodes.hpp"
 
 #include "actors/handlers/user_call.hpp"
@@ -155,6 +159,8 @@ void recovery::node_service::on_lost(const node_id& peer_id) {
   }
 }
 
+// A message of an open search or transfer goes to the lane in its number. Events that are sent
+// ahead are kept for all lanes, and a new search goes to the lane that may have the session.
 void recovery::node_service::on_message(const node_id& sender, bytes message) {
   const std::lock_guard lock(mutex_);
   if (owner_ == nullptr) return;
@@ -266,7 +272,7 @@ void recovery::node_side::try_claim(std::uint64_t number) {
   const auto found = clients_.find(number);
   if (found == clients_.end()) return;
   waiting_client& client = found->second;
-  if (!client.is_waiting()) return end_claim(number, false);
+  if (!client.is_waiting()) return end_claim(number, /*is_claimed=*/false);
   client.is_on_lanes = true;
   owner_.mover_->claim_once(*client.nsp, part_.index, return_ticket(client.ticket),
                             [this, number](claim_result result) {
@@ -317,7 +323,7 @@ void recovery::node_side::finish_turn() {
       try_claim(number);
     } else if (clients_.contains(number)) {
       owner_.counts_.unknown.fetch_add(1, std::memory_order_relaxed);
-      end_claim(number, false);
+      end_claim(number, /*is_claimed=*/false);
     }
   }
   if (std::exchange(dropped_count_, 0) >= dropped_per_turn_max) {
@@ -424,6 +430,8 @@ std::variant<offered_session, fetch_result> recovery::node_side::reserve(
   return offered;
 }
 
+// Runs while this node leaves. Chooses the oldest unclaimed sessions of one namespace, and discards
+// the sessions that could not recover on another node.
 session_batch recovery::node_side::reserve_batch(std::size_t count) {
   session_batch batch;
   std::vector<session_id> unmovable;
@@ -466,6 +474,8 @@ void recovery::node_side::release(const session_batch& batch, bool for_good) {
   }
 }
 
+// Runs at the source when it commits: removes the sessions, and encodes their data and their events
+// before the barriers.
 std::optional<session_recovery::session_states> recovery::node_side::take(
     const session_batch& batch, const session_recovery::barrier_stamps& stamps,
     const node_id& target, bool target_supports_cursors) {
@@ -508,9 +518,10 @@ void recovery::node_side::write_events(const tail_writer& writer,
                                        session_recovery::session_states& states,
                                        const node_id& target, bool sends_ahead) {
   for (const event_ptr& event : writer.events()) {
-    states.events.push_back(sends_ahead
-                                ? session_recovery::session_states::event{event->offset, true, {}}
-                                : write_event(*event));
+    states.events.push_back(
+        sends_ahead
+            ? session_recovery::session_states::event{event->offset, /*may_compress=*/true, {}}
+            : write_event(*event));
   }
   if (!sends_ahead) return;
   // The lock keeps the commit of another lane from overtaking these events.
@@ -536,6 +547,7 @@ nsp_core* recovery::node_side::enter_nsp(const std::string& name) {
   return nullptr;
 }
 
+// Runs at the target when it accepts an offer: makes empty sessions that record events from now on.
 fetch_result recovery::node_side::prepare(const session_batch& batch, bool) {
   const auto is_here = [this](const offered_session& offered) {
     return owner_.router_.has_moved(offered.pid);
@@ -563,6 +575,7 @@ fetch_result recovery::node_side::prepare(const session_batch& batch, bool) {
   return fetch_result::arrived;
 }
 
+// Runs at the target after the commit: gives the prepared sessions their data and earlier events.
 void recovery::node_side::install(const session_batch& batch,
                                   session_recovery::session_states states,
                                   const session_recovery::barrier_stamps& stamps,

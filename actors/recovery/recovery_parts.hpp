@@ -1,5 +1,9 @@
-// The state that recovery keeps for each lane, and for each session whose client is away. Only the
-// sources of recovery include this; recovery.hpp explains the terms.
+// The state that recovery keeps for each lane (event-loop thread), and for each session whose
+// client is away. Only the sources of recovery include this.
+//
+// A session is away while it is kept for recovery after a disconnect. A returning client claims
+// (reserves) it with a ticket: its private id and an offset. A gap is a possible loss of messages.
+// A turn is one pass of the event loop.
 #pragma once
 
 #include "actors/recovery/moved_data.hpp"
@@ -48,13 +52,13 @@ struct recovery::away_state {
     nsp.server().hold(nsp);
     nsp.shard(home).count.fetch_add(1, std::memory_order_release);
     for (const auto& room : rooms) room->promise(home);
-    announce_rooms(true);
+    announce_rooms(/*joined=*/true);
   }
   void join(const rooms::room_ptr& room) {
     rooms.push_back(room);
     room->promise(home);
     if (const auto& nodes = nsp.server().nodes)
-      nodes->room_changed(nsp.name(), room->name(), directory::joiner::members, true);
+      nodes->room_changed(nsp.name(), room->name(), directory::joiner::members, /*joined=*/true);
   }
   /// Returns true if the claim with this ticket must be tried again later. A client's later attempt
   /// waits for the admission of its earlier attempt, whose connection may be dead, and then
@@ -69,7 +73,7 @@ struct recovery::away_state {
   away_state(const away_state&) = delete;
   away_state& operator=(const away_state&) = delete;
   ~away_state() {
-    announce_rooms(false);
+    announce_rooms(/*joined=*/false);
     for (const auto& room : rooms) room->withdraw(home);
     rooms.clear();
     nsp.shard(home).count.fetch_sub(1, std::memory_order_release);

@@ -1,3 +1,5 @@
+// Parses the private session id (`pid`) and the event offset with which a reconnecting client asks
+// for recovery.
 #include "actors/recovery/return_ticket.hpp"
 
 #include "gossamer/json.hpp"

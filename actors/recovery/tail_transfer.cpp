@@ -1,3 +1,5 @@
+// Encodes and decodes the stored events (the tail) of each session that moves to another node. Both
+// nodes remember recent events, so that an event of many sessions is sent only once.
 #include "actors/recovery/tail_transfer.hpp"
 
 #include "runtime/base/check.hpp"

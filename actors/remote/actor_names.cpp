@@ -1,3 +1,4 @@
+// Keeps this node's table of actor names, and its copies of the other nodes' tables.
 #include "actors/remote/actor_names.hpp"
 
 #include "runtime/base/check.hpp"

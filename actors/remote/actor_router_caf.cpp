@@ -1,3 +1,7 @@
+// Sends and receives the frames between the actors of two nodes, on the service lane (event-loop
+// thread). An envelope is a frame with an actor's message, a proxy stands for a remote actor, and a
+// hello begins the list of a node's names. A gap is a possible loss of messages. A turn is one pass
+// of the event loop.
 #include "actors/remote/actor_router_caf.hpp"
 
 #include "gossamer/actors.hpp"
@@ -119,7 +123,8 @@ void actor_router::announce(const named_actor& entry) {
 /// Sends a frame that is not an envelope. Its loss does no harm, because after a gap both nodes
 /// send their hello again.
 void actor_router::send_control(const node_id& target, const bytes& frame) {
-  if (peers_.contains(target)) (void)node_.send(target, frame, priority::control, false);
+  if (peers_.contains(target))
+    (void)node_.send(target, frame, priority::control, /*is_envelope=*/false);
 }
 
 void actor_router::send_hello(const node_id& target, bool wants_reply) {
@@ -157,9 +162,11 @@ void actor_router::open(const node_id& self, node_side node) {
 /// With its new id this node is unknown to its peers, so it sends each of them a hello again.
 void actor_router::renewed(const node_id& self) {
   names_.renewed(self);
-  for (const auto& [member_id, peer_state] : peers_) send_hello(member_id, true);
+  for (const auto& [member_id, peer_state] : peers_) send_hello(member_id, /*wants_reply=*/true);
 }
 
+// Raises and announces the number of this node's view of the members, which orders the successive
+// owners of a key.
 void actor_router::changed() {
   view_.changed(wall_microseconds());
   view_now_ = view_.now();
@@ -170,7 +177,7 @@ void actor_router::met(const node_id& member_id) {
   changed();
   peers_[member_id] = {};
   // The member must reply, because `receive` has dropped its frames until now.
-  send_hello(member_id, true);
+  send_hello(member_id, /*wants_reply=*/true);
 }
 
 void actor_router::gone(const node_id& member_id) {
@@ -247,9 +254,10 @@ void actor_router::on_hello(const node_id& sender, wire::reader frame) {
   changed();
   const auto old_system = names_.begin(sender, peer_system);
   if (old_system && old_system != peer_system) proxies_.erase(old_system);
-  if (wants_reply) send_hello(sender, false);
+  if (wants_reply) send_hello(sender, /*wants_reply=*/false);
 }
 
+// The sender has made a proxy for an actor of this node, and must be told when that actor ends.
 void actor_router::on_watch(const node_id& sender, caf::actor_id actor) {
   const auto report_end = [weak = weak_from_this(), sender, actor](const caf::error& reason) {
     const auto self = weak.lock();
@@ -389,8 +397,8 @@ void actor_router::send_frame(const outgoing_frame& outgoing) {
   } else if (!peers_.contains(outgoing.target)) {
     refuse(caf::exit_reason::remote_link_unreachable, outgoing.requester, outgoing.id);
     node_.dropped_for(outgoing.target);
-  } else if (const auto error =
-                 node_.send(outgoing.target, outgoing.frame, outgoing.urgency, true)) {
+  } else if (const auto error = node_.send(outgoing.target, outgoing.frame, outgoing.urgency,
+                                           /*is_envelope=*/true)) {
     refuse(error_with(errc::link_full, error.message()), outgoing.requester, outgoing.id);
   } else {
     ++sent_count_;

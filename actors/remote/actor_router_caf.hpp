@@ -2,6 +2,9 @@
 // `remote_actors`, whose header has the contract. An *envelope* is a frame with an actor's message;
 // the other frames announce names and the ends of actors.
 //
+// A gap is a possible loss of messages. The service lane (event-loop thread) has no clients, and
+// runs the cluster.
+//
 // Runs on: any thread for names and `send`; the service lane for everything else.
 #pragma once
 
@@ -46,7 +49,7 @@ class actor_router final : public remote_actors,
   void open(const node_id& self, node_side node) override;
   void met(const node_id& member_id) override;
   void gone(const node_id& member_id) override;
-  void missed(const node_id& member_id) override { send_hello(member_id, true); }
+  void missed(const node_id& member_id) override { send_hello(member_id, /*wants_reply=*/true); }
   void renewed(const node_id& self) override;
   void changed() override;
   void receive(const node_id& sender, std::string_view frame) override;

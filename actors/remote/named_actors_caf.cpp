@@ -1,3 +1,4 @@
+// Registers and finds named actors under one lock, and keeps this node's named actors alive.
 #include "actors/remote/named_actors_caf.hpp"
 
 #include "runtime/directory/key.hpp"

@@ -1,3 +1,5 @@
+// Encodes and decodes envelopes: the messages between actors of two nodes, each with its receiver,
+// request id and sender.
 #include "actors/remote/remote_proxy_caf.hpp"
 
 #include "gossamer/actors.hpp"

@@ -1,3 +1,6 @@
+// Samples the wall clocks of all nodes, so that a revocation's time can be compared with a token's
+// issue time despite skew. `turn` is the service's periodic step, and the roster lists the other
+// nodes.
 #include "actors/revocation/clock_service.hpp"
 
 #include "runtime/base/field_codec.hpp"
@@ -14,8 +17,8 @@ clock_service::clock_service(lane_group& lanes,
       names_(names),
       log_(std::move(log)) {}
 
-// The result is shifted to the real wall clock: in a test the lane's clock may be virtual, but
-// tokens have real times.
+// The result is shifted to the real wall clock: in a test the event loop's clock may be virtual,
+// but tokens have real times.
 cluster::clock_reading clock_service::read() const {
   const std::lock_guard lock(mutex_);
   const std::uint64_t own_clock = service_lane().read_wall_clock();

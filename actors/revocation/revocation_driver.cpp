@@ -1,3 +1,6 @@
+// Spreads revocations to the other nodes and to the store (the database), and checks tokens against
+// them by their issue time, `iat`. `core_` is this node's replica of the list. A turn is one call
+// of `turn`, which executes what the replica asks for.
 #include "actors/revocation/revocation_driver.hpp"
 
 #include "actors/table/callback_scope.hpp"
@@ -68,6 +71,7 @@ void revocation_driver::revoke(std::vector<std::string> keys, revocation::wall_t
   done(*error);
 }
 
+// A token that seems to come from the future is noted, so that a later revocation still covers it.
 std::optional<std::vector<std::string>> revocation_driver::covered(
     std::string_view user, std::span<const std::string> keys, std::optional<double> iat) {
   // No clock or time zone is ahead by more than a day. A token from further in the future is not
@@ -156,11 +160,13 @@ revocation::entry_table::digest_list revocation_driver::digests() const {
   return core_.table().digests();
 }
 
+// Tells a stopping node which revocations would be lost, because no file, store or peer has them.
 std::optional<node::leftover> revocation_driver::left_over() const {
   const std::lock_guard lock(mutex_);
   const std::size_t count = core_.table().active_count();
   if (is_saved_ || count == 0 || core_.is_handed_over()) return std::nullopt;
-  if (others_stay_) return node::leftover{fmt::format("{} {}", count, kind.content), true};
+  if (others_stay_)
+    return node::leftover{fmt::format("{} {}", count, kind.content), /*is_lost=*/true};
   service_lane().log().warn("no other node has taken the {} {}; set cluster_state_dir to keep them",
                             count, kind.content);
   return std::nullopt;

@@ -1,3 +1,5 @@
+// Loads a list of revocations at the start, and saves it from a background thread when it has
+// changed.
 #include "actors/revocation/revocation_file.hpp"
 
 #include "runtime/base/small_file.hpp"

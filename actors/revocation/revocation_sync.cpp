@@ -1,3 +1,5 @@
+// Reads new revocations from the database, and writes those that only this node has. Each read
+// overlaps the previous read by one entry, whose absence shows that a backup was restored.
 #include "actors/revocation/revocation_sync.hpp"
 
 #include "actors/revocation/revocation_driver.hpp"

@@ -1,3 +1,5 @@
+// Joins and leaves rooms in O(1), and frees a room with its last reference. A shard here is the
+// part of a room's members that is on one lane (event-loop thread).
 #include "actors/rooms/room.hpp"
 
 #include "runtime/base/check.hpp"
@@ -77,16 +79,16 @@ membership_change room::join(lane_index lane, member& participant) {
   participant.index_add(*this, position);
   lane_shard.entries.push_back({&participant, position});
   promise(lane);
-  if (lane_shard.entries.size() == 1) table_.lane_changed(*this, true);
+  if (lane_shard.entries.size() == 1) table_.lane_changed(*this, /*joined=*/true);
   const bool is_first = members_.fetch_add(1, std::memory_order_relaxed) == 0;
   if (is_first) table_.first_member();
-  return {true, is_first};
+  return {/*done=*/true, is_first};
 }
 
 membership_change room::leave(lane_index lane, member& participant) {
   const auto position = participant.find(*this);
   if (position == participant.memberships_.size()) return {};
-  return {true, remove_at(lane, participant, position)};
+  return {/*done=*/true, remove_at(lane, participant, position)};
 }
 
 void room::leave_all(lane_index lane, member& participant) {
@@ -102,7 +104,7 @@ bool room::remove_at(lane_index lane, member& participant, std::size_t position)
   GOSSAMER_CHECK(place < lane_shard.entries.size() &&
                  lane_shard.entries[place].participant == &participant);
 
-  // The last entry of the shard moves into the gap.
+  // The last entry of the shard takes the place of the removed entry.
   lane_shard.entries[place] = lane_shard.entries.back();
   lane_shard.entries.pop_back();
   if (place < lane_shard.entries.size()) {
@@ -111,10 +113,10 @@ bool room::remove_at(lane_index lane, member& participant, std::size_t position)
   }
   if (lane_shard.entries.empty()) {
     lane_shard.entries.shrink_to_fit();
-    table_.lane_changed(*this, false);
+    table_.lane_changed(*this, /*joined=*/false);
   }
 
-  // The last membership of the member moves into the gap.
+  // The last membership of the member takes the place of the removed membership.
   const room_ptr keeps_alive = std::move(participant.memberships_[position].joined_room);
   if (position + 1 != participant.memberships_.size()) {
     participant.memberships_[position] = std::move(participant.memberships_.back());

@@ -1,3 +1,6 @@
+// Sends a broadcast to the other nodes, and to each lane (event-loop thread) with receivers. A
+// fan-out is the loop that gives an event to each receiver on a lane. An event is stored if
+// connection state recovery keeps it. A client's budget is the limit on its unsent bytes.
 #include "actors/sending/broadcast.hpp"
 
 #include "actors/adapter/other_nodes.hpp"
@@ -131,8 +134,8 @@ void fan_out_as(const selection_job& job, lane_index current_lane, lane_event& e
 
 void fan_out(const selection_job& job, lane_index current_lane, lane_event& event) {
   event.store_away(job);
-  if (event.is_stored()) return fan_out_as<true>(job, current_lane, event);
-  fan_out_as<false>(job, current_lane, event);
+  if (event.is_stored()) return fan_out_as</*is_stored=*/true>(job, current_lane, event);
+  fan_out_as</*is_stored=*/false>(job, current_lane, event);
 }
 
 namespace {

@@ -1,4 +1,6 @@
-// Collects the answers of many sockets, on all nodes.
+// Collects the answers of many sockets, on all nodes. It implements broadcasts with acks,
+// `fetch_sockets`, the counts and the confirmation of commands. Each lane (event-loop thread) and
+// the other nodes contribute parts of one result. An `nsp_use` keeps a namespace alive.
 #include "actors/sending/broadcast_answers.hpp"
 
 #include "actors/adapter/other_nodes.hpp"
@@ -274,7 +276,7 @@ void send_ack_request(const nsp_ref& nsp, const recipients& selection, ack_reque
 
 task<broadcast_answers> wait_for_answers(nsp_ref nsp, recipients selection,
                                          result<ack_request> request) {
-  if (!request) co_return broadcast_answers{false, {}, {}, {}, {}};
+  if (!request) co_return broadcast_answers{/*complete=*/false, {}, {}, {}, {}};
   co_return co_await completion<broadcast_answers>(
       [&](auto done) { send_ack_request(nsp, selection, std::move(*request), std::move(done)); });
 }
@@ -354,6 +356,9 @@ std::shared_ptr<cluster::adapter> other_nodes_of(const nsp_ref& nsp) {
 
 }  // namespace
 
+// Calls `done` when all lanes and nodes have applied the caller's earlier commands: an empty
+// request follows them through the same queues. `until_published` also waits until the nodes know
+// each other's new rooms.
 void confirm_commands(const nsp_ref& nsp, const recipients& selection, bool until_published,
                       std::function<void(applied_commands)> done) {
   using purpose = cluster::count_purpose;
@@ -403,7 +408,7 @@ void count_selected(const nsp_ref& nsp, const recipients& selection, bool with_c
         found_parts lane_parts;
         const auto count = [&](const socket_core&) { ++lane_parts.count; };
         if (with_connecting) {
-          job.each<false, true>(current_lane, count);
+          job.each</*closing_too=*/false, /*connecting_too=*/true>(current_lane, count);
         } else {
           job.each(current_lane, count);
         }
@@ -412,7 +417,7 @@ void count_selected(const nsp_ref& nsp, const recipients& selection, bool with_c
 }
 
 void count_sockets(const nsp_ref& nsp, const recipients& selection, count_handler done) {
-  count_selected(nsp, selection, false, std::move(done));
+  count_selected(nsp, selection, /*with_connecting=*/false, std::move(done));
 }
 
 void fetch_rooms(const nsp_ref& nsp, const recipients& selection, rooms_handler done) {

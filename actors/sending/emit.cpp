@@ -1,3 +1,6 @@
+// Sends an event, with or without an ack, to one socket: at once on the socket's lane (event-loop
+// thread), as a delivery (a queued task) from other threads, and as a broadcast if the socket is on
+// another node. A session is away while it is kept for recovery after a disconnect.
 #include "actors/sending/emit.hpp"
 
 #include "actors/adapter/other_nodes.hpp"
@@ -169,7 +172,7 @@ error_code ask(const socket_ref& target, std::uint32_t id, socketio::frame_set f
                                   [done](result<args> answer) { (*done)(std::move(answer)); });
     if (!error) {
       lane_event event(nullptr, socket->nsp, socket->home_lane, frames, 0);
-      (void)send_now(*socket, event, false);
+      (void)send_now(*socket, event, /*is_volatile=*/false);
     }
     return error;
   };

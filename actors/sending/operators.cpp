@@ -1,3 +1,5 @@
+// Implements the public objects that choose receivers and flags, as in `io.to(room).except(other)`,
+// and the sockets that `fetch_sockets` returns.
 #include "gossamer/operators.hpp"
 
 #include "gossamer/waiting.hpp"
@@ -141,11 +143,11 @@ task<counted_sockets> broadcast_operator::count_remote_sockets() const {
 }
 
 task<applied_commands> broadcast_operator::when_applied() const {
-  return confirm(nsp_, receivers_, false);
+  return confirm(nsp_, receivers_, /*until_published=*/false);
 }
 
 task<applied_commands> broadcast_operator::when_published() const {
-  return confirm(nsp_, receivers_, true);
+  return confirm(nsp_, receivers_, /*until_published=*/true);
 }
 
 task<found_sockets> broadcast_operator::fetch_sockets() const {

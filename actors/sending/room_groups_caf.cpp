@@ -1,4 +1,6 @@
-// Rooms as CAF groups.
+// Presents rooms as CAF groups. An actor that joins such a group gets the room's events, and an
+// `emit_event` sent to the group is broadcast to the room. This file also configures a program's
+// actor system for that.
 #include "actors/sending/room_actors_caf.hpp"
 #include "gossamer/actors.hpp"
 #include "runtime/lanes/actor_runtime_caf.hpp"
@@ -104,7 +106,7 @@ caf::group room_actors::group_of(nsp_core& nsp, std::string_view room) {
   target = nsp.rooms().find_or_create(room);
   auto& group_entry = groups_[target.get()];
   if (group_entry != nullptr && group_entry->try_ref()) {
-    return caf::group(caf::abstract_group_ptr(group_entry, false));
+    return caf::group(caf::abstract_group_ptr(group_entry, /*add_ref=*/false));
   }
   auto created = caf::make_counted<room_group>(*module_, shared_from_this(), nsp, target);
   group_entry = created.get();

@@ -1,9 +1,12 @@
 // Finds the sockets that a broadcast, request or command is for. A *job* is a selection whose names
-// of rooms have been looked up once, so that all lanes can share the result.
+// of rooms have been looked up once, so that all lanes (event-loop threads) can share the result.
 //
 //     caller ── resolves names to rooms once ── selection_job, shared
 //        ├── own lane: at once, if the caller is in a callback
 //        └── every other lane with members: one delivery
+//
+// A delivery is a task in a lane's queue. A fan-out is the loop that gives an event to each
+// receiver on a lane. Revision 3 is the Engine.IO protocol of clients 1.x and 2.x.
 #pragma once
 
 #include "actors/sending/room_actors.hpp"
@@ -148,11 +151,11 @@ struct selection_job {
     }
   }
   [[nodiscard]] std::optional<own_room> own_room_of(std::string_view name) const {
-    if (const auto id = socket_id::parse(name)) return own_room{*id, false};
+    if (const auto id = socket_id::parse(name)) return own_room{*id, /*old_name=*/false};
     const std::string_view prefix = nsp.name();
     if (!name.starts_with(prefix) || !name.substr(prefix.size()).starts_with('#')) return {};
     const auto id = socket_id::parse(name.substr(prefix.size() + 1));
-    return id ? std::optional(own_room{*id, true}) : std::nullopt;
+    return id ? std::optional(own_room{*id, /*old_name=*/true}) : std::nullopt;
   }
   [[nodiscard]] socket_core* find(lane_index current_lane, const own_room& id_room) const {
     auto* socket = nsp.find(current_lane, id_room.id);
@@ -211,7 +214,7 @@ error_code on_lanes(const job_ptr& job, std::size_t cost, post_kind kind, const 
 [[nodiscard]] inline std::vector<socket_ref> refs_of(const selection_job& job,
                                                      lane_index current_lane) {
   std::vector<socket_ref> handles;
-  job.each<true>(current_lane, [&](socket_core& socket) {
+  job.each</*closing_too=*/true>(current_lane, [&](socket_core& socket) {
     if (socket.state == socket_state::connected) handles.push_back(socket.ref());
   });
   return handles;

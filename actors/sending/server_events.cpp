@@ -56,7 +56,7 @@ error_code emit_to_servers(const nsp_ref& nsp, std::string_view event, const arg
       [shared_done, context = resumption()](const cluster::request_outcome& outcome) {
         context.run([shared_done, answers = answers_in(outcome)] { (*shared_done)(answers); });
       });
-  if (error) (*shared_done)({false, {}, {}, {}, {}});
+  if (error) (*shared_done)({/*complete=*/false, {}, {}, {}, {}});
   return {};
 }
 
@@ -64,7 +64,8 @@ task<broadcast_answers> emit_to_servers(const nsp_ref& nsp, std::string_view eve
                                         const args_view& arguments) {
   return [](nsp_ref nsp_handle, std::string name, args values) -> task<broadcast_answers> {
     co_return co_await completion<broadcast_answers>([&](auto done) {
-      if (emit_to_servers(nsp_handle, name, values, done)) done({false, {}, {}, {}, {}});
+      if (emit_to_servers(nsp_handle, name, values, done))
+        done({/*complete=*/false, {}, {}, {}, {}});
     });
   }(nsp, std::string(event), arguments.keep());
 }

@@ -1,3 +1,7 @@
+// Applies joins, leaves, disconnects and closes to the selected sockets of all nodes, on each
+// socket's lane (event-loop thread). A command is late if a partition or a pause has delayed it.
+// Promising a room to a lane makes broadcasts go there even before it has members. A session is
+// away while it is kept for recovery after a disconnect.
 #include "actors/sending/socket_commands.hpp"
 
 #include "actors/adapter/other_nodes.hpp"
@@ -74,7 +78,8 @@ class promised_rooms {
   std::atomic<std::uint64_t> lanes_{0};
 };
 
-/// Applies a late join to one socket, by the rules in socket_commands.hpp.
+/// Applies a late join to one socket, without the rooms that a later removal has taken. If that
+/// cannot be decided, or the socket would have been disconnected, closes the connection.
 /// Runs on: the socket's lane.
 void join_late(const socket_ref& socket_handle, const std::vector<std::string>& names,
                const command_source& source) {

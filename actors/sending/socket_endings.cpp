@@ -1,3 +1,5 @@
+// Ends many sockets in batches, so that a large disconnect does not stall their lane (event-loop
+// thread).
 #include "actors/sending/socket_endings.hpp"
 
 #include "actors/table/callback_scope.hpp"

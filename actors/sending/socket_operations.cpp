@@ -1,4 +1,7 @@
-// Operations on one socket other than sending.
+// Operations on one socket other than sending. They run on the socket's lane (event-loop thread):
+// at once in its handlers, and otherwise as a delivery (a queued task). Promising a room to a lane
+// makes broadcasts go there even before it has members. The turn of a single_lane namespace is the
+// lock under which its handlers run one at a time.
 #include "actors/handlers/room_events.hpp"
 #include "actors/sending/socket_commands.hpp"
 #include "actors/table/server_core.hpp"
@@ -19,6 +22,7 @@ bool names_own_room(const socket_ref& socket_handle, std::string_view room) {
                                     : room == socket_handle.id.text();
 }
 
+// Joins or leaves the room that is named after the socket's id, if the server allows leaving it.
 void set_in_own_room(socket_core& socket, bool is_member) {
   if (!socket.nsp.server().lets_leave_own_room || socket.has_left_own_room != is_member) return;
   socket.has_left_own_room = !is_member;
@@ -61,7 +65,7 @@ error_code join(const socket_ref& socket_handle, std::vector<std::string> names)
         // socket may join too, because its session may recover with its rooms.
         if (socket.state == socket_state::closed) return errc::disconnected;
         const turn_scope turn(room_turns(socket));
-        if (joins_own_room) set_in_own_room(socket, true);
+        if (joins_own_room) set_in_own_room(socket, /*is_member=*/true);
         for (const auto& room : keeper->rooms) {
           // A room handler may have ended the socket.
           if (socket.state == socket_state::closed) return errc::disconnected;
@@ -108,7 +112,7 @@ error_code remove_from_rooms(socket_core& socket, const std::vector<std::string>
   if (socket.state == socket_state::closed) return errc::disconnected;
   const turn_scope turn(room_turns(socket));
   for (const auto& name : names) {
-    if (names_own_room(socket.ref(), name)) set_in_own_room(socket, false);
+    if (names_own_room(socket.ref(), name)) set_in_own_room(socket, /*is_member=*/false);
     const auto room = socket.nsp.rooms().find(name);
     if (!room) continue;
     const auto change = room->leave(socket.home().index(), socket);

@@ -1,3 +1,6 @@
+// Keeps, for each thread, the lane (event-loop thread) whose callback is running, and the turn that
+// the thread holds. The turn of a single_lane namespace is the lock under which its handlers run
+// one at a time.
 #include "actors/table/callback_scope.hpp"
 
 #include "gossamer/waiting.hpp"

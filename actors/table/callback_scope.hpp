@@ -1,9 +1,9 @@
 // Tracks whether this thread runs a callback of the application, and lets the handlers of
 // single_lane namespaces take turns.
 //
-// API calls made in a callback act at once on receivers of its lane, as in Node. The same calls
-// made by an actor that happens to run on the lane, or by any other thread, go through the lane's
-// queue. So the calls of one sender keep their order.
+// API calls made in a callback act at once on receivers of its lane (event-loop thread), as in
+// Node. The same calls made by an actor that happens to run on the lane, or by any other thread, go
+// through the lane's queue. So the calls of one sender keep their order.
 #pragma once
 
 #include "runtime/lanes/turn_taking.hpp"

@@ -1,4 +1,6 @@
-// The counters of Socket.IO: written by one lane, read from any thread.
+// The counters of Socket.IO: written by one lane (event-loop thread), read from any thread.
+//
+// A parent namespace is a pattern, whose children are made on demand.
 #pragma once
 
 #include "gossamer/session.hpp"

@@ -1,5 +1,6 @@
 // Lets a higher layer, such as presence, learn which sockets of a namespace are in which rooms.
-// Unlike the application's handlers for rooms, an observer needs no lock between the lanes.
+// Unlike the application's handlers for rooms, an observer needs no lock between the lanes
+// (event-loop threads).
 //
 // Runs on: the socket's lane. It must neither send nor call the application.
 #pragma once
@@ -25,7 +26,7 @@ class member_observer {
   virtual void on_left(socket_core& socket, std::string_view room) = 0;
   /// Reports the end of a socket. Recovery keeps what this call adds to the socket's data.
   virtual void on_closed(socket_core& socket) = 0;
-  /// Reports that a session whose client is away has been put into a room.
+  /// Reports that a session that is kept for recovery has been put into a room.
   virtual void on_joined_away(typed_data& session_data, std::string_view room) = 0;
 
  protected:

@@ -1,3 +1,7 @@
+// Keeps namespaces in pooled cells that are never freed, so that a stale handle can still compare
+// its serial (a generation number) with the cell's. The server's own lanes (event-loop threads)
+// need only that comparison. Other threads also hold the gate, a read-write lock, during each
+// `nsp_use`.
 #include "actors/table/nsp_cell.hpp"
 
 #include "actors/table/nsp_core.hpp"
@@ -60,6 +64,7 @@ cell& take_cell() {
   return free_cell;
 }
 
+// Returns a cell to the pool, unless its serial would wrap around and make old handles valid.
 void give_back(cell& emptied) {
   if (emptied.serial == std::numeric_limits<std::uint16_t>::max()) return;
   auto& cells = pool();
@@ -69,6 +74,8 @@ void give_back(cell& emptied) {
 
 }  // namespace
 
+// A reused cell keeps the serial that `retire` has raised, so handles to its old namespace stay
+// stale.
 nsp_ptr make_nsp(server_core& server, std::string name, const lane_group& lanes,
                  std::size_t lane_count) {
   auto& nsp_cell = take_cell();

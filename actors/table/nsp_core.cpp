@@ -1,3 +1,5 @@
+// Publishes a namespace's handlers, and keeps its lists and counts of connected sockets. A shard
+// here is the part of the namespace that belongs to one lane (event-loop thread).
 #include "actors/table/nsp_core.hpp"
 
 #include "actors/table/server_core.hpp"
@@ -60,7 +62,7 @@ void nsp_core::add(socket_core& socket) {
   lane_shard.count.fetch_add(1, std::memory_order_release);
   socket_count_.fetch_add(1, std::memory_order_relaxed);
   if (parent != nullptr) parent->sockets_below_.fetch_add(1, std::memory_order_relaxed);
-  announce_socket(socket, true);
+  announce_socket(socket, /*joined=*/true);
 }
 
 void nsp_core::remove(socket_core& socket) {
@@ -78,7 +80,7 @@ void nsp_core::remove(socket_core& socket) {
   lane_shard.count.fetch_sub(1, std::memory_order_release);
   socket_count_.fetch_sub(1, std::memory_order_relaxed);
   if (parent != nullptr) parent->sockets_below_.fetch_sub(1, std::memory_order_relaxed);
-  announce_socket(socket, false);
+  announce_socket(socket, /*joined=*/false);
 }
 
 void nsp_core::announce_socket(const socket_core& socket, bool joined) const {

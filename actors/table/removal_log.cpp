@@ -1,3 +1,5 @@
+// Records recent leaves and disconnects, and works out which rooms a join may still grant if a
+// partition has delayed it.
 #include "actors/table/removal_log.hpp"
 
 #include "runtime/base/check.hpp"

@@ -1,3 +1,7 @@
+// Makes, finds and destroys a server's namespaces, and gives each socket a slot in the table of its
+// lane (event-loop thread). A parent namespace is a pattern, whose children are made on demand. A
+// delivery is a task in a lane's queue. Revision 3 is the Engine.IO protocol of clients 1.x and
+// 2.x.
 #include "actors/table/server_core.hpp"
 
 #include "runtime/base/check.hpp"
@@ -212,7 +216,7 @@ server_core::entered_child server_core::enter_child(nsp_core& parent, std::strin
     const auto nsp_entry = namespaces_.find(name);
     if (nsp_entry != namespaces_.end() && nsp_entry->second->is_new) {
       nsp_entry->second->waiting_joins.push_back(std::move(retry));
-      return {nullptr, true};
+      return {nullptr, /*is_late=*/true};
     }
     if (nsp_entry != namespaces_.end()) {
       ++nsp_entry->second->users;

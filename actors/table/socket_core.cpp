@@ -1,3 +1,5 @@
+// Sends to one socket, charges its client for the memory of its rooms, and frees the socket once no
+// handler can be running on its lane (event-loop thread).
 #include "actors/table/socket_core.hpp"
 
 #include "actors/table/server_core.hpp"
@@ -30,6 +32,7 @@ send_status socket_core::send(std::span<const shared_frame> frames) {
   return status;
 }
 
+// A few rooms with short names fit into `free_room_bytes`, so their joins are not reported.
 rooms::membership_change socket_core::enter_room(rooms::room& room) {
   const auto change = room.join(home_lane, *this);
   constexpr std::size_t few_rooms = 16;

@@ -1,6 +1,6 @@
 // Answers what handlers ask about their socket.
 //
-// Runs on: the socket's lane.
+// Runs on: the socket's lane (event-loop thread).
 #include "actors/table/server_core.hpp"
 #include "gossamer/detail/operations.hpp"
 #include "runtime/base/accounts.hpp"
@@ -53,6 +53,7 @@ void charge_to(const socket_ref& socket_handle, std::string_view user) {
   if (socket->is_open()) trace_step(*socket, socket_step::user);
 }
 
+// Returns a hash that all sockets of one connection share, or 0 for a socket that is gone.
 std::uint64_t connection_key(const socket_ref& socket_handle) {
   const auto* socket = on_lane(socket_handle);
   return socket == nullptr || socket->session == nullptr

@@ -1,3 +1,7 @@
+// Finds out whether sessions lost messages of an unreachable node, the origin, while they moved
+// between two other nodes. A cursor is the origin's last serial (sequence number) that such a
+// session had. A removal is a leave or disconnect command, the roster lists the other nodes, and a
+// gap is a possible loss of messages.
 #include "runtime/recovery/cursor_table.hpp"
 
 #include "runtime/base/check.hpp"
@@ -80,6 +84,8 @@ bool cursor_table::lacks_removal(const cursor_place& place, std::string_view nsp
   return removals->second.selects(keys, place.after, place.through);
 }
 
+// Closes the cursors that the new roster decides, and forgets origins some time after they have
+// gone.
 void cursor_table::set_roster(const cluster::roster& members, time_point now) {
   for (const auto& peer : members.peers) {
     hear(peer.id, peer.first_serial);

@@ -12,6 +12,8 @@
 //
 // A session that moves again before the answer takes its cursor along.
 //
+// A barrier is a marker among an origin's broadcasts. A gap is a possible loss of messages.
+//
 // Pure. Each server has one table. Any thread may read a cursor.
 // Limits: sessions with equal places share a cursor and its query, for about `rooms_max` rooms. A
 // cursor ends with its last session.
@@ -52,8 +54,8 @@ using cursor_list = std::vector<std::shared_ptr<const origin_cursor>>;
 /// Returns true if the session with these cursors must not get this event.
 [[nodiscard]] bool skips(const cursor_list& cursors, const node_id& origin, std::uint64_t serial);
 /// Retires the cursors that are not open. Call it when their session is offered. Retired cursors
-/// still skip events, because events from before the origin's answer may yet be in the lane's
-/// queue.
+/// still skip events, because events from before the origin's answer may yet be in the queue of the
+/// session's thread.
 void retire_closed(cursor_list& cursors);
 /// Returns the places of the cursors that move with the session: all that are not retired.
 [[nodiscard]] std::vector<cursor_place> places_of(const cursor_list& cursors);

@@ -1,3 +1,5 @@
+// Lists the wire fields of the messages that move recoverable sessions between nodes. Each `fields`
+// function serves both writing and reading, and newer fields come last.
 #include "runtime/recovery/session_codec.hpp"
 
 #include "runtime/base/field_codec.hpp"

@@ -1,3 +1,7 @@
+// Moves recoverable sessions from a source node to a target node without a duplicate or a gap (a
+// possible loss of messages). Each node that broadcasts, an origin, sends both a barrier: a marker
+// at which they divide its events. Without a barrier, a cursor divides them by serial (sequence
+// number). The roster lists the other nodes.
 #include "runtime/recovery/session_handover.hpp"
 
 #include "runtime/base/check.hpp"
@@ -95,7 +99,7 @@ void session_handover::set_roster(const cluster::roster& members, time_point now
 void session_handover::lost(const node_id& peer_id, time_point now) {
   each_erasable(fetches_, [&](auto entry) {
     if (entry->second.unanswered.contains(peer_id))
-      on(peer_id, no_session{entry->first, true}, now);
+      on(peer_id, no_session{entry->first, /*try_later=*/true}, now);
   });
   each_erasable(outgoing_, [&](auto entry) {
     if (entry->second.peer == peer_id) cancel_outgoing(entry, now);
@@ -218,7 +222,7 @@ void session_handover::fetch(const session_claim& claim, std::uint64_t waiter, t
     search.ask_others_at = wake_by(now + timeouts::first_node());
     driver_.send(first->id, find_session{number, claim, now});
   }
-  if (search.unanswered.empty()) on({}, no_session{number, false}, now);
+  if (search.unanswered.empty()) on({}, no_session{number, /*try_later=*/false}, now);
 }
 
 void session_handover::ask_others(std::uint64_t number, pending_fetch& search, time_point now) {
@@ -257,8 +261,8 @@ void session_handover::on(const node_id& sender, const no_session& message, time
 void session_handover::on(const node_id& sender, const find_session& message, time_point now) {
   auto reservation = driver_.reserve(message.claim);
   if (auto* const session = std::get_if<offered_session>(&reservation)) {
-    return offer(sender, message.target_number, true, {message.claim.nsp, {std::move(*session)}},
-                 now);
+    return offer(sender, message.target_number, /*is_asked_for=*/true,
+                 {message.claim.nsp, {std::move(*session)}}, now);
   }
   // If this node is leaving, it may have given the session to a node that has answered already.
   const bool try_later =
@@ -302,7 +306,7 @@ void session_handover::on(const node_id&, const barriers_seen& message, time_poi
 void session_handover::on(const node_id& sender, offer_accepted& message, time_point now) {
   const auto outgoing = find(outgoing_, message.number, sender);
   if (outgoing == outgoing_.end())
-    return driver_.send(sender, transfer_cancelled{message.target_number, true});
+    return driver_.send(sender, transfer_cancelled{message.target_number, /*try_later=*/true});
   transfer& handover = outgoing->second;
   if (handover.peer_number) return;
   handover.peer_number = message.target_number;
@@ -353,9 +357,9 @@ void session_handover::commit_if_ready(transfers::iterator outgoing, time_point 
 void session_handover::cancel_outgoing(transfers::iterator outgoing, time_point now) {
   const transfer handover = std::move(outgoing_.extract(outgoing).mapped());
   if (handover.is_committed) return;
-  driver_.release(handover.batch, false);
+  driver_.release(handover.batch, /*for_good=*/false);
   if (handover.peer_number)
-    driver_.send(handover.peer, transfer_cancelled{*handover.peer_number, true});
+    driver_.send(handover.peer, transfer_cancelled{*handover.peer_number, /*try_later=*/true});
   is_exhausted_ = false;
   if (is_leaving_) give_at_ = now + retry_pause;
 }
@@ -415,7 +419,7 @@ void session_handover::give_more(time_point now) {
     is_exhausted_ = batch.sessions.empty();
     if (is_exhausted_) return;
     if (const auto target = next_target(batch.nsp)) {
-      offer(*target, lane_ + batches_to_[*target]++, false, std::move(batch), now);
+      offer(*target, lane_ + batches_to_[*target]++, /*is_asked_for=*/false, std::move(batch), now);
       continue;
     }
     const bool may_find_target = roster_.any(service_state::unknown);
@@ -471,8 +475,8 @@ void session_handover::accept(std::uint64_t number, transfer incoming) {
     if (peer.id != incoming.peer) driver_.request_barrier(peer.id, request);
   }
   driver_.send_barrier(incoming.peer, request.nsp, request.source_number, number);
-  driver_.send(incoming.peer,
-               offer_accepted{request.source_number, number, incoming.origins, true});
+  driver_.send(incoming.peer, offer_accepted{request.source_number, number, incoming.origins,
+                                             /*knows_cursors=*/true});
   incoming_.emplace(number, std::move(incoming));
 }
 
@@ -499,6 +503,8 @@ void session_handover::on(const node_id& sender, transfer_committed& message, ti
   install_if_ready(incoming, now);
 }
 
+// Completes a transfer at the target, once the source has committed and no barrier is awaited. The
+// highest stamp stands for an origin that has gone, all of whose events the source had.
 void session_handover::install_if_ready(transfers::iterator incoming, time_point now) {
   if (!incoming->second.is_committed || awaits_barriers(incoming->second, now)) return;
   transfer handover = std::move(incoming_.extract(incoming).mapped());
@@ -528,7 +534,7 @@ void session_handover::cancel_incoming(transfers::iterator incoming) {
   const transfer handover = std::move(incoming_.extract(incoming).mapped());
   driver_.discard(handover.batch);
   if (handover.peer_number)
-    driver_.send(handover.peer, transfer_cancelled{*handover.peer_number, true});
+    driver_.send(handover.peer, transfer_cancelled{*handover.peer_number, /*try_later=*/true});
   if (handover.is_asked_for) driver_.fetched(handover.waiter, fetch_result::try_later);
 }
 

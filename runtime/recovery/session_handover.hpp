@@ -1,5 +1,5 @@
-// Moves sessions whose clients are away from one node, the source, to another, the target: because
-// the client has come there, or because the source leaves.
+// Moves sessions that are kept for recovery from one node, the source, to another, the target:
+// because the client has come there, or because the source leaves.
 //
 //     target ── find_session ──> all            only if the client has come
 //     source ── session_offer ──> target         both record the sessions' events from here on
@@ -20,7 +20,11 @@
 // the transfer is tried again. After the commit, a failure of the target ends the sessions. So a
 // session is never on two nodes.
 //
-// Pure. Each lane has its own object. The functions of `driver` must not call back into it.
+// A *cursor* is the serial at which events are divided without a barrier. The roster lists the
+// other nodes.
+//
+// Pure. Each lane (event-loop thread) has its own object. The functions of `driver` must not call
+// back into it.
 // Limits: `fetches_max` clients wait; a leaving lane has `batches_max` batches, or about
 // `given_sessions_max` sessions, under way.
 #pragma once
