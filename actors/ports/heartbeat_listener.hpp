@@ -1,8 +1,8 @@
-// Tells the Socket.IO side of a session how far the remote program has read, which recovery needs
-// to know. A `client` (see gossamer/engine_session.hpp) gets the calls if it also derives from this
-// class.
+// Tells the Socket.IO side of a session how far the remote program has read, which connection state
+// recovery needs to know. A `client` (see gossamer/engine_session.hpp) gets the calls if it also
+// derives from this class.
 //
-// Runs on: the session's lane. The functions must not close the session.
+// Runs on: the session's lane (event-loop thread). The functions must not close the session.
 #pragma once
 
 namespace gossamer::detail {

@@ -1,3 +1,6 @@
+// Implements the arguments of an event, which stay JSON text until a handler reads them. An item is
+// one argument, and is found by skipping the items before it. Copies of an `args` share one
+// reference-counted block with the text and the binary attachments.
 #include "gossamer/args.hpp"
 
 #include "actors/socketio/args_block.hpp"

@@ -1,3 +1,4 @@
+// Reads and prints ack ids. They are doubles, so that a client's id is rounded as in JavaScript.
 #include "actors/socketio/json_text.hpp"
 #include "gossamer/args.hpp"
 

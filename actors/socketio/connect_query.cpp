@@ -1,3 +1,5 @@
+// Converts the query after an old client's namespace, as in `/admin?token=x`, to the JSON object
+// that newer clients send as `auth`.
 #include "actors/socketio/connect_query.hpp"
 
 #include "gossamer/json_string.hpp"

@@ -1,3 +1,6 @@
+// Parses the packets of Socket.IO's default format, such as `2/chat,7["event",1]`. The JSON is
+// checked, but stays text. Types 5 and 6 announce binary attachments, which follow as separate
+// messages; placeholder objects stand for them in the JSON.
 #include "actors/socketio/decoder.hpp"
 
 #include "actors/socketio/args_block.hpp"
@@ -56,6 +59,7 @@ error_code set_event(const json_outline& outline, std::span<const bytes> attachm
   return set_event_name(outline.first, decoded);
 }
 
+// Checks that the JSON payload suits the packet's type, and finds the event's name and arguments.
 error_code set_payload(packet& decoded, std::span<const bytes> attachments, std::size_t depth_max) {
   const json_outline outline = outline_json(decoded.payload, depth_max);
   switch (decoded.type) {
@@ -92,7 +96,8 @@ error_code decode_body(std::string_view rest, std::span<const bytes> attachments
 }
 
 // Works like `decode_body` on the text in `block`, which the packet takes over. The client's tabs
-// become spaces, so that they are not taken for marks (json_marks.hpp).
+// become spaces, so that they cannot imitate the tabs that mark values such as `undefined` in our
+// internal JSON.
 error_code decode_copy(args_block* block, const decoder_options& options, packet& decoded) {
   decoded.storage = args_block_ptr(block);
   if (const auto error = decode_body(block->text(), block->attachments(), options, decoded))

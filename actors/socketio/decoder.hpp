@@ -1,11 +1,13 @@
 // Decodes one client's Socket.IO packets from its text messages and their binary attachments.
 //
-// Pure. Each connection has one decoder, which its namespaces and polling requests share. The
-// decoder holds memory only while attachments are missing. This is the grammar of a text message:
+// Pure (no I/O, clock or thread). Each connection has one decoder, which its namespaces and polling
+// requests share. The decoder holds memory only while attachments are missing. This is the grammar
+// of a text message:
 //
 //     type [ attachments "-" ] [ "/" nsp "," ] [ ack id ] [ JSON ]
 //
-// The JSON is checked and stays text; no tree is built.
+// The JSON is checked and stays text; no tree is built. A placeholder is the JSON object that
+// stands for an attachment.
 //
 // Departures from Node's socket.io-parser 4.2.7, all of them stricter: type, count and id are
 // decimal digits only (Node takes anything that JavaScript converts to a number, `1e1` or a space),

@@ -1,3 +1,6 @@
+// Writes Socket.IO packets as frames that all receivers share. The usual event is joined from its
+// pieces in one allocation. A custom parser, or binary attachments, need the whole JSON array
+// first; in it, a numbered placeholder object stands for each attachment.
 #include "actors/socketio/encode.hpp"
 
 #include "actors/socketio/errc.hpp"
@@ -42,6 +45,7 @@ frame_set with_attachments(shared_frame text, std::span<const bytes> attachments
   return frame_set(std::move(frames));
 }
 
+// Encodes with a custom parser. Returns no frames if the parser throws.
 frame_set encode_by(const parser& custom_parser, const outgoing_packet& packet) {
   message_list messages;
   try {

@@ -12,7 +12,8 @@ namespace gossamer::socketio {
 
 enum class errc {
   unknown_packet_type = 1,  // The message is empty, or does not begin with 0 to 6.
-  /// The attachment count is missing, zero or not a number, or a placeholder is out of range.
+  /// The attachment count is missing, zero or not a number, or the JSON refers to an attachment
+  /// that does not exist.
   illegal_attachments,
   too_many_attachments,
   /// The payload is not JSON, is too deep, does not suit the packet type, or names a reserved

@@ -1,3 +1,5 @@
+// Converts events to and from their image: the JSON array and the attachments, without any packet
+// header. Nodes exchange images, because these do not depend on the clients' packet format.
 #include "actors/socketio/image.hpp"
 
 #include "actors/socketio/errc.hpp"

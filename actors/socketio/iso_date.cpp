@@ -1,3 +1,5 @@
+// Converts between milliseconds since 1970 and JavaScript's ISO dates, so that the dates of msgpack
+// clients can pass through JSON text.
 #include "actors/socketio/iso_date.hpp"
 
 #include <charconv>

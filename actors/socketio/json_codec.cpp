@@ -1,3 +1,5 @@
+// The parts of the JSON codecs that need not be templates, so that they are compiled only once:
+// integers, the members of structs, and Boost.JSON values.
 #include "gossamer/json_codec.hpp"
 
 #include "actors/socketio/json_scan.hpp"
@@ -59,6 +61,8 @@ bool missing(json_reader& reader, std::string_view expected_type) {
   return reader.fail("expected " + std::string(expected_type) + ", got nothing");
 }
 
+// Reads each known key into its member at `places`, skips unknown keys, and then reports the first
+// required member that was absent. Only a struct with over 64 members needs `present_overflow`.
 bool read_members(json_reader& reader, std::span<const described_member<value_reader>> members,
                   void* const* places) {
   std::bitset<64> present;
@@ -128,6 +132,7 @@ bool json_codec<boost::json::array>::read(json_reader& reader, boost::json::arra
   return true;
 }
 
+// Tabs in foreign text become spaces, because inside `args` they mark values such as `undefined`.
 bool json_codec<args>::read(json_reader& reader, args& output) {
   if (reader.next() != json_kind::array) return reader.expected("array");
   const auto outline = socketio::outline_json(reader.take(), socketio::json_depth_ceiling);

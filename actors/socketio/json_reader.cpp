@@ -1,3 +1,5 @@
+// Reads C++ values from JSON text that is known to be valid, without building a tree. A failed read
+// stores its problem and returns false, and each enclosing read adds its part of the path.
 #include "actors/socketio/json_scan.hpp"
 #include "actors/socketio/json_text.hpp"
 #include "gossamer/json.hpp"
@@ -73,6 +75,8 @@ bool json_reader::number(std::string_view& raw, std::string_view expected_type) 
   return true;
 }
 
+// Reads NaN or an infinity, which only a program's own messages between nodes can carry. For other
+// values, it returns false and leaves the cursor where it was.
 bool json_reader::non_finite(double& output) {
   if (next() == json_kind::number || !socketio::lossless_scope::is_active()) return false;
   const mark start = position();
@@ -103,6 +107,7 @@ bool json_reader::string(std::string& output, std::string_view expected_type) {
   return true;
 }
 
+// Reads a placeholder, `{"_placeholder":true,"num":i}`, and returns the attachment i in `output`.
 bool json_reader::binary(bytes& output) {
   if (next() != json_kind::object) return expected("binary");
   const mark start = position();

@@ -1,3 +1,5 @@
+// Validates JSON text in one pass, without recursion or allocation. For a top-level array it notes
+// where the items lie (the outline), so that an event's name and arguments can stay text.
 #include "actors/socketio/json_scan.hpp"
 
 #include "gossamer/ascii.hpp"
@@ -218,7 +220,7 @@ json_outline checker::run() {
   };
   outline.item_count = item_count_;
   outline.first = between(first_begin_, first_end_);
-  // Tabs after the last item may mark it (json_marks.hpp), so they belong to it.
+  // Tabs after the last item belong to it, because they may mark it as a value such as `undefined`.
   while (*last_end_ == '\t') ++last_end_;
   outline.items = between(first_begin_, last_end_);
   if (second_begin_ != nullptr) outline.rest = between(second_begin_, last_end_);

@@ -18,8 +18,8 @@ namespace gossamer::socketio {
 inline constexpr std::size_t json_depth_ceiling = 4096;
 
 /// The top level of a JSON text. The views point into the text, and are set only for an array. They
-/// have no space around them, but keep the tabs after the last item, which may be a mark
-/// (json_marks.hpp).
+/// have no space around them, but keep the tabs after the last item, which may mark it as a value
+/// that JSON lacks, such as `undefined`.
 struct json_outline {
   json_kind kind = json_kind::none;  // The kind is `none` if the text is invalid.
   std::size_t item_count = 0;        // The number of the array's items.

@@ -1,3 +1,5 @@
+// Decodes the escapes of JSON strings, and converts numbers to and from text with the same results
+// as JavaScript, so that clients see the same bytes as from a Node server.
 #include "actors/socketio/json_text.hpp"
 
 #include <algorithm>

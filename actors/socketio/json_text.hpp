@@ -9,7 +9,8 @@
 
 namespace gossamer::socketio {
 
-// A `lossless_scope` (gossamer/json.hpp) writes these objects for the numbers that JSON lacks.
+// In a program's own messages between nodes (`lossless_scope`), these objects stand for the numbers
+// that JSON lacks.
 inline constexpr std::string_view nan_text = R"({"_number":"NaN"})";
 inline constexpr std::string_view infinity_text = R"({"_number":"Infinity"})";
 inline constexpr std::string_view minus_infinity_text = R"({"_number":"-Infinity"})";

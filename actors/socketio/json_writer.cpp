@@ -1,3 +1,6 @@
+// Writes C++ values as JSON text. A binary value becomes an attachment, and a placeholder,
+// `{"_placeholder":true,"num":i}`, stands for it in the text. Data that only looks like a
+// placeholder gets a mark: tabs after its key. A `lossless_scope` keeps NaN and the infinities.
 #include "actors/socketio/json_text.hpp"
 #include "gossamer/json.hpp"
 #include "gossamer/json_marks.hpp"
@@ -171,6 +174,7 @@ void json_writer::json(const boost::json::value& input) {
   }
 }
 
+// Copies existing arguments into the output, and renumbers their placeholders.
 void json_writer::splice(const args_view& arguments) {
   if (arguments.empty()) return;
   separate();

@@ -1,8 +1,8 @@
 // Encodes and decodes the messages of socket.io-msgpack-parser 3. A message is a msgpack map
 // `{type, data, nsp, id?}`, with the same bytes as notepack.io 2.2 writes.
 //
-// Pure. Decoding writes the payload's JSON text directly; no tree is built. msgpack-cxx finds the
-// values, which mean the same as in notepack.io:
+// Pure (no I/O, clock or thread). Decoding writes the payload's JSON text directly; no tree is
+// built. msgpack-cxx finds the values, which mean the same as in notepack.io:
 //
 //     bin                      a binary (Buffer)
 //     ext 0 (c7, c8, c9)       a binary (ArrayBuffer)
@@ -11,9 +11,9 @@
 //     keys of maps             text; numbers, null, undefined, booleans and bin as JavaScript text
 //
 // Encoding turns whole numbers, including 1.0, into integers of the shortest form, and all others
-// into float 64. Marked text is a date; a marked null is undefined, a number that JSON does not
-// have, or an invalid date; a marked binary is an ArrayBuffer (json_marks.hpp). Invalid UTF-8
-// becomes U+FFFD.
+// into float 64. Tabs after a JSON value mark it as something that JSON lacks. Marked text is a
+// date; a marked null is undefined, a number that JSON does not have, or an invalid date; a marked
+// binary is an ArrayBuffer (json_marks.hpp). Invalid UTF-8 becomes U+FFFD.
 //
 // Departures from Node: integers keep all of their 64 bits; larger ones are float 64, where
 // notepack.io writes their last 64 bits. Nesting and the number of binaries are limited. Keys that

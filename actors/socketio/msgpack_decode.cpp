@@ -1,3 +1,6 @@
+// Converts a msgpack packet to gossamer's internal form, JSON text with binary attachments, while
+// msgpack-cxx walks over it. Values that JSON lacks, such as `undefined` and dates, are written
+// with a mark: tabs after the value. An ext is a value of one of msgpack's extension types.
 #include "actors/socketio/errc.hpp"
 #include "actors/socketio/iso_date.hpp"
 #include "actors/socketio/json_text.hpp"
@@ -213,6 +216,8 @@ bool packet_reader::key(std::string_view name) {
   return true;
 }
 
+// Enters an array or map. It refuses a container as a key, one with more values than the message
+// has bytes for, and nesting beyond the limit.
 bool packet_reader::open(std::uint64_t children, char bracket, field_kind kind) {
   if (in_key_ || children > unclaimed_bytes_) return false;
   unclaimed_bytes_ -= children;
@@ -289,6 +294,7 @@ bool is_integer(double value) {
   return std::isfinite(value) && std::trunc(value) == value;
 }
 
+// Checks the collected fields against the packet's type, once the whole message is read.
 result<incoming_packet> packet_reader::finish() && {
   if (type_kind_ != field_kind::number || !is_integer(type_) || type_ < 0 || type_ > 4) {
     return errc::unknown_packet_type;

@@ -1,3 +1,6 @@
+// Converts a packet's JSON text to msgpack in two passes: the first counts the items of each
+// container, and the second writes. A placeholder object stands for a binary attachment. Tabs after
+// a value mark it as something that JSON lacks, such as `undefined` or a date.
 #include "actors/socketio/iso_date.hpp"
 #include "actors/socketio/json_scan.hpp"
 #include "actors/socketio/json_text.hpp"
@@ -252,6 +255,7 @@ class transcoder : public json_walk<transcoder> {
   }
 
  private:
+  // Packs a null, or the value for which a null with this number of tabs stands.
   void null(std::size_t tabs) {
     constexpr double infinite = std::numeric_limits<double>::infinity();
     constexpr std::size_t null_size = std::string_view("null").size();

@@ -1,3 +1,4 @@
+// Decodes and checks the name of an incoming event. As in Node, the name may be a number.
 #include "actors/socketio/packet.hpp"
 
 #include "actors/socketio/errc.hpp"

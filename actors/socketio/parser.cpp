@@ -1,3 +1,5 @@
+// Runs a custom parser, such as that for msgpack, on a client's message. Its output is checked and
+// copied into a `packet`, and its exceptions become errors.
 #include "gossamer/parser.hpp"
 
 #include "actors/socketio/args_block.hpp"

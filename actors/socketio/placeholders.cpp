@@ -1,3 +1,5 @@
+// Scans JSON text for placeholders, the objects `{"_placeholder":true,"num":i}` that stand for
+// binary attachments. A mark, two tabs after the key, says that such an object is ordinary data.
 #include "gossamer/placeholders.hpp"
 
 #include "actors/socketio/json_scan.hpp"
@@ -64,7 +66,9 @@ class finder {
   void step() {
     switch (*cursor_) {
       case '{':
-      case '[': open_.push_back({offset(cursor_++), placeholders_.size(), false, {}}); return;
+      case '[':
+        open_.push_back({offset(cursor_++), placeholders_.size(), /*is_placeholder=*/false, {}});
+        return;
       case '}':
       case ']': close(); return;
       case '"': string(); return;

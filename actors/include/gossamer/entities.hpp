@@ -10,6 +10,9 @@
 //
 // docs/entities.md says what a crash and a partition can do. A lane is one of the server's threads;
 // see docs/threads.md.
+//
+// An entity's state survives a crash either in a store (a database) or in copies (replicas on other
+// nodes).
 #pragma once
 
 #include "gossamer/detail/entity_erasure.hpp"
@@ -38,8 +41,8 @@ namespace gossamer {
 
 class server;
 
-/// The source of a starting entity's state. `restored` means a copy, or the state from before an
-/// abandoned handler. An entity with a store never starts as `created`.
+/// The source of a starting entity's state. `restored` means a copy, or the state from before a
+/// coroutine handler that timed out. An entity with a store never starts as `created`.
 enum class entity_start : std::uint8_t { created, loaded, moved, restored };
 BOOST_DESCRIBE_ENUM(entity_start, created, loaded, moved, restored)
 
@@ -71,7 +74,7 @@ class entity {
              const typed_event<Answer, Arguments...>& contract, const Ts&... values) {
     detail::check_values<Ts...>(contract);
     const socketio::lossless_scope lossless;
-    set_timer(name, delay, false, contract.name, make_args(values...));
+    set_timer(name, delay, /*repeats=*/false, contract.name, make_args(values...));
   }
   template <std::invocable Function>
   void after(std::string_view, any_duration, Function) {
@@ -86,7 +89,7 @@ class entity {
              const typed_event<Answer, Arguments...>& contract, const Ts&... values) {
     detail::check_values<Ts...>(contract);
     const socketio::lossless_scope lossless;
-    set_timer(name, period, true, contract.name, make_args(values...));
+    set_timer(name, period, /*repeats=*/true, contract.name, make_args(values...));
   }
   /// Cancels the timer with this name. Returns false if there is no such timer.
   bool cancel(std::string_view name);

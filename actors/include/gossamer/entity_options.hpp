@@ -1,8 +1,9 @@
 // The options of a type of entities: where their states are kept, and their limits. An entity is
 // the one actor of a key in the cluster; see entities.hpp.
 //
-// A fence is a number that is higher for each later owner of a key. With it, a store can refuse the
-// writes of an earlier owner.
+// The store is the database that keeps the states, and the hooks are the functions below that
+// access it. A fence is a number that is higher for each later owner of a key. With it, a store can
+// refuse the writes of an earlier owner.
 #pragma once
 
 #include <chrono>

@@ -1,3 +1,6 @@
+//
+// A lane is one of the server's event-loop threads, a link is the connection between two nodes, and
+// an entity is the one actor of a key in the cluster.
 // Errors of the public API, and the failures that an application answers with.
 #pragma once
 

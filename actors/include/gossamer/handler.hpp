@@ -372,11 +372,13 @@ template <class Handler>
 
 template <class Handler>
 handler_id socket::on(std::string_view name, Handler handler) const {
-  return detail::on(ref_, std::string(name), detail::make_handler(std::move(handler)), false);
+  return detail::on(ref_, std::string(name), detail::make_handler(std::move(handler)),
+                    /*once=*/false);
 }
 template <class Handler>
 handler_id socket::once(std::string_view name, Handler handler) const {
-  return detail::on(ref_, std::string(name), detail::make_handler(std::move(handler)), true);
+  return detail::on(ref_, std::string(name), detail::make_handler(std::move(handler)),
+                    /*once=*/true);
 }
 template <class Answer, class... Arguments, class Handler>
 handler_id socket::on(const typed_event<Answer, Arguments...>& contract, Handler handler) const {

@@ -1,14 +1,13 @@
 // A namespace: its middleware, its handlers, and all of its sockets.
 //
 // `nsp` is a cheap value for any thread, which names a namespace. Handlers registered here cost
-// nothing for each socket. If they are registered after `listen`, they reach each lane (a thread of
-// the server, see docs/threads.md) through its queue, and apply to events that arrive later. All
-// handlers except that of `map_errors` may be coroutines that return gossamer::task<>. Their
-// exceptions are logged.
+// nothing for each socket. If they are registered after `listen`, they reach each lane (event-loop
+// thread) through its queue, and apply to events that arrive later. All handlers except that of
+// `map_errors` may be coroutines that return gossamer::task<>. Their exceptions are logged.
 //
 // The value may outlive the namespace, which ends with its server or as an empty child of a parent
-// namespace. Operations then return `errc::server_stopped`, registrations do nothing, and counts
-// are 0.
+// namespace (a pattern for names of namespaces). Operations then return `errc::server_stopped`,
+// registrations do nothing, and counts are 0.
 #pragma once
 
 #include "gossamer/detail/operations.hpp"
@@ -145,23 +144,23 @@ class nsp : public detail::nsp_wide<nsp> {
   /// a room that is named after its id.
   template <class Handler>
   nsp& on_create_room(Handler handler) {
-    return on_room<false>(detail::room_change::created, std::move(handler));
+    return on_room</*WithId=*/false>(detail::room_change::created, std::move(handler));
   }
   /// Calls `handler(std::string_view room)` when a room loses its last member.
   template <class Handler>
   nsp& on_delete_room(Handler handler) {
-    return on_room<false>(detail::room_change::deleted, std::move(handler));
+    return on_room</*WithId=*/false>(detail::room_change::deleted, std::move(handler));
   }
   /// These two call `handler(std::string_view room, std::string_view id)` when a socket has joined
   /// or left a room. The second parameter may be a `gossamer::socket` instead.
   /// Runs on: the socket's lane.
   template <class Handler>
   nsp& on_join_room(Handler handler) {
-    return on_room<true>(detail::room_change::joined, std::move(handler));
+    return on_room</*WithId=*/true>(detail::room_change::joined, std::move(handler));
   }
   template <class Handler>
   nsp& on_leave_room(Handler handler) {
-    return on_room<true>(detail::room_change::left, std::move(handler));
+    return on_room</*WithId=*/true>(detail::room_change::left, std::move(handler));
   }
 
   /// Calls `handler(const socket_removal&, const std::vector<socket>&)` when a lane is about to

@@ -317,7 +317,9 @@ class remote_socket : public detail::emitter<remote_socket> {
  private:
   friend class detail::emitter<remote_socket>;
   [[nodiscard]] socket_operator sender() const { return socket_operator(snapshot_.ref, flags()); }
-  [[nodiscard]] detail::emit_flags flags() const { return {false, true, {}, snapshot_.foreign_id}; }
+  [[nodiscard]] detail::emit_flags flags() const {
+    return {/*is_volatile=*/false, /*compress=*/true, /*timeout=*/{}, snapshot_.foreign_id};
+  }
   detail::socket_snapshot snapshot_;
 };
 

@@ -1,5 +1,8 @@
 // Erases the C++ types from the states, hooks and handlers of entities.hpp, so that code without
 // templates can run every type of entity.
+//
+// An entity is the one actor of a key in the cluster. Its hooks are the application's functions
+// that load and save its state.
 #pragma once
 
 #include "gossamer/entity_options.hpp"
@@ -143,6 +146,7 @@ struct entity_answer<values<Ts...>> {
 };
 template <class T>
 struct entity_answer<outcome<T>> {
+  /// The first value says whether the outcome is a success.
   static args write(const outcome<T>& answer) {
     if (!answer) return make_args(false, answer.error().code, answer.error().message);
     if constexpr (std::is_void_v<T>) {

@@ -81,8 +81,8 @@ struct emit_flags {
   bool is_volatile = false;
   bool compress = true;
   std::optional<std::chrono::milliseconds> timeout;
-  /// The id of a target that belongs to a server behind Redis. Such an id may be any text, so it
-  /// does not fit into a `socket_ref`.
+  /// The id of a target that belongs to another Socket.IO server, reached through the Redis
+  /// adapter. Such an id may be any text, so it does not fit into a `socket_ref`.
   std::shared_ptr<const std::string> foreign_id{};
 };
 
@@ -114,7 +114,7 @@ struct socket_snapshot {
   std::vector<std::string> rooms;
   std::string data_json;  // The JSON text of `socket.data()`.
   gossamer::handshake handshake;
-  std::shared_ptr<const std::string> foreign_id{};  // Set for a socket of a server behind Redis.
+  std::shared_ptr<const std::string> foreign_id{};  // Set if the Redis adapter found the socket.
 };
 
 /// The result of `fetch_sockets`.

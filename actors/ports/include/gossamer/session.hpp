@@ -78,20 +78,21 @@ class handshake_info {
 /// Connection state recovery: a client that returns in time gets back its id, rooms and data, and
 /// the events that it missed. See docs/recovery.md.
 struct connection_state_recovery_options {
-  /// The longest time for which a client may be away, and for which an event is stored.
+  /// The longest time for which a client may stay disconnected, and for which an event is stored.
   std::chrono::milliseconds max_disconnection_duration{120'000};
   /// If true, a client that returns is accepted without asking the middleware again.
   bool skip_middlewares = true;
   /// The most bytes of stored events. An event counts once, however many threads and sessions need
   /// it.
   std::size_t bytes_max = std::size_t{64} << 20U;
-  /// The most clients that may be away at once. Each lane (server thread) has an equal share.
+  /// The most disconnected clients whose sessions are kept for recovery. Each lane (event-loop
+  /// thread) has an equal share.
   std::size_t sessions_max = 10'000;
   /// The most stored events of one client.
   std::size_t session_events_max = 10'000;
   /// If true, `sockets_leave`, `disconnect_sockets` and `close_connections` end the sessions of the
-  /// selected clients that are away, and `sockets_join` applies to them. If false, such clients
-  /// recover with their old rooms, as in Node.
+  /// selected clients that are kept for recovery, and `sockets_join` applies to them. If false,
+  /// such clients recover with their old rooms, as in Node.
   bool revoke_when_away = false;
 };
 

@@ -1,6 +1,9 @@
 // Reads C++ values from JSON text and writes them as JSON text, without a tree in between.
 //
 // json_codec.hpp says which types convert, and how.
+//
+// A binary value travels as an attachment, and a placeholder object stands for it in the text. A
+// mark is a run of tabs that carries what JSON cannot say, such as "this null was `undefined`".
 #pragma once
 
 #include "gossamer/args.hpp"

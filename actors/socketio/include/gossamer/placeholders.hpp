@@ -1,5 +1,7 @@
 // Finds the placeholders in JSON text. A placeholder, `{"_placeholder":true,"num":i}`, stands for
 // the binary attachment i of a packet.
+//
+// A mark is a pair of tabs after the name `_placeholder`. It says that the object is ordinary data.
 #pragma once
 
 #include <cstddef>
