@@ -1,3 +1,7 @@
+// Translates between the pub/sub messages of Socket.IO's Redis adapter and this node's cluster
+// messages, and matches responses to requests. A *passive* bridge only listens, for all namespaces.
+//
+// An *emitter* is a program that only publishes events to Redis.
 #include "gateway/redis/bridge.hpp"
 
 #include "gateway/redis/packed.hpp"
@@ -89,7 +93,8 @@ bridge::~bridge() {
 }
 
 void bridge::on_up() {
-  // The gap must be reported before `is_connected` lets sessions recover again.
+  // The gap (a possible loss of messages) must be reported before `is_connected` lets sessions
+  // recover again.
   if (counters_.has_tried) on_gap_(gap_cause::redis);
   if (counters_.has_tried) others_back_by_ = home_.now() + others_reconnect_in;
   counters_.on_replica = connection_.server().is_replica;
@@ -233,6 +238,7 @@ bool bridge::repeats_event(std::string_view channel_room,
          rooms.front() != std::string(number_prefix()).append(channel_room);
 }
 
+/// Delivers an event at a passive bridge, whose one pattern covers all namespaces.
 void bridge::hear_event_of_any_namespace(std::string_view channel, std::string_view payload) {
   auto event = read_event(payload, number_mark);
   if (!event) {
@@ -257,6 +263,7 @@ void bridge::hear_event_of_any_namespace(std::string_view channel, std::string_v
                 payload.size());
 }
 
+/// Delivers an event from the single channel `key#emitter`, which the oldest emitters use.
 void bridge::hear_old_event(std::string_view channel, std::string_view payload) {
   auto event = read_event(payload, number_prefix());
   if (!event) return report_malformed(channel, payload);
@@ -273,6 +280,8 @@ bool bridge::means_socket(std::string_view name) const {
   return namespace_as_socket_id_ || id->tag() == lanes_.tag();
 }
 
+/// Delivers an event, unless it is a copy, comes from this cluster, or is for a room without local
+/// members. An empty `source.nsp` means that the channel may name a socket instead of a namespace.
 void bridge::hear_event(const subscription& source, std::string_view channel,
                         std::string_view payload) {
   // The channel is `key#namespace#room#`, where the room may contain `#`.
@@ -342,6 +351,7 @@ void bridge::handled(const cluster::message_place& place) {
   unhandled_.erase(entry);
 }
 
+/// Delivers another server's command or request, and remembers a request until it is answered.
 void bridge::hear_request(const std::string& nsp, std::string_view payload) {
   auto parsed = read_request(payload, number_prefix());
   if (parsed.is_of_old_adapter) {
@@ -672,6 +682,7 @@ void bridge::ask(cluster::broadcast_ack query, acks_handler done) {
                });
 }
 
+/// Adds another server's response to the request that this node has sent.
 void bridge::hear_response(std::string_view payload) {
   auto incoming = read_response(payload);
   if (!incoming) return report_malformed("responses", payload);
@@ -694,15 +705,17 @@ void bridge::hear_response(std::string_view payload) {
     return report_finished();
   }
   const node_id sender{others.high, ++progress.answers};
-  cluster::message part = cluster::rooms_found{progress.id, 0, true, std::move(incoming->rooms)};
+  cluster::message part =
+      cluster::rooms_found{progress.id, /*part=*/0, /*last=*/true, std::move(incoming->rooms)};
   if (progress.counts_only) {
     part = cluster::socket_count{progress.id, incoming->sockets.size()};
   } else if (progress.type == request_type::fetch) {
-    part = cluster::sockets_found{progress.id, 0, true, std::move(incoming->sockets)};
+    part = cluster::sockets_found{progress.id, /*part=*/0, /*last=*/true,
+                                  std::move(incoming->sockets)};
   } else if (progress.type == request_type::server_emit) {
     part = cluster::server_answer{progress.id, incoming->json, incoming->attachments};
   }
-  requests_.answer(progress.id, sender, 0, true, std::move(part), payload.size());
+  requests_.answer(progress.id, sender, /*part=*/0, /*last=*/true, std::move(part), payload.size());
   report_finished();
 }
 

@@ -21,7 +21,9 @@
 // A *passive* bridge only receives events and commands, for all namespaces. It subscribes by
 // patterns, which no adapter counts, and publishes nothing but its heartbeats and barriers.
 //
-// Runs on: the service lane, except where marked.
+// An *emitter* is a program that only publishes events to Redis.
+//
+// Runs on: the service lane (event-loop thread), except where marked.
 // Limits: `held_max` bytes of messages that the lanes have not handled. Further events are dropped
 // and counted. So are messages over `message_max`, since reading a message takes up to 24 times its
 // size. At most `requests_max` requests wait in each direction, and `held_max` bytes of outgoing

@@ -1,3 +1,8 @@
+// Passes each call of the server both to the cluster's adapter (`inner_`) and to the *bridge*,
+// which talks to Redis. The bridge lives on one thread, so calls from other threads are queued for
+// it.
+//
+// The *service lane* is the thread without clients.
 #include "gateway/redis/bridged_adapter.hpp"
 
 #include <algorithm>
@@ -93,13 +98,15 @@ void bridged_adapter::post(command action, std::size_t bytes) {
   if (outcome == handoff::first) (void)service_->post([self = shared_from_this()] { self->run(); });
 }
 
-/// Gives the new namespaces and the queued actions to the bridge, on the service lane.
+/// Gives the new namespaces and the queued actions to the bridge, on the service lane (event-loop
+/// thread).
 void bridged_adapter::run() {
   // `open` calls this function again when it has made the bridge.
   if (is_open_ && bridge_ == nullptr) return;
   std::vector<command> commands;
   queue_.take(commands);
-  if (queue_.runs_again(false)) (void)service_->post([self = shared_from_this()] { self->run(); });
+  if (queue_.runs_again(/*has_rest=*/false))
+    (void)service_->post([self = shared_from_this()] { self->run(); });
   if (bridge_ == nullptr) return;  // The adapter is not open yet, or is closed.
   namespace_map new_namespaces;
   {

@@ -1,3 +1,7 @@
+// Maps the payloads of Socket.IO's Redis adapter to events, requests and responses, and back. The
+// readers are lenient, because each language and version of the emitters writes a different form.
+//
+// An *emitter* is a program that only publishes events to Redis.
 #include "gateway/redis/dialect.hpp"
 
 #include "actors/socketio/msgpack.hpp"
@@ -62,8 +66,9 @@ std::string json_text(std::string_view text) {
 }
 
 std::string selection_text(const cluster::selection& selection) {
-  return fmt::format(R"({{"rooms":{},"except":{}}})", list_of(selection.rooms, true),
-                     list_of(selection.except, true));
+  return fmt::format(R"({{"rooms":{},"except":{}}})",
+                     list_of(selection.rooms, /*as_numbers_too=*/true),
+                     list_of(selection.except, /*as_numbers_too=*/true));
 }
 
 cluster::found_socket socket_in(const packed_map& fields) {
@@ -184,7 +189,7 @@ std::string emitter_text(const cluster::event_image& image, const cluster::selec
 heard_request read_request(std::string_view payload, std::string_view number_prefix) {
   const packed document(payload);
   const packed_map fields(document.top());
-  if (fields.has("requestid")) return {{}, true};
+  if (fields.has("requestid")) return {{}, /*is_of_old_adapter=*/true};
   const auto type = fields.number("type");
   if (!type || *type < 0 || *type > static_cast<int>(request_type::broadcast)) return {};
   request decoded;
@@ -216,7 +221,7 @@ heard_request read_request(std::string_view payload, std::string_view number_pre
     decoded.event = std::move(*image);
     read_flags(opts.map("flags"), decoded.event, decoded.timeout);
   }
-  return {std::move(decoded), false};
+  return {std::move(decoded), /*is_of_old_adapter=*/false};
 }
 
 namespace {

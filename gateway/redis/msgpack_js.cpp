@@ -1,3 +1,4 @@
+// Rewrites the msgpack variant of socket.io-emitter 1, so that the usual parser can read it.
 #include "gateway/redis/msgpack_js.hpp"
 
 #include "runtime/base/limits.hpp"

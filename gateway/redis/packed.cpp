@@ -1,3 +1,6 @@
+// Parses messages from Redis with msgpack-cxx, and converts their values to JSON and back. JSON
+// input is first converted to msgpack, so that one parser serves all senders. *Packed* means in
+// msgpack.
 #include "gateway/redis/packed.hpp"
 
 #include "actors/socketio/json_text.hpp"

@@ -1,3 +1,5 @@
+// Chooses the Redis channel and payload for a node's message. Each payload has a *uid*, a sender id
+// with a MAC, so that the nodes of one cluster (a fleet) can skip each other's messages.
 #include "gateway/redis/writer.hpp"
 
 #include "gateway/redis/fleet_mac.hpp"

@@ -1,3 +1,5 @@
+// Reads and writes the file `peers`, by which a restarted node finds its cluster again. The file
+// also has the *epoch*, a number that must grow with each start of the node.
 #include "runtime/discovery/peer_store.hpp"
 
 #include "runtime/base/small_file.hpp"

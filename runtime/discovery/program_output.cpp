@@ -1,3 +1,5 @@
+// Runs an operator's program that lists the nodes of a cluster, and collects its output without
+// blocking the lane (event-loop thread).
 #include "runtime/discovery/program_output.hpp"
 
 #include "runtime/base/unique_fd.hpp"

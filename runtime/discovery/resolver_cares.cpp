@@ -1,3 +1,5 @@
+// Resolves DNS names and SRV records without blocking: a lane (event-loop thread) watches the
+// sockets of c-ares, and keeps its timeouts.
 #include "runtime/discovery/resolver_cares.hpp"
 
 #include <algorithm>
@@ -105,8 +107,8 @@ struct resolver_cares::callbacks {
       // RFC 2782: the target `.` means that there is no such service.
       if (host.empty() || host == "." || record->port == 0) continue;
       // Without a dot at the end, the search domains would be tried first.
-      lookup.requester->add(
-          {std::string(host) + (host.ends_with('.') ? "" : "."), record->port, false});
+      lookup.requester->add({std::string(host) + (host.ends_with('.') ? "" : "."), record->port,
+                             /*is_service=*/false});
     }
     ares_free_data(first);
     lookup.requester->on_answer(status, lookup.name);

@@ -1,3 +1,6 @@
+// Parses an operator's list of seeds, and words the errors so that they show the allowed forms.
+//
+// A *seed* is an address through which a node joins its cluster.
 #include "runtime/discovery/seed_source.hpp"
 
 #include "gossamer/ascii.hpp"
@@ -41,16 +44,17 @@ host_text split(std::string_view text) {
   if (text.starts_with('[')) {
     const auto end = text.find("]:");
     if (end != std::string_view::npos) {
-      return {std::string(text.substr(1, end - 1)), text.substr(end + 2), true};
+      return {std::string(text.substr(1, end - 1)), text.substr(end + 2), /*bracketed=*/true};
     }
-    if (text.ends_with(']')) return {std::string(text.substr(1, text.size() - 2)), {}, true};
+    if (text.ends_with(']'))
+      return {std::string(text.substr(1, text.size() - 2)), {}, /*bracketed=*/true};
   }
   // A text with more than one colon is an IPv6 address without a port.
   const auto colon = text.find(':');
   if (colon == std::string_view::npos || text.find(':', colon + 1) != std::string_view::npos) {
-    return {std::string(text), {}, false};
+    return {std::string(text), {}, /*bracketed=*/false};
   }
-  return {std::string(text.substr(0, colon)), text.substr(colon + 1), false};
+  return {std::string(text.substr(0, colon)), text.substr(colon + 1), /*bracketed=*/false};
 }
 
 /// Returns the port in `text`, the default port if there is no text, or 0 if the text is invalid.
@@ -90,7 +94,7 @@ checked<entry> parse_entry(std::string_view text) {
   if (text.starts_with(service_prefix)) {
     text.remove_prefix(service_prefix.size());
     if (!is_name(text)) return std::string_view("this is not the name of a service");
-    return entry(dns_name{std::string(text), 0, true});
+    return entry(dns_name{std::string(text), 0, /*is_service=*/true});
   }
   const host_text parts = split(text);
   const std::uint16_t port = port_of(parts.port);
@@ -102,7 +106,7 @@ checked<entry> parse_entry(std::string_view text) {
   if (parts.bracketed || !is_name(parts.host)) {
     return std::string_view("this is neither an address nor a name");
   }
-  return entry(dns_name{parts.host, port, false});
+  return entry(dns_name{parts.host, port, /*is_service=*/false});
 }
 
 std::string refusal_of(std::string_view text, std::string_view problem, bool in_list) {
@@ -161,7 +165,7 @@ std::string excerpt(std::string_view text) {
 boost::system::result<seed_source, bad_seed_source> parse_seed_source(std::string_view text) {
   text = trimmed(text);
   const auto refuse = [&](std::string_view problem) {
-    return bad_seed_source{refusal_of(text, problem, false)};
+    return bad_seed_source{refusal_of(text, problem, /*in_list=*/false)};
   };
   std::string_view rest = text;
   if (text.starts_with(file_prefix)) {
@@ -198,8 +202,8 @@ seed_list read_seeds(std::string_view content) {
       auto parsed = parse_entry(word);
       if (!parsed) {
         if (seeds.fault.empty()) {
-          seeds.fault =
-              fmt::format("line {}: {}", line_number, refusal_of(word, parsed.error(), true));
+          seeds.fault = fmt::format("line {}: {}", line_number,
+                                    refusal_of(word, parsed.error(), /*in_list=*/true));
         }
       } else if (auto* endpoint = std::get_if<address>(&*parsed)) {
         seeds.addresses.push_back(*endpoint);

@@ -1,3 +1,5 @@
+// Accepts connections in bounded batches. It *rests* (backs off) when fds or memory run out, and
+// can wait for other processes that share the listening socket, to spread the clients among them.
 #include "runtime/lanes/acceptor.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
-// Runs a CAF actor system on lanes (the server's threads, see lane.hpp), and stops it within a
-// deadline. The class makes the system, or uses the program's own:
+// Runs a CAF actor system on lanes (event-loop threads), and stops it within a deadline. The class
+// makes the system, or uses the program's own:
 //
 //     caf::actor_system_config config;         // or let actor_runtime own both
 //     gossamer::configure(config, options);

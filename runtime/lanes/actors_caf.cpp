@@ -1,3 +1,5 @@
+// Implements *lean* actors: CAF actors without a mailbox, whose messages go through the queue of
+// their lane (event-loop thread). So they keep their order with all other work for that lane.
 #include "runtime/lanes/actors_caf.hpp"
 
 #include "runtime/base/check.hpp"
@@ -123,7 +125,7 @@ void lean_actor::dispatch(caf::mailbox_element& message) {
     on_exit_message(std::move(content.get_mutable_as<caf::exit_msg>(0).reason));
   } else if (content.type_token() == caf::make_type_token<caf::down_msg>()) {
     on_down_message(content.get_mutable_as<caf::down_msg>(0));
-  } else if (!handle_system_message(message, context(), true)) {
+  } else if (!handle_system_message(message, context(), /*trap_exit=*/true)) {
     on_message(message);
   }
 }
@@ -147,7 +149,7 @@ void lean_actor::terminate(caf::error reason) {
 
 void lean_actor::finish(caf::error reason) {
   // The handle takes over the reference that `launch` has added.
-  const caf::strong_actor_ptr self_handle(ctrl(), false);
+  const caf::strong_actor_ptr self_handle(ctrl(), /*add_ref=*/false);
   setf(is_shutting_down_flag);
   unlink();
   home_->core().guarded([&] { on_exit(); });

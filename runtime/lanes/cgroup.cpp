@@ -1,3 +1,5 @@
+// Finds the process's CPU and memory limits in /proc and the cgroup file systems, so that the
+// default number of threads fits a container.
 #include "runtime/lanes/cgroup.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// Publishes the name of a thread's running handler through a sequence lock, so that a watchdog on
+// another thread can read it without ever blocking the writer.
 #include "runtime/lanes/current_handler.hpp"
 
 #include <algorithm>

@@ -1,5 +1,7 @@
-// Waits until no lane has any work left, so that a stop loses nothing that lanes post to each
-// other.
+// Waits until no lane (event-loop thread) has any work left, so that a stop loses nothing that
+// lanes post to each other.
+//
+// A *delivery* is a piece of work in a lane's queue.
 #pragma once
 
 #include "runtime/base/time.hpp"

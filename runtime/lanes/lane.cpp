@@ -1,3 +1,9 @@
+// The entry points of a lane (event-loop thread). Posting also decides here whether to wake the
+// receiving lane, and whether the sending lane must stop reading from its clients. The loop itself
+// is in lane_core.cpp.
+//
+// The *service lane* is the thread without clients. A *delivery* is a piece of work in a lane's
+// queue.
 #include "runtime/lanes/lane.hpp"
 
 #include "runtime/base/check.hpp"
@@ -98,7 +104,8 @@ post_result lane::post(std::unique_ptr<delivery> entry, post_kind kind) {
   return pushed.result;
 }
 
-// Posts to the service lane, but leaves its wake-up to the end of the calling lane's turn.
+// Posts to the service lane, but leaves its wake-up to the end of the calling lane's turn (one pass
+// of the event loop).
 post_result lane::post_asleep(std::unique_ptr<delivery> entry) {
   if (group_ == nullptr || current_group() != group_)
     return post(std::move(entry), post_kind::control);

@@ -1,3 +1,8 @@
+// The loop of a lane (event-loop thread). Each turn (one pass of the event loop) runs deliveries,
+// fd events, actor jobs, timers and flushes, with limits so that none starves the others.
+//
+// The *service lane* is the thread without clients. A *delivery* is a piece of work in a lane's
+// queue. A *paused* lane does not read from its clients, because it has filled a queue.
 #include "runtime/lanes/lane_core.hpp"
 
 namespace gossamer {
@@ -53,7 +58,7 @@ bool lane_core::turn_once() {
     return delivered.get() + jobs_run.get() + timers_fired.get() + flushes.get();
   };
   const auto before = work_done();
-  poll_fds(false);
+  poll_fds(/*waits=*/false);
   turn();
   const bool has_more = is_busy();
   activity.set_idle();

@@ -1,5 +1,8 @@
-// Starts and stops all lanes of a process (see lane.hpp): N lanes for clients, and one service lane
-// for the other work of the node. A *driven* lane has no thread; the caller of `poll` runs it.
+// Starts and stops all lanes (event-loop threads) of a process (see lane.hpp): N lanes for clients,
+// and one service lane for the other work of the node. A *driven* lane has no thread; the caller of
+// `poll` runs it. A *turn* is one pass of the event loop.
+//
+// A *delivery* is a piece of work in a lane's queue.
 //
 // Runs on: any thread. `start` and `stop` must not run on a lane.
 // Owns: the lanes and their threads.
@@ -66,8 +69,9 @@ class lane_group {
   /// True if the clients' lanes have no threads.
   [[nodiscard]] bool driven() const noexcept { return options_.drive != lane_drive::threads; }
   /// Runs the driven lanes on the calling thread until there is no work left, but begins no new
-  /// turn after `budget` (0: one turn). Returns true if there is work left. Do not call it in a
-  /// handler. If two threads call it, one waits. Does nothing after `stop`.
+  /// turn after `budget` (0: one turn). Returns true if there is work
+  /// left. Do not call it in a handler. If two threads call it, one waits. Does nothing after
+  /// `stop`.
   bool poll(duration budget);
   /// Returns an epoll fd that is readable when `poll` has work, including due timers, or -1 if no
   /// lane is polled. Wait for the fd, but do not read it.

@@ -1,4 +1,7 @@
-// The options of a `lane_group`: how many lanes (threads) it has, their limits, and who runs them.
+// The options of a `lane_group`: how many lanes (event-loop threads) it has, their limits, and who
+// runs them.
+//
+// The *service lane* is the thread without clients.
 #pragma once
 
 #include "gossamer/log.hpp"

@@ -1,4 +1,6 @@
-// Counters of one lane, as a snapshot.
+// Counters of one lane (event-loop thread), as a snapshot.
+//
+// A *delivery* is a piece of work in a lane's queue.
 #pragma once
 
 #include "runtime/base/time.hpp"

@@ -1,4 +1,5 @@
-// Tracks which handler a lane is running, and logs the handlers that are slow or throw.
+// Tracks which handler a lane (event-loop thread) is running, and logs the handlers that are slow
+// or throw.
 #include "runtime/base/check.hpp"
 #include "runtime/lanes/lane_core.hpp"
 
@@ -40,7 +41,8 @@ void lane_core::enter(std::string_view name) noexcept {
     auto& top = frames[depth];
     top = {handler_name(name), handler_clock(slow_handler)};
     activity.set(top.name);
-    // The lane is not marked as busy yet if the handler runs outside of a turn.
+    // The lane is not marked as busy yet if the handler runs outside of a turn (one pass of the
+    // event loop).
     if (!activity.busy()) activity.set_busy_since(top.since);
   }
   ++depth;

@@ -1,3 +1,6 @@
+// Waits for the fds of a lane (event-loop thread) with epoll. The set `clients_` has all fds. The
+// set `control_` lacks the clients' input, and is polled during backpressure. Both contain the set
+// `writers_`.
 #include "runtime/lanes/poller.hpp"
 
 #include "runtime/base/check.hpp"
@@ -102,7 +105,7 @@ poller::ready_events poller::poll(bool paused, std::span<epoll_event> buffer, bo
   }
   if (!writable) return {buffer.first(count), ready < half};
   const auto rest = buffer.subspan(count);
-  const std::size_t writers = wait_for_events(writers_, rest, false);
+  const std::size_t writers = wait_for_events(writers_, rest, /*waits=*/false);
   // Writers only learn that they can write. The end of a connection is reported to readers, or
   // found by the write.
   for (epoll_event& event : rest.first(writers)) event.events = EPOLLOUT;

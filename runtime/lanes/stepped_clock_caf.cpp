@@ -1,3 +1,4 @@
+// Makes CAF's `simple_actor_clock` safe for several threads, for tests that run in virtual time.
 #include "runtime/lanes/stepped_clock_caf.hpp"
 
 #include <utility>

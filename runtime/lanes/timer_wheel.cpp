@@ -1,3 +1,5 @@
+// A hierarchical timer wheel, so that the heartbeat timers of many clients are armed and cancelled
+// in constant time. A tick is 10 ms, and each level has 64 slots.
 #include "runtime/lanes/timer_wheel.hpp"
 
 #include "runtime/base/random.hpp"

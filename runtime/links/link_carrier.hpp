@@ -4,7 +4,7 @@
 // A link is a connection that has been authenticated. The caller gives it a number, which is never
 // used again. Frames of a link arrive in order, or the link closes.
 //
-// Runs on: the service lane, and so do the calls of `carrier_events`.
+// Runs on: the service lane (event-loop thread), and so do the calls of `carrier_events`.
 #pragma once
 
 #include "runtime/links/crypto/link_keys.hpp"

@@ -1,6 +1,9 @@
-// Packs what a node sends to a peer in one turn of its lane into one frame. The *parts* of a frame
-// are packets of the membership protocol, and batches of the cluster's messages.
-// `docs/internals/wire/links.md` describes the bytes.
+// Packs what a node sends to a peer in one turn (one pass of the event loop) of its lane
+// (event-loop thread) into one frame. The *parts* of a frame are packets of the membership
+// protocol, and batches of the cluster's messages. `docs/internals/wire/links.md` describes the
+// bytes.
+//
+// A *link* is the authenticated TCP connection between two nodes.
 //
 // Errors: `errc::malformed`.
 #pragma once
@@ -26,7 +29,7 @@ class frame_writer {
   void add_batch(const node_id& sender, const node_id& target, std::span<const bytes> batch);
   [[nodiscard]] std::size_t size_bytes() const { return frame_.size() - 1; }
   /// Returns the frame, and begins another. `lanes_turn` tells the peer that no lane of this node
-  /// is stalled, so that the node can serve clients.
+  /// is blocked by a handler, so that the node can serve clients.
   [[nodiscard]] std::string take(bool lanes_turn);
 
  private:

@@ -4,11 +4,13 @@
 //     link_listener -+-> link_attempt -> link_table -> link_carrier
 //     dial commands -+
 //
-// All that goes to one node in a turn travels as one frame, or as several if it is much.
-// Packets that wait for a link are sent when it opens. Batches are only sent over an open link,
-// since `cluster::exchange` sends them again.
+// All that goes to one node in a turn (one pass of the event loop) travels as one frame, or as
+// several if it is much. Packets that wait for a link are sent when it opens. Batches are only sent
+// over an open link, since `cluster::exchange` sends them again.
 //
-// Runs on: the service lane.
+// The *carrier* moves the frames of open links.
+//
+// Runs on: the service lane (event-loop thread).
 // Owns: attempts and waiting parts. The carrier owns the connections.
 // Limits: `attempts_max` unfinished handshakes; a new incoming handshake replaces the oldest. For a
 // node without a link, `packets_waiting_max` packets wait until a dial fails.
@@ -43,7 +45,7 @@ class link_events {
   /// `source` is the address that the sender advertises.
   virtual void on_packet(const membership::address& source, std::string_view packet) = 0;
   virtual void on_batch(const node_id& sender, const node_id& target, std::string_view batch) = 0;
-  /// A frame has arrived, and it says that no lane of its sender is stalled.
+  /// A frame has arrived, and it says that no lane of its sender is blocked by a handler.
   virtual void on_alive(const membership::address& source) = 0;
   virtual void on_opened(const membership::address& endpoint) = 0;
   virtual void on_broken(const membership::address& endpoint) = 0;
@@ -109,7 +111,7 @@ class node_links final : private net::link_listener::owner,
   /// Sends a batch, or drops it if there is no open link.
   void send_batch(const membership::address& endpoint, const node_id& sender, const node_id& target,
                   std::span<const bytes> batch);
-  /// Sets the flag in outgoing frames which says that no lane of this node is stalled.
+  /// Sets the flag in outgoing frames which says that no lane of this node is blocked by a handler.
   void set_lanes_turn(bool turn) { lanes_turn_ = turn; }
   /// Closes all links at once, and opens none until this is called with false.
   void cut(bool is_cut);

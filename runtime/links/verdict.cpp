@@ -1,3 +1,4 @@
+// Encodes and decodes the *verdict*, by which a node accepts or refuses another node's connection.
 #include "runtime/links/verdict.hpp"
 
 #include "runtime/base/wire.hpp"

@@ -1,3 +1,4 @@
+// Formats and hashes the addresses of members. IPv4 addresses are stored in their IPv6-mapped form.
 #include "runtime/membership/address.hpp"
 
 #include <algorithm>

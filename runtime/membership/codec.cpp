@@ -1,3 +1,5 @@
+// The wire format of SWIM's messages. The input comes from the network, so each length has a bound.
+// A `take_*` function reports bad input by failing its reader, which `decode` checks.
 #include "runtime/membership/codec.hpp"
 
 #include "runtime/base/wire.hpp"

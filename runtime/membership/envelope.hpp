@@ -7,6 +7,8 @@
 // another cluster from a wrong key. There is no protection against replay, because a replayed
 // datagram carries old incarnations, which have no effect.
 //
+// A member raises its *incarnation*, a counter, to refute a suspicion.
+//
 // Errors: `errc::not_an_envelope`, `other_cluster`, `not_encrypted`, `not_authentic`, `too_large`.
 #pragma once
 

@@ -1,3 +1,5 @@
+// Keeps the members in step with their indexes: by address, living or gone (dead or left), and the
+// *digest*, a hash of the living members by which two nodes compare their tables.
 #include "runtime/membership/member_table.hpp"
 
 #include "runtime/base/check.hpp"

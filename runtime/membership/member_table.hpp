@@ -5,6 +5,9 @@
 // process) that claimed it, even after that boot has gone, so that the node recognises rumours
 // about earlier boots.
 //
+// A *link* is the authenticated TCP connection between two nodes. A *rumour* is an update about a
+// member that nodes pass on. A member raises its *incarnation*, a counter, to refute a suspicion.
+//
 // Limits: `members_max` living members. `forget` limits the others by number and age.
 #pragma once
 

@@ -1,3 +1,5 @@
+// The timings of SWIM's failure detection, and Lifeguard's formulas that scale them with the size
+// of the cluster.
 #include "runtime/membership/profile.hpp"
 
 #include <algorithm>

@@ -1,5 +1,5 @@
 // The timing of the membership protocol: three profiles, and formulas that depend on N, the size of
-// the cluster. swim.hpp explains the terms.
+// the cluster.
 //
 // It differs from memberlist's defaults in these points:
 // - Rumours are repeated twice as often. Clusters of 3 to 5 otherwise fall silent before a
@@ -8,6 +8,10 @@
 // - The probe timeout leaves time for the nack of a relay in the same interval.
 // - Suspicions stop growing at 100 members.
 // - Syncs are three times as frequent, because most end after the exchange of digests.
+//
+// A *rumour* is an update about a member that nodes pass on. In a *sync*, two nodes compare their
+// lists of members. A *probe* is a ping that tests whether a member is alive. A *relay* is a member
+// that pings on another's behalf.
 #pragma once
 
 #include "runtime/base/time.hpp"

@@ -5,6 +5,9 @@
 // label. The tag is a short number in the ids that the node makes, by which other nodes find it.
 // Only the node itself raises its incarnation, so the record with the highest incarnation is the
 // newest.
+//
+// A *relay* is a member that pings on another's behalf. A member raises its *incarnation*, a
+// counter, to refute a suspicion.
 #pragma once
 
 #include "gossamer/ids.hpp"

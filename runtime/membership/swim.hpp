@@ -100,11 +100,11 @@ class swim {
   /// Call it when the link to `id` breaks. The next probe goes to that member, at once if possible,
   /// because its process may have ended. No more than every second probe is such a probe.
   [[nodiscard]] actions link_broken(time_point now, const node_id& id);
-  /// Call it with true when a lane of this node has been stalled for too long, and with false when
-  /// the lane runs again. An unwell node seems dead to the other members: it answers no pings,
-  /// refutes nothing and offers no syncs. It declares nobody dead either. Once it is well, it
-  /// refutes and returns. Cut the links of an unwell node, because bytes on a link prevent a
-  /// suspicion.
+  /// Call it with true when a lane (event-loop thread) of this node has been stalled for too long,
+  /// and with false when the lane runs again. An unwell node seems dead to the other members: it
+  /// answers no pings, refutes nothing and offers no syncs. It declares nobody dead either. Once it
+  /// is well, it refutes and returns. Cut the links of an unwell node, because bytes on a link
+  /// prevent a suspicion.
   [[nodiscard]] actions unwell(time_point now, bool is_unwell);
   /// Sets the addresses of the seeds, at any time. They replace the earlier ones.
   [[nodiscard]] actions seeds_resolved(time_point now, std::vector<address> seeds);

@@ -1,3 +1,10 @@
+// Spreads the knowledge of members: by rumours in datagrams, and by syncs, which repair what the
+// rumours have missed. Syncs also let a node join, and heal partitions. A *view* is a node's list
+// of members.
+//
+// A *boot* is one run of a node's process. A *seed* is an address through which a node joins its
+// cluster. A *rumour* is an update about a member that nodes pass on. In a *sync*, two nodes
+// compare their lists of members.
 #include "runtime/membership/codec.hpp"
 #include "runtime/membership/swim.hpp"
 
@@ -183,7 +190,7 @@ void swim::on(const sync_offer& offer, const arrival& origin, time_point now) {
     post_reliable(origin.source, version, sync_same{self_.id});
     set_joined();
   } else {
-    post_reliable(origin.source, version, whole_view(true, now));
+    post_reliable(origin.source, version, whole_view(/*wants_answer=*/true, now));
   }
 }
 
@@ -202,7 +209,8 @@ void swim::on(const sync_state& view, const arrival& origin, time_point now) {
   const member* sender = table_.find(view.source);
   if (sender == nullptr) return;
   set_joined();
-  if (view.wants_answer) post_reliable(origin.source, version_for(*sender), whole_view(false, now));
+  if (view.wants_answer)
+    post_reliable(origin.source, version_for(*sender), whole_view(/*wants_answer=*/false, now));
 }
 
 void swim::on(const sync_same& incoming, const arrival&, time_point) {

@@ -1,3 +1,5 @@
+// The system calls that open and bind a node's sockets, for IPv4 and IPv6 alike, and that find the
+// machine's own addresses.
 #include "runtime/net/ip_socket.hpp"
 
 #include "runtime/net/node_address.hpp"

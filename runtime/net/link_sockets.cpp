@@ -1,3 +1,5 @@
+// Accepts and opens the TCP connections between nodes without blocking, and hands each connected
+// socket to its owner for the handshake.
 #include "runtime/net/link_sockets.hpp"
 
 #include "runtime/net/ip_socket.hpp"

@@ -1,3 +1,5 @@
+// Checks the addresses in a node's options, and chooses the address that the node advertises, so
+// that a mistake fails at the start with a clear message.
 #include "runtime/net/node_address.hpp"
 
 #include "gossamer/ascii.hpp"
@@ -30,16 +32,17 @@ struct parts {
 parts split(std::string_view text) {
   const std::size_t colon = text.find(':');
   if (!text.starts_with('[')) {
-    if (colon == std::string_view::npos) return {text, std::nullopt, false};
-    if (text.find(':', colon + 1) != std::string_view::npos) return {text, std::nullopt, true};
-    return {text.substr(0, colon), text.substr(colon + 1), false};
+    if (colon == std::string_view::npos) return {text, std::nullopt, /*is_ipv6=*/false};
+    if (text.find(':', colon + 1) != std::string_view::npos)
+      return {text, std::nullopt, /*is_ipv6=*/true};
+    return {text.substr(0, colon), text.substr(colon + 1), /*is_ipv6=*/false};
   }
   const std::size_t end = text.find(']');
-  if (end == std::string_view::npos) return {"", std::nullopt, true};
+  if (end == std::string_view::npos) return {"", std::nullopt, /*is_ipv6=*/true};
   const std::string_view host = text.substr(1, end - 1);
   const std::string_view rest = text.substr(end + 1);
-  if (rest.empty()) return {host, std::nullopt, true};
-  return {rest[0] == ':' ? host : "", rest.substr(1), true};
+  if (rest.empty()) return {host, std::nullopt, /*is_ipv6=*/true};
+  return {rest[0] == ':' ? host : "", rest.substr(1), /*is_ipv6=*/true};
 }
 
 }  // namespace

@@ -1,3 +1,5 @@
+// Keeps two connections to the primary Redis server, one for subscriptions and one for commands.
+// Heartbeats and role checks detect a silent server or a failover, after which both connect again.
 #include "runtime/redis/connection.hpp"
 
 #include "runtime/base/random.hpp"
@@ -85,7 +87,8 @@ void connection::close() {
   commands_.reset();
   pending_bytes_ = 0;
   for (const pending_command& pending : std::exchange(pending_, {})) {
-    if (pending.purpose == pending_command::kind::publication) owner_.on_published(false);
+    if (pending.purpose == pending_command::kind::publication)
+      owner_.on_published(/*is_confirmed=*/false);
     if (pending.purpose == pending_command::kind::callers)
       pending.done({.error = "the connection to Redis broke"});
   }
@@ -231,7 +234,8 @@ void connection::publish(std::string_view channel, std::string_view payload) {
     early_.emplace_back(channel, payload);
     return;
   }
-  if (!is_up() || pending_bytes_ + size > unsent_max) return owner_.on_published(false);
+  if (!is_up() || pending_bytes_ + size > unsent_max)
+    return owner_.on_published(/*is_confirmed=*/false);
   send({"PUBLISH", channel, payload},
        {.purpose = pending_command::kind::publication, .size = size});
 }

@@ -1,3 +1,7 @@
+// A state machine that tries the sentinels and addresses of a URL until it is logged in to the
+// primary Redis server. It does no I/O: each function returns the next step for its caller.
+//
+// An *emitter* is a program that only publishes events to Redis.
 #include "runtime/redis/dialer.hpp"
 
 #include <algorithm>
@@ -207,7 +211,7 @@ dialer::step dialer::on_master_address(const reply& answer) {
   if (port == 0 || values[0].empty() || std::any_of(values[0].begin(), values[0].end(), is_blank)) {
     return broke({posix::no_such_device_or_address, "it does not know " + location_.master});
   }
-  return look_up({std::string(values[0]), port}, false);
+  return look_up({std::string(values[0]), port}, /*is_sentinel=*/false);
 }
 
 dialer::step dialer::ask_for_facts() {

@@ -1,3 +1,5 @@
+// Performs the DNS lookups and commands by which a `dialer` finds the primary Redis server, without
+// blocking the lane (event-loop thread).
 #include "runtime/redis/lane_dialer.hpp"
 
 #include "runtime/discovery/resolver_cares.hpp"
@@ -46,7 +48,8 @@ void lane_dialer::resolve(const std::string& name) {
   };
   constexpr std::uint16_t any_port = 1;
   resolver_ = std::make_unique<discovery::resolver_cares>(
-      home_, "", std::vector<discovery::dns_name>{{name, any_port, false}}, on_answer);
+      home_, /*servers=*/"",
+      std::vector<discovery::dns_name>{{name, any_port, /*is_service=*/false}}, on_answer);
 }
 
 void lane_dialer::on_timer(time_point) {

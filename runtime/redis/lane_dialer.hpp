@@ -1,5 +1,6 @@
-// Connects to the primary Redis server without blocking a lane. `dialer` decides on the steps, and
-// this class resolves the names, sends the commands and keeps the timeouts.
+// Connects to the primary Redis server without blocking a lane (event-loop thread). `dialer`
+// decides on the steps, and this class resolves the names, sends the commands and keeps the
+// timeouts.
 //
 // Runs on: its lane.
 #pragma once

@@ -1,3 +1,5 @@
+// Publishes to Redis with blocking calls, for programs that have no event loop. Without timers, it
+// checks for a failover just before it sends a message.
 #include "runtime/redis/publisher.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// Wraps hiredis's formatter and parser of RESP, the protocol of Redis, and flattens its replies
+// into lists of texts.
 #include "runtime/redis/resp_hiredis.hpp"
 
 #include "runtime/base/check.hpp"

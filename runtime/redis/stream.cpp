@@ -1,3 +1,5 @@
+// Moves commands and replies over one non-blocking socket to Redis, through TLS if the URL asks for
+// it. Its errors hint at a mix-up of the schemes `redis` and `rediss`.
 #include "runtime/redis/stream.hpp"
 
 #include "runtime/lanes/socket_address.hpp"

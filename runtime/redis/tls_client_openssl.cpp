@@ -1,3 +1,5 @@
+// Runs OpenSSL's TLS client over memory buffers for connections to Redis, and words its errors so
+// that an operator knows which setting to change.
 #include "runtime/redis/tls_client_openssl.hpp"
 
 #include "runtime/base/check.hpp"

@@ -1,3 +1,5 @@
+// Parses Redis URLs in the spellings of many client libraries, so that an existing URL works
+// unchanged.
 #include "runtime/redis/url.hpp"
 
 #include "gossamer/ascii.hpp"
@@ -155,7 +157,7 @@ std::optional<url> read_place(const scheme& form, std::string_view rest) {
   }
   if (form.is_path) {
     if (!rest.starts_with('/') || rest.size() < 2) return std::nullopt;
-    parsed.endpoints = {{std::string(rest), 0, true}};
+    parsed.endpoints = {{std::string(rest), 0, /*is_path=*/true}};
     return parsed;
   }
   auto hosts = rest.substr(0, rest.find_first_of("/#"));

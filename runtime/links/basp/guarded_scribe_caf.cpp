@@ -1,3 +1,8 @@
+// One TCP connection of BASP, with TLS and with limits on what a peer can make this node buffer. To
+// *cut* the connection is to shut it down at once.
+//
+// A *link* is the authenticated TCP connection between two nodes. BASP is CAF's protocol between
+// nodes.
 #include "runtime/links/basp/guarded_scribe_caf.hpp"
 
 #include <algorithm>
@@ -35,7 +40,7 @@ guarded_scribe::guarded_scribe(lane_multiplexer& network, int fd, guard_limits l
 
 void guarded_scribe::graceful_shutdown() {
   stream_.graceful_shutdown();
-  detach(&network_, false);
+  detach(&network_, /*invoke_disconnect_message=*/false);
 }
 
 std::string guarded_scribe::addr() const {

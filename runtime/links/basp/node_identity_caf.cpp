@@ -1,3 +1,7 @@
+// Configures CAF's networking module, the middleman. CAF's own node ids often collide between
+// containers, so they are replaced by random ids.
+//
+// The *service lane* is the thread without clients. BASP is CAF's protocol between nodes.
 #include "runtime/links/basp/node_identity_caf.hpp"
 
 #include "runtime/base/check.hpp"
@@ -17,7 +21,8 @@ namespace {
 
 /// A CAF module that gives the system a random node id. It does so after the middleman has computed
 /// an id, and before the middleman starts BASP, which copies the id. It also gives CAF's network
-/// loop to the service lane, and takes the loop back before the middleman stops.
+/// loop to the service lane (event-loop thread), and takes the loop back before the middleman
+/// stops.
 ///
 /// CAF initialises and starts modules in the order of their slots, and stops them in the reverse
 /// order. This module's slot follows the middleman's.
@@ -65,13 +70,13 @@ void configure(caf::actor_system_config& config) {
   // Messages are decoded on the thread that reads them, which saves a change of threads.
   config.set("middleman.workers", std::size_t{0});
   config.module_factories.push_back([](caf::actor_system& system) -> caf::actor_system::module* {
-    return new node_identity(system, true);
+    return new node_identity(system, /*has_middleman=*/true);
   });
 }
 
 void configure_identity(caf::actor_system_config& config) {
   config.module_factories.push_back([](caf::actor_system& system) -> caf::actor_system::module* {
-    return new node_identity(system, false);
+    return new node_identity(system, /*has_middleman=*/false);
   });
 }
 

@@ -1,7 +1,10 @@
 // Lets CAF's `stream_impl` read a link to another node through TLS, if the link has TLS. The policy
-// writes bytes unchanged, because `guarded_scribe` encrypts all messages of a turn together.
+// writes bytes unchanged, because `guarded_scribe` encrypts all messages of a turn (one pass of the
+// event loop) together.
 //
-// Runs on: the service lane.
+// A *link* is the authenticated TCP connection between two nodes.
+//
+// Runs on: the service lane (event-loop thread).
 #pragma once
 
 #include "runtime/links/crypto/tls_stream.hpp"

@@ -1,3 +1,5 @@
+// Builds XAES-256-GCM for gossip datagrams from OpenSSL's AES. Its nonces are long enough to be
+// random, so the nodes that share a key need no common counter.
 #include "runtime/links/crypto/aead_openssl.hpp"
 
 #include "runtime/base/check.hpp"

@@ -1,3 +1,5 @@
+// The bytes of the handshake with nodes of older releases, which have no TLS. A *greeting* offers a
+// public key and the ids of the sender's cluster keys, and the answer chooses one of those keys.
 #include "runtime/links/legacy/handshake_message.hpp"
 
 #include "runtime/base/wire.hpp"
