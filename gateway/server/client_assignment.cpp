@@ -1,3 +1,5 @@
+// Tells new clients which node to connect to, in a cluster without a load balancer. Each node
+// regularly reports its public URL, its number of sessions and its readiness to all other nodes.
 #include "gateway/server/client_assignment.hpp"
 
 #include "actors/socketio/image.hpp"
@@ -62,7 +64,8 @@ void client_assignment::report_load(bool withdraws) {
   (void)adapter->send(cluster::server_emit{std::move(image)}, cluster::priority::control);
 }
 
-// The reports come from a lane, so that a node whose first lane hangs is soon no longer named.
+// The reports come from a lane (event-loop thread), so that a node whose first lane hangs is soon
+// no longer named.
 void client_assignment::start_reports() {
   if (settings_.public_url.empty() || std::exchange(has_started_, true)) return;
   report_load();
@@ -71,6 +74,8 @@ void client_assignment::start_reports() {
       table_.lanes(), interval, [this] { report_load(); }, interval);
 }
 
+// Only this node and linked, living members are candidates. The view lists this node first and the
+// other members by name, and a name may occur more than once.
 std::optional<std::string> client_assignment::assign_url() {
   const auto view = cluster_.view();
   const auto is_reachable = [&](const std::string& name) {

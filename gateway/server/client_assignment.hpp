@@ -2,7 +2,8 @@
 // should connect to. It exchanges load reports with the other nodes and serves the route at
 // `options::assign_path`; `node_loads` makes the choice.
 //
-// Runs on: any thread. The reports of other nodes arrive on the service lane.
+// Runs on: any thread. The reports of other nodes arrive on the service lane (the thread that runs
+// the cluster).
 // Limits: a node without a `public_url` is never named, but it can name other nodes.
 // Errors: the route answers 503 if no node is ready. A malformed report is ignored.
 #pragma once
@@ -37,7 +38,7 @@ class client_assignment {
   /// nothing. Calls must not overlap.
   void start_reports();
   /// Reports that this node is not ready. All later reports say the same.
-  void withdraw() { report_load(true); }
+  void withdraw() { report_load(/*withdraws=*/true); }
   /// Returns the `public_url` of a ready node with few clients, or nothing if no node is ready.
   [[nodiscard]] std::optional<std::string> assign_url();
 

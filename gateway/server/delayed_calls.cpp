@@ -1,3 +1,5 @@
+// Runs the timers of `server::after` and `server::every`. A call belongs to one lane (event-loop
+// thread), which alone arms, runs and destroys it; other threads post their requests to that lane.
 #include "gateway/server/delayed_calls.hpp"
 
 #include "actors/table/callback_scope.hpp"
@@ -40,6 +42,7 @@ void delayed_call::drop() {
   holder_->waiting_.erase(self);
 }
 
+// Schedules the next repetition first, and then runs the function as a handler of the application.
 void delayed_call::on_timer(time_point now) {
   const auto self = shared_from_this();  // The function may cancel this call, which would free it.
   const auto action = action_;

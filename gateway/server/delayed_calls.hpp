@@ -1,5 +1,5 @@
-// Implements `server::after` and `server::every`: it calls functions on a lane (a thread of the
-// server) after a delay, and makes sure that none begins after the server has stopped.
+// Implements `server::after` and `server::every`: it calls functions on a lane (event-loop thread)
+// after a delay, and makes sure that none begins after the server has stopped.
 #pragma once
 
 #include "actors/table/callback_scope.hpp"

@@ -1,3 +1,5 @@
+// Reads options from the environment. Kubernetes and Docker's links inject variables for each
+// service, such as GOSSAMER_CLUSTER_PORT=tcp://10.0.0.7:7946, which must not be taken for options.
 #include "gateway/server/environment.hpp"
 
 #include "gossamer/ascii.hpp"

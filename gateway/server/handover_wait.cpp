@@ -1,3 +1,5 @@
+// Waits while the services of a stopping server, such as entities and histories, move their state
+// to other nodes. Each sign of progress extends the deadline, up to a maximum.
 #include "gateway/server/handover_wait.hpp"
 
 #include "runtime/base/timeouts.hpp"

@@ -1,3 +1,6 @@
+// Turns the calls of `history_room` into requests for the history driver, which keeps each room's
+// log of events in memory or in a store (a database). A position names an entry of that log. A
+// request is sent at once, and an `early_result` keeps its answer until the caller awaits it.
 #include "actors/history/history_driver.hpp"
 #include "actors/history/public_forms.hpp"
 #include "actors/socketio/image.hpp"
@@ -24,10 +27,12 @@ task<outcome<T>> refused_call(failure error) {
   co_return error;
 }
 
+// The hash is never 0, because 0 means that a request has no key or no digest.
 std::uint64_t nonzero_hash(std::string_view text) {
   return directory::siphash({}, text) | 1U;
 }
 
+// Parses a position that `history_room::check` has accepted.
 room_history::position checked_position(std::string_view text, std::string_view room) {
   return std::get<room_history::position>(room_history::read_position(text, room));
 }
@@ -159,6 +164,7 @@ task<outcome<history_receipt>> history_room::append(std::string_view event,
                               .is_deletion = is_deletion_});
 }
 
+// An appended entry without content clears the room's history.
 task<outcome<history_receipt>> history_room::forget() const {
   if (auto error = check()) return refused_call<history_receipt>(*error);
   return write_log(*driver_, {history_op::append, room_, {.id = key_hash_}});

@@ -1,3 +1,5 @@
+// Reads what systemd or `gossamer cluster` passes to a server process in its environment: options,
+// an inherited listening socket, and the socket for readiness notices.
 #include "gateway/server/launched.hpp"
 
 #include "gateway/server/environment.hpp"

@@ -1,4 +1,5 @@
-// Parses the addresses to listen on, as people write them in options. Pure.
+// Parses the addresses to listen on, as people write them in options. Pure (no I/O, clock or
+// thread).
 #pragma once
 
 #include <cstdint>

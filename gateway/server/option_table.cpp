@@ -1,3 +1,6 @@
+// Lists each server option once, with its allowed values and its help text. Validation, and the
+// program's flags and variables, are derived from this table. The parts of a server are its threads
+// and its HTTP, Engine.IO and Socket.IO layers, each with its own struct of options.
 #include "gateway/server/option_table.hpp"
 
 #include "gateway/http/percent.hpp"
@@ -424,6 +427,8 @@ std::optional<std::string> contradiction_in(const options& settings) {
   return std::nullopt;
 }
 
+// The accessor of a SHARED option is a generic lambda, which accepts each struct with a member of
+// that name. The accessor of an OWN option takes only a mutable `options`, so it is skipped.
 void copy_shared_options(const options& settings, part_options& output) {
   const auto to_part = [&](const auto& member, auto& part) {
     if constexpr (std::is_invocable_v<decltype(member), decltype(part)>) {

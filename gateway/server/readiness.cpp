@@ -1,3 +1,6 @@
+// Finds the reason why a server should get no new clients, for `/readyz` and the supervisor. A
+// starting node also waits for its replicas of shards (groups of keys that move together), but only
+// until it has been ready once.
 #include "gateway/server/readiness.hpp"
 
 #include "runtime/base/timeouts.hpp"
@@ -41,6 +44,7 @@ std::string readiness::own_obstacle() const {
   return {};
 }
 
+// Blocks until the node has joined its cluster, and the other nodes know of it.
 void readiness::await_others() const {
   constexpr milliseconds step{10};
   const auto is_joining = [this] {

@@ -1,3 +1,5 @@
+// Carries out `gossamer rebalance`. Each node sheds (closes) the requested number of clients, so
+// that they reconnect to emptier nodes, and reports how many clients it had.
 #include "gateway/server/rebalancer.hpp"
 
 #include "actors/socketio/image.hpp"
@@ -9,6 +11,7 @@ namespace {
 
 constexpr milliseconds answer_time{2000};
 
+// Collects the reports of the other nodes, with an entry for each node that has not answered.
 std::vector<control::node_clients> nodes_in(const cluster::request_outcome& outcome) {
   std::vector<control::node_clients> nodes;
   for (const auto& response : outcome.answers) {

@@ -1,3 +1,6 @@
+// Publishes events and commands on the Redis channels of @socket.io/redis-adapter, for programs
+// that are not servers. A `choice` is an emitter's immutable selection of receivers, with its
+// flags.
 #include "gossamer/redis_emitter.hpp"
 
 #include "actors/socketio/errc.hpp"

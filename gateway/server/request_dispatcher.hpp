@@ -15,12 +15,13 @@
 
 namespace gossamer::detail {
 
-/// Runs on: the connection's lane, so several lanes at once.
+/// Runs on: the connection's lane (event-loop thread), so several lanes at once.
 class request_dispatcher final : public http::route_table {
  public:
   explicit request_dispatcher(http::router& router) : router_(router) {}
 
-  /// Mounts an engine and its client files, which may be null. Call it before the server listens.
+  /// Mounts an Engine.IO server and its client files, which may be null. Call it before the server
+  /// listens.
   void add(std::shared_ptr<transport::engine> engine, std::shared_ptr<http::static_files> files) {
     mounted_.push_back({std::move(engine), std::move(files)});
   }

@@ -1,3 +1,5 @@
+// Implements `revocations` and `room_revocations` on a driver that replicates a list of keys to all
+// nodes. A key is a user, or a pair of a user and a room. `iat` is a token's time of issue.
 #include "gossamer/revocations.hpp"
 
 #include "actors/revocation/revocation_driver.hpp"
@@ -25,6 +27,8 @@ std::optional<failure> check_sizes(const char* kind_name, const revocation_keys&
                  fmt::format("the {} must have 1 to {} bytes", kind_name, bytes_max)};
 }
 
+// Sends the revocation before the task is awaited. An error or an empty list in `keys` becomes the
+// result at once.
 task<unconfirmed_nodes> begin_revoking(detail::revocation_driver& driver,
                                        outcome<revocation_keys> keys,
                                        revocations::wall_time until) {

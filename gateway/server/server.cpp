@@ -1,3 +1,6 @@
+// The constructors and general methods of `server`, which delegate to its parts. A method that may
+// race with a stop first enters the `gate`, a shared lock that fails once the parts are being
+// destroyed. A lane is an event-loop thread, and an engine is an Engine.IO server.
 #include "gossamer/server.hpp"
 
 #include "actors/entities/entity_driver.hpp"
@@ -53,6 +56,8 @@ server::server(std::unique_ptr<detail::runtime_side> side, options settings) {
   parts_ = std::make_shared<parts>(std::move(side), std::move(settings));
 }
 
+// Exposes the parts to gossamer's own code. After a stop, only lanes that belong to the program's
+// own actor system are left.
 detail::server_inside server::inside() {
   auto gate_lock = parts_->gate.enter();
   if (!gate_lock && !parts_->runtime->lanes_stay()) return {};
@@ -106,7 +111,7 @@ pending_call server::call_after(milliseconds delay, std::function<void()> action
 }
 
 task<> server::sleep(milliseconds time) {
-  co_await completion<>([&](const auto& done) { (void)call_after(time, done, false); });
+  co_await completion<>([&](const auto& done) { (void)call_after(time, done, /*repeats=*/false); });
 }
 
 // NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine keeps its arguments
@@ -123,8 +128,8 @@ task<> server::run_blocking(std::function<void()> work) {
   if (error) throw boost::system::system_error(error);
 }
 
-// This polls the queues. A notification would cost time in each turn of each lane, although full
-// queues are rare.
+// This polls the queues. A notification would cost time in each turn (one pass of the event loop)
+// of each lane, although full queues are rare.
 error_code server::wait_for_space(milliseconds timeout) const {
   for (const time_point started_at = clock::now();; std::this_thread::sleep_for(milliseconds(1))) {
     const auto gate_lock = parts_->gate.enter();

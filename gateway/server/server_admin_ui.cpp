@@ -16,7 +16,7 @@ constexpr std::size_t admin_request_bytes_max = 16'384;
 constexpr const char* hosted_admin_ui = "https://admin.socket.io";
 
 // True if a handshake may come from the Admin UI's own page. CORS covers neither WebSockets nor
-// JSONP, so without this check any page could try passwords from an admin's browser.
+// JSONP, so without a check of the origin any page could try passwords from an admin's browser.
 bool may_be_admin_page(const handshake_info& request) {
   if (request.query("j")) return false;
   const auto origin = request.header("origin");
@@ -85,12 +85,13 @@ error_code run_admin_command(const nsp& target, const admin_command& command) {
   switch (command.action) {
     case admin_action::join: return receivers.sockets_join(command.room);
     case admin_action::leave: return receivers.sockets_leave(command.room);
-    case admin_action::disconnect: return receivers.disconnect_sockets(false);
-    case admin_action::close: return receivers.disconnect_sockets(true);
+    case admin_action::disconnect: return receivers.disconnect_sockets(/*close=*/false);
+    case admin_action::close: return receivers.disconnect_sockets(/*close=*/true);
   }
   return errc::not_supported;
 }
 
+// Returns the function that runs an admin's command on the main server, as a delayed call.
 auto admin_command_runner(detail::server_core& table, detail::delayed_calls& calls,
                           const admin_ui_options& ui_options) {
   return [&table, &calls, execute = ui_options.execute](const admin_command& command) {

@@ -1,5 +1,7 @@
 // Gives access to a server's private parts, for polling, for the child process of the npm package,
 // and for the in-memory clients of gossamer::testing.
+//
+// The lanes are the server's event-loop threads, and the engine is its Engine.IO server.
 #pragma once
 
 #include "runtime/lanes/lane_group.hpp"
@@ -51,7 +53,8 @@ struct server_inside {
   std::function<void(milliseconds)> retire{};
   redis::bridged_adapter* redis_adapter = nullptr;  // It is also null without Redis.
   tracing::recorder* traces = nullptr;
-  /// Set these hooks before `open`, and before the node joins its cluster.
+  /// Set these callbacks for the control socket's commands before `open`, and before the node joins
+  /// its cluster.
   control::application_hooks* application = nullptr;
   /// Connects to Redis and opens the control socket, for a server that never calls `listen`.
   /// Runs on: a thread that is not a lane.

@@ -1,4 +1,5 @@
-// The methods of `server` that open its ports.
+// The methods of `server` that open its ports: those for clients, and the operators' port ("ops"),
+// which serves `/healthz` and `/metrics`. The first `listen` also joins the cluster and Redis.
 #include "gateway/http/fresh_tls.hpp"
 #include "gateway/server/server_parts.hpp"
 

@@ -1,3 +1,6 @@
+// Builds the parts of a server from its options, connects them, and destroys them after a stop. A
+// lane is an event-loop thread, an engine is an Engine.IO server, and a gap is a possible loss of
+// messages. A service, such as tracing, is a protocol between the servers of several nodes.
 #include "gateway/server/server_parts.hpp"
 
 #include "actors/entities/entity_driver.hpp"
@@ -195,6 +198,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options server_
     registry.open_store(settings, *metrics, [this] { detail::wake(wake_fd); });
 }
 
+// Returns what the commands of the control socket, such as `gossamer trace`, may ask this server.
 control::inventory server::parts::inventory() {
   auto commands = control::inventory_of(core.table(), runtime->lanes().size());
   commands.trace = [this](const tracing::trace_filter& filter) { return traces->poll(filter); };
@@ -210,7 +214,7 @@ void server::parts::open_single_control() {
     return std::vector<control::control_socket::server>{{commands, nullptr}};
   });
   single_control->listen(settings.cluster.control_dir, fmt::format("{}@{}", ::getpid(), ++count),
-                         false);
+                         /*is_replacement=*/false);
 }
 
 // The reporter tells of lost messages in delayed calls. These may use the engines, because delayed

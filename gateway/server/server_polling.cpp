@@ -11,7 +11,7 @@
 namespace gossamer {
 namespace {
 
-// Returns when an fd is readable, a signal arrives or the time is over.
+// Returns when an fd is readable, a signal arrives or the time is over. A negative fd is ignored.
 void wait_readable(int clients_fd, int wake_fd, std::optional<duration> timeout) {
   pollfd fds[] = {{clients_fd, POLLIN, 0}, {wake_fd, POLLIN, 0}};
   timespec limit{};

@@ -1,3 +1,4 @@
+// Counts the clients of this node and of the other nodes that share its listening socket.
 #include "gateway/server/shared_port.hpp"
 
 #include "gateway/server/living_members.hpp"
@@ -15,8 +16,8 @@ client_counts shared_port::count_clients() const {
   const auto view = cluster_.view();
   if (view == nullptr) return counts;
   counts.other_nodes = living_members(*view) - 1;
-  // Nodes that drain accept nobody, so their clients must not count.
-  const auto leaving_count = living_members(*view, true);
+  // Nodes that are stopping accept nobody, so their clients must not count.
+  const auto leaving_count = living_members(*view, /*only_leaving=*/true);
   if (const auto staying = staying_clients_.load(); staying != nullptr && leaving_count != 0) {
     counts.other_nodes -= std::min(counts.other_nodes, leaving_count);
     counts.remote_clients = *staying;

@@ -19,11 +19,11 @@ class shared_port {
   shared_port(const server_core& table, const cluster_side& cluster)
       : table_(table), cluster_(cluster) {}
 
-  /// Subscribes to the number of clients on the nodes that do not drain. Call it before the socket
-  /// accepts connections.
+  /// Subscribes to the number of clients on the nodes that are not stopping. Call it before the
+  /// socket accepts connections.
   void watch_staying_clients();
   /// Returns for how many timer ticks this node leaves the next connection to the other nodes.
-  /// Runs on: the service lane.
+  /// Runs on: the service lane (the thread that accepts connections).
   [[nodiscard]] unsigned ticks_for_others() { return share_.ticks_to_wait(clock::now()); }
   [[nodiscard]] client_counts count_clients() const;
 
@@ -31,7 +31,8 @@ class shared_port {
   const server_core& table_;
   const cluster_side& cluster_;
   fair_share share_{[this] { return count_clients(); }};
-  /// The number of clients on other nodes that do not drain. Null before `watch_staying_clients`.
+  /// The number of clients on other nodes that are not stopping. Null before
+  /// `watch_staying_clients`.
   std::atomic<cluster::adapter::count> staying_clients_;
 };
 

@@ -1,3 +1,5 @@
+// Installs one handler for SIGTERM and SIGINT, which makes all registered eventfds readable. The
+// previous handlers return when the last `signal_wake` is destroyed.
 #include "gateway/server/signal_wakes.hpp"
 
 #include <array>
@@ -34,6 +36,7 @@ handlers_before& saved_handlers() {
   return handlers;
 }
 
+// Ends the process as the signal would have done without a handler.
 [[noreturn]] void end_by(int signal_number) {
   sigset_t mask;
   sigemptyset(&mask);

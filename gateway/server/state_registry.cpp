@@ -1,3 +1,6 @@
+// Starts a server's services, which share state with other nodes: entities (one actor for each
+// key), presences, histories and revocations. A driver is the object that runs one service. At a
+// stop, the clients drain (are closed gradually), and the handover moves the state to other nodes.
 #include "gateway/server/state_registry.hpp"
 
 #include "actors/entities/entity_driver.hpp"
@@ -206,8 +209,9 @@ void state_registry::begin_handover() {
   for (const auto& service : services()) service->begin_leave();
 }
 
-// Entities, sessions and owned keys leave first, because the hooks of entities and key owners may
-// still use the other services. The services of sessions and keys are closed later, by the node.
+// Entities, sessions and owned keys leave first, because the application's callbacks for entities
+// and key owners may still use the other services. The services of sessions and keys are closed
+// later, by the node.
 state_registry::handover_report state_registry::finish_handover(milliseconds timeout) {
   service_list all_services = services();
   const auto entities_end = std::stable_partition(
@@ -235,6 +239,8 @@ state_registry::handover_report state_registry::finish_handover(milliseconds tim
   return {std::move(unsaved), wait.lost()};
 }
 
+// Saves and closes the entities that no other node has taken. Returns the types that were not fully
+// saved.
 std::vector<std::string> state_registry::save_entities(time_point until) {
   const auto types = entity_types();
   std::vector<std::future<void>> saved;

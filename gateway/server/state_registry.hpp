@@ -4,7 +4,8 @@
 //
 // Runs on: any thread, except where marked.
 // Owns: the drivers of these services, together with the program's handles.
-// Limits: 1024 entity types and 1024 presences. Neither can be added once the server drains.
+// Limits: 1024 entity types and 1024 presences. Neither can be added once the server drains (closes
+// its clients for a stop).
 #pragma once
 
 #include "actors/handlers/blocking_pool.hpp"
@@ -72,8 +73,8 @@ class state_registry {
                                                             history_options options,
                                                             ops::metrics& metrics);
   [[nodiscard]] std::vector<std::shared_ptr<entity_driver>> entity_types() const;
-  /// Returns the number of shards (groups of keys or rooms) whose copies the starting node still
-  /// waits for.
+  /// Returns the number of shards (groups of keys that move together) whose copies the starting
+  /// node still waits for.
   [[nodiscard]] std::size_t awaited_count() const;
 
   /// Takes no more sessions from other nodes, and begins to move the entities and histories away.
@@ -83,7 +84,7 @@ class state_registry {
     std::vector<std::string> lost;     // The state that only this node had, and that no node took.
   };
   /// Lets all services leave, and closes them. The entities that nobody has taken get at least
-  /// `timeout` to be saved. Runs on: a thread that is not a lane.
+  /// `timeout` to be saved. Runs on: a thread that is not a lane (event-loop thread).
   [[nodiscard]] handover_report finish_handover(milliseconds timeout);
 
  private:

@@ -1,3 +1,6 @@
+// The steps of `server::stop`. To drain is to close the clients gradually, and the handover moves
+// sessions and entities to other nodes. A lane is an event-loop thread. The forwarder passes
+// requests between the node that a client reaches and the node that has its session.
 #include "gateway/server/stop_sequence.hpp"
 
 #include "gateway/admin_ui/reporter.hpp"
@@ -117,8 +120,8 @@ void server::parts::stop_sequence::close_sessions() {
   }
 }
 
-// Closes the operators' ports. This comes after the clients have gone, so that operators can see
-// until then that the server drains.
+// Closes the ports for `/healthz`, `/metrics` and the Admin UI. This comes after the clients have
+// gone, so that operators can see until then that the server drains.
 void server::parts::stop_sequence::close_ops() {
   {
     const std::lock_guard lock(parts_.listening);
@@ -146,6 +149,8 @@ void server::parts::stop_sequence::leave_cluster(time_point until) {
   if (parts_.bridge != nullptr) parts_.bridge->close(clock::now() + timeouts::redis_flush());
 }
 
+// Ends the server's use of its lanes, and reports what is still running. The lanes themselves stay
+// if they belong to the program's own actor system.
 stop_report server::parts::stop_sequence::end_lanes(const std::vector<std::string>& unsaved) {
   const bool calls_ended = parts_.delayed->close(clock::now() + timeout_);
   const bool blocking_ended = parts_.blocking.close(clock::now() + timeout_);
@@ -167,7 +172,8 @@ stop_report server::parts::stop_sequence::end_lanes(const std::vector<std::strin
   leftover.handlers.insert(leftover.handlers.end(), unsaved.begin(), unsaved.end());
   // This frees the server's scope in the cluster, so that another server may take it.
   if (lanes_stay) parts_.cluster->disconnect();
-  stop_report report{false, 0, leftover.deliveries, leftover.actors, leftover.handlers};
+  stop_report report{/*clean=*/false, /*connections=*/0, leftover.deliveries, leftover.actors,
+                     leftover.handlers};
   if (parts_.gate.is_shut()) {
     report.clean = leftover.clean();
     return report;

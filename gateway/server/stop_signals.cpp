@@ -1,3 +1,4 @@
+// Remembers SIGTERM or SIGINT in an eventfd, which is never read and so stays readable.
 #include "gossamer/stop_signals.hpp"
 
 #include "gateway/server/signal_wakes.hpp"

@@ -1,3 +1,5 @@
+// Sends the server's state to its supervisor, systemd or `gossamer cluster`, as sd_notify
+// datagrams.
 #include "gateway/server/supervisor_notifier.hpp"
 
 #include "gateway/server/living_members.hpp"
@@ -34,6 +36,7 @@ ops::process_state supervisor_notifier::process_state() const {
   return state;
 }
 
+// `notices_` remembers what the supervisor has been told, so it changes only if the send succeeds.
 void supervisor_notifier::notify() {
   const std::lock_guard lock(mutex_);
   if (!has_started_) return;
@@ -51,7 +54,8 @@ void supervisor_notifier::start() {
   notify_again();
 }
 
-// The next notice comes from a lane, which shows the supervisor that this lane still runs.
+// The next notice comes from a lane (event-loop thread), which shows the supervisor that this lane
+// still runs.
 void supervisor_notifier::notify_again() {
   constexpr milliseconds unready_interval{50};
   constexpr milliseconds ready_interval{1000};

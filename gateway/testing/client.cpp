@@ -1,3 +1,6 @@
+// The Socket.IO client of the test kit. A `client_core` is one socket, and a `wire` is its
+// in-memory connection. After each action, `wire::run` lets the server react before the call
+// returns.
 #include "gateway/testing/client_core.hpp"
 
 #include <boost/json/parse.hpp>
@@ -80,6 +83,8 @@ void client_core::on_refusal(std::string_view payload) {
   refusal = connect_refusal{member(fields, "message"), data == nullptr ? nullptr : *data};
 }
 
+// Passes an event to the test's handler, or queues it. With connection state recovery (`pid_` is
+// set), the event's last argument is the offset from which a reconnect continues.
 void client_core::on_event(const socketio::packet& packet) {
   event incoming;
   incoming.name = packet.name();
@@ -219,14 +224,14 @@ void client::disconnect() {
 void client::close() {
   const auto wire = core_->connection();
   if (wire == nullptr) return;
-  wire->close(false, "io client disconnect");
+  wire->close(/*breaks=*/false, "io client disconnect");
   wire->run();
 }
 
 void client::drop() {
   const auto wire = core_->connection();
   if (wire == nullptr) return;
-  wire->close(true, "transport close");
+  wire->close(/*breaks=*/true, "transport close");
   wire->run();
 }
 
@@ -250,7 +255,7 @@ void connect_again(const std::shared_ptr<detail::client_core>& core,
   if (old_wire == nullptr) {
     new_wire->add(core);  // The old connection was destroyed together with its server.
   } else {
-    old_wire->close(true, "transport close");
+    old_wire->close(/*breaks=*/true, "transport close");
     for (const auto& socket : old_wire->sockets()) {
       if (!socket->has_left || socket == core) new_wire->add(socket);
     }

@@ -1,3 +1,6 @@
+// Replaces the sockets between the nodes of a test. Each node has an `endpoint` with an invented
+// address, and a message is a function posted to the receiver's service lane (the event loop that
+// runs its part of the cluster).
 #include "gateway/testing/memory_network.hpp"
 
 #include "runtime/lanes/manual_clock.hpp"
@@ -45,12 +48,14 @@ class memory_network::endpoint final : public node::node_network {
     post(address_, [](endpoint& self) { self.node_->catch_up(); });
   }
 
+  // Fills in the settings of a starting node, with all running nodes as the addresses to join.
   void complete(node::core_settings& settings) override {
     auto& config = settings.membership;
     name_ = config.name;
     config.endpoint = address_;
     config.wall_microseconds = wall_microseconds();
-    // A node that starts later must have a higher boot epoch, even if virtual time has stood still.
+    // A node that starts later must have a higher boot epoch (the number that orders starts), even
+    // if virtual time has stood still.
     config.epoch = config.wall_microseconds + network_->last_number_;
     for (const auto& [peer_address, peer] : network_->endpoints_)
       config.seeds.push_back(peer_address);
@@ -68,6 +73,7 @@ class memory_network::endpoint final : public node::node_network {
         std::chrono::duration_cast<std::chrono::microseconds>(wall_at_start + elapsed).count());
   }
   [[nodiscard]] bool read_datagrams() override { return true; }
+  // A link to a living member counts as open at once, because nothing needs to connect.
   void member_changed(const address& peer_address) override {
     if (node_->state().living_at(peer_address) == nullptr) return;
     post(address_, [peer_address](endpoint& self) {

@@ -1,3 +1,6 @@
+// The server's end of a test client's WebSocket. Frames wait in a queue until the session's lane
+// (event loop) flushes them. While the client does not read, they stay there, as with a full
+// socket.
 #include "gateway/testing/memory_websocket.hpp"
 
 #include <utility>
@@ -5,7 +8,7 @@
 namespace gossamer::testing::detail {
 
 memory_websocket::memory_websocket(connection_slot slot, std::size_t message_bytes_max)
-    : websocket_stream(message_bytes_max, false),
+    : websocket_stream(message_bytes_max, /*deflate=*/false),
       home_(slot.home()->shared_from_this()),
       slot_(std::move(slot)) {}
 

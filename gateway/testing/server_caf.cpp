@@ -1,4 +1,4 @@
-// The server for tests. The test's thread runs its lanes, in virtual time.
+// The server for tests. The test's thread runs its lanes (event loops), in virtual time.
 #include "actors/runtime_side.hpp"
 #include "actors/sending/room_actors_caf.hpp"
 #include "gateway/testing/client_core.hpp"
@@ -37,7 +37,8 @@ server::own_lanes server::lanes_for(const world& test_world, const options& sett
   lanes.slow_handler = settings.slow_handler;
   lanes.log = settings.log;
   return {test_world,
-          gossamer::detail::own_runtime(std::move(lanes), false, links::configure_identity),
+          gossamer::detail::own_runtime(std::move(lanes), /*with_links=*/false,
+                                        links::configure_identity),
           settings};
 }
 

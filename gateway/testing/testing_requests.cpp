@@ -67,10 +67,12 @@ pending_response server::start_request(std::string_view method, std::string_view
   if (lanes == nullptr) detail::fail("the server has stopped");
   pending_response pending;
   const auto home = lanes->at(0).shared_from_this();
-  // A route may answer on any thread, so the response is posted to the lane that the test runs.
+  // A route may answer on any thread, so the response is posted to the event loop that the test
+  // runs.
   const auto done = [home, slot = pending.answer_,
                      is_head = method == "HEAD"](http::response answer) {
-    if (is_head) answer = {answer.status, answer.close, false, answer.headers, {}, {}};
+    if (is_head)
+      answer = {answer.status, answer.close, /*compressible=*/false, answer.headers, {}, {}};
     (void)home->post([slot, answer = std::move(answer)]() mutable { *slot = std::move(answer); });
   };
   (void)home->post([routes = http(), request = request_of(method, target, options), done] {

@@ -23,7 +23,7 @@ class environment;
 /// The server at the other end of a connection.
 struct destination {
   const void* server = nullptr;
-  lane_group* lanes = nullptr;                     // Null after the lanes have ended.
+  lane_group* lanes = nullptr;                     // Null after the event loops have ended.
   transport::engine* engine = nullptr;             // Null after the server has ended.
   std::shared_ptr<const gossamer::parser> parser;  // Null means the default format.
 };

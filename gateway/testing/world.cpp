@@ -1,3 +1,5 @@
+// Runs the servers and clients of a test on one thread, in virtual time. A lane is one of a
+// server's event loops, and a turn is one pass of such a loop.
 #include "gateway/testing/environment.hpp"
 #include "gateway/testing/include/gossamer/testing.hpp"
 #include "gateway/testing/wire.hpp"
@@ -107,6 +109,7 @@ void environment::run() {
   fail("does not come to rest: something is due again and again at the same time");
 }
 
+// Jumps from one due timer to the next, so that each timer fires at its own time.
 void environment::advance(duration interval) {
   const auto until = clock_->now() + interval;
   run();

@@ -130,7 +130,7 @@ class cluster_handle {
   /// members. Use it to run a job on only one node of the cluster. The result has no name until
   /// this node has joined, while it waits for the former owner to let go, and after it has left.
   ///
-  /// When nodes lose each other, each side has an owner. So a store must refuse a `fence` that is
+  /// In a network partition, each side has an owner. So a database must refuse a `fence` that is
   /// lower than the highest it has seen for the key, and a new owner must raise the stored fence
   /// when it reads. The fence also grows while the owner stays, so ask for it before each write.
   [[nodiscard]] key_owner owner_of(std::string_view key) const;

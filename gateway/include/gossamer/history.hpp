@@ -32,7 +32,8 @@ class history_driver;
 }
 
 /// The history of one room. It is a cheap value for any thread, and may outlive the server. Methods
-/// marked *lane* work only in a callback of the socket that they take.
+/// marked *lane* work only in a callback of the socket that they take, on its lane (event-loop
+/// thread).
 ///
 /// A call begins at once, also if its task is dropped. The calls of one thread keep their order,
 /// but with a store a read may also see later publishes.
@@ -55,8 +56,9 @@ class history_room {
   /// `replay_since` get the deletion, while `last`, `before` and `replay_last` leave it out.
   [[nodiscard]] history_room deletes(std::string_view position) const;
 
-  /// Adds an entry, and ends when all copies or the store have it. Errors: too_large; key_reused
-  /// for a key of another entry; bad_arguments for an event that clients could not get.
+  /// Adds an entry, and ends when all nodes that hold the room, or the store, have it. Errors:
+  /// too_large; key_reused for a key of another entry; bad_arguments for an event that clients
+  /// could not get.
   template <class... Ts>
   [[nodiscard]] task<outcome<history_receipt>> publish(std::string_view event,
                                                        const Ts&... values) const {

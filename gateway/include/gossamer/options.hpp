@@ -1,6 +1,7 @@
 // The options of a server. Names and defaults are Socket.IO's, in snake_case.
 // docs/reference/options.md lists all options. A lane is one of the server's threads, and a turn is
-// one pass through its work; docs/internals/glossary.md has the other terms.
+// one pass of its event loop. The engine is the Engine.IO server, and a node is one server process
+// of a cluster.
 //
 // Errors: a bad value makes the constructor of `server` throw std::invalid_argument, which names
 // the option and what is allowed.
@@ -167,8 +168,9 @@ struct options {
   /// A client that joins no namespace in this time is disconnected. A client whose middleware does
   /// not decide in this time gets CONNECT_ERROR.
   std::chrono::milliseconds connect_timeout{45'000};
-  /// If true, a child namespace ends with its last socket, unless an actor or a handle holds one of
-  /// its rooms. A `gossamer::nsp` of it then does nothing.
+  /// If true, a child namespace (one that a client has created through a pattern) ends with its
+  /// last socket, unless an actor or a handle holds one of its rooms. A `gossamer::nsp` of it then
+  /// does nothing.
   bool cleanup_empty_child_namespaces = false;
   /// The most child namespaces. At the limit, children without sockets and rooms end, even without
   /// `cleanup_empty_child_namespaces`. If no child can end, a client that asks for a new namespace

@@ -145,7 +145,8 @@ class server : public detail::nsp_wide<server> {
   /// Returns the namespace with this name, and creates it if necessary. The leading `/` is
   /// optional.
   [[nodiscard]] nsp of(std::string_view name) const;
-  /// Returns a parent namespace for all names that match the whole pattern (ECMAScript).
+  /// Returns a parent namespace for all names that match the whole pattern (ECMAScript). A client
+  /// that asks for such a name gets a child namespace with the parent's handlers.
   /// Errors: throws std::regex_error.
   [[nodiscard]] nsp of_pattern(const std::string& pattern);
   /// Returns a parent namespace for all names that `accepts(name, handshake, answer)` answers with
@@ -211,7 +212,8 @@ class server : public detail::nsp_wide<server> {
   pending_call after(std::chrono::milliseconds delay, Function action) {
     static_assert(std::is_invocable_v<Function&>,
                   "gossamer: server.after calls a function without parameters");
-    return call_after(delay, detail::callback(sockets().ref(), "after", std::move(action)), false);
+    return call_after(delay, detail::callback(sockets().ref(), "after", std::move(action)),
+                      /*repeats=*/false);
   }
   /// Works like `after`, but repeats the call until it is cancelled or the server stops. The
   /// interval is at least 10 ms, and runs from one call's beginning to the next. Missed calls are
@@ -221,7 +223,7 @@ class server : public detail::nsp_wide<server> {
     static_assert(std::is_invocable_v<Function&>,
                   "gossamer: server.every calls a function without parameters");
     return call_after(interval, detail::callback(sockets().ref(), "every", std::move(action)),
-                      true);
+                      /*repeats=*/true);
   }
   /// `co_await io.sleep(1s)` continues a handler after this time, by the rules of `after`.
   [[nodiscard]] task<> sleep(std::chrono::milliseconds time);
@@ -251,7 +253,7 @@ class server : public detail::nsp_wide<server> {
 
   /// Returns the program's own routes and middleware, which see no requests of Socket.IO.
   [[nodiscard]] http::application& http();
-  /// Adds an engine middleware after those of the options, for requests that arrive from now on.
+  /// Adds an Engine.IO middleware after those of the options, for requests that arrive from now on.
   void use_engine(engine_middleware middleware);
   /// Serves plain Engine.IO at another path, with this server's Engine.IO options and middlewares,
   /// but without CORS. Call it before `listen`. `acceptor` must outlive this server.
@@ -298,9 +300,9 @@ class server : public detail::nsp_wide<server> {
   void add_metrics(std::shared_ptr<prometheus::Collectable> metrics);
   /// Returns the first address that the option `ops` or `listen_ops` has bound.
   [[nodiscard]] std::optional<bound_address> ops_address() const;
-  /// Serves Socket.IO's Admin UI at `/admin/` of the operators' address. With `options.listen`, the
-  /// UI gets its own address, which is returned. Call this once on each node, and not in a handler.
-  /// Include <gossamer/admin_ui.hpp>.
+  /// Serves Socket.IO's Admin UI at `/admin/` of the address for `/healthz` and `/metrics`. With
+  /// `options.listen`, the UI gets its own address, which is returned. Call this once on each node,
+  /// and not in a handler. Include <gossamer/admin_ui.hpp>.
   /// Errors: throws std::invalid_argument for a bad option, boost::system::system_error if it
   /// cannot listen, and std::logic_error for a second call or once the server stops.
   std::optional<bound_address> serve_admin_ui(const admin_ui_options& options);
