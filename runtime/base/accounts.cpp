@@ -1,3 +1,6 @@
+// Chooses the connections to evict when a shared resource runs out. An account is a user or a
+// client address, as a hash whose lowest bit is 1 for a user. A holding is what one connection or
+// session uses of the resource.
 #include "runtime/base/accounts.hpp"
 
 #include "runtime/base/siphash.hpp"

@@ -1,3 +1,5 @@
+// Encodes and decodes base64 in groups of three bytes. The decoder's table has the digits of both
+// the standard and the URL alphabet, and -1 for other characters.
 #include "runtime/base/base64.hpp"
 
 #include <array>

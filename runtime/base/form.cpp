@@ -1,3 +1,4 @@
+// Decodes percent escapes: leniently for forms and queries, and strictly in `percent_decoded`.
 #include "runtime/base/form.hpp"
 
 #include <cstddef>

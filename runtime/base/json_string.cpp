@@ -1,3 +1,5 @@
+// Escapes text as JSON.stringify does. Runs of plain ASCII are copied whole, and invalid UTF-8 is
+// replaced. WTF-8 is UTF-8 that also allows the unpaired surrogates of JavaScript's strings.
 #include "gossamer/json_string.hpp"
 
 #include "runtime/base/json_special.hpp"

@@ -1,3 +1,4 @@
+// Formats a log line, and escapes its control characters so that a client's text cannot add lines.
 #include "gossamer/log.hpp"
 
 #include <algorithm>

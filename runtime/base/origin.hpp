@@ -1,4 +1,5 @@
-// Tells whether a request comes from a page of the same host, by its fields Origin and Host. Pure.
+// Tells whether a request comes from a page of the same host, by its fields Origin and Host. Pure
+// (no I/O, clock or thread).
 #pragma once
 
 #include "gossamer/ascii.hpp"

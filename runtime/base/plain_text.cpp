@@ -1,3 +1,4 @@
+// Evens out the encodings and line ends of text files that people have saved on other systems.
 #include "runtime/base/plain_text.hpp"
 
 #include <locale>

@@ -1,3 +1,5 @@
+// The two random generators: the kernel's getrandom(2) with a buffer, and the repeatable
+// xoshiro256** for tests, whose state splitmix64 derives from the seed.
 #include "runtime/base/random.hpp"
 
 #include "runtime/base/check.hpp"

@@ -1,7 +1,7 @@
 // Matches rooms against the patterns in options and tokens. A pattern is a name, or a prefix with
 // `*` after it.
 //
-// Pure.
+// Pure (no I/O, clock or thread).
 #pragma once
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// Builds and frees reference-counted WebSocket frames (RFC 6455, 5.2). A frame may own a compressed
+// form of itself, which the first thread that needs it makes while other threads wait.
 #include "gossamer/shared_frame.hpp"
 
 #include "runtime/base/check.hpp"
@@ -56,6 +58,7 @@ shared_frame shared_frame::make(frame_kind kind, std::initializer_list<std::stri
   return frame;
 }
 
+// Returns true if this thread has won the right to make the compressed form.
 bool shared_frame::begin_smaller() const {
   while (true) {
     std::uint8_t stage = unmade;

@@ -1,3 +1,5 @@
+// SipHash-2-4, a keyed hash: two rounds for each word of 8 bytes, and four rounds at the end. The
+// names v0 to v3, k0 and k1 are those of the algorithm's paper.
 #include "runtime/base/siphash.hpp"
 
 #include <bit>

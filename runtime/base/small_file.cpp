@@ -1,3 +1,5 @@
+// Reads whole files within a size limit, and replaces a file atomically by writing a new file,
+// syncing it and renaming it.
 #include "runtime/base/small_file.hpp"
 
 #include "runtime/base/plain_text.hpp"
@@ -88,6 +90,7 @@ result<void> replace_file(const std::string& path, std::string_view content) {
   return {};
 }
 
+// Hashes a file's metadata, so that a caller can notice a change. A missing file gives 0.
 std::size_t file_stamp(const std::string& path) {
   struct stat status {};
   if (::stat(path.c_str(), &status) != 0) return 0;

@@ -82,9 +82,11 @@ static_assert(2 * transfer_step.ms + living_answer.ms <= fetch.ms,
 inline constexpr fixed relay_probe{500};
 /// A tunnel tries another relay after this time without an answer.
 inline constexpr fixed relay_answer{1'500};
-/// The services do without an unreachable member whose tunnel has been silent for this time.
+/// Services such as entities and histories go on without an unreachable member whose tunnel has
+/// been silent for this time.
 inline constexpr fixed relay_search{10'000};
-/// The wait of a starting node for the next progress in receiving its copies of shards.
+/// The wait of a starting node for the next progress in receiving its replicas of shards (groups of
+/// keys that move together).
 inline constexpr fixed copy_progress{15'000};
 /// The wait of a starting node for all of its copies.
 inline constexpr fixed all_copies{600'000};
@@ -95,15 +97,17 @@ static_assert(copy_progress.ms < start_extension.ms && start_extension.ms < all_
 
 // -- stops ----------------------------------------------------------------------------------------
 
-/// A handover that makes progress may take this time, or `handover_time` if that is longer. The
-/// stop timeouts in deploy/ cover this time, so it is never stretched.
+/// A handover (the move of a stopping node's state to other nodes) that makes progress may take
+/// this time, or `handover_time` if that is longer. The stop timeouts in deploy/ cover this time,
+/// so it is never stretched.
 inline constexpr milliseconds handover_max{120'000};
 /// The wait of a stopping node for its `on_owner_change` handlers, which a busy first lane delays.
 inline constexpr fixed owner_handlers{1'000};
 /// The time for a node to send its last messages, and to tell the other nodes that it leaves.
 inline constexpr fixed goodbye{8'000};
 inline constexpr fixed redis_flush{1'500};
-/// The time that the supervisor gives a stopping node on top of its drain and its handover.
+/// The time that the supervisor gives a stopping node on top of the times for closing its clients
+/// and for its handover.
 inline constexpr fixed leave_margin{15'000};
 static_assert(goodbye.ms + redis_flush.ms < leave_margin.ms,
               "the supervisor must not kill a node that stops in order");

@@ -1,3 +1,5 @@
+// Parses durations and sizes in options, such as `1.5h` or `64MiB`. It uses only integers, so that
+// a decimal fraction is either exact or refused.
 #include "runtime/base/units.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// Validates and repairs UTF-8. A fast path skips whole code points, and a slow path goes byte by
+// byte through a code point that is invalid or may continue in the next piece.
 #include "runtime/base/utf8.hpp"
 
 #include <cstddef>
@@ -93,14 +95,15 @@ struct step {
 
 step step_at(std::string_view text) {
   const auto byte = [text](std::size_t i) { return static_cast<std::uint8_t>(text[i]); };
-  if (byte(0) < 0x80) return {1, true};
+  if (byte(0) < 0x80) return {1, /*valid=*/true};
   const follow expected = follow_of(byte(0));
-  if (expected.count == 0) return {1, false};
-  if (text.size() < 2 || byte(1) < expected.low || byte(1) > expected.high) return {1, false};
+  if (expected.count == 0) return {1, /*valid=*/false};
+  if (text.size() < 2 || byte(1) < expected.low || byte(1) > expected.high)
+    return {1, /*valid=*/false};
   for (std::size_t i = 2; i <= expected.count; ++i) {
-    if (i == text.size() || !continues(byte(i))) return {i, false};
+    if (i == text.size() || !continues(byte(i))) return {i, /*valid=*/false};
   }
-  return {expected.count + std::size_t{1}, true};
+  return {expected.count + std::size_t{1}, /*valid=*/true};
 }
 
 }  // namespace
