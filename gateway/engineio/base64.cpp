@@ -1,3 +1,5 @@
+// Decodes the binary messages that polling clients send as base64, with or without padding and line
+// breaks.
 #include "gateway/engineio/base64.hpp"
 
 #include "gateway/engineio/errc.hpp"

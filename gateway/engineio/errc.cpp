@@ -1,3 +1,4 @@
+// Turns each reason to refuse a request into the status and body that Engine.IO clients expect.
 #include "gateway/engineio/errc.hpp"
 
 #include "gossamer/json_string.hpp"

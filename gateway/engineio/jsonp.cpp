@@ -1,3 +1,5 @@
+// Escapes and unescapes the payloads of JSONP polling, in which old browsers load answers as
+// scripts and post their packets in forms.
 #include "gateway/engineio/jsonp.hpp"
 
 #include "gateway/engineio/errc.hpp"

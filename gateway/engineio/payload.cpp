@@ -1,3 +1,5 @@
+// Splits the body of a POST into packets, and joins packets for the answer to a poll. Engine.IO
+// revision 4 separates packets with a byte, whereas revision 3 prefixes their lengths.
 #include "gateway/engineio/payload.hpp"
 
 #include "gateway/engineio/errc.hpp"
@@ -109,7 +111,7 @@ void payload_writer::add_text(std::string_view type, std::string_view data) {
       text_ += std::to_string(type.size() + utf16_size(data));
       text_ += ':';
       break;
-    case payload_form::binary: add_length(type.size() + data.size(), false); break;
+    case payload_form::binary: add_length(type.size() + data.size(), /*is_binary=*/false); break;
   }
   text_ += type;
   text_ += data;
@@ -127,7 +129,7 @@ void payload_writer::add_bytes(std::string_view data) {
       return append_base64(text_, data);
     case payload_form::binary: break;
   }
-  add_length(1 + data.size(), true);
+  add_length(1 + data.size(), /*is_binary=*/true);
   text_ += static_cast<char>(packet_type::message);
   text_ += data;
 }

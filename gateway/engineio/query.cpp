@@ -1,3 +1,5 @@
+// Splits and decodes the query of an Engine.IO request. Most queries have no escapes, so they are
+// compared without a copy.
 #include "gateway/engineio/query.hpp"
 
 #include "runtime/base/form.hpp"

@@ -1,3 +1,4 @@
+// Reads the Engine.IO parameters of a request, and does the checks that need no session.
 #include "gateway/engineio/request.hpp"
 
 #include "gateway/engineio/query.hpp"

@@ -1,3 +1,6 @@
+// The transitions of an Engine.IO session. Each returns *effects*, the I/O that the caller must do.
+// The *outbox* has the packets for the next poll (GET), and the *probe* is a WebSocket that the
+// client tests before it upgrades from polling.
 #include "gateway/engineio/session.hpp"
 
 #include "runtime/base/limits.hpp"
@@ -197,6 +200,7 @@ effects session::receive_on_probe(const packet& incoming, time_point now) {
   return actions;
 }
 
+// Completes the upgrade: the probe becomes the session's transport.
 effects session::adopt_probe() {
   effects actions;
   upgrade_ = upgrade::none;
@@ -230,6 +234,8 @@ effects session::websocket_lost(channel source, close_cause cause) {
   return actions;
 }
 
+// Gives up an upgrade that takes too long. After a successful probe, ends the waiting poll with a
+// noop, because the client upgrades only when it has no poll open.
 void session::tick_upgrade(effects& actions, time_point now) {
   if (upgrading() && now >= upgrade_until_) drop_probe(actions);
   if (upgrade_ != upgrade::probed || !poll_waiting_ || now < noop_at_) return;
@@ -282,6 +288,7 @@ effects session::abort(close_cause cause) {
   return actions;
 }
 
+// Ends the session, and refuses the request that has broken the protocol.
 effects session::abort_refusing(close_cause cause) {
   effects actions{effect::refuse_request};
   abort(actions, cause);

@@ -1,3 +1,5 @@
+// Counts the UTF-16 code units of UTF-8 text, eight bytes at a time. Clients of Engine.IO revision
+// 3 measure packets in these units.
 #include "gateway/engineio/utf16.hpp"
 
 #include <bit>

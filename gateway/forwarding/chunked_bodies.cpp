@@ -1,3 +1,6 @@
+// Sends large HTTP bodies between nodes in parts, and joins the parts again. A *stream* is the
+// number of a forwarded request. The receiver acknowledges each part with a *credit*, which lets
+// the sender continue.
 #include "gateway/forwarding/chunked_bodies.hpp"
 
 #include <algorithm>
@@ -27,6 +30,7 @@ std::vector<message> chunked_bodies::send(const node_id& target, message outgoin
   return ready;
 }
 
+// Takes the body out of the message, and queues it for `begin_bodies`.
 void chunked_bodies::add(const node_id& target, message outgoing, messages& ready) {
   body_key key{target};
   outgoing_body transfer;
@@ -45,6 +49,7 @@ void chunked_bodies::add(const node_id& target, message outgoing, messages& read
   if (leaving_.emplace(key, std::move(transfer)).second) queues_[target].waiting.push_back(key);
 }
 
+// Starts to send the queued bodies for `target`, as far as `begun_max` allows.
 void chunked_bodies::begin_bodies(const node_id& target, messages& ready) {
   body_queue& queue = queues_[target];
   while (!queue.waiting.empty()) {
@@ -59,6 +64,7 @@ void chunked_bodies::begin_bodies(const node_id& target, messages& ready) {
   if (queue.begun_bytes == 0) queues_.erase(target);
 }
 
+// Sends as many parts of a body as its window allows. The original message carries the last part.
 void chunked_bodies::next_parts(const body_key& key, messages& ready) {
   outgoing_body& transfer = leaving_.at(key);
   const auto add_parts = [&](auto& last) {
@@ -91,6 +97,7 @@ bool chunked_bodies::queue_behind_body(const node_id& target, forward_request& r
   return false;
 }
 
+// Forgets an outgoing body, and releases the requests that have waited behind it.
 void chunked_bodies::remove(const body_key& key, messages& ready) {
   auto entry = leaving_.extract(key);
   if (entry.empty()) return;
@@ -152,14 +159,16 @@ forward_credit chunked_bodies::on_part(const node_id& sender, const forward_data
 
 std::optional<std::string> chunked_bodies::complete(const node_id& sender,
                                                     const forward_request& last) {
-  return take({sender, last.stream, true}, last.body);
+  return take({sender, last.stream, /*to_session=*/true}, last.body);
 }
 
 std::optional<std::string> chunked_bodies::complete(const node_id& sender,
                                                     const forward_answer& last) {
-  return take({sender, last.stream, false}, last.body);
+  return take({sender, last.stream, /*to_session=*/false}, last.body);
 }
 
+// Removes the stored parts of an incoming body, and returns them joined with `last`. Returns
+// nothing if the body was too large.
 std::optional<std::string> chunked_bodies::take(const body_key& key, const bytes& last) {
   auto entry = arriving_.extract(key);
   if (entry.empty()) return std::string(last.view());
@@ -182,18 +191,18 @@ std::vector<message> chunked_bodies::forget_sent(const node_id& peer, std::uint6
     std::erase_if(transfer.later_requests,
                   [&](const auto& request) { return request.stream == stream; });
   }
-  (void)take({peer, stream, false}, {});
+  (void)take({peer, stream, /*to_session=*/false}, {});
   std::vector<message> ready;
-  remove({peer, stream, true}, ready);
+  remove({peer, stream, /*to_session=*/true}, ready);
   begin_bodies(peer, ready);
   return ready;
 }
 
 std::vector<message> chunked_bodies::forget_served(const node_id& peer, std::uint64_t stream) {
-  (void)take({peer, stream, true}, {});
+  (void)take({peer, stream, /*to_session=*/true}, {});
   std::vector<message> ready;
-  if (!leaving_.contains({peer, stream, false})) return ready;
-  remove({peer, stream, false}, ready);
+  if (!leaving_.contains({peer, stream, /*to_session=*/false})) return ready;
+  remove({peer, stream, /*to_session=*/false}, ready);
   begin_bodies(peer, ready);
   return ready;
 }

@@ -1,3 +1,6 @@
+// The wire format in which a node forwards a client's request to the node of its session. The
+// parameters take one byte each, and are followed by the *entrance*, a name for the checks that the
+// request has passed.
 #include "gateway/forwarding/forward_codec.hpp"
 
 #include <algorithm>

@@ -1,3 +1,6 @@
+// Carries the data of a WebSocket between the *front*, the node that has its connection, and the
+// node of its session. A *stream* is the number of such a relay, and a *credit* acknowledges bytes
+// for flow control.
 #include "gateway/forwarding/relayed_websockets.hpp"
 
 namespace gossamer::forwarding {
@@ -21,27 +24,30 @@ void channel_to_other_node::begin() {
   if (!early_data_.empty()) received(std::exchange(early_data_, {}));
   if (closed_) closed();
 }
+// Sends frames to the client, or aborts its connection if too many bytes wait already.
 void channel_to_other_node::give_to_client(const std::vector<shared_frame>& frames) {
   if (front->queued_bytes() <= queued_max_) return front->send(frames);
   counters->count(forward_refusal::too_large);
-  front->end(true);
+  front->end(/*at_once=*/true);
 }
 void channel_to_other_node::received(std::string data) {
-  if (begun_) return send_data(true, bytes(data));
+  if (begun_) return send_data(/*to_session=*/true, bytes(data));
   early_data_ += data;
 }
 void channel_to_other_node::sent(std::uint64_t total) {
   if (!begun_) return;
-  // The credit is sent in the next turn, so that the credit of all relays of a lane shares one
-  // batch.
-  (void)home.post(
-      [port = port, target = peer, credit = cluster::forward_credit{stream, engine, true, total}] {
-        port->send_to(target, credit);
-      });
+  // The credit is sent in the next turn (one pass of the event loop), so that the credit of all
+  // relays of a lane (event-loop thread) shares one batch.
+  (void)home.post([port = port, target = peer,
+                   credit = cluster::forward_credit{stream, engine, /*to_session=*/true, total}] {
+    port->send_to(target, credit);
+  });
 }
 void channel_to_other_node::closed() {
   closed_ = true;
-  if (begun_) port->send_to(peer, cluster::forward_close{stream, engine, true, true});
+  if (begun_)
+    port->send_to(peer,
+                  cluster::forward_close{stream, engine, /*to_session=*/true, /*at_once=*/true});
 }
 
 // -- at the session -------------------------------------------------------------------------------
@@ -70,7 +76,7 @@ void frames_for_node::flush(const relay_end& source) {
 }
 
 void channel_to_front_node::consumed(std::uint64_t total) {
-  port->send_to(peer, cluster::forward_credit{stream, engine, false, total});
+  port->send_to(peer, cluster::forward_credit{stream, engine, /*to_session=*/false, total});
 }
 void channel_to_front_node::send(std::vector<shared_frame> frames) {
   if (batcher_ != nullptr && relay_batch::takes(frames))
@@ -84,14 +90,14 @@ void channel_to_front_node::send(std::vector<shared_frame> frames) {
       const auto size = std::min(rest.size(), part_max - part.size());
       part.append(rest.data(), size);
       rest.remove_prefix(size);
-      if (part.size() == part_max) send_data(false, bytes(std::exchange(part, {})));
+      if (part.size() == part_max) send_data(/*to_session=*/false, bytes(std::exchange(part, {})));
     }
   }
-  if (!part.empty()) send_data(false, bytes(part));
+  if (!part.empty()) send_data(/*to_session=*/false, bytes(part));
 }
 void channel_to_front_node::end(bool at_once) {
   if (batcher_ != nullptr) batcher_->flush(*this);
-  port->send_to(peer, cluster::forward_close{stream, engine, false, at_once});
+  port->send_to(peer, cluster::forward_close{stream, engine, /*to_session=*/false, at_once});
 }
 
 // -- messages -------------------------------------------------------------------------------------
@@ -164,7 +170,7 @@ void relayed_websockets::receive(const node_id& sender, const cluster::forward_f
             if (frames) {
               channel->give_to_client(*frames);
             } else {
-              channel->front->end(true);
+              channel->front->end(/*at_once=*/true);
             }
           }
         },
@@ -184,8 +190,9 @@ std::shared_ptr<frames_for_node> relayed_websockets::frames_for(const node_id& f
 
 void relayed_websockets::close_connections(std::size_t count) {
   for (const auto& channel : fronts_.live_channels(count)) {
-    post_to_front(channel->home, channel, 0,
-                  [](channel_to_other_node& live_channel) { live_channel.front->end(false); });
+    post_to_front(channel->home, channel, 0, [](channel_to_other_node& live_channel) {
+      live_channel.front->end(/*at_once=*/false);
+    });
   }
 }
 
@@ -194,14 +201,16 @@ void relayed_websockets::lose(const node_id& peer_id) {
   received_.erase(peer_id);
   for (const auto stream : fronts_.streams_of(peer_id)) {
     // The close is not abrupt, so the client still gets the frames that have arrived.
-    receive(peer_id, cluster::forward_close{stream, {}, false, false});
+    receive(peer_id, cluster::forward_close{stream, {}, /*to_session=*/false, /*at_once=*/false});
   }
   for (const auto stream : websockets_.streams_of(peer_id)) {
     // The peer may be alive although messages were lost, so it is told to close its end.
     if (const auto channel = websockets_.find(peer_id, stream)) {
-      channel->port->send_to(peer_id, cluster::forward_close{stream, channel->engine, false, true});
+      channel->port->send_to(
+          peer_id,
+          cluster::forward_close{stream, channel->engine, /*to_session=*/false, /*at_once=*/true});
     }
-    receive(peer_id, cluster::forward_close{stream, {}, true, true});
+    receive(peer_id, cluster::forward_close{stream, {}, /*to_session=*/true, /*at_once=*/true});
   }
 }
 

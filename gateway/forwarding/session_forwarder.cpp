@@ -1,3 +1,7 @@
+// Forwards a client's requests and WebSockets to the *owner*, the node that has its session, so
+// that a load balancer needs no sticky sessions. An *engine* is an Engine.IO server, and a *stream*
+// is the number of a request, relay or lookup. A *tag* is the part of a session id that names its
+// node. Here a *shard* is a part of the state with its own mutex.
 #include "gateway/forwarding/session_forwarder.hpp"
 
 #include "gateway/forwarding/forward_codec.hpp"
@@ -31,14 +35,15 @@ const bytes* body_of(const cluster::message& message) {
   return nullptr;
 }
 
+// Makes a message that tells the owner what has become of an earlier request.
 cluster::forward_request message_about(std::uint64_t stream,
                                        const forwarded_requests::sent_request& request, kind type) {
   return {
       stream, request.engine, request.session, parameters_of(notice(request.session, type)), {}};
 }
 
-/// Calls `callback` when the lane has worked off its present queue, and has written the results:
-/// that happens at the end of a turn.
+/// Calls `callback` when the lane (event-loop thread) has worked off its present queue, and has
+/// written the results: that happens at the end of a turn (one pass of the event loop).
 template <class Call>
 void after_writes(lane& target_lane, Call callback) {
   (void)target_lane.post([callback = std::move(callback)](lane& current_lane) mutable {
@@ -65,7 +70,8 @@ void session_forwarder::close() {
     const std::lock_guard lock(each_shard.mutex);
     for (const auto& request : each_shard.requests.finish_all()) {
       port_->send_to(request.sender,
-                     cluster::forward_close{request.stream, request.engine, false, false});
+                     cluster::forward_close{request.stream, request.engine, /*to_session=*/false,
+                                            /*at_once=*/false});
     }
   }
 }
@@ -192,7 +198,8 @@ void session_forwarder::send_to_owner(const transport::engine& engine, std::opti
     shard& own_shard = shard_of(stream);
     if (!target) {
       if (!own_shard.requests.abort(stream)) return;
-      answer_client(message.engine, {forwarded_requests::key_of(unmarked(stream)), {}, true});
+      answer_client(message.engine,
+                    {forwarded_requests::key_of(unmarked(stream)), {}, /*is_unknown=*/true});
     } else if (own_shard.requests.set_owner(stream, *target)) {
       ++counters_of(*target)->requests;
       send(own_shard, *target, std::move(message), is_poll);
@@ -218,6 +225,7 @@ void session_forwarder::send_all(const node_id& target, std::vector<cluster::mes
   for (auto& message : ready) port_->send_to(target, std::move(message));
 }
 
+// Handles another node's answer, which is for a lookup or for a client's request.
 void session_forwarder::give_to_client(const node_id& sender,
                                        const cluster::forward_answer& message) {
   shard& own_shard = shard_of(message.stream);
@@ -276,7 +284,8 @@ void session_forwarder::on_server_stopped(const node_id& node, std::uint64_t str
   shard& own_shard = shard_of(stream);
   std::unique_lock lock(own_shard.mutex);
   if ((stream & lookup_bit) != 0)
-    return execute(own_shard, own_shard.lookup.on_answer(unmarked(stream), node, false));
+    return execute(own_shard,
+                   own_shard.lookup.on_answer(unmarked(stream), node, /*has_session=*/false));
   send_all(node, own_shard.bodies.forget_sent(node, stream));
   const auto request = own_shard.requests.take_answered(stream, node);
   lock.unlock();
@@ -304,6 +313,7 @@ void session_forwarder::check_timeouts_later() {
   });
 }
 
+// Runs each second while anything is open. Answers overdue requests with 504, and ends old lookups.
 void session_forwarder::check_timeouts() {
   const time_point now = lane::current()->now();
   will_check_timeouts_ = false;
@@ -352,7 +362,7 @@ void session_forwarder::join(const std::string& path, lane& home, http::connecti
                     channel->home, {.refusal = refusal, .sid = message.session.text()});
               }
               front_channel.front->send({transport::raw_refusal(refusal)});
-              front_channel.front->end(false);
+              front_channel.front->end(/*at_once=*/false);
             });
       });
 }
@@ -367,7 +377,7 @@ void session_forwarder::begin_relay(const std::shared_ptr<channel_to_other_node>
   channel->counters = counters_of(owner);
   // If the owner was lost before this relay was registered, `lost` could not end the relay.
   if (engine == nullptr || owner_of(*engine, message.session) != owner || is_stuck(owner))
-    return channel->front->end(true);
+    return channel->front->end(/*at_once=*/true);
   ++channel->counters->websockets;
   port_->send_to(owner, message);
   channel->begin();
@@ -426,6 +436,8 @@ void session_forwarder::receive_on_stream(const node_id& sender,
   send_all(sender, own_shard.bodies.on_credit(sender, message));
 }
 
+// Runs when a node, or messages between it and this node, are lost. Ends all streams with that
+// node.
 void session_forwarder::lost(const node_id& peer_id) {
   relays_.lose(peer_id);
   for (shard& each_shard : shards_) {
@@ -475,6 +487,7 @@ void session_forwarder::generated_id_changed(const std::string& engine, const se
   port_->session_changed(sessions_of(engine), id.text(), opened);
 }
 
+// Returns the session's node if it is known without asking other nodes.
 std::optional<node_id> session_forwarder::owner_of(const transport::engine& engine,
                                                    const session_id& id) {
   const session_lookup& lookup = shard_of(id).lookup;
@@ -517,6 +530,7 @@ void session_forwarder::look_up(shard& own_shard, std::uint64_t number) {
   look_up(own_shard, number, std::move(nodes));
 }
 
+// Continues a lookup with the nodes that may have a session whose id the program made.
 void session_forwarder::found(std::uint64_t number, std::vector<node_id> nodes) {
   shard& own_shard = shard_of(number);
   const std::lock_guard lock(own_shard.mutex);
@@ -582,6 +596,7 @@ void session_forwarder::serve(const node_id& sender, cluster::forward_request&& 
   post_to_session(message.engine, std::move(*request));
 }
 
+// Tells the sessions that `sender` has written the answers of these polls to their clients.
 void session_forwarder::serve_confirmations(const node_id& sender, std::string_view streams) {
   std::map<std::pair<lane*, engine_ptr>, std::vector<session_request>> by_lane;
   for (wire::reader reader(streams); reader.left() != 0 && !reader.failed();) {
@@ -615,8 +630,8 @@ void session_forwarder::serve_websocket(const node_id& sender,
     return count_refusal(sender, forward_refusal::malformed);
   const auto engine = find_engine(message.engine);
   if (engine == nullptr) {
-    return port_->send_to(sender,
-                          cluster::forward_close{message.stream, message.engine, false, true});
+    return port_->send_to(sender, cluster::forward_close{message.stream, message.engine,
+                                                         /*to_session=*/false, /*at_once=*/true});
   }
   lane& home = home_of(lanes_, *engine, message.session);
   const bool shares_frames = (message.stream & shared_frames_bit) != 0;

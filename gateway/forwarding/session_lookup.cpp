@@ -1,3 +1,5 @@
+// Tracks the questions to other nodes about which of them has a session, and caches the answers. A
+// lookup is needed if the session's id does not name exactly one node.
 #include "gateway/forwarding/session_lookup.hpp"
 
 #include <algorithm>
@@ -62,7 +64,7 @@ std::vector<session_lookup::outcome> session_lookup::lose(const node_id& peer_id
   std::vector<outcome> outcomes;
   outcomes.reserve(request_numbers.size());
   for (const auto request_number : request_numbers)
-    outcomes.push_back(on_answer(request_number, peer_id, false));
+    outcomes.push_back(on_answer(request_number, peer_id, /*has_session=*/false));
   return outcomes;
 }
 
@@ -74,6 +76,7 @@ std::vector<session_lookup::outcome> session_lookup::expire(time_point now) {
   return outcomes;
 }
 
+// Runs when none of the asked nodes has the session.
 session_lookup::outcome session_lookup::retry_or_end(lookup_iterator entry) {
   if (--entry->second.attempts_left > 0) return {.ask_again = entry->first};
   return end(entry, std::nullopt);

@@ -1,3 +1,5 @@
+// Sends a broadcast's frame to another node once, for all WebSockets that this node serves through
+// that node. Both nodes cache recent frames by id. A *stream* is the number of one WebSocket.
 #include "gateway/forwarding/shared_frames.hpp"
 
 #include <utility>
@@ -75,6 +77,8 @@ cluster::forward_frames relay_batch::take(sent_frames& sent_before) {
   return message;
 }
 
+// Returns the frame from the message or from the cache, or a null frame for an unknown id. The id 0
+// marks a frame that is not cached.
 shared_frame received_frames::resolve(const cluster::relayed_frame& frame) {
   if (frame.id != 0 && frame.content.empty()) {
     const auto entry = kept_frames_.find(frame.id);

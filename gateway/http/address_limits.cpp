@@ -1,3 +1,5 @@
+// Counts the connections, sessions and handshakes of each client address, so that one client cannot
+// use up the server. A `sessions_max_` of 0 turns the first two limits off.
 #include "gateway/http/address_limits.hpp"
 
 #include <algorithm>
@@ -63,6 +65,7 @@ void address_limits::close_session(const peer_address& address) {
   subtract(address, &counts::sessions);
 }
 
+// Counts a handshake against the address's rate. Returns false if the rate is used up.
 bool address_limits::spends_handshake(std::uint64_t key, time_point now) {
   auto& row = rates_[key % rates_.size()];
   auto entry = std::find_if(row.begin(), row.end(),

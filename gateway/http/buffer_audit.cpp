@@ -1,3 +1,6 @@
+// Measures the buffers of the *holders*, the connections and sessions, of one lane (event-loop
+// thread). Closes some holders if the server's total is over its bound. A holder is *stalled* if
+// its bytes have stopped moving.
 #include "gateway/http/buffer_audit.hpp"
 
 #include "runtime/base/limits.hpp"
@@ -6,6 +9,7 @@
 
 namespace gossamer::http {
 
+// Runs one audit, at the end of a turn (one pass of the event loop).
 void buffer_audit::flush() {
   const time_point now = home_.read_clock();
   growth_bytes_ = 0;

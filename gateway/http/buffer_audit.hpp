@@ -2,10 +2,11 @@
 //
 // A *holder* is a connection or a session. It registers when bytes stay in its buffers, so clients
 // that keep up cost nothing. The audit measures the registered holders about ten times a second,
-// and at the end of a turn in which they have grown much. A frame with several receivers counts
-// once. resource_ledger.hpp chooses the holders to close.
+// and at the end of a turn (one pass of the event loop) in which they have grown much. A frame with
+// several receivers counts once. resource_ledger.hpp chooses the holders to close, and prefers
+// *stalled* holders, whose bytes have stopped moving.
 //
-// Runs on: its lane.
+// Runs on: its lane (event-loop thread).
 #pragma once
 
 #include "gateway/http/resource_ledger.hpp"

@@ -1,3 +1,5 @@
+// The state machine for chunked request bodies. It is strict, so that a proxy and this server
+// cannot disagree about where a request ends.
 #include "gateway/http/chunk_decoder.hpp"
 
 #include "runtime/base/form.hpp"

@@ -1,3 +1,4 @@
+// Evaluates Accept-Encoding, and compresses the bodies of answers with zlib or brotli.
 #include "gateway/http/compression.hpp"
 
 #include "gossamer/ascii.hpp"

@@ -1,3 +1,4 @@
+// Evaluates the If-* and Range fields of a request for a file, for caches and resumed downloads.
 #include "gateway/http/conditions.hpp"
 
 #include <algorithm>

@@ -1,3 +1,7 @@
+// The socket I/O of a client's connection, driven by the epoll set of its lane (event-loop thread).
+// Writes are collected until the end of the turn (one pass of the event loop). A closing connection
+// first *flushes* its queue, and then *lingers*: it discards input until the client closes, so that
+// no reset destroys the last bytes. The TLS *backlog* is ciphertext that is not sent yet.
 #include "gateway/http/connection.hpp"
 
 #include "gateway/http/connection_registry.hpp"
@@ -47,7 +51,7 @@ connection::connection(connection_registry& owner, int fd, peer_address peer,
       account_(address_account(peer.bytes())) {}
 
 connection::~connection() {
-  if (state_ != state::closed) finish(errc::aborted, false);
+  if (state_ != state::closed) finish(errc::aborted, /*notify=*/false);
 }
 
 lane& connection::home() const {
@@ -64,12 +68,14 @@ void connection::proxied(const peer_address& client, bool secure, std::unique_pt
   account_ = address_account(client.bytes());
   secure_at_proxy_ = secure;
   tls_ = std::move(tls);
-  count_address(true);
+  count_address(/*is_new=*/true);
   if (rest.empty() || !open()) return;
   if (tls_ == nullptr) return deliver(rest);
   read_tls(rest);
 }
 
+// Counts the connection towards its address's limit, and aborts a new connection beyond that limit.
+// Trusted proxies are exempt.
 void connection::count_address(bool is_new) {
   const auto& options = owner_->options_;
   if (options.addresses == nullptr || options.proxies.has(peer_)) return;
@@ -176,8 +182,8 @@ detached_connection connection::detach() {
   detached.has_moved = true;
   if (has_unread_) detached.unread = owner_->take_unread(*this);
   detached.fd = unique_fd(std::exchange(fd_, -1));
-  finish(errc::closed_by_us, false);
-  owner_->ended(*this, {}, false);
+  finish(errc::closed_by_us, /*notify=*/false);
+  owner_->ended(*this, {}, /*notify=*/false);
   return detached;
 }
 
@@ -270,6 +276,7 @@ void connection::read_tls(std::span<char> ciphertext) {
   }
 }
 
+// Reads and discards input while the connection lingers.
 void connection::drain_some() {
   const auto buffer = home().read_buffer();
   const auto size = ::recv(fd_, buffer.data(), buffer.size(), 0);
@@ -306,6 +313,7 @@ void connection::write_some() {
   }
 }
 
+// Writes queued frames. Returns false if the connection has failed.
 bool connection::write_plain() {
   std::array<iovec, vectors_max> vectors;
   bool is_full = false;
@@ -328,6 +336,7 @@ bool connection::write_plain() {
   return true;
 }
 
+// Encrypts and writes queued frames. Returns false if the connection has failed.
 bool connection::write_tls() {
   std::array<iovec, vectors_max> vectors;
   set_blocked(false);
@@ -349,6 +358,7 @@ bool connection::write_tls() {
   return push_backlog();
 }
 
+// Writes the TLS backlog. Returns false if the connection has failed.
 bool connection::push_backlog() {
   const auto backlog = tls_->backlog();
   if (backlog.empty()) return true;
@@ -398,6 +408,7 @@ void connection::set_blocked(bool blocked) {
   update_interest();
 }
 
+// Tells epoll whether the connection now waits to read or to write.
 void connection::update_interest() {
   if (state_ == state::closed) return;
   const bool reads = (state_ == state::open && reading_) || state_ == state::lingering;
@@ -414,6 +425,8 @@ void connection::update_interest() {
   if (!outcome) finish(outcome.error());
 }
 
+// Ends the connection after a reset or an error. If the protocol wants the bytes that have already
+// arrived, only sending ends.
 void connection::on_peer_gone(error_code reason) {
   int received_bytes = 0;
   const bool has_rest =
@@ -426,6 +439,7 @@ void connection::on_peer_gone(error_code reason) {
   set_blocked(false);
 }
 
+// Closes the fd and frees the buffers. With `notify`, the protocol gets on_closed later.
 void connection::finish(error_code reason, bool notify) {
   state_ = state::closed;
   reading_ = blocked_ = false;
@@ -441,7 +455,7 @@ void connection::finish(error_code reason, bool notify) {
     home().forget(fd_, *this);
     ::close(std::exchange(fd_, -1));
   }
-  if (notify) owner_->ended(*this, reason, true);
+  if (notify) owner_->ended(*this, reason, /*notify=*/true);
 }
 
 std::size_t connection::tls_backlog_bytes() const {

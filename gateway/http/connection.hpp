@@ -1,6 +1,6 @@
 // Moves the bytes of a client's connection over TCP, TLS or a Unix stream socket. A `protocol`
-// interprets them. A *lane* is the thread of the connection, and a *turn* is one pass of its event
-// loop.
+// interprets them. A *lane* is the event-loop thread of the connection, and a *turn* is one pass of
+// its event loop.
 //
 // An idle connection has no buffers: it reads into the lane's buffer when epoll reports bytes, its
 // queue is empty, and the TLS filter keeps no buffers either. The lane's connection_registry
@@ -86,8 +86,8 @@ class connection final : public pollable, private timer, public flushable {
   /// nothing if not open().
   void send(const shared_frame& frame);
   [[nodiscard]] std::size_t queued_bytes() const { return queue_.bytes() + tls_backlog_bytes(); }
-  /// True if the kernel has not yet taken all bytes of earlier turns. Volatile frames are then
-  /// dropped.
+  /// True if the kernel has not yet taken all bytes of earlier turns. Volatile (droppable) events
+  /// are then dropped.
   [[nodiscard]] bool unsent_from_earlier_turn() const { return blocked_; }
   /// When the kernel last took a byte, or when something was last queued on an empty queue.
   [[nodiscard]] time_point last_progress() const { return last_progress_; }

@@ -1,3 +1,6 @@
+// While a server is full, closes the newest connections of the account (a user or an address) that
+// has most, so that other clients can connect. Each lane (event-loop thread) reports its
+// connections to a shared ledger, which chooses the victims.
 #include "gateway/http/connection_audit.hpp"
 
 #include "gateway/http/connection_registry.hpp"
@@ -14,6 +17,7 @@ void connection_audit::request() {
   (void)connections_.home().post([this](lane& current_lane) { on_timer(current_lane.now()); });
 }
 
+// Runs one round of the audit. The last round only withdraws this lane's report.
 void connection_audit::on_timer(time_point) {
   lane& home = connections_.home();
   const time_point began_at = home.read_clock();

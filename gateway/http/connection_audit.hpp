@@ -4,7 +4,8 @@
 // That account loses its newest connections. So if thousands of real clients share an address, the
 // connected clients stay, and the clients do not keep displacing each other.
 //
-// Runs on: its lane, except where marked. It does nothing while the server is not full.
+// Runs on: its lane (event-loop thread), except where marked. It does nothing while the server is
+// not full.
 #pragma once
 
 #include "gateway/http/resource_ledger.hpp"

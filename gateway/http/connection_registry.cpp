@@ -1,3 +1,5 @@
+// Owns the connections of one lane (event-loop thread). Destruction and callbacks that could
+// re-enter a connection wait until the end of the turn (one pass of the event loop).
 #include "gateway/http/connection_registry.hpp"
 
 #include "gateway/http/tls_filter.hpp"
@@ -20,7 +22,7 @@ connection_registry::~connection_registry() {
 
 void connection_registry::hang_up() noexcept {
   for (auto& client : std::exchange(connections_, {})) {
-    client->finish(errc::server_stopping, false);
+    client->finish(errc::server_stopping, /*notify=*/false);
     home_.remove_connection();
   }
 }
@@ -51,6 +53,7 @@ void connection_registry::flush() {
   report_ended();
 }
 
+// Keeps a replaced protocol until the end of the turn, because one of its functions may be running.
 void connection_registry::retire(std::unique_ptr<protocol> old_protocol) {
   if (old_protocol == nullptr) return;
   retired_.push_back(std::move(old_protocol));

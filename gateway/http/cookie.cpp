@@ -1,3 +1,4 @@
+// Writes `Set-Cookie` values in which neither the value nor an option can inject an attribute.
 #include "gateway/http/cookie.hpp"
 
 #include "gateway/http/percent.hpp"

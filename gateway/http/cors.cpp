@@ -1,3 +1,5 @@
+// Matches a request's origin against the program's policy, and builds the Access-Control fields as
+// the `cors` package for Node does.
 #include "gateway/http/cors.hpp"
 
 #include "gossamer/ascii.hpp"

@@ -1,3 +1,4 @@
+// The texts of HTTP's error codes, and the statuses of the requests that HTTP itself refuses.
 #include "gateway/http/errc.hpp"
 
 #include "runtime/base/error_category.hpp"

@@ -6,7 +6,7 @@
 // of one connection may be open at once (pipelining). Their answers are sent in the order of the
 // requests.
 //
-// Runs on: the connection's lane. The last pointer must be dropped there too.
+// Runs on: the connection's lane (event-loop thread). The last pointer must be dropped there too.
 // Owns: the request, until drop_request.
 #pragma once
 
@@ -71,8 +71,8 @@ class exchange {
 
   /// Takes the connection from HTTP. The caller sends the 101 and whatever else it likes, and then
   /// calls connection.become(). Bytes that came after the request go to the new protocol at the end
-  /// of the turn. Only for an open exchange with is_upgrade(). Returns nullptr if the client has
-  /// gone or earlier answers are still due.
+  /// of the turn (one pass of the event loop). Only for an open exchange with is_upgrade(). Returns
+  /// nullptr if the client has gone or earlier answers are still due.
   [[nodiscard]] connection* hijack();
   /// Like `hijack`, but for any complete request, whose answer the caller leaves to another server.
   [[nodiscard]] connection* release();

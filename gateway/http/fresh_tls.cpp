@@ -1,3 +1,5 @@
+// Reloads TLS certificates when their files change, so that a renewal needs no restart. A *stamp*
+// is a number that changes with its file.
 #include "gateway/http/fresh_tls.hpp"
 
 #include "gateway/http/tls.hpp"

@@ -1,3 +1,5 @@
+// Finds the end of a request head as its bytes arrive, and refuses invalid bytes before the head is
+// parsed.
 #include "gateway/http/head_scanner.hpp"
 
 #include "gossamer/ascii.hpp"

@@ -1,3 +1,4 @@
+// Edits and searches header fields in their wire form, one text of `Name: value` lines.
 #include "gossamer/http/header_fields.hpp"
 
 #include <algorithm>
@@ -150,6 +151,7 @@ std::size_t header_fields::count(std::string_view name) const {
   return field_count;
 }
 
+// Removes the first line from `rest`, and returns it as a field.
 header_fields::field header_fields::take(std::string_view& rest) {
   const auto end = rest.find("\r\n");
   const auto line = rest.substr(0, end);

@@ -1,3 +1,6 @@
+// Serves HTTP/1.1 on one connection, with pipelining. An *exchange* is a request as its handler has
+// it. Each complete request has a *slot*, where its answer waits for the earlier answers, and its
+// *place* is its position among the connection's requests.
 #include "gateway/http/http_protocol.hpp"
 
 #include "gateway/http/connection.hpp"
@@ -24,7 +27,7 @@ http_protocol::http_protocol(connection& client, lane_server& lane_part)
 }
 
 http_protocol::~http_protocol() {
-  abort_open(false);
+  abort_open(/*notify=*/false);
 }
 
 void http_protocol::on_bytes(std::span<char> data) {
@@ -80,6 +83,7 @@ bool http_protocol::skips_rest() {
   return true;
 }
 
+// Chooses the handler of a request whose head is complete, and begins its exchange.
 request_reader::progress http_protocol::on_head(std::string_view& data) {
   request& head = incoming_->reader.parsed();
   head.peer = connection_.peer();
@@ -135,6 +139,8 @@ void http_protocol::send_continue() {
   connection_.send(shared_frame::make(frame_kind::raw, {"HTTP/1.1 100 Continue\r\n\r\n"}));
 }
 
+// Dispatches a complete request. An upgrade first waits for all earlier answers, because it takes
+// over the connection.
 void http_protocol::on_complete() {
   incoming_->exchange->complete_ = true;
   if (incoming_->exchange->is_upgrade() && !slots_.empty()) {
@@ -144,6 +150,7 @@ void http_protocol::on_complete() {
   dispatch();
 }
 
+// Gives the complete request a slot, and calls its handler unless that has answered early.
 void http_protocol::dispatch() {
   const auto finished = std::move(incoming_);
   server_.count_request();
@@ -255,6 +262,8 @@ bool http_protocol::send_body(const body_source& source) {
   return false;
 }
 
+// Sends the piece of a body that `send_body` has asked for. No value means that the read has
+// failed.
 void http_protocol::on_piece(const std::optional<std::string>& piece) {
   if (!connection_.open()) return;
   if (!piece) {
@@ -286,12 +295,13 @@ void http_protocol::refuse(refusal reason) {
 }
 
 // Answers 500 for an exchange that was destroyed without an answer. If that happens on another
-// thread, the lanes have ended, and nothing can be sent.
+// thread, the lanes (event-loop threads) have ended, and nothing can be sent.
 void http_protocol::dropped(std::uint32_t place) {
   if (server_.home().is_current()) return answer(place, plain_response(500));
   slots_[place - first_place_].open_exchange = nullptr;
 }
 
+// Gives the connection to another protocol. Returns null if it is closed or owes other answers.
 connection* http_protocol::hijack(std::uint32_t place) {
   if (slots_.size() != 1 || place != first_place_ || !connection_.open()) return nullptr;
   slots_.clear();
@@ -309,6 +319,7 @@ void http_protocol::on_closed(error_code) {
   abort_open();
 }
 
+// The client has ended its side. Returns true if the connection stays open for the due answers.
 bool http_protocol::on_half_closed() {
   no_more_requests_ = true;
   const auto is_wanted = [](const slot& request_slot) {
@@ -386,6 +397,7 @@ void http_protocol::update_reading() {
   }
 }
 
+// Sets the connection's one timer to the timeout that applies in the current state.
 void http_protocol::update_timer() {
   const auto now = server_.home().now();
   const auto& options = server_.options();

@@ -1,3 +1,5 @@
+// Starts HTTP on the new connections of one lane (event-loop thread), and closes these connections
+// when the server stops.
 #include "gateway/http/lane_server.hpp"
 
 #include "gateway/http/http_protocol.hpp"
@@ -38,6 +40,7 @@ void lane_server::begin(detached_connection&& detached, std::unique_ptr<tls_filt
   if (stopping_) protocol.on_stopping();
 }
 
+// Starts a connection that sends a PROXY header before TLS and HTTP.
 void lane_server::begin_proxied(connection& client, std::unique_ptr<tls_filter> tls) {
   proxy_protocol::handlers handlers;
   handlers.make_next = [this, &client] { return std::make_unique<http_protocol>(client, *this); };
@@ -78,6 +81,7 @@ void lane_server::on_timer(time_point now) {
   stopped_if_empty();
 }
 
+// During a stop, reports the end if no connection is left, and otherwise checks again soon.
 void lane_server::stopped_if_empty() {
   if (connections_.count() != 0) return home().arm(*this, stop_check);
   if (on_stopped_) std::exchange(on_stopped_, {})();

@@ -1,4 +1,4 @@
-// The part of an HTTP server (server.hpp) that belongs to one lane, and so to one thread: its
+// The part of an HTTP server (server.hpp) that belongs to one lane (event-loop thread): its
 // connections, its counters and the cached text of the `Date` field.
 //
 // Runs on: its lane, except the counters.

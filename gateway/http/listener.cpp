@@ -1,3 +1,6 @@
+// Binds a server's ports, and hands each accepted connection to a lane (event-loop thread). When
+// the server is full, an *audit* closes connections of the account (a user or an address) that has
+// most.
 #include "gateway/http/listener.hpp"
 
 #include "gateway/http/descriptor_share.hpp"
@@ -29,6 +32,8 @@ void set_flag(int fd, int level, int name, int value) {
   static_cast<void>(::setsockopt(fd, level, name, &value, sizeof value));
 }
 
+// Returns how many connections fit both the limit of open files and `connections_max`, where 0
+// means no limit.
 std::size_t connection_capacity(std::size_t connections_max) {
   rlimit files{RLIM_INFINITY, RLIM_INFINITY};
   static_cast<void>(::getrlimit(RLIMIT_NOFILE, &files));
@@ -53,6 +58,7 @@ bool is_missing(const error_code& error) {
          (error.value() == EAFNOSUPPORT || error.value() == EADDRNOTAVAIL);
 }
 
+// Binds one address. On a machine without IPv6, `0.0.0.0` replaces `::`.
 result<bound_listener> bind_one(server& owner, lane& home, const socket_address& address,
                                 const listen_options& settings) {
   bound_listener binding{std::make_unique<listener>(owner, home, settings.tls), {}};
@@ -237,6 +243,7 @@ void listener::on_accepted(unique_fd connection, const socket_address& peer) {
   hand_out(std::move(accepted));
 }
 
+// Runs when accept() fails for lack of descriptors or memory.
 void listener::on_exhausted() {
   owner_.per_lane_.front()->count_accept_pause();
   // Other files have taken the spare descriptors, so the audit aims for fewer connections than are
@@ -246,6 +253,8 @@ void listener::on_exhausted() {
   owner_.audit_connections(std::min(capacity_, kept_count));
 }
 
+// Passes a connection to a lane. A full server refuses it, unless the audit will close a connection
+// of another account instead.
 void listener::hand_out(detached_connection&& accepted) {
   const std::size_t count_max = owner_.options().connections_max;
   const std::size_t open_count = owner_.connection_count();

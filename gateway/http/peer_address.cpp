@@ -1,3 +1,4 @@
+// Converts socket addresses to the compact form that each connection stores, and that form to text.
 #include "gossamer/http/peer_address.hpp"
 
 #include <algorithm>

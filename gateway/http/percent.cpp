@@ -1,3 +1,4 @@
+// Percent-encodes and decodes the parts of URLs, and normalizes the spelling of paths for routing.
 #include "gateway/http/percent.hpp"
 
 #include "gossamer/ascii.hpp"
@@ -43,6 +44,7 @@ std::string encoded_unless(std::string_view text, bool (*is_kept)(char)) {
   return output;
 }
 
+// Consumes `query` up to the next parameter of that name, and returns its decoded value.
 std::optional<std::string> take_parameter(std::string_view& query, std::string_view name) {
   while (!query.empty()) {
     const auto end = query.find('&');

@@ -1,3 +1,5 @@
+// Parses the PROXY header, in which a load balancer names the real client of a connection. An empty
+// `proxy_header{}` means that the header is invalid.
 #include "gateway/http/proxy_header.hpp"
 
 #include "gateway/http/trusted_proxies.hpp"

@@ -1,3 +1,5 @@
+// Collects the PROXY header at the start of a connection, sets the client's address from it, and
+// passes the remaining bytes to the next protocol.
 #include "gateway/http/proxy_protocol.hpp"
 
 #include "gateway/http/connection.hpp"

@@ -1,3 +1,4 @@
+// Converts the names of HTTP methods, and splits a request's target into path and query.
 #include "gossamer/http/request.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// Assembles one HTTP request from pieces of input. It stops after the head, so that the caller can
+// choose a limit for the body.
 #include "gateway/http/request_reader.hpp"
 
 #include "runtime/base/release_memory.hpp"

@@ -1,6 +1,7 @@
-// Adds up how much of one resource, buffers or connections, the clients of all lanes hold, and
-// chooses whom to close when it runs out. A *holder* is a connection or a session, and its
-// *holding* is the amount that its lane has last reported for it.
+// Adds up how much of one resource, buffers or connections, the clients of all lanes (event-loop
+// threads) hold, and chooses whom to close when it runs out. A *holder* is a connection or a
+// session, and its *holding* is the amount that its lane has last reported for it. A holder is
+// *stalled* if it makes no progress.
 //
 // Every lane applies the same rule to the same reports, and evicts only its own holders. So no lane
 // waits for another, and one lane may use all of the resource.

@@ -1,3 +1,5 @@
+// Encodes HTTP answers. A body that is shared or read in pieces stays apart from the head, so that
+// it is not copied.
 #include "gossamer/http/response.hpp"
 
 #include <array>

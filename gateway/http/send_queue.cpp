@@ -1,3 +1,5 @@
+// The queue of a connection's unsent frames. Two frames fit inline, and further frames go into
+// pooled chunks, so that most connections never allocate.
 #include "gateway/http/send_queue.hpp"
 
 #include "runtime/base/check.hpp"

@@ -1,5 +1,5 @@
-// An HTTP server that spreads its connections over all lanes (threads). It has the listeners, the
-// limits and the counters.
+// An HTTP server that spreads its connections over all lanes (event-loop threads). It has the
+// listeners, the limits and the counters.
 //
 // Stop: stop_listening() accepts no more connections. close_connections() lets answers under way
 // finish, then closes; it returns at once and calls back. Before the destructor runs, the lanes
@@ -40,8 +40,8 @@ class server {
   server& operator=(const server&) = delete;
   ~server();
 
-  /// Binds and listens; the service lane accepts. Every bound address is logged, and the first one
-  /// is returned. The lookup of a name may take time.
+  /// Binds and listens; the service lane, which has no clients, accepts. Every bound address is
+  /// logged, and the first one is returned. The lookup of a name may take time.
   /// Runs on: any thread but a lane, after the lanes have started.
   /// Errors: those of the system (address in use), errc::bad_address, errc::stopped; then nothing
   /// is bound.

@@ -44,7 +44,7 @@ class adopter final : public request_handler {
   }
 
  private:
-  lane_server* target_;  // Only the lane `home_` may use this pointer.
+  lane_server* target_;  // Only the thread of `home_` may use this pointer.
   std::shared_ptr<lane> home_;
 };
 

@@ -1,3 +1,4 @@
+// Resolves the address that a server should listen on: an IP address, a host name or `unix:/path`.
 #include "gateway/http/socket_address.hpp"
 
 #include "gateway/http/errc.hpp"
@@ -18,6 +19,7 @@ namespace {
 
 constexpr std::string_view unix_prefix = "unix:";
 
+// Copies an address of any family into a `socket_address`.
 template <class Address>
 socket_address stored(const Address& address, std::size_t size) {
   socket_address generic_address;

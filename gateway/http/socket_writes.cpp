@@ -1,3 +1,5 @@
+// Writes several frames to a socket with one system call, and asks the kernel whether a slow client
+// still takes bytes.
 #include "gateway/http/socket_writes.hpp"
 
 #include <algorithm>

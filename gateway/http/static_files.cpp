@@ -1,3 +1,5 @@
+// Loads files into memory with their compressed forms, and answers requests for them. The file
+// servers that read from disk share its media types, redirects and rules for links.
 #include "gateway/http/static_files.hpp"
 
 #include "gateway/http/errc.hpp"

@@ -3,7 +3,7 @@
 // feed() takes ciphertext, and read() returns its plaintext. write() encrypts into the backlog,
 // which the connection sends.
 //
-// Runs on: the connection's lane.
+// Runs on: the connection's lane (event-loop thread).
 // Limits: the backlog is unbounded. The connection does not write while the backlog is not empty.
 #pragma once
 

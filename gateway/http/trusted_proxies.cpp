@@ -1,3 +1,5 @@
+// Matches peers against the address ranges of trusted proxies, and takes the real client from the
+// X-Forwarded-* fields of such peers.
 #include "gateway/http/trusted_proxies.hpp"
 
 #include <algorithm>

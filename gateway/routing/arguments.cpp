@@ -1,3 +1,5 @@
+// Reads the typed arguments of an HTTP handler from the path, query or body of its request. A value
+// that does not fit throws an `http::error`, which becomes the answer.
 #include "gossamer/http/arguments.hpp"
 
 #include "gateway/http/percent.hpp"
@@ -24,6 +26,8 @@ constexpr std::ptrdiff_t form_fields_max = 1000;
 
 }  // namespace
 
+// Reads one named value into `*output`. A number in the path is refused if its spelling, such as
+// `01`, has bypassed a middleware that its usual spelling would pass.
 void read_field(const routed_request& incoming, field_source origin, std::string_view name,
                 void* output, const socketio::value_reader& type) {
   std::vector<std::string> texts;

@@ -1,3 +1,5 @@
+// Converts the texts of parameters and form fields to C++ types. Each text is rewritten as JSON, so
+// that the JSON reader of the target type can be used.
 #include "gateway/routing/arguments_text.hpp"
 
 #include "gossamer/ascii.hpp"
@@ -89,6 +91,7 @@ bool has_form_type(const request& incoming) {
   return media_type(incoming) == "application/x-www-form-urlencoded";
 }
 
+// Tries the first text as a scalar and as a string, and then all texts as an array.
 std::optional<conversion_error> read_texts(std::span<const std::string> texts, void* output,
                                            const socketio::value_reader& type) {
   const auto read_json = [&](const std::string& json) -> std::optional<conversion_error> {

@@ -1,3 +1,5 @@
+// Opens and reads the files that HTTP serves, on a pool of threads, so that a slow disk blocks no
+// lane (event-loop thread).
 #include "gateway/routing/disk_files.hpp"
 
 #include "actors/handlers/blocking_pool.hpp"
@@ -19,6 +21,7 @@ namespace {
 // Without O_NONBLOCK, opening a named pipe would block the thread.
 constexpr int read_flags = O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY;
 
+// Queues `work` for the pool. Returns false if the pool refuses it.
 bool on_file_thread(std::function<void()> work) {
   // The pool is never destroyed, because a server may outlive the program's other static objects.
   static auto* const threads = new detail::blocking_pool(4);
@@ -43,6 +46,8 @@ result<unique_fd> open_below(const std::string& directory, std::string_view path
   return fd;
 }
 
+// Opens a file. `..` counts as missing. Below a directory, so do hidden names and links that leave
+// it.
 result<unique_fd> open_place(const file_place& place) {
   const error_code not_found(ENOENT, boost::system::system_category());
   const std::string path = "/" + place.name;
@@ -58,6 +63,7 @@ result<unique_fd> open_place(const file_place& place) {
   return target ? open_below(*place.directory, "/" + *target) : not_found;
 }
 
+// Opens a file or a folder's index page, and reads its metadata. It blocks, so it runs in the pool.
 opened_file opened_now(const file_place& place) {
   opened_file file;
   struct stat file_status {};

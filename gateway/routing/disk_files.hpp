@@ -1,4 +1,5 @@
-// Serves files from disk. Four threads of the process open and read them, so that no lane waits.
+// Serves files from disk. Four threads of the process open and read them, so that no lane
+// (event-loop thread) waits.
 //
 // Below a directory, each name is opened relative to its parent and without following links. A
 // symbolic link is resolved separately, and its target is then opened in the same way. So no

@@ -1,3 +1,6 @@
+// Runs the *steps* of one request: the middleware, handlers and error handlers that match it, as
+// its *plan* lists them. They run on the lane (event-loop thread) of the connection. The *exchange*
+// is the request as the HTTP server has it, and sends the answer.
 #include "gateway/routing/dispatch.hpp"
 
 #include "actors/table/callback_scope.hpp"
@@ -102,6 +105,8 @@ response canonical_redirect(const request& incoming) {
   return location ? redirect_to(*location, incoming) : plain_response(404);
 }
 
+// Plans a request from its head. If nothing but a mounted handler applies, that handler gets the
+// request directly.
 route_choice dispatch::choose(std::shared_ptr<const table> routes, const request& head) {
   auto dispatcher = std::make_shared<dispatch>(std::move(routes), head);
   const auto limit = dispatcher->plan_.body_bytes_max;
@@ -111,7 +116,7 @@ route_choice dispatch::choose(std::shared_ptr<const table> routes, const request
   };
   if ((head.chunked || head.content_length != 0) &&
       std::ranges::any_of(dispatcher->plan_.scopes, refuses_body))
-    return {std::move(dispatcher), limit, true, true};
+    return {std::move(dispatcher), limit, /*takes_oversize=*/true, /*skips_body=*/true};
   const step& first = dispatcher->plan_.steps.front();
   if (first.type == kind::mounted && !dispatcher->routes_->has_use &&
       !dispatcher->routes_->on_not_found) {
@@ -252,6 +257,8 @@ void dispatch::call(const std::shared_ptr<routed_state>& state, std::size_t step
   }
 }
 
+// Gives the request to a handler of `router::mount`. Returns false if that handler has static
+// files, but not the requested file.
 bool dispatch::runs_mounted(const std::shared_ptr<routed_state>& state, const step& current_step) {
   auto& handler = *plan_.scopes[current_step.scope].inner->mounts[current_step.detail].handler;
   if (const auto* const files = dynamic_cast<const static_files*>(&handler)) {
@@ -278,6 +285,7 @@ bool dispatch::runs_mounted(const std::shared_ptr<routed_state>& state, const st
   return true;
 }
 
+// Makes the answer for an error that no error handler has answered.
 response dispatch::default_answer(const error& problem) const {
   if (problem.cause()) {
     report(problem.cause());

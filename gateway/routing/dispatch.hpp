@@ -1,12 +1,13 @@
 // Runs the middleware, handlers and error handlers of one request. They are the *steps* of its plan
 // (plan.hpp).
 //
-// The steps share one routed_state, which has the answer. `co_await next` begins another state for
-// the later steps, whose answer goes to the waiting middleware instead of the client.
+// A *scope* is the route or a router around a step. The steps share one routed_state, which has the
+// answer. `co_await next` begins another state for the later steps, whose answer goes to the
+// waiting middleware instead of the client.
 //
 //     exchange <- state <- (co_await next) <- state <- handler
 //
-// Runs on: the request's lane, except where marked.
+// Runs on: the request's lane (event-loop thread), except where marked.
 #pragma once
 
 #include "gateway/routing/guards.hpp"

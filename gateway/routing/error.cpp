@@ -1,3 +1,5 @@
+// Converts statuses, failures of calls and exceptions to the error that a client gets, without
+// revealing the text of an unexpected exception.
 #include "gossamer/http/error.hpp"
 
 #include "gossamer/ascii.hpp"

@@ -1,3 +1,7 @@
+// Keeps a request from bypassing a *guard*, an earlier middleware or route, through an unusual
+// spelling such as `/%61dmin`. It rebuilds the path as the handler will understand it, and matches
+// that path against the earlier layers. A *layer* is a route, middleware or mounted router, and a
+// *scope* is a layer that the sent path has matched.
 #include "gateway/routing/guards.hpp"
 
 #include "gateway/http/percent.hpp"
@@ -98,6 +102,7 @@ std::string rounded_to_float(std::string_view spelling) {
                              .ptr};
 }
 
+// Appends the segments that the handler will see in a parameter. `is_rest` marks the parameter `*`.
 void append_parameter(seen_path& path, std::string_view spelling, bool is_rest,
                       path_reading reading) {
   if (reading == path_reading::floats) {
@@ -132,6 +137,7 @@ bool differs_in_last_slash(const plan& request_plan, const scope_chain& chain) {
   return segments.back().text.empty() != request_plan.path.ends_with('/');
 }
 
+// Rebuilds the request's path as the handler at the end of `chain` understands it.
 seen_path path_seen_by(const plan& request_plan, const scope_chain& chain, path_reading reading) {
   seen_path path;
   std::string_view rest = request_plan.path;
@@ -141,7 +147,7 @@ seen_path path_seen_by(const plan& request_plan, const scope_chain& chain, path_
       if (text.empty() || !rest.starts_with('/')) break;
       const auto spelling = take_segment(rest);
       if (is_parameter) {
-        append_parameter(path, spelling, false, reading);
+        append_parameter(path, spelling, /*is_rest=*/false, reading);
       } else {
         path.segments.push_back(
             {text, current_scope.ignores_case ? tolerance::any_case : tolerance::none});
@@ -149,16 +155,16 @@ seen_path path_seen_by(const plan& request_plan, const scope_chain& chain, path_
     }
     if (current_scope.matched->is_route && current_scope.matched->pattern.takes_rest() &&
         rest.starts_with('/')) {
-      append_parameter(path, std::exchange(rest, {}).substr(1), true, reading);
+      append_parameter(path, std::exchange(rest, {}).substr(1), /*is_rest=*/true, reading);
     }
   }
   if (reading != path_reading::index_page && differs_in_last_slash(request_plan, chain))
     rest = rest.empty() ? "/" : "";
   if (reading == path_reading::served_file && rest.starts_with('/'))
-    append_parameter(path, std::exchange(rest, {}).substr(1), true, reading);
+    append_parameter(path, std::exchange(rest, {}).substr(1), /*is_rest=*/true, reading);
   while (rest.starts_with('/')) path.segments.push_back({std::string(take_segment(rest))});
   if (reading == path_reading::index_page && !path.segments.empty()) {
-    path.segments.back() = {"index.html", tolerance::none, true};
+    path.segments.back() = {"index.html", tolerance::none, /*needs_literal=*/true};
   }
   path.is_changed = path.text() != request_plan.path;
   return path;
@@ -186,6 +192,8 @@ class guard_search {
     std::span<const std::uint32_t> chain;  // The scopes from this router to the handler.
   };
 
+  // Searches the layers of a router that precede the handler. Returns the spelling that passes a
+  // bypassed guard, if there is such a guard.
   [[nodiscard]] std::optional<std::string> visit(const place& position,
                                                  const seen_path& path) const {
     std::string meanings;
@@ -203,6 +211,7 @@ class guard_search {
   }
 
  private:
+  // Does the search of `visit` for one layer. `is_last` marks the router that contains the handler.
   [[nodiscard]] std::optional<std::string> try_layer(const layer& guard, const place& position,
                                                      const seen_path& given_path,
                                                      bool is_last) const {

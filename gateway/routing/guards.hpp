@@ -8,7 +8,8 @@
 //
 // If an equivalent path passes an earlier function that the sent path does not, or gives that
 // function other parameters, the request must not reach the later function. Any earlier function
-// counts, because each may be a guard.
+// counts, because each may be a guard. A *layer* is a route, middleware or mounted router, and a
+// *scope* is a layer that has matched.
 //
 // Pure. The cost does not depend on the number of routes.
 #pragma once

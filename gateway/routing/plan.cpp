@@ -1,3 +1,7 @@
+// Lists the *steps* that a request may run, by matching its path against the *layers* of the
+// routers: their routes, middleware and inner routers. A *scope* is a layer that has matched, a
+// *hook* is a function of `router::param`, and a *guard* is an earlier layer that may refuse the
+// request.
 #include "gateway/routing/plan.hpp"
 
 #include "gateway/http/percent.hpp"
@@ -80,6 +84,7 @@ class planner {
     plan_.allows.push_back(std::move(allow));
   }
 
+  // Adds the steps of the router of this scope, followed by its error handler.
   void visit(std::uint32_t scope_index, const application_settings& enclosing,
              methods& seen_methods) {
     const table& routes = *plan_.scopes[scope_index].inner;
@@ -125,6 +130,7 @@ class planner {
     other_limit_ = state.settings.body_bytes_max;
   }
 
+  // Adds a route's functions for the request's method, or else notes the route's methods for a 405.
   void add_route(const layer& route, std::uint32_t own_scope, visit_state& state) {
     const auto has_method = [&](std::optional<method> verb) {
       return std::any_of(route.entries.begin(), route.entries.end(),
@@ -153,6 +159,7 @@ class planner {
     plan_.name_base_bytes = plan_.scopes[own_scope].base_bytes;
   }
 
+  // Adds a redirect or a 400 before this scope, if the path's spelling has bypassed a guard.
   void protect_guards(std::uint32_t own_scope) {
     if (auto spelling = guarded_spelling(plan_, own_scope, path_reading::text)) {
       add(kind::respelt, own_scope, nullptr, plan_.spellings.size());
@@ -163,6 +170,7 @@ class planner {
     }
   }
 
+  // Adds the hooks for this scope's parameters, unless they are planned for the same value already.
   void add_hooks(std::uint32_t own_scope, visit_state& state) {
     if (state.routes.hooks.empty()) return;
     for (auto i = plan_.scopes[own_scope].first_capture; i != plan_.scopes[own_scope].end_capture;
@@ -180,6 +188,8 @@ class planner {
     }
   }
 
+  // Adds the steps for a request that no layer answers: a mounted handler, the Allow answer, or the
+  // not-found handler.
   void add_fallbacks(visit_state& state) {
     if (!state.own_allow.empty()) return add_allow(state.scope, std::move(state.own_allow));
     // GET and HEAD reach mounted files even if the path has routes for other methods, because a

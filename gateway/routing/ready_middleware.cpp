@@ -1,3 +1,5 @@
+// The built-in middleware for CORS, access logs and files. The file servers decode paths, so they
+// check that no spelling bypasses a *guard*, an earlier middleware that protects a file.
 #include "gossamer/http/ready_middleware.hpp"
 
 #include "gateway/http/cors.hpp"
@@ -100,7 +102,7 @@ route_function serve_files(const std::string& directory) {
       return next();
     if (diverts_unguarded(incoming, next)) return;
     const auto& state = routed_access::state(incoming);
-    routing::open_file(state->dispatcher->home(), {root, std::move(*name), true},
+    routing::open_file(state->dispatcher->home(), {root, std::move(*name), /*takes_index=*/true},
                        [state, incoming, next](const routing::opened_file& file) {
                          if (file.fd == nullptr) {
                            if (file.failure) return next(*file.failure);

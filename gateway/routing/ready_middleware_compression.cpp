@@ -1,3 +1,5 @@
+// The middleware `compression`. It compresses small answers at once, and large answers on a pool of
+// threads, so that the lane (event-loop thread) stays free for other clients.
 #include "actors/handlers/blocking_pool.hpp"
 #include "gateway/http/compression.hpp"
 #include "gateway/routing/dispatch.hpp"
@@ -75,6 +77,7 @@ bool on_compression_thread(std::size_t size_bytes, std::function<void()> work) {
   return is_queued;
 }
 
+// Compresses the body in the pool. Leaves the answer as it is if the pool or its memory is full.
 task<> compress_elsewhere(response& answer, coding encoding, int level) {
   const auto body = compressed_body::reserve(answer.body_bytes());
   if (body == nullptr) co_return;

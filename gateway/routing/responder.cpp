@@ -1,3 +1,6 @@
+// The handles that an HTTP handler gets: the request, the responder and `next`. They share a
+// `routed_state`. A *step* is one function that the request passes, and its *scopes* are the route
+// and the routers around it.
 #include "gossamer/http/responder.hpp"
 
 #include "gateway/http/cookie.hpp"
@@ -92,6 +95,7 @@ void routed_request::keep(const void* type, std::shared_ptr<void> value) const {
   state_->dispatcher->attached.emplace_back(type, std::move(value));
 }
 
+// Returns the latest value of this type that was attached to the request, or null.
 void* routed_request::kept(const void* type) const {
   const auto& attachments = state_->dispatcher->attached;
   const auto entry =
@@ -100,6 +104,7 @@ void* routed_request::kept(const void* type) const {
   return entry == attachments.rend() ? nullptr : entry->second.get();
 }
 
+// Returns the value of this type that the nearest enclosing application has set, or null.
 const void* routed_request::set_above(const void* type) const {
   const void* value = nullptr;
   state_->dispatcher->each_scope(step_, [&](const routing::scope& scope) {
@@ -268,6 +273,8 @@ void route_next::operator()(error problem) const {
 
 namespace {
 
+// Implements `co_await next`: runs the later steps with a state of their own, and then gives their
+// answer to the waiting step.
 // NOLINTNEXTLINE(performance-unnecessary-value-param): a coroutine keeps its arguments
 task<> await_answer(routed_request incoming) {
   const auto& state = routed_access::state(incoming);

@@ -1,3 +1,5 @@
+// Continues a request after one of its functions (a *step*) has returned or thrown. These parts
+// need no template, so they stay out of the public header.
 #include "gossamer/http/route_function.hpp"
 
 #include "gateway/routing/dispatch.hpp"
@@ -17,6 +19,8 @@ void threw(const routed_request& incoming, const std::exception_ptr& exception) 
   dispatch::threw(routed_access::state(incoming), routed_access::step(incoming), exception);
 }
 
+// A middleware without a result passes the request on. A route's last function answers 204, or the
+// other success status that was set.
 void returned_nothing(const routed_request& incoming) {
   const auto& state = routed_access::state(incoming);
   const auto& steps = state->dispatcher->plan().steps;
@@ -32,6 +36,8 @@ responder responder_of(const routed_request& incoming, const std::shared_ptr<voi
   return responder(owner == nullptr ? state : std::shared_ptr<routed_state>(owner, state.get()));
 }
 
+// Applies the decision of a middleware that authenticates: fails with 401, or attaches its data and
+// passes the request on.
 void returned(const routed_request& incoming, const admission& decision) {
   const auto& state = routed_access::state(incoming);
   if (const auto& denial = decision.refused()) {

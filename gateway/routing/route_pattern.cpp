@@ -1,3 +1,4 @@
+// Parses route patterns such as `/files/:id/*`, and matches paths against them segment by segment.
 #include "gossamer/http/route_pattern.hpp"
 
 #include "gateway/http/percent.hpp"
@@ -6,7 +7,7 @@
 namespace gossamer::http {
 
 route_pattern::route_pattern(std::string_view pattern) {
-  if (!pattern.starts_with('/')) segments_.push_back({std::string(), false});
+  if (!pattern.starts_with('/')) segments_.push_back({std::string(), /*parameter=*/false});
   while (pattern.starts_with('/')) {
     const auto text = routing::take_segment(pattern);
     if (text == "*" && pattern.empty()) {
@@ -39,6 +40,8 @@ std::optional<std::size_t> route_pattern::match(std::string_view path, const rul
   return std::nullopt;
 }
 
+// Consumes the matching segments of `path`. After a mismatch, the caller must undo the additions to
+// `output`.
 bool route_pattern::take(std::string_view& path, const rules& match_rules, captures& output) const {
   auto count = segments_.size();
   if (match_rules.prefix || (match_rules.slash_may_be_missing && !rest_)) {

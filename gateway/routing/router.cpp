@@ -1,3 +1,6 @@
+// Registers routes and middleware, even while requests run. Each registration is a *layer* of the
+// router's `definition`. Requests use an immutable `table`, which the first request after a change
+// builds again.
 #include "gossamer/http/router.hpp"
 
 #include "gateway/http/percent.hpp"
@@ -137,7 +140,7 @@ layer route_layer(std::string_view pattern, const definition& owner) {
         "as /users, /users/:id or /files/*, with upper-case escapes",
         pattern);
   }
-  return {route_pattern(pattern), "route " + std::string(pattern), true};
+  return {route_pattern(pattern), "route " + std::string(pattern), /*is_route=*/true};
 }
 
 layer use_layer(std::string_view path) {
@@ -219,6 +222,7 @@ void router::set_error_handler(function handler) {
       [&](table& routes) { return std::exchange(routes.on_error, std::move(handler)); });
 }
 
+// The old handlers are returned from the change, so that they are destroyed outside the mutex.
 void router::mount(std::string_view prefix, std::size_t body_bytes_max,
                    std::shared_ptr<request_handler> handler) {
   definition_->change([&](table& routes) {

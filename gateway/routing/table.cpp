@@ -1,3 +1,5 @@
+// Indexes route patterns in a tree of path segments, so that a request tests only the routes that
+// may match.
 #include "gateway/routing/table.hpp"
 
 #include "gossamer/ascii.hpp"

@@ -1,3 +1,4 @@
+// Makes the HTTP answers to Engine.IO's polls, POSTs and refused requests.
 #include "gateway/transport/answers.hpp"
 
 #include <utility>

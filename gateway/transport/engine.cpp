@@ -1,3 +1,6 @@
+// Connects the parts of an Engine.IO server. Each lane (event-loop thread) has a *front*, which
+// handles the requests of its connections, and its own sessions. This file carries requests and
+// answers between a front and the *owner*, the lane or node of the session.
 #include "gateway/transport/engine.hpp"
 
 #include "gateway/http/connection_registry.hpp"
@@ -21,6 +24,7 @@ std::size_t index_of(const lane& current_lane) {
   return static_cast<std::size_t>(current_lane.index());
 }
 
+// Returns the bytes that a message with this body counts for in a lane's queue.
 std::size_t cost_of(const std::string& body) {
   return 256 + body.size();
 }
@@ -157,6 +161,8 @@ bool engine::lane_router::is_elsewhere(const session_id& id) const {
   return options.nodes->is_elsewhere(id);
 }
 
+// Brings a new WebSocket to its session. The connection moves to the session's lane if it can, and
+// is relayed otherwise.
 void engine::lane_router::join(http::connection& connection, websocket_request&& request) {
   if (is_elsewhere(*request.parameters.sid)) {
     counters_.websockets_relayed.add();

@@ -1,3 +1,6 @@
+// Makes the session ids of an Engine.IO server, and finds the lane (event-loop thread) of a session
+// from its id. An id from the application's `generate_id` does not contain its lane, so it is kept
+// in a table.
 #include "gateway/transport/engine_base.hpp"
 
 #include "gateway/transport/session_nodes.hpp"
@@ -37,7 +40,7 @@ std::optional<session_id> engine_base::generated_id(lane& current_lane,
     const std::scoped_lock lock(generated_ids_mutex_);
     if (!generated_ids_.emplace(*id, current_lane.index()).second) return std::nullopt;
   }
-  if (options_.nodes != nullptr) options_.nodes->generated_id_changed(path_, *id, true);
+  if (options_.nodes != nullptr) options_.nodes->generated_id_changed(path_, *id, /*opened=*/true);
   return id;
 }
 
@@ -47,7 +50,7 @@ void engine_base::forget_id(const session_id& id) {
     const std::scoped_lock lock(generated_ids_mutex_);
     generated_ids_.erase(id);
   }
-  if (options_.nodes != nullptr) options_.nodes->generated_id_changed(path_, id, false);
+  if (options_.nodes != nullptr) options_.nodes->generated_id_changed(path_, id, /*opened=*/false);
 }
 
 lane* engine_base::lane_of(const session_id& id) {

@@ -1,3 +1,6 @@
+// Takes the Engine.IO requests of one lane (event-loop thread) through the middlewares and checks.
+// A handshake then opens a session, and any other request goes to the *owner*, the lane or node of
+// its session. An *exchange* is an HTTP request that waits for its answer.
 #include "gateway/transport/front.hpp"
 
 #include "gateway/engineio/query.hpp"
@@ -79,6 +82,7 @@ void front::begin(waiting_request& pending, const std::shared_ptr<http::exchange
   if (run_middlewares(pending)) proceed(pending);
 }
 
+// Checks and routes a request that has passed all middlewares.
 void front::proceed(waiting_request& pending) {
   const http::request& head = pending.exchange->req();
   if (const auto reason =
@@ -192,6 +196,7 @@ void front::refuse(waiting_request& pending, engineio::errc reason, std::string_
 
 // ---- handshakes ----
 
+// Begins a handshake, which may have to wait for the application's `allow_request`.
 void front::handshake(waiting_request& pending) {
   if (engine_.closing()) return answer(pending, empty_answer(503));
   if (!admits_address(pending)) return;
@@ -210,7 +215,8 @@ void front::handshake(waiting_request& pending) {
     };
     static_cast<void>(home->post(deliver));
   };
-  if (!call_user(home_, "allow_request", [&] { allow(info, decide); })) decide(false, {});
+  if (!call_user(home_, "allow_request", [&] { allow(info, decide); }))
+    decide(/*is_allowed=*/false, {});
 }
 
 // Counts the new session towards the limits of the client's address. If they refuse it, answers 429
@@ -263,6 +269,8 @@ void front::finish_handshake(waiting_request& pending) {
   sessions_.open_polling(*id, pending.parameters, std::move(pending.handshake), key);
 }
 
+// Makes the id of a new session, and adds the cookie and the application's `initial_headers` to the
+// answer.
 std::optional<session_id> front::new_id(waiting_request& pending, transport_kind transport) {
   const auto id = engine_.new_id(home_, *pending.handshake);
   if (!id) return id;
@@ -397,15 +405,18 @@ std::optional<middleware_outcome> front::outcome_of(const middleware& handler,
   const auto call = [&] {
     if (handler.now()) {
       outcome = middleware_outcome{
-          handler.now()(pending.exchange->req(), pending.extra_fields), {}, false};
+          handler.now()(pending.exchange->req(), pending.extra_fields), {}, /*failed=*/false};
     } else {
       outcome = ask_later(handler, pending);
     }
   };
-  if (!call_user(home_, "engine middleware", call)) outcome = middleware_outcome{{}, {}, true};
+  if (!call_user(home_, "engine middleware", call))
+    outcome = middleware_outcome{{}, {}, /*failed=*/true};
   return outcome;
 }
 
+// Calls a middleware that takes `next`. Returns its decision if it has decided within the call; a
+// later decision goes to `resume`.
 std::optional<middleware_outcome> front::ask_later(const middleware& handler,
                                                    waiting_request& pending) {
   const auto early = std::make_shared<early_outcome>();

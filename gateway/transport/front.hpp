@@ -1,5 +1,5 @@
-// The *front* is the part of an Engine.IO server that handles the requests of one lane's
-// connections. It checks them, passes them to the *owner* (the lane or node that has their
+// The *front* is the part of an Engine.IO server that handles the requests that arrive on one lane
+// (event-loop thread). It checks them, passes them to the *owner* (the lane or node that has their
 // session), and sends the answers. It handles a POST for a session from its head on, and any other
 // request when that is complete.
 //
@@ -7,7 +7,7 @@
 //                                                         +-> handshake: allow_request -> session
 //
 // Runs on: its lane.
-// Owns: the exchanges that wait for an answer.
+// Owns: the exchanges (HTTP requests) that wait for an answer.
 //
 // A connection stays on its lane, except a plain WebSocket that joins a session of another lane.
 #pragma once

@@ -1,3 +1,5 @@
+// Stores the first request of a session in one small allocation, because each client keeps that
+// request for as long as it is connected.
 #include "gateway/transport/handshake.hpp"
 
 #include "gateway/engineio/query.hpp"

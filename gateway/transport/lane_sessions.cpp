@@ -1,3 +1,5 @@
+// Opens and closes the Engine.IO sessions of one lane (event-loop thread), and passes requests to
+// them. A `client` is the Socket.IO side of a session.
 #include "gateway/transport/lane_sessions.hpp"
 
 #include "gateway/engineio/session.hpp"
@@ -86,6 +88,8 @@ void lane_sessions::handle(session_request&& request) {
   handle_known(*session, std::move(request));
 }
 
+// After a poll that another node has forwarded, the next poll waits until that node confirms that
+// the client has got the answer. Returns true if this rule has consumed the request.
 bool lane_sessions::concerns_last_poll(session_driver& session, session_request& request) {
   using verdict = unconfirmed_polls::verdict;
   if (session.poll_waiting()) return false;
@@ -102,6 +106,7 @@ bool lane_sessions::concerns_last_poll(session_driver& session, session_request&
   return true;
 }
 
+// Handles the polls that have waited for such a confirmation.
 void lane_sessions::release_polls(const session_id& id) {
   for (auto& request : unconfirmed_.release(id)) handle(std::move(request));
 }
@@ -115,7 +120,8 @@ void lane_sessions::handle_known(session_driver& session, session_request&& requ
     case kind::post_begins:
       if (session.post_begins(request.key, request.octet_stream) && is_user(session.account()) &&
           request.key.front != other_node)
-        engine_.answer(home_, {request.key, {}, false, session.account(), true});
+        engine_.answer(
+            home_, {request.key, {}, /*is_unknown=*/false, session.account(), /*is_pending=*/true});
       return;
     case kind::post:
       if (!session.post_begins(request.key, request.octet_stream)) return;
@@ -137,7 +143,7 @@ void lane_sessions::refuse(const session_request& request, engineio::errc reason
 
 void lane_sessions::answer(const request_key& key, http::response&& content,
                            std::optional<account_id> account) {
-  engine_.answer(home_, {key, std::move(content), false, account});
+  engine_.answer(home_, {key, std::move(content), /*is_unknown=*/false, account});
 }
 
 bool lane_sessions::all_listening() const {
@@ -288,6 +294,7 @@ void lane_sessions::free_later(std::unique_ptr<client> ended_client) {
   home_.mark_dirty(*this);
 }
 
+// Destroys the ended sessions and clients, at the end of a turn (one pass of the event loop).
 void lane_sessions::flush() {
   // Destroying a client may end other sessions. They are destroyed in the next turn.
   const auto sessions = std::exchange(ended_, {});
@@ -315,6 +322,8 @@ void lane_sessions::shed(std::size_t count, duration time) {
   if (to_close_.empty() || !closes_all_) close_in_turn(time, count);
 }
 
+// Schedules `count` sessions to close evenly over `time`, so that their clients do not all
+// reconnect at once.
 void lane_sessions::close_in_turn(duration time, std::size_t count) {
   to_close_.clear();
   closes_all_ = count >= sessions_.size();
@@ -364,6 +373,7 @@ void lane_sessions::close_all(time_point until, std::function<void()> done) {
   home_.mark_dirty(*this);
 }
 
+// Closes the next scheduled sessions. If none is scheduled, the deadline of `close_all` has come.
 void lane_sessions::on_timer(time_point now) {
   if (!to_close_.empty()) return close_some(now);
   for (session_driver* session : sessions_.all()) {

@@ -1,8 +1,9 @@
-// Holds the Engine.IO sessions of one lane (thread), and passes their requests to them. A request
-// comes from its *front* (front.hpp), which is on the lane or node of its connection.
+// Holds the Engine.IO sessions of one lane (event-loop thread), and passes their requests to them.
+// A request comes from its *front* (front.hpp), which is on the lane or node of its connection.
 //
 // Runs on: its lane.
-// Owns: the sessions. A session that has ended is destroyed at the end of the turn.
+// Owns: the sessions. A session that has ended is destroyed at the end of the turn (one pass of the
+// event loop).
 #pragma once
 
 #include "gateway/http/buffer_audit.hpp"
@@ -96,7 +97,8 @@ class lane_sessions final : private flushable, private timer {
   /// queue now. Until then `size_bytes` count towards the queue.
   void call_later(const session_id& id, void (session_driver::*action)(),
                   std::size_t size_bytes = 64);
-  /// As `call_later`, but the call waits until the paused lane reads again.
+  /// As `call_later`, but the call waits until the lane, which backpressure has paused, reads
+  /// again.
   void call_when_reading(const session_id& id, void (session_driver::*action)());
   /// Returns the session's state of backpressure, which ends with the session. It is stored here
   /// instead of in each session, because few sessions ever need it.

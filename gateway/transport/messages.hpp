@@ -1,4 +1,5 @@
-// Messages between the lane of a connection (the front) and the lane of a session (the owner).
+// The messages between two lanes (event-loop threads): the *front*, which has a client's
+// connection, and the *owner*, which has its session.
 //
 //     front                                   owner
 //       | --- session_request: poll, post ----> |
@@ -48,7 +49,7 @@ struct session_request {
   engineio::request parameters;  // They always have a sid.
   std::string body;
   bool is_confirmed_later = false;  // The poll is from another node, which will send `passed_on`.
-  account_id account{};             // The connection's account. It is not sent to other nodes.
+  account_id account{};             // The connection's user or address. It stays on this node.
 };
 
 /// Makes a message that tells a session what has become of a request.

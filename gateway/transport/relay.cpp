@@ -1,3 +1,6 @@
+// Relays a WebSocket between the *front*, which has its connection, and its session on another lane
+// (event-loop thread) or node. Each end reports the bytes that it has taken, and the sender stays
+// within a *window* of that total. *Held* data has arrived while the session does not read.
 #include "gateway/transport/relay.hpp"
 
 #include "gateway/http/connection.hpp"
@@ -82,6 +85,7 @@ void relay_front::on_bytes(std::span<char> data) {
   pace_reading();
 }
 
+// Reads from the client only while the window has room and the channel is not congested.
 void relay_front::pace_reading() {
   if (has_reported_close_) return;
   if (!to_session_.may_send()) return connection_.pause_reading();
@@ -90,6 +94,7 @@ void relay_front::pace_reading() {
   wake_by(connection_.home().now() + congestion_pause);
 }
 
+// Makes the timer fire at `time` or earlier.
 void relay_front::wake_by(time_point time) {
   if (time >= wakes_at_) return;
   wakes_at_ = time;
@@ -98,7 +103,7 @@ void relay_front::wake_by(time_point time) {
 
 void relay_front::on_timer(time_point now) {
   wakes_at_ = time_point::max();
-  if (now >= ends_at_) return end(false);
+  if (now >= ends_at_) return end(/*at_once=*/false);
   wake_by(ends_at_);
   pace_reading();
   report_sent(connection_.queued_bytes() == 0 ? stream_step_bytes : 1);
@@ -123,6 +128,7 @@ void relay_front::send(const std::vector<shared_frame>& frames) {
   report_sent(stream_step_bytes);
 }
 
+// Tells the session how many bytes the kernel has taken, if that total has grown by `step_bytes`.
 void relay_front::report_sent(std::size_t step_bytes) {
   const std::size_t queued = connection_.queued_bytes();
   // The session ends a client that takes nothing, so it must hear of slow progress too.
@@ -184,7 +190,7 @@ void relayed_websocket::flush() {
   if (frames_.empty()) return;
   post_frames();
   if (!frames_.empty()) return;
-  if (ended_) return post_end(false);
+  if (ended_) return post_end(/*at_once=*/false);
   if (queued_bytes() == 0) drained();
 }
 
@@ -232,6 +238,8 @@ bool relayed_websocket::received(std::string data) {
   return true;
 }
 
+// Decodes as much data as one client may have in a turn (one pass of the event loop), and holds the
+// rest for later.
 void relayed_websocket::process(std::string data) {
   const auto part = std::span(data).first(std::min(data.size(), share_.size_bytes()));
   share_.measure(part.size(), home_, [&] { consume(part); });
@@ -274,7 +282,8 @@ void relayed_websocket::closed() {
   is_closing_ = true;
   if (!ended_ && !held_data_.empty()) return;
   end();
-  post_end(false);  // The front must end even if the channel is too congested for the last frames.
+  post_end(/*at_once=*/false);  // The front must end even if the channel is too congested for the
+                                // last frames.
   lost();
   const auto destroy = std::move(front_->destroy_websocket);
   destroy();
@@ -288,16 +297,17 @@ void relayed_websocket::close_later() {
 
 void relayed_websocket::end() {
   stop_taking();
-  if (frames_.empty()) post_end(false);
+  if (frames_.empty()) post_end(/*at_once=*/false);
 }
 
 void relayed_websocket::abort() {
   if (ended_) return;
   post_frames();
-  post_end(true);
+  post_end(/*at_once=*/true);
   stop_taking();
 }
 
+// Accepts no more frames or data, and passes the remaining frames to the front.
 void relayed_websocket::stop_taking() {
   if (std::exchange(ended_, true)) return;
   release_memory(held_data_);

@@ -1,6 +1,6 @@
-// Relays a WebSocket whose connection and session are apart: on two lanes (threads), or on two
-// nodes. The *front* is the end that has the connection. The client's bytes go to the session, and
-// frames come back.
+// Relays a WebSocket whose connection and session are apart: on two lanes (event-loop threads), or
+// on two nodes. The *front* is the end that has the connection. The client's bytes go to the
+// session, and frames come back.
 //
 //     front's lane                         session's lane
 //     http::connection
@@ -17,7 +17,8 @@
 // Limits: each end stops when its window (stream_credit.hpp) is full, or the channel is congested.
 // The front then stops reading. The relayed_websocket keeps the frames, which it shares with their
 // other receivers. They count for the client's byte budget, and so does the front's queue. A
-// relayed_websocket on a paused lane consumes nothing, so its front stops reading too.
+// relayed_websocket on a lane that backpressure has paused consumes nothing, so its front stops
+// reading too.
 #pragma once
 
 #include "gateway/transport/stream_credit.hpp"

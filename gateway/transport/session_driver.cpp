@@ -1,3 +1,7 @@
+// Does the I/O of one Engine.IO session on its lane (event-loop thread), as the state machine
+// `session_` demands. `client_` is the Socket.IO side. The *outbox* has the frames for the next
+// poll, the *budget* bounds the bytes that wait for the client, and the *probe* is a WebSocket that
+// the client tests before it upgrades. A request key of `{}` means no request.
 #include "gateway/transport/session_driver.hpp"
 
 #include "actors/ports/fault_listener.hpp"
@@ -62,7 +66,7 @@ transport_kind session_driver::transport() const {
 void session_driver::begin(const request_key& first_poll) {
   put_open_packets();
   poll_ = first_poll;
-  execute(session_.poll_arrived(false, home().now()), first_poll);
+  execute(session_.poll_arrived(/*outbox_empty=*/false, home().now()), first_poll);
   start_client();
 }
 
@@ -105,7 +109,8 @@ send_status session_driver::send(std::span<const shared_frame> frames) {
     queued = put(frame);
     added_bytes += frame.size_bytes();
   }
-  // Most queues are short and end with the turn, so they are not reported to the buffer audit.
+  // Most queues are short and end with the turn (one pass of the event loop), so they are not
+  // reported to the buffer audit.
   constexpr std::size_t audited_bytes_min = 4096;
   if (queued >= audited_bytes_min && (!on_websocket() || websocket_->relayed())) {
     for (const shared_frame& frame : frames) note_buffered(frame.share_bytes());
@@ -173,6 +178,7 @@ time_point session_driver::stalled_at() const {
   return progress + owner_.options().send_stall;
 }
 
+// Runs at the end of a turn, so that one answer to a poll carries all frames of that turn.
 void session_driver::flush() {
   if (session_.closed()) return;
   if (outbox_ != nullptr && !on_websocket()) execute(session_.outbox_filled(), {});
@@ -230,6 +236,8 @@ http::buffer_usage session_driver::measure_buffers() {
 
 // ---- packets ----
 
+// Handles one packet. If its handlers fill a queue for other nodes, the session is charged for
+// that, and stops reading for a while.
 void session_driver::receive(channel origin, const packet& incoming, const request_key& request) {
   owner_.counters().packets_received.add();
   if (origin == channel::transport) count_packet();
@@ -643,6 +651,7 @@ bool session_driver::is_over_rate() const {
   return rate.is_on() && session_.open() && home().now() < rate.allows_at(rate_state_);
 }
 
+// True while the session pauses because its packets have filled a queue for other nodes.
 bool session_driver::awaits_queue() const {
   return was_charged_ && session_.open() && owner_.pause_of(*this).is_paused(home().now());
 }
@@ -654,6 +663,7 @@ time_point session_driver::unthrottled_at() const {
   return owner_.packet_rate().is_on() ? owner_.packet_rate().allows_at(rate_state_) : time_point{};
 }
 
+// Stops handling the client's packets. Polls that wait behind a POST are served now.
 void session_driver::throttle() {
   throttled_ = true;
   if (is_over_rate()) owner_.counters().throttled.add();
@@ -751,6 +761,7 @@ bool session_driver::has_expired() {
   return session_.closed();
 }
 
+// Sets the timer to the session's next deadline. Call it after each change of state.
 void session_driver::rearm() {
   const time_point deadline = std::min(due_at(), unthrottled_at());
   if (deadline == time_point::max()) return timer::cancel();

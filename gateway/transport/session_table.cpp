@@ -1,3 +1,4 @@
+// An intrusive hash table that finds a session by its id, without an allocation for each session.
 #include "gateway/transport/session_table.hpp"
 
 #include "gateway/transport/session_driver.hpp"

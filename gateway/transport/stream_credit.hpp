@@ -1,6 +1,6 @@
-// Flow control of one stream of bytes: a relayed WebSocket in either direction, or a chunked body.
-// The receiver reports how many bytes it has taken in all, and the sender stays within a window of
-// that number.
+// Flow control of one stream of bytes: a relayed WebSocket in either direction, or a large body
+// between nodes. The receiver reports how many bytes it has taken in all, and the sender stays
+// within a window of that number.
 //
 // Pure.
 #pragma once

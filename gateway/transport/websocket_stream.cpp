@@ -1,3 +1,5 @@
+// Passes the messages of a WebSocket to its Engine.IO session, and answers control frames. A
+// *plain* WebSocket has its connection on the session's own thread. A *held* WebSocket is not read.
 #include "gateway/transport/websocket_stream.hpp"
 
 #include "gateway/http/connection.hpp"

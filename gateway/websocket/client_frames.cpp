@@ -1,3 +1,4 @@
+// Encodes a client's WebSocket frames and decodes a server's frames, for tests and load generators.
 #include "gateway/websocket/client_frames.hpp"
 
 #include "gateway/websocket/mask.hpp"

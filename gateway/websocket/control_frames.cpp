@@ -1,3 +1,4 @@
+// Encodes the close, ping and pong frames that the server sends.
 #include "gateway/websocket/control_frames.hpp"
 
 #include "gateway/websocket/frame_header.hpp"

@@ -1,3 +1,5 @@
+// Compresses outgoing WebSocket messages (permessage-deflate). zlib is reset for each message, so
+// that all receivers can share one compressed frame.
 #include "gateway/websocket/deflater.hpp"
 
 #include "runtime/base/release_memory.hpp"
@@ -56,6 +58,7 @@ shared_frame deflater::form_of(const shared_frame& plain) {
   return plain.smaller([this](const shared_frame& frame) { return deflated(frame); });
 }
 
+// Returns the compressed frame, or a null frame if compression fails or saves nothing.
 shared_frame deflater::deflated(const shared_frame& plain) {
   shared_frame frame;
   if (compress(plain.payload())) {

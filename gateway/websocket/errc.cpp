@@ -1,3 +1,5 @@
+// Maps each WebSocket protocol error to its text, and to the close code or HTTP status of its
+// answer.
 #include "gateway/websocket/errc.hpp"
 
 #include "runtime/base/error_category.hpp"

@@ -1,3 +1,5 @@
+// Parses a client's Sec-WebSocket-Extensions field, and accepts the first usable offer of
+// permessage-deflate.
 #include "gateway/websocket/extensions.hpp"
 
 #include "gossamer/ascii.hpp"

@@ -1,3 +1,5 @@
+// Decodes a client's WebSocket frames. A message that arrives in one piece is decoded in place, and
+// any other input is collected in a `partial_message`.
 #include "gateway/websocket/frame_decoder.hpp"
 
 #include "gateway/websocket/frame_header.hpp"

@@ -1,3 +1,4 @@
+// Checks a client's WebSocket upgrade request, and makes the 101 answer (RFC 6455, 4.2).
 #include "gateway/websocket/handshake.hpp"
 
 #include "gossamer/ascii.hpp"

@@ -1,3 +1,5 @@
+// Decompresses a client's WebSocket message. The output is bounded, so that a small message cannot
+// expand without limit.
 #include "gateway/websocket/inflate.hpp"
 
 #include <algorithm>

@@ -30,11 +30,11 @@ class middleware_next {
 
   /// The request continues with the next middleware, and then the engine.
   void operator()(header_fields extra_fields = {}) const {
-    give({{}, std::move(extra_fields), false});
+    give({{}, std::move(extra_fields), /*failed=*/false});
   }
-  void answer(response content) const { give({std::move(content), {}, false}); }
+  void answer(response content) const { give({std::move(content), {}, /*failed=*/false}); }
   /// Refuses the request with Engine.IO's error code 3, `Bad request`, as an exception does.
-  void fail() const { give({{}, {}, true}); }
+  void fail() const { give({{}, {}, /*failed=*/true}); }
 
  private:
   struct shared {
