@@ -282,8 +282,8 @@ void relayed_websocket::closed() {
   is_closing_ = true;
   if (!ended_ && !held_data_.empty()) return;
   end();
-  post_end(/*at_once=*/false);  // The front must end even if the channel is too congested for the
-                                // last frames.
+  // The front must end even if the channel is too congested for the last frames.
+  post_end(/*at_once=*/false);
   lost();
   const auto destroy = std::move(front_->destroy_websocket);
   destroy();
