@@ -1,3 +1,5 @@
+// Handles the logins and commands of the browsers that show Socket.IO's Admin UI, and sends them
+// the state that the cluster's nodes report each second.
 #include "gateway/admin_ui/endpoint.hpp"
 
 #include "runtime/base/field_codec.hpp"

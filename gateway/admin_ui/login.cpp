@@ -1,3 +1,5 @@
+// Checks the Admin UI's password and its signed session texts in constant time, and throttles wrong
+// attempts by address.
 #include "gateway/admin_ui/login.hpp"
 
 #include <algorithm>

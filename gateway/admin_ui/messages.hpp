@@ -1,6 +1,6 @@
 // The messages with which the node of an admin gathers the state of the cluster for the Admin UI,
-// and passes on the admin's commands. They belong to the service `admin ui` (reporter.hpp). The
-// functions `fields` define their encoding for runtime/base/field_codec.hpp.
+// and passes on the admin's commands. They form the protocol `admin ui` between nodes
+// (reporter.hpp). The functions `fields` define their encoding for runtime/base/field_codec.hpp.
 #pragma once
 
 #include "gossamer/admin_ui.hpp"

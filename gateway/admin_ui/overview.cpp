@@ -1,3 +1,5 @@
+// Compares each node's report with its previous report, and turns the differences into the events
+// that Socket.IO's Admin UI expects. Names that may be secret are shown as hashes (aliases).
 #include "gateway/admin_ui/overview.hpp"
 
 #include "gateway/admin_ui/redaction.hpp"

@@ -1,3 +1,5 @@
+// Copies JSON for the Admin UI with its secrets hidden. `values_left` is the number of values that
+// the copy may still have; the rest becomes "...".
 #include "gateway/admin_ui/redaction.hpp"
 
 #include "gossamer/ascii.hpp"

@@ -1,3 +1,5 @@
+// Builds this node's report for the Admin UI. Only a socket's own lane (event-loop thread) may read
+// the socket, so a report visits the lanes one after the other, and lists a few sockets each time.
 #include "gateway/admin_ui/reporter.hpp"
 
 #include "gateway/admin_ui/overview.hpp"
@@ -149,6 +151,7 @@ void reporter::on_message(const node_id& sender, bytes encoded) {
   server_.log().warn("admin ui: a command is ignored, because it has come too late");
 }
 
+// Records events only while requests for reports keep coming. Returns when to check again.
 time_point reporter::turn(time_point now) {
   if (is_closed_) return time_point::max();
   events_.set_admin_log(now < traces_until_ ? &traces_ : nullptr);

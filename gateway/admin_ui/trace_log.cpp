@@ -1,3 +1,4 @@
+// Records a rate-limited sample of events and disconnects for the Admin UI, with secrets hidden.
 #include "gateway/admin_ui/trace_log.hpp"
 
 #include "actors/socketio/read_back.hpp"

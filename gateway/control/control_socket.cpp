@@ -1,3 +1,6 @@
+// The HTTP routes of the Unix socket through which commands such as `gossamer members` reach a
+// node. A session id has the tag (a short number) of the node that made it, and the index of its
+// lane (event-loop thread).
 #include "gateway/control/control_socket.hpp"
 
 #include "gateway/control/members_text.hpp"
@@ -157,11 +160,11 @@ void control_socket::add_routes(node::socket_network& network, const view_source
       change_keys(network, apply, with_all_line_ends, request, response);
     });
   };
-  add_change("/keys/install", true,
+  add_change("/keys/install", /*with_all_line_ends=*/true,
              [](auto& target, const auto& key) { return target.keys().add(key); });
-  add_change("/keys/use", false,
+  add_change("/keys/use", /*with_all_line_ends=*/false,
              [](auto& target, const auto& key) { return target.keys().use(key); });
-  add_change("/keys/remove", true,
+  add_change("/keys/remove", /*with_all_line_ends=*/true,
              [](auto& target, const auto& key) { return target.remove_key(key); });
   routes_.post("/leave", [latest_view](const auto&, auto& response) {
     const auto view = latest_view();

@@ -20,7 +20,8 @@
 // Only the user of the process may open the socket. Answers are text. Errors have status 400 or
 // 409.
 //
-// Runs on: any thread that is not a lane, except where marked.
+// Runs on: any thread that is not a lane (event-loop thread), except where marked. The service lane
+// is the lane without clients.
 #pragma once
 
 #include "gateway/control/inventory.hpp"

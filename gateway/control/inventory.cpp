@@ -1,3 +1,5 @@
+// Formats the answers of `gossamer counts`, `gossamer rooms` and `gossamer explain emit`, as tables
+// or as JSON.
 #include "gateway/control/inventory.hpp"
 
 #include "gateway/control/text_table.hpp"
@@ -48,14 +50,15 @@ explanation explain_this_node(const broadcast_target& target, const std::string&
   }
   std::sort(lanes.begin(), lanes.end());
   lanes.erase(std::unique(lanes.begin(), lanes.end()), lanes.end());
-  if (lanes.empty() && sockets == 0) return {self, false, "this node has no sockets there"};
+  if (lanes.empty() && sockets == 0)
+    return {self, /*gets_it=*/false, "this node has no sockets there"};
   // A socket may be in several of the rooms.
   const char* const qualifier = target.rooms.size() > 1 ? "up to " : "";
   auto reason = fmt::format("this node has {}{} sockets there", qualifier, sockets);
   if (!lanes.empty()) {
     reason += fmt::format(", on lane{} {}", lanes.size() == 1 ? "" : "s", fmt::join(lanes, ", "));
   }
-  return {self, true, std::move(reason)};
+  return {self, /*gets_it=*/true, std::move(reason)};
 }
 
 }  // namespace

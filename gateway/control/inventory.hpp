@@ -30,7 +30,7 @@ struct room_entry {
   std::string nsp;
   std::string name;
   std::size_t sockets = 0;         // The room's sockets on this node.
-  std::vector<std::size_t> lanes;  // The lanes that have members of the room.
+  std::vector<std::size_t> lanes;  // The lanes (event-loop threads) that have members of the room.
 };
 
 using clients_by_node = std::map<std::string, std::size_t>;
@@ -72,7 +72,7 @@ struct inventory {
   std::function<void(const clients_by_node&, std::function<void(const std::vector<node_clients>&)>)>
       shed{};
   /// Starts or renews a trace, and returns its new lines, as `trace_service::poll` does.
-  /// Runs on: the service lane.
+  /// Runs on: the service lane, which is the lane without clients.
   std::function<std::optional<std::string>(const tracing::trace_filter&)> trace{};
   emit_function emit{};
   const application_hooks* application = nullptr;

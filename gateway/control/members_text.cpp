@@ -1,3 +1,4 @@
+// Formats the answer of `gossamer members`, as a table or as JSON.
 #include "gateway/control/members_text.hpp"
 
 #include "gateway/control/text_table.hpp"

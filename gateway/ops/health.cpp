@@ -1,3 +1,4 @@
+// Answers `/healthz` and `/readyz`. Both fail while a handler blocks a lane (event-loop thread).
 #include "gateway/ops/health.hpp"
 
 #include "gateway/ops/sources.hpp"

@@ -1,3 +1,4 @@
+// Reads /proc for Prometheus' standard `process_*` metrics.
 #include "gateway/ops/process_stats.hpp"
 
 #include "runtime/base/small_file.hpp"

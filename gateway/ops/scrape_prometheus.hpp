@@ -79,8 +79,8 @@ class scrape {
 
 /// Adds the metrics of Redis, if the server has the option `redis`.
 void collect_redis(scrape& output, const sources& inputs);
-/// Adds the metrics of Socket.IO: events, acks, sockets, recovery, entities and namespaces. `names`
-/// limits the values of the label `namespace`.
+/// Adds the metrics of Socket.IO: events, acks, sockets, connection state recovery, entities
+/// (actors addressed by key) and namespaces. `names` limits the values of the label `namespace`.
 void collect_sockets(scrape& output, const sources& inputs, bounded_names& names);
 /// Adds the metrics of members and links, if the server has a cluster. Adds the counts of lost
 /// messages (gaps) if it has a cluster or Redis.

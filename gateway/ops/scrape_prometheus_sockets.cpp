@@ -1,3 +1,5 @@
+// Collects the Prometheus metrics of Socket.IO: events, acks, namespaces, connection state
+// recovery, and entities (actors of which the cluster runs one for each key).
 #include "actors/recovery/recovery.hpp"
 #include "gateway/ops/metrics.hpp"
 #include "gateway/ops/scrape_prometheus.hpp"
@@ -7,7 +9,7 @@
 namespace gossamer::ops {
 namespace {
 
-// The counters of sockets, events and acks, summed over all lanes.
+// The counters of sockets, events and acks, summed over all lanes (event-loop threads).
 struct socket_sums {
   explicit socket_sums(const sources& inputs) {
     for (std::size_t i = 0; i < inputs.lanes.size(); ++i) {

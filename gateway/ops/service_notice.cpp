@@ -1,3 +1,5 @@
+// Composes and sends the sd_notify(3) datagrams that tell systemd or `gossamer cluster` whether the
+// server is ready and alive.
 #include "gateway/ops/service_notice.hpp"
 
 #include "runtime/base/timeouts.hpp"

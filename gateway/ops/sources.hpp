@@ -37,7 +37,8 @@ struct sources {
   lane_group& lanes;
   const detail::server_core& sockets;
   std::function<http::server_stats()> http;
-  std::function<transport::engine_stats()> engines;  // Returns the sum over all Engine.IO engines.
+  /// Returns the sum over all mounted Engine.IO servers.
+  std::function<transport::engine_stats()> engines;
   std::function<bool()> draining;
   /// Returns why no new clients should come, or an empty text if they may.
   std::function<std::string()> not_ready;
@@ -48,7 +49,8 @@ struct sources {
   std::function<const redis::bridge_counters*()> bridge;  // Returns null without Redis.
   std::function<detail::gap_reporter::counts()> gaps;
   milliseconds lane_hangs_after{5'000};
-  /// Returns the counts by entity type. The function may be unset.
+  /// Returns the counts for each type of entity (an actor addressed by key). The function may be
+  /// unset.
   std::function<std::map<std::string, entity_counts>()> entities{};
   /// Returns the offset of the member whose clock differs most. The function may be unset.
   std::function<duration()> clock_skew{};

@@ -1,3 +1,6 @@
+// Writes the lines of `gossamer trace` as sockets connect, join, send and receive. A `watch` is one
+// running trace, and a note is the content of one line. Each lane (event-loop thread) calls the
+// recorder for its own sockets.
 #include "gateway/trace/recorder.hpp"
 
 #include "actors/recovery/return_ticket.hpp"
@@ -11,8 +14,8 @@ namespace {
 using detail::nsp_core;
 using detail::socket_core;
 
-/// Returns the member `user` of the socket's data, or an empty text. Backend mode and the child of
-/// a Node application keep the user's id there.
+/// Returns the member `user` of the socket's data, or an empty text. The servers of `--app backend`
+/// and of the npm package keep the user's id there.
 std::string_view user_in_data(const socket_core& socket) {
   const auto* const user =
       socket.extras == nullptr ? nullptr : socket.extras->data.if_contains("user");
@@ -46,7 +49,7 @@ void add_event(trace_note& note, const watch& trace, const nsp_core& nsp,
 
 void add_delivery(watch& trace, const socket_core& socket, const socketio::frame_set& frames,
                   std::string_view drop_reason) {
-  if (!trace.follows(socket) || !trace.admits(true)) return;
+  if (!trace.follows(socket) || !trace.admits(/*is_event=*/true)) return;
   trace_note note = trace.note_about(socket, drop_reason.empty() ? "send" : "drop");
   add_event(note, trace, socket.nsp, frames);
   if (!drop_reason.empty()) note.details["reason"] = drop_reason;
@@ -141,7 +144,7 @@ class broadcast_trace final : public detail::emit_trace {
   void begin_notes(const nsp_core& nsp, const socketio::frame_set& event) {
     if (std::exchange(has_event_, true)) return;
     for (const auto& trace : watches_) {
-      if (!trace->filter.matches_rooms(rooms_) || !trace->admits(true)) continue;
+      if (!trace->filter.matches_rooms(rooms_) || !trace->admits(/*is_event=*/true)) continue;
       trace_note& note = notes_.emplace_back(trace.get(), trace_note{{}, {}, {}, rooms_}).second;
       if (nsp_ != "/") note.details["nsp"] = nsp_;
       add_event(note, *trace, nsp, event);
@@ -262,6 +265,8 @@ void recorder::add(const trace_note& note) {
   });
 }
 
+// Gives a new trace its initial snapshot: a line `present` for each matching socket that is already
+// connected. A namespace's `shard` has its sockets on one lane.
 void recorder::list_sockets(watch& trace, lane_index current_lane) const {
   constexpr std::size_t listed_max = 20;
   std::vector<std::string> names;
@@ -274,7 +279,7 @@ void recorder::list_sockets(watch& trace, lane_index current_lane) const {
     for (const socket_core* const socket : nsp.core->shard(current_lane).sockets) {
       const bool is_listed = trace.follows(*socket) ||
                              (is_in_room(*socket, trace.filter.room) && ++count <= listed_max);
-      if (is_listed && socket->is_open() && trace.admits(false))
+      if (is_listed && socket->is_open() && trace.admits(/*is_event=*/false))
         trace.add(connection_note(trace, *socket, "present"));
     }
   }
@@ -290,7 +295,7 @@ void recorder::on_received(const socket_core& socket, const socketio::packet& ev
 void recorder::add_received(const socket_core& socket, std::string_view name,
                             std::string_view items, std::size_t size_bytes) {
   each_watch([&](const auto& trace) {
-    if (!trace->follows(socket) || !trace->admits(true)) return;
+    if (!trace->follows(socket) || !trace->admits(/*is_event=*/true)) return;
     trace_note note = trace->note_about(socket, "receive");
     add_payload(note, *trace, name, items);
     note.details["bytes"] = size_bytes;
@@ -323,7 +328,7 @@ void recorder::on_step(const socket_core& socket, detail::socket_step step, std:
     const std::string& room = trace->filter.room;
     if (!(trace->follows(socket) ||
           (is_about_room ? !room.empty() && text == room : is_in_room(socket, room))) ||
-        !trace->admits(false))
+        !trace->admits(/*is_event=*/false))
       return;
     trace_note note =
         is_about_room ? trace->note_about(socket, kind) : connection_note(*trace, socket, kind);
@@ -337,7 +342,7 @@ void recorder::on_disconnect(const socket_core& socket, disconnect_reason reason
   if (detail::event_tracer* const log = admin_log_) log->on_disconnect(socket, reason);
   each_watch([&](const auto& trace) {
     if (!(trace->follows(socket) || is_in_room(socket, trace->filter.room)) ||
-        !trace->admits(false))
+        !trace->admits(/*is_event=*/false))
       return;
     trace_note note = trace->note_about(socket, "disconnect");
     note.details["reason"] = gossamer::text(reason);
@@ -348,7 +353,7 @@ void recorder::on_disconnect(const socket_core& socket, disconnect_reason reason
 void recorder::on_entry(const nsp_core& nsp, const std::string& room,
                         const socketio::frame_set& event, std::size_t reader_count) {
   each_watch([&](const auto& trace) {
-    if (trace->filter.room != room || event.empty() || !trace->admits(true)) return;
+    if (trace->filter.room != room || event.empty() || !trace->admits(/*is_event=*/true)) return;
     trace_note note{"entry", {}, {}, {room}};
     add_event(note, *trace, nsp, event);
     note.details["receivers"] = reader_count;

@@ -1,3 +1,5 @@
+// Matches sockets, users and rooms against the filter of a `gossamer trace`, and bounds the size of
+// its lines.
 #include "gateway/trace/trace_filter.hpp"
 
 #include "gossamer/ascii.hpp"

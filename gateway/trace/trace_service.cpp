@@ -1,3 +1,5 @@
+// Spreads a `gossamer trace` to all nodes, and gathers their lines at the poller, the node that the
+// command polls. The roster is the list of the other nodes.
 #include "gateway/trace/trace_service.hpp"
 
 #include "gossamer/json_codec.hpp"
@@ -119,7 +121,8 @@ std::string trace_service::missing_line(const node_id& peer_id, const char* reas
        {{"kind", "missing"}, {"member", server_.nodes->name_of(peer_id)}, {"reason", reason}}});
 }
 
-// The other nodes with receivers are counted here, because only the service lane knows their rooms.
+// The other nodes with receivers are counted here, because only the cluster's own thread, which
+// runs this function, knows their rooms.
 std::string trace_service::text_of(trace_line line) const {
   std::set<node_id> other_nodes;
   for (const std::string& room : line.rooms) {
@@ -136,6 +139,7 @@ std::string trace_service::text_of(trace_line line) const {
   return to_json(members) + '\n';
 }
 
+// Runs periodically: ends the traces that were not renewed, and sends new lines to their pollers.
 time_point trace_service::turn(time_point now) {
   if (is_closed_) return time_point::max();
   const auto has_ended = [now](const auto& entry) { return entry.second.until < now; };

@@ -1,3 +1,5 @@
+// The search of `gossamer bench capacity`. Each step is a whole load test, and the ceiling is the
+// highest load that has passed.
 #include "gateway/program/bench/capacity.hpp"
 
 #include <algorithm>

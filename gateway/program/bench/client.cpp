@@ -1,3 +1,5 @@
+// Does the I/O of one load test client: it writes the polling requests and WebSocket frames that
+// its `client_session` asks for, and passes the server's answers back.
 #include "gateway/program/bench/client.hpp"
 
 #include "gateway/program/bench/script.hpp"
@@ -28,8 +30,8 @@ client::client(const client_context& context, listener& handler, std::size_t num
       slot_(slot),
       websocket_(context.loop, context.counts, *this) {
   if (context.config.transport_mode == transport::websocket) return;
-  polls_.emplace(context.loop, context.counts, handlers_for(true));
-  posts_.emplace(context.loop, context.counts, handlers_for(false));
+  polls_.emplace(context.loop, context.counts, handlers_for(/*is_poll=*/true));
+  posts_.emplace(context.loop, context.counts, handlers_for(/*is_poll=*/false));
 }
 
 void client::start(std::string auth) {
@@ -116,7 +118,8 @@ http_channel::handlers client::handlers_for(bool is_poll) {
 
 void client::poll() {
   const target& destination = server(0);
-  polls_->send(destination, context_.net.source(number_), head("GET", destination, false) + "\r\n");
+  polls_->send(destination, context_.net.source(number_),
+               head("GET", destination, /*is_websocket=*/false) + "\r\n");
 }
 
 void client::post(std::string_view payload) {
@@ -124,7 +127,7 @@ void client::post(std::string_view payload) {
   posts_->send(
       destination, context_.net.source(number_),
       fmt::format("{}Content-Type: text/plain;charset=UTF-8\r\nContent-Length: {}\r\n\r\n{}",
-                  head("POST", destination, false), payload.size(), payload));
+                  head("POST", destination, /*is_websocket=*/false), payload.size(), payload));
 }
 
 void client::close_polling() {
@@ -138,7 +141,7 @@ void client::open_websocket() {
   const target& destination = server(session_->sid().empty() ? 0 : 1);
   is_upgraded_ = false;
   websocket_.open(destination, context_.net.source(number_));
-  websocket_.output().append(head("GET", destination, true)) +=
+  websocket_.output().append(head("GET", destination, /*is_websocket=*/true)) +=
       "Upgrade: websocket\r\nConnection: Upgrade\r\nSec-WebSocket-Version: 13\r\n"
       "Sec-WebSocket-Key: Z29zc2FtZXIgYmVuY2ggMQ==\r\n\r\n";
 }

@@ -1,3 +1,6 @@
+// The Engine.IO and Socket.IO state machine of a load test client. A packet begins with its
+// Engine.IO type, such as 2 for ping and 4 for message. In a message the Socket.IO type follows: 0
+// connect, 1 disconnect, 2 event, 3 ack, 4 connect error, 5 and 6 binary event and ack.
 #include "gateway/program/bench/client_session.hpp"
 
 #include <boost/json/parse.hpp>

@@ -1,3 +1,6 @@
+// Non-blocking TCP and TLS for the load generator. An error is stored in `failure_`, and `flush`
+// reports it to the owner later. An empty text there means that the server has closed in good
+// order.
 #include "gateway/program/bench/connection.hpp"
 
 #include "runtime/base/release_memory.hpp"
@@ -137,7 +140,7 @@ long connection::transfer(bool reads, char* data, std::size_t size) {
 void connection::write() {
   std::size_t sent = 0;
   while (sent < output_.size() && !failure_) {
-    const long done_bytes = transfer(false, output_.data() + sent, output_.size() - sent);
+    const long done_bytes = transfer(/*reads=*/false, output_.data() + sent, output_.size() - sent);
     if (done_bytes == 0) break;
     sent += static_cast<std::size_t>(done_bytes);
   }
@@ -149,7 +152,8 @@ void connection::read(bool to_the_end) {
   const auto buffer = loop_.buffer();
   for (const auto close_count = close_count_;
        is_open() && close_count == close_count_ && !failure_;) {
-    const auto size_bytes = static_cast<std::size_t>(transfer(true, buffer.data(), buffer.size()));
+    const auto size_bytes =
+        static_cast<std::size_t>(transfer(/*reads=*/true, buffer.data(), buffer.size()));
     if (size_bytes == 0) return;
     counts_.bytes_in += size_bytes;
     deliver({buffer.data(), size_bytes});

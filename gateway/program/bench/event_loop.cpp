@@ -1,3 +1,5 @@
+// The load generator's epoll loop. It waits with a timerfd, because epoll's own timeout has only
+// milliseconds.
 #include "gateway/program/bench/event_loop.hpp"
 
 #include <array>

@@ -1,3 +1,4 @@
+// Sends the load generator's HTTP requests, and parses the responses with Boost.Beast.
 #include "gateway/program/bench/http_channel.hpp"
 #include "runtime/base/release_memory.hpp"
 

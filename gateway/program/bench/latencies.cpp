@@ -1,3 +1,5 @@
+// Keeps a load test's latencies in a logarithmic histogram, so that percentiles need constant
+// memory.
 #include "gateway/program/bench/latencies.hpp"
 
 #include <boost/histogram/axis/regular.hpp>

@@ -1,3 +1,4 @@
+// Resolves the servers' and the local addresses, and sets up TLS, once before a load test begins.
 #include "gateway/program/bench/network.hpp"
 
 #include "runtime/base/system_authorities.hpp"

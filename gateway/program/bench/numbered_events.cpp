@@ -1,3 +1,6 @@
+// The load test scenarios `echo`, `broadcast` and `rooms`. One client of each group sends events
+// with a stamp (a number and a time), from which the receivers find losses and latencies. `owed`
+// counts the deliveries that a group still awaits. Without a fixed rate, it paces the sender.
 #include "gateway/program/bench/numbered_events.hpp"
 
 #include "gateway/program/bench/stamp.hpp"
@@ -65,6 +68,7 @@ void numbered_events::on_gone(client& participant) {
   context_.counts.lost += check.missing(sent);
 }
 
+// Returns true if the server has kept the event's kind (event or ack), name and payload.
 bool numbered_events::is_intact(const packet& incoming, std::string_view after_stamp) const {
   const std::string_view sent = event_;
   const auto tail = sent.substr(stamp_offset_ + stamp::size_bytes);

@@ -59,7 +59,7 @@ class numbered_events final : public client_pool {
   std::vector<group> groups_;
   std::vector<receiver> receivers_;  // The index is the client's slot.
   std::vector<group*> senders_;
-  std::vector<group*> advanced_;  // The groups that have made progress in this turn.
+  std::vector<group*> advanced_;  // The groups that have made progress since the last `advance`.
   std::string event_;             // The event's JSON. Each send overwrites its room and its stamp.
   std::size_t room_offset_ = 0;
   std::size_t stamp_offset_ = 0;

@@ -1,3 +1,5 @@
+// Decides whether a load test has passed its thresholds, and whether the load generator itself has
+// limited the result.
 #include "gateway/program/bench/outcome.hpp"
 
 #include <fmt/format.h>
@@ -60,6 +62,7 @@ void judge_coverage(outcome& results, const settings& config) {
   }
 }
 
+/// Adds a note if the generator was so busy or late that the server may be faster than measured.
 void judge_generator(outcome& results) {
   generator_figures& generator = results.generator;
   const bool is_late = generator.send_delay_p99_ms > noticeable_delay_ms &&

@@ -73,7 +73,7 @@ struct outcome {
   double rate = 0;
   bool interrupted = false;
 
-  // These figures cover only the measured time.
+  // These figures cover only the measuring phase, which follows the warm-up.
   double measured_seconds = 0;
   double per_second = 0;
   double bytes_in_per_second = 0;

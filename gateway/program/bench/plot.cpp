@@ -1,3 +1,4 @@
+// Draws the SVG line plots of a load test's HTML report.
 #include "gateway/program/bench/plot.hpp"
 
 #include "gossamer/http/error.hpp"
@@ -92,7 +93,7 @@ std::string svg_of(const plot& chart) {
     }
   }
   if (y_min > y_max) return {};
-  const plot_axis x_axis(0, x_max, false);
+  const plot_axis x_axis(0, x_max, /*is_logarithmic=*/false);
   const plot_axis y_axis(y_min, y_max, chart.is_logarithmic);
   std::string svg = fmt::format(R"(<svg viewBox="0 0 480 270" role="img"><title>{}</title>{})",
                                 http::html_escaped(chart.title), frame_of(chart, x_axis, y_axis));

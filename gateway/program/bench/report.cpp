@@ -1,3 +1,5 @@
+// Formats the results of `gossamer bench` as tables and lines for the terminal. The HTML report
+// uses the same tables.
 #include "gateway/program/bench/report.hpp"
 
 #include "gateway/control/text_table.hpp"

@@ -1,3 +1,4 @@
+// Writes the page of `gossamer bench --report`: a verdict, a table and plots, in one HTML file.
 #include "gateway/program/bench/plot.hpp"
 #include "gateway/program/bench/report.hpp"
 #include "gossamer/http/error.hpp"
@@ -100,7 +101,8 @@ std::string html_report(const outcome& results) {
     layout.mark.emplace(std::prev(first)->at_seconds, "measured from here");
   }
   return html_of({title_of(results), verdict_of(results), !results.failures.empty(), results.notes,
-                  figures_of(results), false, plots_of(results.samples, results.unit, layout)});
+                  figures_of(results), /*has_headings=*/false,
+                  plots_of(results.samples, results.unit, layout)});
 }
 
 std::string html_report(const capacity_outcome& capacity) {
@@ -126,7 +128,7 @@ std::string html_report(const capacity_outcome& capacity) {
   if (!is_empty) notes.push_back("each step has " + capacity.steps[0].setup);
   return html_of({is_empty ? "capacity" : "capacity for " + title_of(capacity.steps[0]),
                   fmt::format("{}; limited by {}", verdict_of(capacity), capacity.limited_by),
-                  capacity.ceiling == 0, notes, steps_of(capacity), true,
+                  capacity.ceiling == 0, notes, steps_of(capacity), /*has_headings=*/true,
                   plots_of(points, is_empty ? "" : capacity.steps[0].unit, layout)});
 }
 

@@ -1,3 +1,5 @@
+// Runs one load test client through the steps of its script. The player is `pausing` until its next
+// step is due, or `awaiting` an ack or an event.
 #include "gateway/program/bench/script_player.hpp"
 
 #include "gateway/program/bench/script_values.hpp"

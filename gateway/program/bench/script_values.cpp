@@ -1,3 +1,5 @@
+// Substitutes variables and matches patterns for load test scripts. A form is a text or JSON value
+// that may refer to variables as `${name}`.
 #include "gateway/program/bench/script_values.hpp"
 
 #include "runtime/base/plain_text.hpp"

@@ -1,3 +1,5 @@
+// Measures the CPU time and memory of the servers under a load test: from /proc for `--pid`, and
+// from their Prometheus metrics for `--metrics`.
 #include "gateway/program/bench/server_probe.hpp"
 
 #include "gateway/ops/process_stats.hpp"

@@ -1,3 +1,5 @@
+// Writes and finds the stamp in a load test's event: `~`, and then the sender's stream id, the
+// event's number and its scheduled time as hex digits of fixed width.
 #include "gateway/program/bench/stamp.hpp"
 
 namespace gossamer::bench {

@@ -1,3 +1,5 @@
+// Leads the worker threads of one load test through its phases: connecting, warm-up, measuring, and
+// draining (waiting for the last answers). The probe reads the server's CPU time and memory.
 #include "gateway/program/bench/test_run.hpp"
 
 #include "gateway/program/bench/client_pool.hpp"
@@ -117,7 +119,7 @@ class test_run {
 
   void collect_progress() {
     tally new_counts;
-    state_ = {0, 0, true};
+    state_ = {0, 0, /*is_done=*/true};
     idle_.clear();
     for (worker& thread : workers_) {
       const auto progress = thread.collect(new_counts);
@@ -283,8 +285,10 @@ class test_run {
   scenario::state state_;
   std::vector<duration> idle_;
   tally total_;
-  tally measured_;  // The measured time and the drain, which has the slowest answers.
-  tally recent_;    // The counts since the last sample.
+  // The counts of the measuring phase. They include the draining phase, so that the slowest answers
+  // count in the latency.
+  tally measured_;
+  tally recent_;  // The counts since the last sample.
   counter_snapshot began_;
   counter_snapshot last_;
   std::vector<sample> samples_;

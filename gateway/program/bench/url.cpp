@@ -1,3 +1,5 @@
+// Parses the URLs that `gossamer bench` is given. Errors leave out the query and any password,
+// which may be secret.
 #include "gateway/program/bench/url.hpp"
 
 #include <algorithm>

@@ -1,3 +1,5 @@
+// One thread of the load generator. The test's main thread hands it one function at a time through
+// `call`, so the scenario itself needs no locks.
 #include "gateway/program/bench/worker.hpp"
 
 #include "gateway/program/bench/numbered_events.hpp"

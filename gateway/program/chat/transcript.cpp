@@ -1,3 +1,5 @@
+// Keeps the demo chat's messages in a room history. An older node is a node of release 0.3 or
+// earlier, which has no history and may share the cluster during an upgrade.
 #include "transcript.hpp"
 
 #include <algorithm>
@@ -122,7 +124,7 @@ gossamer::task<gossamer::outcome<page_answer>> transcript::earlier(std::string r
   auto reading = past_.of(readers_of(room)).before(position, history_max);
   const auto page = co_await reading;
   if (!page) co_return in_chat_words(page.error());
-  co_return messages_in(*page, true);
+  co_return messages_in(*page, /*has_store=*/true);
 }
 
 gossamer::task<gossamer::outcome<message>> transcript::change(gossamer::socket client,

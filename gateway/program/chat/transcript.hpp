@@ -9,7 +9,8 @@
 // With a store (a database), an entry also has the digest of its author's key, which no client
 // gets. A changed message is a new entry that replaces the old entry.
 //
-// Runs on: any thread, but a function that takes a socket runs on the socket's lane.
+// Runs on: any thread, but a function that takes a socket runs on the socket's lane (event-loop
+// thread).
 #pragma once
 
 #include "words.hpp"

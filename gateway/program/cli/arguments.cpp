@@ -1,3 +1,4 @@
+// Adapts the argument parser CLI11, so that all commands read numbers and report errors alike.
 #include "gateway/program/cli/arguments.hpp"
 
 #include "runtime/base/units.hpp"
@@ -10,7 +11,7 @@ namespace gossamer::cli {
 
 std::string text_of(const CLI::App& command, const CLI::ParseError& error) {
   if (dynamic_cast<const CLI::ExtrasError*>(&error) == nullptr) return error.what();
-  return fmt::format("unknown: {}", fmt::join(command.remaining(true), " "));
+  return fmt::format("unknown: {}", fmt::join(command.remaining(/*recurse=*/true), " "));
 }
 
 int refuse(const CLI::App& command, const CLI::ParseError& error) {

@@ -1,3 +1,5 @@
+// Runs the load test or capacity search of `gossamer bench`, prints its progress and results, and
+// chooses the exit code.
 #include "gateway/program/cli/bench_command.hpp"
 
 #include "gateway/program/bench/report.hpp"
@@ -26,7 +28,7 @@ class progress_display {
   explicit progress_display(bool is_quiet) : is_quiet_(is_quiet) {}
   progress_display(const progress_display&) = delete;
   progress_display& operator=(const progress_display&) = delete;
-  ~progress_display() { print("", false); }
+  ~progress_display() { print("", /*stays=*/false); }
 
   void print(const std::string& line, bool stays) const {
     if (is_quiet_) return;
@@ -71,13 +73,13 @@ bench::outcome run_with_progress(const bench_options& options, const bench::sett
   const progress_display display(options.is_quiet);
   const bool shows_samples = !options.capacity || display.is_terminal();
   const auto show = [&display, shows_samples](const bench::sample& sample) {
-    if (shows_samples) display.print(bench::progress_line(sample), false);
+    if (shows_samples) display.print(bench::progress_line(sample), /*stays=*/false);
   };
   auto results = bench::run_test(config, {show, [&signals] { return signals.requested(); }});
   if (options.capacity) {
     display.print(fmt::format("{} clients, {} a second: {}", config.clients,
                               bench::number_text(results.per_second), bench::verdict_of(results)),
-                  true);
+                  /*stays=*/true);
   }
   return results;
 }

@@ -1,3 +1,4 @@
+// Defines the flags of `gossamer bench`, and refuses wrong combinations before a load test starts.
 #include "gateway/program/cli/bench_options.hpp"
 
 #include "gateway/program/bench/stamp.hpp"

@@ -1,3 +1,7 @@
+// Prepares `gossamer cluster`: it reads the flags, opens the port that all nodes share, chooses
+// their other ports and their secret, and then runs the supervisor, which starts and watches the
+// nodes. Seeds are the addresses through which a node joins; nodes with different labels never
+// join.
 #include "gateway/program/cli/cluster_command.hpp"
 
 #include "gateway/control/control_socket.hpp"
@@ -42,8 +46,9 @@ constexpr std::uint16_t first_ops_port = 9464;
 constexpr std::uint16_t default_name = 0;
 
 /// Returns the path that starts this program. The path stays valid if the file is replaced by a new
-/// version. In the relocatable archive it leads to the archive's launcher, because this process may
-/// be running glibc's loader, and a new version may need another glibc.
+/// version. In the relocatable archive (the release that runs from any folder) it leads to the
+/// archive's launcher, because this process may be running glibc's loader, and a new version may
+/// need another glibc.
 std::string own_path() {
   std::error_code ignored;
   const auto running = std::filesystem::read_symlink("/proc/self/exe", ignored);
@@ -54,6 +59,7 @@ std::string own_path() {
   return is_launched ? archive / "bin/gossamer" : running;
 }
 
+/// Returns the nodes' command line. If no program follows `--`, the nodes run this program.
 std::vector<std::string> program_in(std::vector<std::string> after_dashes) {
   if (after_dashes.empty() || after_dashes.front().starts_with('-')) {
     after_dashes.insert(after_dashes.begin(), own_path());
@@ -104,7 +110,8 @@ bool is_gossamer(const std::string& program) {
 /// Returns the configuration that the nodes will read. A program other than gossamer reads only
 /// environment variables, through gossamer::launched.
 command_line configuration_of(const std::vector<std::string>& program) {
-  if (is_gossamer(program.front())) return read_command_line(std::span(program).subspan(1), true);
+  if (is_gossamer(program.front()))
+    return read_command_line(std::span(program).subspan(1), /*for_nodes=*/true);
   auto values = config::read_environment(detail::environment_value);
   std::erase_if(values, [](const config::given_value& entry) {
     return !supervisor::concerns_launcher(entry.key);
@@ -145,7 +152,7 @@ supervisor::node_ports choose_ports(const launch_options& options,
       ports_from(options.cluster_host, options.cluster_port, first_cluster_port), {}};
   if (options.spare_port != 0) {
     (void)value_of(supervisor::free_ports(options.cluster_host, options.spare_port,
-                                          2 * options.nodes, true, &reserved_ports));
+                                          2 * options.nodes, /*is_exact=*/true, &reserved_ports));
   }
   if (options.serves_ops)
     ports.ops = ports_from(options.ops_host, options.ops_port, first_ops_port);
@@ -214,7 +221,7 @@ int launch(launch_options options, bool has_tls) {
   } else if (!options.has_secret) {
     options.secret_file = value_of(supervisor::own_secret_file(folder));
   }
-  // The nodes inherit this folder, so that revocations outlast a moment in which no node runs.
+  // The nodes save token revocations in this folder, to keep them while no node runs.
   if (is_gossamer(options.program.front())) {
     // NOLINTNEXTLINE(concurrency-mt-unsafe): The supervisor has one thread.
     (void)::setenv("STATE_DIRECTORY", fmt::format("{}/state-{}", folder, address.port).c_str(), 0);

@@ -1,3 +1,5 @@
+// Builds the server's configuration from its TOML file, its environment and its flags, in that
+// order. The relocatable archive is the release that runs from any folder without an installation.
 #include "gateway/program/cli/command_line.hpp"
 
 #include "gateway/program/cli/arguments.hpp"

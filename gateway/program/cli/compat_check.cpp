@@ -1,3 +1,5 @@
+// `gossamer compat-check` looks up a Node project's packages and Socket.IO options in the tables of
+// compat_table.cpp, and prints what gossamer supports.
 #include "gateway/program/cli/compat_check.hpp"
 
 #include "gateway/program/cli/arguments.hpp"

@@ -1,3 +1,5 @@
+// Advises whether a Node project can keep its code and use the npm package socket.io-gossamer. It
+// judges the project's release of socket.io, and packages and options that are known to matter.
 #include "gateway/program/cli/compat_node.hpp"
 
 #include "runtime/base/plain_text.hpp"

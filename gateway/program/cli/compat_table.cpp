@@ -1,3 +1,5 @@
+// The data of `gossamer compat-check`: for each npm package and Socket.IO option, whether it works
+// the same in gossamer, differs or is missing.
 #include "gateway/program/cli/compat_table.hpp"
 
 namespace gossamer::cli {

@@ -1,3 +1,5 @@
+// Chooses which server of this machine gets a command, and sends the command as an HTTP request to
+// that server's Unix socket. A native server is a server that no Node application has started.
 #include "gateway/program/cli/control_client.hpp"
 
 #include "gateway/server/environment.hpp"

@@ -1,3 +1,5 @@
+// `gossamer doctor` gathers facts about a process, its machine and its cluster, and prints for each
+// fact whether it is good, or how to cure it.
 #include "gateway/program/cli/doctor.hpp"
 
 #include "gateway/cluster/secret.hpp"
@@ -77,7 +79,7 @@ void examine_peers(const host_facts& facts, std::vector<finding>& findings) {
   for (const peer_facts& peer : facts.peers) {
     const auto label = fmt::format("node {} at {}", peer.name, peer.address);
     if (!peer.is_up) {
-      findings.push_back(check(false, label + " is not up", "look at its log"));
+      findings.push_back(check(/*good=*/false, label + " is not up", "look at its log"));
       continue;
     }
     findings.push_back(check(peer.by_tcp, label + (peer.by_tcp ? " has a link" : " has no link"),
@@ -158,7 +160,7 @@ int print_findings(const std::vector<finding>& findings) {
 
 int examine_config(const std::string& file, std::size_t node_count) {
   if (file.empty()) throw std::invalid_argument("--config: must name a file");
-  auto line = read_command_line(std::array<std::string, 2>{"--config", file}, true);
+  auto line = read_command_line(std::array<std::string, 2>{"--config", file}, /*for_nodes=*/true);
   if (line.exit_code) return *line.exit_code;
   const config::settings& settings = line.config.values();
   // `gossamer cluster` gives each of its nodes an address.

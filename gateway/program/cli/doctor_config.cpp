@@ -1,3 +1,6 @@
+// `gossamer doctor --config` loads each file that a configuration names, and finds settings that
+// are unsafe in production. The store is the cluster's database, and a seed is an address through
+// which a node joins.
 #include "gateway/program/cli/doctor_config.hpp"
 
 #include "gateway/cluster/secret.hpp"
@@ -37,11 +40,11 @@ struct file_checks {
     const std::string name = fmt::format("{} {}", option, path);
     try {
       loader(path);
-      findings.push_back({true, name + " is usable", {}});
+      findings.push_back({/*good=*/true, name + " is usable", {}});
     } catch (const std::exception& error) {
       std::string_view problem = error.what();
       if (problem.starts_with(name + ": ")) problem.remove_prefix(name.size() + 2);
-      findings.push_back({false, name + " is not usable", std::string(problem)});
+      findings.push_back({/*good=*/false, name + " is not usable", std::string(problem)});
     }
   }
 };
@@ -105,18 +108,18 @@ void load_cluster_files(const cluster_options& options, file_checks& files) {
 
 void add_store_warnings(const storage::sql_connector& connector, std::vector<finding>& findings) {
   for (const std::string& warning : connector.warnings())
-    findings.push_back({false, "the store is not safe", warning});
+    findings.push_back({/*good=*/false, "the store is not safe", warning});
 }
 
 void examine_postgresql(const std::string& url, std::vector<finding>& findings) try {
   const auto connector = storage::connector_for([url] { return url; });
-  findings.push_back({true,
+  findings.push_back({/*good=*/true,
                       fmt::format("store is usable: {} admits the role, which has all rights",
                                   connector->examine()),
                       {}});
   add_store_warnings(*connector, findings);
 } catch (const std::exception& error) {
-  findings.push_back({false, "store is not usable", error.what()});
+  findings.push_back({/*good=*/false, "store is not usable", error.what()});
 }
 
 void load_store_files(const config::settings& config, file_checks& files) {
@@ -169,7 +172,7 @@ void examine_cluster(const config::settings& config, std::size_t node_count,
            : fmt::format("a node that is cut off would go on admitting clients: set it to {}",
                          count / 2 + 1)});
   if (node_count != 0 && options.members_min > node_count)
-    findings.push_back({false, "cluster_members_min exceeds the number of nodes",
+    findings.push_back({/*good=*/false, "cluster_members_min exceeds the number of nodes",
                         "no node would get ready: lower it"});
   judge(findings, !options.legacy_links, "all links use TLS",
         "nodes may use the links of old releases", "set cluster_legacy_links = false");

@@ -9,11 +9,11 @@
 namespace gossamer::cli {
 
 /// Reads each file that the configuration names, as the server would, and changes nothing. It
-/// connects only to the store, to check its rights there.
+/// connects only to the configured database, to check its rights there.
 [[nodiscard]] std::vector<finding> examine_files(const config::settings& config);
 /// Finds the settings that are unsafe in production. `node_count` is the size of the cluster, or 0
-/// to estimate it from the seeds. `has_state_folder` is true if systemd provides a folder for
-/// state. Pure.
+/// to estimate it from the addresses in `cluster_join`. `has_state_folder` is true if systemd
+/// provides a folder for state. Pure.
 [[nodiscard]] std::vector<finding> examine_safety(const config::settings& config,
                                                   std::size_t node_count, bool has_state_folder);
 

@@ -1,3 +1,5 @@
+// `gossamer emit` sends one event from the shell, through the Redis adapter's channel or through
+// the Unix control socket of a node on this machine.
 #include "gateway/program/cli/emit_command.hpp"
 
 #include "gateway/control/inventory.hpp"

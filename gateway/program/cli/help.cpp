@@ -1,3 +1,5 @@
+// Writes the introduction of `gossamer --help` and the man page from the same tables, so that the
+// two agree.
 #include "gateway/program/cli/help.hpp"
 
 #include "gateway/program/config/config.hpp"

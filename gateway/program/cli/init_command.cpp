@@ -1,3 +1,5 @@
+// `gossamer init` fills a template of a production configuration with random secrets, checks the
+// result, and writes it to a new file that only its owner can read.
 #include "gateway/program/cli/init_command.hpp"
 
 #include "gateway/program/cli/arguments.hpp"

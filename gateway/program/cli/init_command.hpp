@@ -1,4 +1,5 @@
-// `gossamer init` writes a production configuration for backend mode, with new secrets.
+// `gossamer init` writes a production configuration with new secrets. It is for backend mode
+// (`--app backend`), in which gossamer serves the clients of the operator's own HTTP backend.
 #pragma once
 
 #include <optional>

@@ -1,3 +1,5 @@
+// Turns commands such as `gossamer members` and `gossamer keyring` into HTTP requests for a running
+// node's Unix control socket, and prints the answers.
 #include "gateway/program/cli/node_commands.hpp"
 
 #include "gateway/cluster/secret.hpp"

@@ -1,3 +1,5 @@
+// The loop of `gossamer rebalance`. Each second it counts the clients of all nodes, with a request
+// that closes none, and then tells the fullest nodes to close some.
 #include "gateway/program/cli/rebalance_command.hpp"
 
 #include "gateway/program/cli/rebalance_plan.hpp"

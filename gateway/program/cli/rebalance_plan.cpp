@@ -1,3 +1,6 @@
+// Plans each second of `gossamer rebalance`. The excess is the number of clients that nodes have
+// above the mean, and the lack the number below it. Nodes close clients in proportion to their
+// excess.
 #include "gateway/program/cli/rebalance_plan.hpp"
 
 #include <algorithm>

@@ -1,3 +1,6 @@
+// `gossamer token` signs a JWT for testing, or explains why the server refuses a JWT. It applies
+// the rules of backend mode (`--app backend`), in which clients log in with JWTs from the
+// operator's own HTTP backend.
 #include "gateway/program/cli/token_command.hpp"
 
 #include "gateway/program/backend/crypto.hpp"
@@ -24,8 +27,8 @@ struct wanted_token {
   std::int64_t ttl_ms = 3'600'000;
 };
 
-/// Checks the token as backend mode does, except for revocations and the connect hook. Returns what
-/// the token grants.
+/// Checks the token as backend mode does, except for revocations and the webhook that asks the
+/// backend about a connect. Returns what the token grants.
 outcome<backend::grant> grant_in(const std::string& text, const backend::settings& settings) {
   const token_checker checker(settings.token_rules(backend::load_secrets(settings).tokens,
                                                    logger(log_level::warn, stderr_sink())));
@@ -103,7 +106,7 @@ std::optional<int> run_token_command(int argc, char** argv) {
       ->allow_extra_args(false)
       ->needs(user);
   app.add_option("--ttl", request.ttl_ms, "how long it is valid, from 1s to 366d (1h)")
-      ->transform(in_milliseconds(true))
+      ->transform(in_milliseconds(/*needs_unit=*/true))
       ->check(CLI::Range(std::int64_t{1000}, std::int64_t{31'622'400'000}))
       ->needs(user);
   const auto* const check =
@@ -116,7 +119,7 @@ std::optional<int> run_token_command(int argc, char** argv) {
   }
   if (user->empty() && check->empty())
     throw std::invalid_argument("give --user ID or --check TOKEN");
-  const auto line = read_command_line(app.remaining(), true);
+  const auto line = read_command_line(app.remaining(), /*for_nodes=*/true);
   if (line.exit_code) return line.exit_code;
   const backend::settings& settings = line.config.values().backend;
   return user->empty() ? explain_token(text, settings) : make_token(request, settings);

@@ -1,4 +1,5 @@
-// `gossamer token` makes a token for trials, or says why backend mode refuses a given one.
+// `gossamer token` signs a JWT for testing, or explains why the server refuses a given JWT. Clients
+// log in with such tokens when the server runs with `--app backend`.
 #pragma once
 
 #include <optional>

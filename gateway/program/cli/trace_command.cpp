@@ -1,3 +1,5 @@
+// `gossamer trace` polls one node of this machine for what has happened to a user, a room or a
+// socket in the whole cluster, and prints one line for each occurrence.
 #include "gateway/program/cli/trace_command.hpp"
 
 #include "gateway/program/cli/arguments.hpp"
@@ -107,7 +109,7 @@ std::optional<int> run_trace_command(int argc, char** argv) {
   app.add_flag("--payloads", filter.shows_payloads, "show the first KiB of each event's arguments");
   app.add_flag("--json", as_json, "one JSON object on each line");
   app.add_option("--duration", duration_ms, "end after this time, as 30s; otherwise at Ctrl-C")
-      ->transform(in_milliseconds(true))
+      ->transform(in_milliseconds(/*needs_unit=*/true))
       ->check(CLI::Range(1, INT_MAX));
   app.add_option("--node", request.node, "the node to ask; otherwise the first that answers");
   app.add_option("--dir", request.folder, "the option cluster_control_dir of the node");

@@ -1,3 +1,6 @@
+// Reads option values from a TOML file or the environment, and applies them to the program's
+// settings. Each value keeps its place (a file's line, a variable or a flag), so that errors can
+// name it.
 #include "gateway/program/config/config.hpp"
 
 #include "gateway/cluster/terms.hpp"

@@ -1,4 +1,5 @@
-// The options of the application `backend`.
+// The options of `--app backend`, in which gossamer serves the clients of the operator's own HTTP
+// backend. A hook is a webhook to that backend, and the store is the cluster's database.
 #include "gateway/program/backend/grant.hpp"
 #include "gateway/program/config/config.hpp"
 #include "runtime/base/room_pattern.hpp"

@@ -1,3 +1,4 @@
+// Assigns each option to a heading of `gossamer --help` and the man page, by patterns of names.
 #include "gateway/program/config/option_topics.hpp"
 
 #include "gateway/program/config/config.hpp"

@@ -1,3 +1,4 @@
+// Formats the program's log lines as text or JSON, and passes them to stderr without blocking.
 #include "gateway/program/config/program_log.hpp"
 
 #include "runtime/base/utf8.hpp"

@@ -1,3 +1,6 @@
+// Sends the broadcasts and requests of the application (the Node process that has started this
+// program) to the other nodes, and passes their messages back. An event that is too large for one
+// cluster message goes ahead in parts, under a random key.
 #include "gateway/program/npm_child/app_cluster.hpp"
 
 #include "actors/adapter/other_nodes.hpp"
@@ -65,10 +68,11 @@ app_cluster::app_cluster(app_link& link, server& io, app_sockets& sockets, event
       [this](const args& message, const answer_function&) { receive_broadcast(message); });
 }
 
-// Reports a message that a full queue has refused as lost (a gap). The application's messages are
-// not read while a queue is full, so only a huge batch can cause a refusal.
+// Reports a gap (a possible loss of messages) if a full queue has refused a message. The
+// application's messages are not read while a queue is full, so only a huge batch can cause a
+// refusal.
 void app_cluster::note_refusal(const error_code& error) const {
-  if (error) server_.on_gap({gap_cause::refused, {}, true}, 1);
+  if (error) server_.on_gap({gap_cause::refused, {}, /*affects_clients=*/true}, 1);
 }
 
 // -- large events ---------------------------------------------------------------------------------
@@ -120,7 +124,7 @@ void app_cluster::receive_part(const args& message) {
   const auto part = wire::read_fields<event_part>(message.attachments().front().view());
   if (part && !parts_.add(*part, server_.lanes().now())) {
     if (server_.recovering != nullptr) server_.recovering->missed(lane_index{});
-    server_.on_gap({gap_cause::overflow, {}, true}, 1);
+    server_.on_gap({gap_cause::overflow, {}, /*affects_clients=*/true}, 1);
   }
 }
 
@@ -133,7 +137,7 @@ void app_cluster::execute(from_app::broadcast& message) {
       do_peers_take_parts())
     return broadcast_as_local(std::move(message));
   if (message.selection.is_local || !needs_parts(message.packet.frames))
-    return broadcast(message, 0);
+    return broadcast(message, /*key=*/0);
   begin_event(message.packet.frames,
               [this, message](std::uint64_t key) mutable { broadcast(message, key); });
 }
@@ -144,7 +148,7 @@ void app_cluster::broadcast_as_local(from_app::broadcast message) {
     const bytes json(fmt::format(R"(["broadcast",0,{}])", key));
     note_refusal(
         server_.nodes->send(cluster::server_emit{{"/", json, {}}}, cluster::priority::data));
-    broadcast(message, 0);
+    broadcast(message, /*key=*/0);
   });
 }
 
@@ -154,7 +158,7 @@ void app_cluster::receive_broadcast(const args& message) {
       frames.empty() ? std::nullopt : wire::read_fields<from_app::broadcast>(frames.front().view());
   if (!event) return;
   event->skips_own_sockets = false;
-  broadcast(*event, 0);
+  broadcast(*event, /*key=*/0);
 }
 
 void app_cluster::broadcast(from_app::broadcast& message, std::uint64_t key) {
@@ -193,13 +197,13 @@ void app_cluster::execute(from_app::command& message) {
 }
 
 void app_cluster::execute(from_app::ask_clients& message) {
-  if (!needs_parts(message.packet.frames)) return ask_clients(message, 0);
+  if (!needs_parts(message.packet.frames)) return ask_clients(message, /*key=*/0);
   begin_event(message.packet.frames,
               [this, message](std::uint64_t key) mutable { ask_clients(message, key); });
 }
 
 void app_cluster::ask_clients(from_app::ask_clients& message, std::uint64_t key) {
-  if (is_alone()) return link_.send(to_app::outcome{message.number, true});
+  if (is_alone()) return link_.send(to_app::outcome{message.number, /*is_complete=*/true});
   auto image = key == 0
                    ? image_of(message)
                    : image_of_parts(message.selection.nsp, message.packet, message.ack_id, key);
@@ -218,7 +222,7 @@ void app_cluster::ask_clients(from_app::ask_clients& message, std::uint64_t key)
 // -- messages between applications ----------------------------------------------------------------
 
 void app_cluster::execute(const from_app::tell_peers& message) {
-  if (!needs_parts({message.payload})) return tell_peers(message, 0);
+  if (!needs_parts({message.payload})) return tell_peers(message, /*key=*/0);
   begin_event({message.payload}, [this, message](std::uint64_t key) { tell_peers(message, key); });
 }
 
@@ -235,7 +239,7 @@ void app_cluster::tell_peers(const from_app::tell_peers& message, std::uint64_t 
     return note_refusal(
         server_.nodes->send(cluster::server_emit{std::move(image)}, cluster::priority::data));
   }
-  if (is_alone()) return link_.send(to_app::outcome{message.number, true});
+  if (is_alone()) return link_.send(to_app::outcome{message.number, /*is_complete=*/true});
   const milliseconds timeout = timeout_of(message.timeout_ms);
   const error_code error =
       server_.nodes->ask(cluster::server_emit_ack{{}, timeout, std::move(image)}, timeout,
@@ -256,7 +260,7 @@ void app_cluster::receive(const args& message, const answer_function& answer) {
     return answer(payload[1].view() == server_name_ ? args("null", 1, payload.first(1)) : args());
   const bool wants_answer = items.starts_with("true");
   if (link_.is_full()) {
-    if (!wants_answer) server_.on_gap({gap_cause::blocked_lane, {}, false}, 0);
+    if (!wants_answer) server_.on_gap({gap_cause::blocked_lane, {}, /*affects_clients=*/false}, 0);
     return answer(errc::lane_full);
   }
   if (unanswered_.size() == unanswered_max)

@@ -1,3 +1,6 @@
+// Dispatches the messages that the application (the Node process that has started this program)
+// sends over the link (their Unix socket), and closes the clients if the application's event loop
+// stays blocked.
 #include "gateway/program/npm_child/app_driver.hpp"
 
 #include "gateway/cluster/cluster_side.hpp"
@@ -72,7 +75,7 @@ std::future<void> app_driver::start(bool is_first_worker) {
 
 void app_driver::confirm_retirement() {
   (void)home_.post([this] {
-    if (retire_number_ != 0) link_.send(to_app::outcome{retire_number_, true});
+    if (retire_number_ != 0) link_.send(to_app::outcome{retire_number_, /*is_complete=*/true});
   });
 }
 
@@ -107,12 +110,12 @@ void app_driver::on_message(from_app::message& message) {
 
 void app_driver::answer(const from_app::query& message) {
   if (message.kind == query_kind::metrics)
-    return link_.send(to_app::outcome{message.number, true, {metrics_.text()}});
+    return link_.send(to_app::outcome{message.number, /*is_complete=*/true, {metrics_.text()}});
   if (message.kind == query_kind::obstacle)
-    return link_.send(to_app::outcome{message.number, true, {obstacle()}});
+    return link_.send(to_app::outcome{message.number, /*is_complete=*/true, {obstacle()}});
   if (message.kind == query_kind::members) {
     const auto view = membership_.view();
-    to_app::outcome list{message.number, true};
+    to_app::outcome list{message.number, /*is_complete=*/true};
     if (view == nullptr) return link_.send(std::move(list));
     std::vector<member> members;  // `list.items` has views into these members.
     for (const node::member_view& candidate : view->members) {
@@ -124,7 +127,7 @@ void app_driver::answer(const from_app::query& message) {
     return link_.send(std::move(list));
   }
   if (message.kind == query_kind::round_trip || core_.nodes == nullptr)
-    return link_.send(to_app::outcome{message.number, true});
+    return link_.send(to_app::outcome{message.number, /*is_complete=*/true});
   core_.nodes->when_published([this, number = message.number](const name_list& missing) {
     link_.send(to_app::outcome{number, missing.empty(), {}, missing});
   });
@@ -161,7 +164,7 @@ void app_driver::on_timer(time_point) {
   home_.arm(*this, seconds(1));
   if (!link_.is_blocked()) {
     sockets_.reports().send_all();
-    link_.send(to_app::alive{true, sockets_.reports().change_count(),
+    link_.send(to_app::alive{/*is_periodic=*/true, sockets_.reports().change_count(),
                              forwarder_ == nullptr ? 0 : forwarder_->relayed()});
   }
   parts_.expire(home_.now());

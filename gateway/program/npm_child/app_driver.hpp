@@ -4,7 +4,8 @@
 // The application is the Node process that has started this program as its child, and the link is
 // the Unix socket between the two; see child.hpp.
 //
-// Runs on: the server's only lane, except where marked. The driver must outlive that lane.
+// Runs on: the server's only lane (event-loop thread), except where marked. The driver must outlive
+// that lane.
 #pragma once
 
 #include "gateway/program/npm_child/app_cluster.hpp"

@@ -1,10 +1,11 @@
 // The child's end of the link. It reads the application's messages, writes the child's messages
-// once in each turn of the lane, and slows clients while the application is behind.
+// once in each turn (one pass of the event loop), and slows clients while the application is
+// behind.
 //
 // The application is the Node process that has started this program as its child, and the link is
 // the Unix socket between the two; see child.hpp.
 //
-// Runs on: the child's only lane.
+// Runs on: the child's only lane (event-loop thread).
 // Limits: while the application reads too slowly, clients that send much are paused. Once
 // `input_bytes_max` wait, every client that sends is paused. The other sources of messages must
 // check `is_blocked` or `is_full`.
@@ -66,7 +67,7 @@ class app_link final : private pollable, private flushable, private timer {
 
  private:
   void on_ready(std::uint32_t events) override;
-  void on_failed() noexcept override { receiver_.on_end(true); }
+  void on_failed() noexcept override { receiver_.on_end(/*is_malformed=*/true); }
   void flush() override;
   void on_timer(time_point now) override;
   void read_some();

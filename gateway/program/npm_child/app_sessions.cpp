@@ -1,3 +1,6 @@
+// Relays each Engine.IO session's messages, heartbeats and end to the application (the Node process
+// that has started this program), and executes what the application asks of the session. A
+// session's gate is the `session_gate` through which all its output passes.
 #include "gateway/program/npm_child/app_sessions.hpp"
 
 #include "actors/ports/fault_listener.hpp"
@@ -32,8 +35,8 @@ class app_sessions::relay final : public client,
   }
   void on_poll() override { state_.gate->on_drain(); }
   void on_drain() override { state_.gate->on_drain(); }
-  void on_ping() override { report_heartbeat(false); }
-  void on_pong() override { report_heartbeat(true); }
+  void on_ping() override { report_heartbeat(/*is_pong=*/false); }
+  void on_pong() override { report_heartbeat(/*is_pong=*/true); }
   void on_fault(std::string_view cause) override { fault_ = cause; }
   void on_close(disconnect_reason reason) override {
     const detail::callback_scope scope(state_.gate->home());
@@ -88,7 +91,7 @@ void app_sessions::execute(const from_app::send& message) {
     session->gate->check_budget();
 }
 
-// The reason tells the engine whether the client is meant to reconnect.
+// The reason tells the Engine.IO server whether the client is meant to reconnect.
 void app_sessions::execute(const from_app::close& message) const {
   const app_session* const session = find(message.session);
   if (session == nullptr) return;

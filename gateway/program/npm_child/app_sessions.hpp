@@ -3,7 +3,7 @@
 //
 // The application is the Node process that has started this program as its child; see child.hpp.
 //
-// Runs on: the child's only lane.
+// Runs on: the child's only lane (event-loop thread).
 #pragma once
 
 #include "actors/socketio/frame_set.hpp"

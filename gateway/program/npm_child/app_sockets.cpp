@@ -1,3 +1,7 @@
+// Keeps a native socket, a mirror, for each Socket.IO socket of the application (the Node process
+// that has started this program). Recovery means Socket.IO's connection state recovery, and a
+// ticket is the private id and offset that a returning client presents. A session's gate may hold
+// (delay) its packets after a join, or divert them through the application.
 #include "gateway/program/npm_child/app_sockets.hpp"
 
 #include "actors/client/client_core.hpp"
@@ -91,7 +95,7 @@ app_sockets::~app_sockets() = default;
 
 detail::nsp_core& app_sockets::enter(std::string_view name) {
   detail::nsp_core* const nsp = server_.enter_child(parent_, name, {}).child;
-  // This cannot fail: there is one lane, and memory would end before the limit of namespaces.
+  // This cannot fail: there is one thread, and memory would end before the limit of namespaces.
   GOSSAMER_CHECK(nsp != nullptr);
   return *nsp;
 }
@@ -230,6 +234,8 @@ void app_sockets::execute(const from_app::detach& message) {
     end(*target, std::min(message.reason, disconnect_reason::server_namespace_disconnect));
 }
 
+// Ends a mirror. Its state is kept for recovery only if the application has saved the socket's
+// data.
 void app_sockets::end(mirror& target, disconnect_reason reason) {
   const auto owned = mirrors_.extract(target.number);
   if (app_session* const session = sessions_.find(target.session)) {
@@ -277,14 +283,17 @@ void app_sockets::on_left(detail::socket_core& socket, std::string_view room) {
   if (!is_own_change_) reports_.add(member.number, socket, command_kind::leave, room);
 }
 
+// Delays the session's packets after a join. Its client could otherwise make another node emit to
+// the room before that node knows of the join.
 void app_sockets::hold(const mirror& joiner) {
   if (server_.nodes == nullptr || server_.nodes->is_alone() || !joiner.gate->hold(round_)) return;
   if (held_in_round_.empty()) (void)home_.post([this] { confirm_joins(); });
   held_in_round_.push_back(joiner.gate);
 }
 
-// Releases the held sessions once the other nodes know this turn's joins, or at the latest after
-// `timeouts::publication`. A node that has not confirmed by then reports any later loss.
+// Releases the held sessions once the other nodes know the joins of this turn (one pass of the
+// event loop), or at the latest after `timeouts::publication`. A node that has not confirmed by
+// then reports any later loss.
 void app_sockets::confirm_joins() {
   server_.nodes->when_published(
       [round = round_++, gates = std::exchange(held_in_round_, {})](const name_list&) {

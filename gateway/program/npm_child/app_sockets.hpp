@@ -1,5 +1,6 @@
 // Keeps a socket of this server, a mirror, for each of the application's Socket.IO sockets. So
-// rooms, commands and recovery work without waiting for the application.
+// rooms, commands (join, leave or disconnect from another node) and connection state recovery work
+// without waiting for the application.
 //
 // The application is the Node process that has started this program as its child; see child.hpp.
 //
@@ -8,7 +9,7 @@
 // A socket outlives its session until the application has run its handlers and saved its data. A
 // command of another node takes effect here at once, and the application follows.
 //
-// Runs on: the child's only lane.
+// Runs on: the child's only lane (event-loop thread).
 #pragma once
 
 #include "actors/table/member_observer.hpp"
@@ -46,7 +47,7 @@ class app_sockets final : public app_sessions::listener, private detail::member_
   [[nodiscard]] detail::nsp_core& enter(std::string_view name);
   [[nodiscard]] room_reports& reports() { return reports_; }
   /// Records a broadcast that has stayed on this node. For a while, sessions in its rooms can move
-  /// neither from nor to this node; local_events.hpp says why.
+  /// neither from nor to this node, because they could miss such broadcasts or get them twice.
   void note_local_event(const socket_selection& receivers);
   /// Closes all sessions and ends all mirrors, when the application will detach no more sockets.
   void end_all();
@@ -70,7 +71,8 @@ class app_sockets final : public app_sessions::listener, private detail::member_
   /// Answers a `claim` with the id, the rooms and the data that the returning client had.
   void offer(mirror& returning);
   void end(mirror& target, disconnect_reason reason);
-  /// Holds the session's later packets until the other nodes know the joins of this turn.
+  /// Holds the session's later packets until the other nodes know the joins of this turn (one pass
+  /// of the event loop).
   void hold(const mirror& joiner);
   void confirm_joins();
   [[nodiscard]] bool has_local_events(const detail::nsp_core& nsp, const socket_id& id,

@@ -1,3 +1,6 @@
+// Starts and stops the server that runs for the application (the Node process that has started this
+// program). It lives as long as the link (their Unix socket) is open. A worker is one process of
+// the application.
 #include "gateway/program/npm_child/child.hpp"
 
 #include "gateway/cluster/cluster_side.hpp"
@@ -56,7 +59,7 @@ void adjust_for_emitter(options& settings) {
 }
 
 /// Waits for the first attempt to connect to Redis. The first clients would otherwise miss the
-/// events of emitters, and no loss would be reported.
+/// events of Redis emitters, and no loss would be reported.
 void await_redis(const redis::bridged_adapter& adapter) {
   constexpr seconds wait_max{10};
   const time_point deadline = clock::now() + wait_max;
@@ -74,7 +77,8 @@ void listen_for_operators(server& io, const std::string& address_text) {
                              " for operators: " + bound.error().message());
 }
 
-// The lane may be paused or stuck, so the main thread watches the link by itself.
+// The lane (event-loop thread) may be paused or stuck, so the main thread watches the link by
+// itself.
 void run_until_link_closes(app_driver& driver, const detail::server_inside& inside,
                            std::optional<worker_group>& group, std::optional<host_ops>& host,
                            const logger& log) {

@@ -166,7 +166,7 @@ int guard_signal(const arguments& input) {
   repeat.sigev_signo = signal;
   if (!guard.has_timer && ::syscall(SYS_timer_create, CLOCK_MONOTONIC, &repeat, &guard.timer) != 0)
     return -errno;
-  guard = {action, guard.timer, true, input.integer(1)};
+  guard = {action, guard.timer, /*has_timer=*/true, input.integer(1)};
   action.sa_flags |= SA_SIGINFO;
   action.sa_sigaction = on_guarded_signal;
   return ::sigaction(signal, &action, nullptr) == 0 ? 0 : -errno;

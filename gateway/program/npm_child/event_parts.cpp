@@ -1,3 +1,5 @@
+// Cuts a very large event into parts that fit into cluster messages, and reassembles it on the
+// receiving node. A part that is out of order discards the whole event.
 #include "gateway/program/npm_child/event_parts.hpp"
 
 #include "runtime/base/field_codec.hpp"

@@ -1,3 +1,6 @@
+// Answers /metrics and /readyz for all worker processes of a Node application on this host. The
+// gossamer process that gets a request reads a report from each worker's gossamer process, over
+// abstract Unix sockets.
 #include "gateway/program/npm_child/host_ops.hpp"
 
 #include "gateway/http/socket_address.hpp"

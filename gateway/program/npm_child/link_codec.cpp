@@ -1,3 +1,5 @@
+// Frames the messages between a Node application and this process. A batch is a 4-byte length and
+// then whole messages, each of which begins with its index in the variant of all messages.
 #include "gateway/program/npm_child/link_codec.hpp"
 
 #include <utility>

@@ -79,7 +79,8 @@ enum class emitter_kind : std::uint8_t {
   event,
   server_event,
   none,
-  lost  // The parser cannot encode the event, so the child reports a gap.
+  /// The parser cannot encode the event, so the child reports a gap (a possible loss of messages).
+  lost
 };
 
 /// What an emitter has published in Redis; see `to_app::translate` and `from_app::translation`.
@@ -202,7 +203,8 @@ struct declare {
 struct broadcast {
   socket_selection selection{};
   bool skips_own_sockets = false;  // True if the application serves this node's receivers itself.
-  /// True if the application is handling a `gap_found`. local_events.hpp then ignores the event.
+  /// True if the application is handling a `gap_found`. Unlike other local broadcasts, the event
+  /// then does not keep sessions from moving to another node.
   bool reports_gap = false;
   encoded_packet packet{};
   friend void fields(auto& io, broadcast& self) {
@@ -217,8 +219,8 @@ struct deliver {
   friend void fields(auto& io, deliver& self) { io(self.sockets, self.packet); }
 };
 
-/// Makes the selected sockets join, leave or disconnect, on other nodes and in saved sessions whose
-/// clients are away. The application changes its own sockets one by one.
+/// Makes the selected sockets join, leave or disconnect, on other nodes and in disconnected
+/// sessions that are kept for recovery. The application changes its own sockets one by one.
 struct command {
   socket_selection selection{};
   command_kind kind{};

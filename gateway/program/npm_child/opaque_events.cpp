@@ -1,3 +1,6 @@
+// A Socket.IO parser that passes on the frames that a Node application has encoded, without
+// decoding them. It changes only the offset, the last argument that connection state recovery
+// needs, for which the application has left `offset_marker`.
 #include "gateway/program/npm_child/opaque_events.hpp"
 
 #include <algorithm>

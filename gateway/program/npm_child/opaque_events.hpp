@@ -1,5 +1,5 @@
-// Lets rooms, other nodes and recovery carry packets that a Node application has encoded, in any
-// format, without decoding them.
+// Lets rooms, other nodes and connection state recovery carry packets that a Node application has
+// encoded, in any format, without decoding them.
 //
 // To the server, such a packet is the event `["frames"]` with one attachment for each frame. An
 // event that is stored for recovery has `offset_marker` as its last argument. The offset replaces

@@ -2,7 +2,7 @@
 //
 // The application is the Node process that has started this program as its child; see child.hpp.
 //
-// Runs on: the child's only lane.
+// Runs on: the child's only lane (event-loop thread).
 // Limits: `unanswered_max` events wait for the application. Further events are refused.
 #pragma once
 

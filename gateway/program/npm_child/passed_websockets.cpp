@@ -1,3 +1,6 @@
+// Receives the descriptors of WebSocket connections that a Node application has accepted, and gives
+// the connections to this process's HTTP server. Other worker processes of the application pass the
+// upgrades of this node's sessions in the same way.
 #include "gateway/program/npm_child/passed_websockets.hpp"
 
 #include "gateway/http/socket_address.hpp"
@@ -99,8 +102,8 @@ void passed_websockets::receive(source& origin) {
 }
 
 void passed_websockets::adopt(const passed_upgrade& upgrade, unique_fd fd) {
-  // The connection reads its request at the end of this turn, so `settled` is posted to follow
-  // that.
+  // The connection reads its request at the end of this turn (one pass of the event loop), so
+  // `settled` is posted to follow that.
   if (upgrade.session != 0 && (!upgrade.request.empty() || !fd))
     (void)server_.home().post(
         [this, number = upgrade.session] { link_.send(to_app::settled{number}); });
@@ -128,6 +131,7 @@ void passed_websockets::adopt(const passed_upgrade& upgrade, unique_fd fd) {
   server_.begin(std::move(connection), nullptr);
 }
 
+// Notes the descriptor of a session's WebSocket, for the application's later `set_tcp_option`.
 void passed_websockets::remember(const passed_upgrade& upgrade, int fd) {
   std::string& session = sessions_by_fd_[fd];
   if (const auto former = adopted_.find(session);

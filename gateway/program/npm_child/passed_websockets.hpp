@@ -6,7 +6,7 @@
 // The other workers reach this node at a Unix socket in their shared folder (worker_group.hpp). The
 // socket's name is the suffix that all session ids of this node share.
 //
-// Runs on: the child's only lane.
+// Runs on: the child's only lane (event-loop thread).
 #pragma once
 
 #include "gateway/http/lane_server.hpp"
@@ -32,8 +32,8 @@ class passed_websockets final : private pollable {
 
   /// Receives descriptors from a SOCK_SEQPACKET socket until that socket closes.
   void add_source(unique_fd fd);
-  /// Listens for the WebSockets of the sessions whose ids have this tag. Does nothing if the socket
-  /// for this tag is still in the folder.
+  /// Listens for the WebSockets of the sessions whose ids have this tag, the number that marks the
+  /// ids of this node. Does nothing if the socket for this tag is still in the folder.
   void listen(node_tag tag);
   void stop_listening();
   void execute(const from_app::set_tcp_option& message) const;

@@ -1,3 +1,6 @@
+// Has the application (the Node process that has started this program) encode (translate) each
+// message of a Redis emitter, and then gives the messages to the server in their original order. A
+// barrier is a marker among them at which a session moves to another node.
 #include "gateway/program/npm_child/redis_messages.hpp"
 
 #include "actors/recovery/recovery.hpp"
@@ -60,7 +63,7 @@ std::optional<cluster::message> cluster_form_of(emitter_message& content) {
       return cluster::sockets_leave{nsp, std::move(sockets), std::move(content.rooms)};
     case emitter_kind::disconnect: return cluster::sockets_disconnect{nsp, std::move(sockets)};
     case emitter_kind::disconnect_and_close:
-      return cluster::sockets_disconnect{nsp, std::move(sockets), true};
+      return cluster::sockets_disconnect{nsp, std::move(sockets), /*close=*/true};
     case emitter_kind::event:
       return cluster::broadcast{
           {nsp, bytes(R"(["frames"])"), std::vector<bytes>(frames.begin(), frames.end()),
@@ -105,6 +108,8 @@ void redis_messages::end() {
   advance();
 }
 
+// Asks for more translations while the window has space, and passes on the barriers that no message
+// precedes any more. After the application's end, it drops the messages instead.
 void redis_messages::advance() {
   while (!unsent_.empty() && (unanswered_bytes_ < window_bytes || has_ended_)) {
     entry& next = unanswered_.emplace_back(std::move(unsent_.front()));

@@ -11,7 +11,7 @@
 // node. Barriers wait in the same queue, which keeps Redis's order. A message also follows all
 // joins that the application has made before it got that message.
 //
-// Runs on: the child's only lane.
+// Runs on: the child's only lane (event-loop thread).
 // Limits: `redis::bridge::held_max` bounds the queue, and about `window_bytes` of it are on the
 // link.
 #pragma once

@@ -1,9 +1,9 @@
 // Gives the polling requests that the application's HTTP server has received to this program's
-// Engine.IO engine, and sends the responses back.
+// Engine.IO server, and sends the responses back.
 //
 // The application is the Node process that has started this program as its child; see child.hpp.
 //
-// Runs on: the child's only lane.
+// Runs on: the child's only lane (event-loop thread).
 // Limits: the application limits the bodies, and has a connection for each open request.
 #pragma once
 

@@ -11,7 +11,7 @@
 // cannot make another node emit too early. A session is diverted if the application must see its
 // packets. The gate outlives the session, because the application ends its sockets later.
 //
-// Runs on: the child's only lane.
+// Runs on: the child's only lane (event-loop thread).
 // Limits: beyond `held_bytes_max`, the held packets leave at once. A diverted session is closed if
 // a packet finds the link full.
 #pragma once

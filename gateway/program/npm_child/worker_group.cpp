@@ -1,3 +1,6 @@
+// Lets the worker processes of a Node application on one host find each other through files in a
+// private folder. Each worker publishes its address there, as a seed (an address through which
+// later workers join the cluster).
 #include "gateway/program/npm_child/worker_group.hpp"
 
 #include "gateway/program/supervisor/launch_plan.hpp"
@@ -102,7 +105,8 @@ std::string with_suffix(std::string name, std::string_view mark, long number) {
 }  // namespace
 
 std::uint16_t first_free_port(const std::string& host, std::uint16_t first) {
-  return value_or_throw(supervisor::free_ports(host, first, 1, false, nullptr)).front();
+  return value_or_throw(supervisor::free_ports(host, first, 1, /*is_exact=*/false, nullptr))
+      .front();
 }
 
 worker_group::worker_group(fs::path folder, std::string application, std::string description)

@@ -1,3 +1,6 @@
+// The state machine that restarts and replaces the nodes of `gossamer cluster`. A roll is a rolling
+// restart. It either starts a second process, the sibling, beside each node (a surge), or replaces
+// the nodes one by one (in place). A last copy is replicated state that no other node has.
 #include "gateway/program/supervisor/fleet.hpp"
 
 #include "runtime/node/membership_log.hpp"
@@ -106,7 +109,7 @@ command_list supervision::on_notice(std::size_t number, std::string_view notice,
       extend_start(sender, entry.substr(extension.size()), now);
     } else if (entry == "X_GOSSAMER_LOST=1") {
       sender.has_lost_copies = true;
-    } else if (entry == "WATCHDOG=1") {  // A node with a hanging lane omits only this line.
+    } else if (entry == "WATCHDOG=1") {  // A node that hangs omits only this line.
       sender.heard_at = now;
     } else if (entry == "READY=1" && sender.state == phase::starting) {
       on_ready(sender, now);
@@ -232,6 +235,7 @@ void supervision::extend_start(supervised_node& child, std::string_view microsec
   roll_until_ = std::max(roll_until_, until);
 }
 
+// Handles a node that has stopped with last copies. A roll must not go on and lose more state.
 void supervision::note_loss(const supervised_node& child) {
   has_lost_copies_ |= is_stopping_;
   if (!rolling_index_ && surge_ != surge::draining) return;
@@ -350,6 +354,8 @@ void supervision::begin_health_check(time_point now) {
   check_health(now);
 }
 
+// Begins the requested roll once each node has sent a new heartbeat, or has been restarted after a
+// hang. It waits at most for `start_time`.
 void supervision::check_health(time_point now) {
   const auto is_awaited = [this](const supervised_node& child) {
     if (child.has_hung) return child.state != phase::given_up;
@@ -491,6 +497,7 @@ std::optional<std::size_t> supervision::next_to_replace() const {
   return next == nodes_.end() ? std::nullopt : std::optional(index_of(*next));
 }
 
+// Advances a roll in place. The next node is replaced only when all nodes agree about the cluster.
 void supervision::continue_roll(time_point now) {
   while (rolling_index_) {
     if (!nodes_[*rolling_index_].is_replaced)

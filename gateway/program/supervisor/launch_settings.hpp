@@ -19,8 +19,8 @@ namespace gossamer::supervisor {
 [[nodiscard]] bool concerns_launcher(std::string_view option);
 
 /// Fills in `options` from `node_config`, which is what a node would read by itself.
-/// `has_flag("--ops-port")` is true if the launcher has that flag, which then wins. The seeds of
-/// both sources are combined.
+/// `has_flag("--ops-port")` is true if the launcher has that flag, which then wins. The
+/// `cluster_join` addresses of both sources are combined.
 /// Errors: a value cannot apply to several nodes.
 [[nodiscard]] std::optional<config::problem> adopt_settings(
     launch_options& options, const config::effective_settings& node_config,

@@ -1,3 +1,4 @@
+// Writes the log and the status lines of `gossamer cluster` to stdout, without ever blocking.
 #include "gateway/program/supervisor/screen.hpp"
 
 #include "gateway/control/text_table.hpp"
