@@ -380,29 +380,29 @@ void node_messages::execute(const request& incoming, cluster::broadcast_ack& mes
 // -- sockets --------------------------------------------------------------------------------------
 
 void node_messages::execute(const request& incoming, cluster::sockets_join& message) {
-  (void)sockets_join(incoming.nsp, on_this_node(std::move(message.which), incoming.guard),
+  (void)sockets_join(incoming.nsp, on_this_node(std::move(message.receivers), incoming.guard),
                      std::move(message.rooms), {incoming.receipt.from, message.issued_at});
 }
 
 void node_messages::execute(const request& incoming, cluster::sockets_leave& message) {
-  (void)sockets_leave(incoming.nsp, on_this_node(std::move(message.which), incoming.guard),
+  (void)sockets_leave(incoming.nsp, on_this_node(std::move(message.receivers), incoming.guard),
                       std::move(message.rooms), {incoming.receipt.from, message.issued_at});
 }
 
 void node_messages::execute(const request& incoming, cluster::sockets_disconnect& message) {
-  (void)disconnect_sockets(incoming.nsp, on_this_node(std::move(message.which), incoming.guard),
+  (void)disconnect_sockets(incoming.nsp, on_this_node(std::move(message.receivers), incoming.guard),
                            message.close, {incoming.receipt.from, message.issued_at});
 }
 
 void node_messages::execute(const request& incoming, cluster::sockets_close& message) {
-  (void)close_connections(incoming.nsp, on_this_node(std::move(message.which), incoming.guard),
+  (void)close_connections(incoming.nsp, on_this_node(std::move(message.receivers), incoming.guard),
                           {incoming.receipt.from, message.issued_at});
 }
 
 void node_messages::execute(const request& incoming, cluster::fetch_sockets& message) {
   const fetch_options options{message.limit, message.with_handshakes};
   fetch_sockets(
-      incoming.nsp, on_this_node(std::move(message.which), incoming.guard),
+      incoming.nsp, on_this_node(std::move(message.receivers), incoming.guard),
       [adapter = adapter_, requester = incoming.receipt.from, request = message.request,
        options](const fetched_sockets& fetched) {
         send_found(*adapter, requester, request, fetched, options.with_handshakes);
@@ -412,17 +412,17 @@ void node_messages::execute(const request& incoming, cluster::fetch_sockets& mes
 
 void node_messages::execute(const request& incoming, cluster::count_sockets& message) {
   if (message.only_confirms()) {
-    return confirm_commands(incoming.nsp, on_this_node(std::move(message.which), incoming.guard),
-                            message.purpose == cluster::count_purpose::published,
-                            [adapter = adapter_, requester = incoming.receipt.from,
-                             request = message.request](applied_commands applied) {
-                              adapter->send_to(
-                                  requester,
-                                  cluster::socket_count{request, 0, std::move(applied.missing)});
-                            });
+    return confirm_commands(
+        incoming.nsp, on_this_node(std::move(message.receivers), incoming.guard),
+        message.purpose == cluster::count_purpose::published,
+        [adapter = adapter_, requester = incoming.receipt.from,
+         request = message.request](applied_commands applied) {
+          adapter->send_to(requester,
+                           cluster::socket_count{request, 0, std::move(applied.missing)});
+        });
   }
   const bool with_connecting = message.purpose == cluster::count_purpose::with_connecting;
-  count_selected(incoming.nsp, on_this_node(std::move(message.which), incoming.guard),
+  count_selected(incoming.nsp, on_this_node(std::move(message.receivers), incoming.guard),
                  with_connecting,
                  [adapter = adapter_, requester = incoming.receipt.from,
                   request = message.request](const counted_sockets& counted) {

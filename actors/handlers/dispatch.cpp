@@ -21,7 +21,7 @@ void call_own_handlers(socket_core& socket, const invocation& call) {
     return handler.once;
   });
   for (const auto& handler : matching) {
-    call_user(call.who, call.wants_ack, call.event, [&] { (*handler)(call); });
+    call_user(call.sender, call.wants_ack, call.event, [&] { (*handler)(call); });
   }
 }
 
@@ -29,18 +29,18 @@ void call_handlers(socket_core& socket, const invocation& call, bool has_name) {
   const auto handlers = socket.nsp.shard(socket.home().index()).handlers;
   const handler_scope watchdog_label(socket.home(), call.event);
   for (const auto& catch_all : handlers->any_incoming) {
-    call_user(call.who, {}, call.event, [&] { catch_all(call); });
+    call_user(call.sender, {}, call.event, [&] { catch_all(call); });
   }
   if (socket.extras != nullptr && !socket.extras->any_incoming.empty()) {
     for (const auto& catch_all : std::vector(socket.extras->any_incoming)) {
-      call_user(call.who, {}, call.event, [&] { (*catch_all.call)(call); });
+      call_user(call.sender, {}, call.event, [&] { (*catch_all.call)(call); });
     }
   }
   if (!has_name) return;
   if (const auto event_entry = handlers->events.find(call.event);
       event_entry != handlers->events.end()) {
     for (const auto& handler : event_entry->second) {
-      call_user(call.who, call.wants_ack, call.event, [&] { handler(call); });
+      call_user(call.sender, call.wants_ack, call.event, [&] { handler(call); });
     }
   }
   if (socket.extras != nullptr && !socket.extras->handlers.empty()) call_own_handlers(socket, call);

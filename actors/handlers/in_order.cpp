@@ -36,9 +36,9 @@ class turn_end {
 void start_ordered(socket_core& socket, const invocation& call,
                    const ordered_events::runner& runner) {
   socket.extras->ordered->busy = true;
-  const auto done = [end = std::make_shared<turn_end>(call.who)] { end->signal(); };
+  const auto done = [end = std::make_shared<turn_end>(call.sender)] { end->signal(); };
   const handler_scope watchdog_label(socket.home(), call.event);
-  call_user(call.who, call.wants_ack, call.event, [&] {
+  call_user(call.sender, call.wants_ack, call.event, [&] {
     try {
       runner(call, done);
     } catch (...) {
@@ -78,7 +78,7 @@ void next_ordered(const socket_ref& socket_handle) {
 // Starts the handler now, or queues the event behind the socket's running handler. A client that
 // overfills the queue is closed.
 void run_in_order(const invocation& call, ordered_events::runner runner) {
-  auto* socket = call.who.nsp->server().find(call.who);
+  auto* socket = call.sender.nsp->server().find(call.sender);
   if (socket == nullptr) return;
   auto& extra = socket->extra();
   if (extra.ordered == nullptr) extra.ordered = std::make_unique<ordered_events>();
@@ -94,8 +94,9 @@ void run_in_order(const invocation& call, ordered_events::runner runner) {
     return;
   }
   counts_of(*socket).ordered_overflows.add();
-  call.who.nsp->server().log().warn("client closed nsp={} event={} reason=too_many_events_in_order",
-                                    call.who.nsp->name(), call.event);
+  call.sender.nsp->server().log().warn(
+      "client closed nsp={} event={} reason=too_many_events_in_order", call.sender.nsp->name(),
+      call.event);
   if (socket->session != nullptr) socket->session->close(disconnect_reason::forced_close);
 }
 

@@ -307,7 +307,7 @@ void find_all(const nsp_ref& nsp, const recipients& selection, Request request,
   const auto ask_nodes = [&](const nsp_core& core, cluster::adapter& nodes,
                              const part_collector& shared_collector) {
     request.nsp = core.name();
-    if constexpr (requires { request.which; }) request.which = by_names(selection);
+    if constexpr (requires { request.receivers; }) request.receivers = by_names(selection);
     return nodes.ask(
         std::move(request), node_answer_timeout,
         [shared_collector](cluster::request_outcome outcome) {

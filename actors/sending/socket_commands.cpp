@@ -127,7 +127,7 @@ error_code remove_access(const nsp_ref& nsp, const recipients& selection,
   const auto choose = [&]() -> receivers {
     if (auto* const nodes = nodes_to_tell(*nsp.core, selection)) {
       command.nsp = nsp.core->name();
-      command.which = std::move(selected);
+      command.receivers = std::move(selected);
       command.issued_at = timing.source.issued_at;
       (void)nodes->send(std::move(command), cluster::priority::control);
     }

@@ -623,10 +623,10 @@ void bridge::ask(const cluster::message& query, duration timeout, outcome_handle
   bool counts_only = false;
   if (const auto* const fetch = std::get_if<cluster::fetch_sockets>(&query)) {
     nsp = fetch->nsp;
-    outgoing = {.type = request_type::fetch, .selection = fetch->which};
+    outgoing = {.type = request_type::fetch, .selection = fetch->receivers};
   } else if (const auto* const count = std::get_if<cluster::count_sockets>(&query)) {
     nsp = count->nsp;
-    outgoing = {.type = request_type::fetch, .selection = count->which};
+    outgoing = {.type = request_type::fetch, .selection = count->receivers};
     // This count only confirms that earlier commands have run. Any answer does that, so the request
     // selects no sockets.
     if (count->only_confirms()) outgoing.selection = {{""}, {}};

@@ -62,16 +62,17 @@ std::optional<channel_message> writer::text_of(const cluster::message& message) 
   }
   if (const auto* const join = std::get_if<cluster::sockets_join>(&message)) {
     return encode_command(
-        join->nsp, {.type = request_type::join, .selection = join->which, .rooms = join->rooms});
+        join->nsp,
+        {.type = request_type::join, .selection = join->receivers, .rooms = join->rooms});
   }
   if (const auto* const leave = std::get_if<cluster::sockets_leave>(&message)) {
     return encode_command(
         leave->nsp,
-        {.type = request_type::leave, .selection = leave->which, .rooms = leave->rooms});
+        {.type = request_type::leave, .selection = leave->receivers, .rooms = leave->rooms});
   }
   if (const auto* const disconnection = std::get_if<cluster::sockets_disconnect>(&message)) {
     return encode_command(disconnection->nsp, {.type = request_type::disconnect,
-                                               .selection = disconnection->which,
+                                               .selection = disconnection->receivers,
                                                .close = disconnection->close});
   }
   if (const auto* const emit = std::get_if<cluster::server_emit>(&message)) {

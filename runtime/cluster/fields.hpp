@@ -81,31 +81,31 @@ void serialize(Archive& io, ack_left& body) {
 
 template <class Archive>
 void serialize(Archive& io, sockets_join& body) {
-  io(name_field(body.nsp), body.which, rooms_field(body.rooms));
+  io(name_field(body.nsp), body.receivers, rooms_field(body.rooms));
   if (io.since(6)) io(time_field{body.issued_at});
 }
 
 template <class Archive>
 void serialize(Archive& io, sockets_leave& body) {
-  io(name_field(body.nsp), body.which, rooms_field(body.rooms));
+  io(name_field(body.nsp), body.receivers, rooms_field(body.rooms));
   if (io.since(6)) io(time_field{body.issued_at}, body.serial);
 }
 
 template <class Archive>
 void serialize(Archive& io, sockets_disconnect& body) {
-  io(name_field(body.nsp), body.which, body.close);
+  io(name_field(body.nsp), body.receivers, body.close);
   if (io.since(6)) io(time_field{body.issued_at}, body.serial);
 }
 
 template <class Archive>
 void serialize(Archive& io, sockets_close& body) {
-  io(name_field(body.nsp), body.which);
+  io(name_field(body.nsp), body.receivers);
   if (io.since(6)) io(time_field{body.issued_at}, body.serial);
 }
 
 template <class Archive>
 void serialize(Archive& io, fetch_sockets& body) {
-  io(body.request, name_field(body.nsp), body.which);
+  io(body.request, name_field(body.nsp), body.receivers);
   if (io.since(6)) io(body.limit, body.with_handshakes);
 }
 
@@ -138,7 +138,7 @@ void serialize(Archive& io, server_answer& body) {
 
 template <class Archive>
 void serialize(Archive& io, count_sockets& body) {
-  io(body.request, name_field(body.nsp), body.which);
+  io(body.request, name_field(body.nsp), body.receivers);
   if (io.since(5)) io(body.purpose);
   // A later version may know more purposes.
   if constexpr (Archive::is_loading::value) {

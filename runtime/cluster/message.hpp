@@ -79,7 +79,7 @@ struct ack_left {
 
 struct sockets_join {
   std::string nsp;
-  selection which;
+  selection receivers;
   std::vector<std::string> rooms;
   time_point issued_at{};
   bool operator==(const sockets_join&) const = default;
@@ -87,7 +87,7 @@ struct sockets_join {
 
 struct sockets_leave {
   std::string nsp;
-  selection which;
+  selection receivers;
   std::vector<std::string> rooms;
   time_point issued_at{};
   std::uint64_t serial = 0;
@@ -96,7 +96,7 @@ struct sockets_leave {
 
 struct sockets_disconnect {
   std::string nsp;
-  selection which;
+  selection receivers;
   bool close = false;
   time_point issued_at{};
   std::uint64_t serial = 0;
@@ -107,7 +107,7 @@ struct sockets_disconnect {
 /// skip this message.
 struct sockets_close {
   std::string nsp;
-  selection which;
+  selection receivers;
   time_point issued_at{};
   std::uint64_t serial = 0;
   bool operator==(const sockets_close&) const = default;
@@ -116,7 +116,7 @@ struct sockets_close {
 struct fetch_sockets {
   request_id request{};
   std::string nsp;
-  selection which;
+  selection receivers;
   // The next two fields exist since version 6. Earlier releases and Node servers always answer with
   // everything.
   /// At most this many sockets are returned, those with the lowest ids.
@@ -180,7 +180,7 @@ enum class count_purpose : std::uint8_t {
 struct count_sockets {
   request_id request{};
   std::string nsp;
-  selection which;
+  selection receivers;
   count_purpose purpose = count_purpose::count;  // Since version 5.
   [[nodiscard]] bool only_confirms() const {
     return purpose == count_purpose::applied || purpose == count_purpose::published;

@@ -151,7 +151,7 @@ std::optional<message> denial_of(const message& content) {
 
 const selection* selection_of(const message& content) {
   const auto* const count = std::get_if<count_sockets>(&content);
-  if (count != nullptr && count->only_confirms() && count->which.rooms.empty()) {
+  if (count != nullptr && count->only_confirms() && count->receivers.rooms.empty()) {
     return nullptr;
   }
   return std::visit(
@@ -164,7 +164,7 @@ const selection* selection_of(const message& content) {
           static const selection all_sockets;
           return &all_sockets;
         } else {
-          return &body.which;
+          return &body.receivers;
         }
       },
       content);
@@ -217,7 +217,7 @@ std::uint64_t removal_serial_of(const message& content) {
 const selection* removal_selection_of(const message& content) {
   return std::visit(
       []<class Kind>(const Kind& body) -> const selection* {
-        if constexpr (is_removal<Kind>) return &body.which;
+        if constexpr (is_removal<Kind>) return &body.receivers;
         return nullptr;
       },
       content);

@@ -53,9 +53,9 @@ class parameter_source {
   template <class T>
   std::optional<T> take() {
     if constexpr (std::is_same_v<T, socket>) {
-      return socket(call_.who);
+      return socket(call_.sender);
     } else if constexpr (is_ack<T>) {
-      return call_.wants_ack ? T(ack(call_.who, *call_.wants_ack)) : T();
+      return call_.wants_ack ? T(ack(call_.sender, *call_.wants_ack)) : T();
     } else if constexpr (std::is_same_v<T, args>) {
       return call_.arguments.from(index_).keep();
     } else {
@@ -219,7 +219,7 @@ class event_code {
 /// Keeps alive what a coroutine handler refers to: its arguments, and its function object or the
 /// object whose method it is.
 template <class Values>
-struct handler_ground {
+struct handler_storage {
   std::shared_ptr<const void> owner;
   Values values;
 };
@@ -281,11 +281,11 @@ void call_handler(F& handler, const std::shared_ptr<const void>& owner, const in
   using values_type = arguments_of<std::index_sequence_for<Ps...>, Ps...>;
   parameter_source source(call);
   if constexpr (is_task<result_type>::value) {
-    using ground_type = handler_ground<values_type>;
+    using storage_type = handler_storage<values_type>;
     const auto keep_alive =
-        std::make_shared<ground_type>(ground_type{owner, values_type{{source.take<Ps>()}...}});
+        std::make_shared<storage_type>(storage_type{owner, values_type{{source.take<Ps>()}...}});
     if (!source.problem()) {
-      const responder respond{call.who, call.wants_ack, std::string(call.event)};
+      const responder respond{call.sender, call.wants_ack, std::string(call.event)};
       return start(keep_alive, keep_alive->values.pass_to(handler), task_answer{respond, on_done},
                    task_failure{respond, on_done});
     }
@@ -295,14 +295,14 @@ void call_handler(F& handler, const std::shared_ptr<const void>& owner, const in
       if constexpr (std::is_void_v<result_type>) {
         values.pass_to(handler);
       } else {
-        const responder respond{call.who, call.wants_ack, std::string(call.event)};
+        const responder respond{call.sender, call.wants_ack, std::string(call.event)};
         respond(values.pass_to(handler));
       }
       if (on_done) on_done();
       return;
     }
   }
-  answer_failure(call.who, call.wants_ack, call.event, *source.problem());
+  answer_failure(call.sender, call.wants_ack, call.event, *source.problem());
   if (on_done) on_done();
 }
 
@@ -323,9 +323,9 @@ struct method_code final : event_code {
   explicit method_code(Method handler) : method(handler) {}
   void run(const std::shared_ptr<event_code>&, const invocation& call,
            std::function<void()> on_done) override {
-    const auto object = std::static_pointer_cast<T>(typed_data_of(call.who, type_key<T>()));
+    const auto object = std::static_pointer_cast<T>(typed_data_of(call.sender, type_key<T>()));
     if (object == nullptr) {
-      answer_failure(call.who, call.wants_ack, call.event, {"internal_error", "internal error"});
+      answer_failure(call.sender, call.wants_ack, call.event, {"internal_error", "internal error"});
       if (on_done) on_done();
       return;
     }

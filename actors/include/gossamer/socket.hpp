@@ -225,10 +225,10 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
                           const detail::invocation& call, next proceed) {
       function.run(
           [](const auto&...) {},
-          [socket_handle = call.who, id = call.wants_ack](const std::exception_ptr& exception) {
+          [socket_handle = call.sender, id = call.wants_ack](const std::exception_ptr& exception) {
             detail::answer_exception(socket_handle, id, "middleware", exception);
           },
-          socket(call.who), call.event, call.arguments.keep(), std::move(proceed));
+          socket(call.sender), call.event, call.arguments.keep(), std::move(proceed));
     });
   }
   /// Calls `handler(socket, const failure&)` when a middleware from `use` has refused an event.
@@ -256,10 +256,10 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
         "const gossamer::args&), and perhaps a gossamer::ack");
     return [function = detail::user_function(std::move(handler))](const detail::invocation& call) {
       if constexpr (is_plain) {
-        function.tell(call.who, "any", socket(call.who), call.event, call.arguments.keep());
+        function.tell(call.sender, "any", socket(call.sender), call.event, call.arguments.keep());
       } else {
-        function.tell(call.who, "any", socket(call.who), call.event, call.arguments.keep(),
-                      call.wants_ack ? ack(call.who, *call.wants_ack) : ack());
+        function.tell(call.sender, "any", socket(call.sender), call.event, call.arguments.keep(),
+                      call.wants_ack ? ack(call.sender, *call.wants_ack) : ack());
       }
     };
   }

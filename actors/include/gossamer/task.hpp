@@ -194,16 +194,16 @@ struct detached_coroutine {
   };
 };
 
-/// A coroutine, together with the objects that must outlive it. `ground` owns these: the function
-/// object with its captures, and the arguments.
+/// A coroutine, together with the objects that must outlive it. `keep_alive` owns these: the
+/// function object with its captures, and the arguments.
 template <class T>
-struct founded_task {
-  std::shared_ptr<const void> ground;
+struct owning_task {
+  std::shared_ptr<const void> keep_alive;
   task<T> work;
 };
 
 template <class T, class Done, class Failed>
-detached_coroutine run_to_end(founded_task<T> job, Done done, Failed on_error) {
+detached_coroutine run_to_end(owning_task<T> job, Done done, Failed on_error) {
   std::exception_ptr failure;
   try {
     if constexpr (std::is_void_v<T>) {
@@ -224,7 +224,7 @@ detached_coroutine run_to_end(founded_task<T> job, Done done, Failed on_error) {
 /// throw.
 template <class T, class Done, class Failed>
 void start(std::shared_ptr<const void> keep_alive, task<T> work, Done done, Failed on_error) {
-  run_to_end(founded_task<T>{std::move(keep_alive), std::move(work)}, std::move(done),
+  run_to_end(owning_task<T>{std::move(keep_alive), std::move(work)}, std::move(done),
              std::move(on_error));
 }
 template <class T, class Done, class Failed>

@@ -29,12 +29,12 @@ emitter_message link_form_of(const cluster::message& message) {
   if (const auto* const event = std::get_if<cluster::server_emit>(&message))
     return {emitter_kind::server_event, {event->image.nsp}, {}, untranslated_packet(event->image)};
   if (const auto* const join = std::get_if<cluster::sockets_join>(&message))
-    return {emitter_kind::join, select(join->nsp, join->which), join->rooms};
+    return {emitter_kind::join, select(join->nsp, join->receivers), join->rooms};
   if (const auto* const leave = std::get_if<cluster::sockets_leave>(&message))
-    return {emitter_kind::leave, select(leave->nsp, leave->which), leave->rooms};
+    return {emitter_kind::leave, select(leave->nsp, leave->receivers), leave->rooms};
   if (const auto* const disconnect = std::get_if<cluster::sockets_disconnect>(&message)) {
     return {disconnect->close ? emitter_kind::disconnect_and_close : emitter_kind::disconnect,
-            select(disconnect->nsp, disconnect->which)};
+            select(disconnect->nsp, disconnect->receivers)};
   }
   return {};
 }

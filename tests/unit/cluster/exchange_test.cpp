@@ -430,7 +430,7 @@ TEST_F(Exchange, KeepsARemovalWhenEventsOverflowTheQueue) {
 TEST_F(Exchange, RepeatsAnUnconfirmedRemovalAfterAnOverflowButRunsItOnce) {
   use_small_limits();
   const sockets_leave arrived{"/", {{"user"}, {}}, {"first"}, {}, 1};
-  const sockets_disconnect lost{.nsp = "/", .which = {{"user"}, {}}, .serial = 2};
+  const sockets_disconnect lost{.nsp = "/", .receivers = {{"user"}, {}}, .serial = 2};
   ASSERT_FALSE(node(1).send(id(2), arrived, priority::control, now_));
   run();
   ASSERT_FALSE(node(1).send(id(2), lost, priority::control, now_));

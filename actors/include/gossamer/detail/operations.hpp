@@ -156,7 +156,7 @@ using remote_count = std::shared_ptr<const std::atomic<std::uint64_t>>;
 
 /// An event on its way to a handler: its sender, its name, its arguments, and the id for its ack.
 struct invocation {
-  const socket_ref& who;
+  const socket_ref& sender;
   std::string_view event;
   const args_view& arguments;
   std::optional<socketio::ack_id> wants_ack;
@@ -373,8 +373,8 @@ struct lasting<std::string_view> {
 
 /// Owns the function object and the arguments of one call of a coroutine.
 template <class F, class... Args>
-struct founded_call {
-  founded_call(std::shared_ptr<F> callable, Args&&... arguments)
+struct owning_call {
+  owning_call(std::shared_ptr<F> callable, Args&&... arguments)
       : function(std::move(callable)), values(std::forward<Args>(arguments)...) {}
   std::shared_ptr<F> function;
   std::tuple<lasting<std::decay_t<Args>>...> values;
@@ -403,7 +403,7 @@ class user_function {
                   "gossamer: a coroutine that gossamer calls returns a gossamer::task");
     if constexpr (is_task<answer>::value) {
       const auto call =
-          std::make_shared<founded_call<F, Args...>>(function_, std::forward<Args>(values)...);
+          std::make_shared<owning_call<F, Args...>>(function_, std::forward<Args>(values)...);
       start(call, call->begin(), std::move(done), std::move(on_error));
     } else if constexpr (std::is_void_v<answer>) {
       (*function_)(std::forward<Args>(values)...);
