@@ -149,7 +149,7 @@ double parse_json_number(std::string_view raw) {
     if (conversion.ec != std::errc())
       power = digits.starts_with('-') ? -1'000'000'000'000 : 1'000'000'000'000;
   }
-  value = power + point - first > 0 ? std::numeric_limits<double>::infinity() : 0.0;
+  value = power > first - point ? std::numeric_limits<double>::infinity() : 0.0;
   return is_negative ? -value : value;
 }
 

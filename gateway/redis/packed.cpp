@@ -71,9 +71,9 @@ std::uint64_t big_endian(const char* input, std::size_t size) {
 std::optional<std::int64_t> date_in(const msgpack::object_ext& ext) {
   constexpr std::int8_t timestamp = -1;
   constexpr std::int8_t lite = 13;
+  constexpr double date_max_ms = 8.64e15;  // The latest date of JavaScript.
   const char* const input = ext.data();
   if (ext.type() == lite) {
-    constexpr double date_max_ms = 8.64e15;  // The latest date of JavaScript.
     const auto inner = unpack({input, ext.size});
     const auto ms =
         inner ? number_named(packed_value(&inner->get()).text().value_or("")) : std::nullopt;
@@ -90,8 +90,9 @@ std::optional<std::int64_t> date_in(const msgpack::object_ext& ext) {
            static_cast<std::int64_t>(bits >> 34U) / ns_per_ms;
   }
   if (ext.size != 12) return std::nullopt;
-  return static_cast<std::int64_t>(big_endian(input + 4, 8)) * per_second +
-         static_cast<std::int64_t>(big_endian(input, 4)) / ns_per_ms;
+  const auto whole_seconds = static_cast<std::int64_t>(big_endian(input + 4, 8));
+  if (std::abs(static_cast<double>(whole_seconds)) * per_second > date_max_ms) return std::nullopt;
+  return whole_seconds * per_second + static_cast<std::int64_t>(big_endian(input, 4)) / ns_per_ms;
 }
 
 using packer = msgpack::packer<msgpack::sbuffer>;

@@ -25,6 +25,17 @@ struct written_by {
   std::vector<std::string> rooms{};
 };
 
+TEST(RedisDialect, MakesNoDateOfATimestampBeyondThoseOfJavaScript) {
+  const auto has_date = [](const std::string& hex_seconds) {
+    const auto event =
+        read_event(from_hex("93a7656d697474657283a47479706502a46461746192a178c70cff00000000" +
+                            hex_seconds + "a36e7370a12f82a5726f6f6d7390a5666c61677380"));
+    return event && event->image.json.view().find("1970-") != std::string_view::npos;
+  };
+  EXPECT_TRUE(has_date("0000000000000001"));
+  EXPECT_FALSE(has_date("4000000000000001"));
+}
+
 TEST(RedisDialect, ReadsEmittersOfOtherLanguages) {
   const written_by all[] = {
       {"Ruby 1.0",

@@ -202,6 +202,8 @@ TEST(Json, PrintsNumbersAsJavascriptDoes) {
 TEST(Json, ReadsNumbersBeyondADouble) {
   constexpr double infinite = std::numeric_limits<double>::infinity();
   EXPECT_EQ(parse_json_number("1e99999999999999999999"), infinite);
+  EXPECT_EQ(parse_json_number("1e9223372036854775807"), infinite);
+  EXPECT_EQ(parse_json_number("0.01e-9223372036854775808"), 0);
   EXPECT_EQ(parse_json_number("-1e309"), -infinite);
   EXPECT_EQ(parse_json_number("1e-99999999999999999999"), 0.0);
   EXPECT_EQ(parse_json_number("0." + std::string(400, '0') + "1"), 0.0);
