@@ -60,8 +60,12 @@ void node_links::cut(bool is_cut) {
   if (std::exchange(cut_, is_cut) == is_cut) return;
   if (is_cut) {
     waiting_.clear();
-    while (!attempts_.empty()) end(attempts_.begin());
-    for (const auto& [number, each_link] : links_) carrier_->close(number);
+    end_attempts();
+    // The carrier may report a close at once, which removes the link from `links_`.
+    std::vector<link_number> numbers;
+    numbers.reserve(links_.size());
+    for (const auto& [number, each_link] : links_) numbers.push_back(number);
+    for (const link_number link_id : numbers) carrier_->close(link_id);
   }
   home_.mark_dirty(*this);
 }
@@ -94,6 +98,10 @@ void node_links::close_revoked() {
   }
   for (const link_number link_id : revoked) carrier_->close(link_id);
   // Unfinished handshakes still use the former keys, so they end too.
+  end_attempts();
+}
+
+void node_links::end_attempts() {
   while (!attempts_.empty()) {
     const link_attempt& first = *attempts_.front();
     if (first.end() == link_end::dialler) table_.failed(first.address(), home_.now());

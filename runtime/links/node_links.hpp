@@ -158,6 +158,8 @@ class node_links final : private net::link_listener::owner,
   void open(attempt_list::iterator position, link_number number);
   void refuse(attempt_list::iterator position, link_refusal reason);
   void end(attempt_list::iterator position);
+  /// Ends all handshakes. A dial counts as failed, so that its address is dialled again later.
+  void end_attempts();
   void evict();
   [[nodiscard]] link_map::iterator find_open_link(const membership::address& endpoint);
   void look_at_traffic();

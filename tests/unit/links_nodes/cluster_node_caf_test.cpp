@@ -226,5 +226,29 @@ TEST(ClusterNode, SaysWhyItCannotListen) {
   EXPECT_THAT(b.complaint(), ::testing::HasSubstr("cannot listen on udp " + a.at().text()));
 }
 
+TEST(ClusterNode, DialsAgainAfterAStalledLaneHasEndedADial) {
+  const unique_fd silent_seed(::socket(AF_INET, SOCK_STREAM, 0));
+  sockaddr_in endpoint{};
+  endpoint.sin_family = AF_INET;
+  endpoint.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+  socklen_t size = sizeof endpoint;
+  ASSERT_EQ(::bind(silent_seed.get(), reinterpret_cast<sockaddr*>(&endpoint), size), 0);
+  ASSERT_EQ(::listen(silent_seed.get(), 16), 0);
+  ASSERT_EQ(::getsockname(silent_seed.get(), reinterpret_cast<sockaddr*>(&endpoint), &size), 0);
+  cluster_settings config = test_settings("a");
+  config.join = {*parse_seed_source("127.0.0.1:" + std::to_string(ntohs(endpoint.sin_port)))};
+  test_node a(config);
+  const auto count_dials = [&] { return a.node().view().links.dialled; };
+  ASSERT_TRUE(eventually([&] { return a.on_service(count_dials) != 0; }));
+
+  const auto earlier_dials = a.on_service([&] {
+    a.network().lanes_changed(/*all_turn=*/false, /*one_is_dead=*/true);
+    a.network().lanes_changed(/*all_turn=*/true, /*one_is_dead=*/false);
+    return count_dials();
+  });
+
+  EXPECT_TRUE(eventually([&] { return a.on_service(count_dials) > earlier_dials; }));
+}
+
 }  // namespace
 }  // namespace gossamer::links
