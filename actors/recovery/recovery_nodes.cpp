@@ -319,9 +319,12 @@ void recovery::node_side::fetched(std::uint64_t waiter, fetch_result outcome) {
 
 void recovery::node_side::finish_turn() {
   for (const auto& [number, outcome] : std::exchange(fetched_, {})) {
+    // A session may arrive in the turn of its timeout. The claim that has begun then decides.
+    const auto client = clients_.find(number);
+    if (client == clients_.end() || client->second.is_on_lanes) continue;
     if (outcome == fetch_result::arrived) {
       try_claim(number);
-    } else if (clients_.contains(number)) {
+    } else {
       owner_.counts_.unknown.fetch_add(1, std::memory_order_relaxed);
       end_claim(number, /*is_claimed=*/false);
     }
