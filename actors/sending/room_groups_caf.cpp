@@ -136,9 +136,10 @@ bool room_actors::send(const room_group& group, const caf::message& message, con
   if (!frames) {
     const auto log = server_->log();
     const std::string nsp = group.nsp_->name();
+    const std::string room(group.room_->name());
     lock.unlock();  // The log is code of the application, which must not run under the lock.
-    log.error("event of an actor not sent nsp={} room={} event={} reason={}", nsp,
-              group.room_->name(), event.name, frames.error().message());
+    log.error("event of an actor not sent nsp={} room={} event={} reason={}", nsp, room, event.name,
+              frames.error().message());
     return true;
   }
   (void)broadcast_by_actor(*group.nsp_, group.room_->name(), std::move(*frames), sender);
