@@ -59,11 +59,11 @@ url read_url(std::string_view text) {
   const auto refuse = [text](std::string_view problem) {
     return std::invalid_argument(fmt::format("{}: {}", text, problem));
   };
-  if (text.find('@') < text.find('/', text.find("://") + 3)) {
+  const auto colon = text.find("://");
+  if (text.find('@') < (colon == std::string_view::npos ? colon : text.find('/', colon + 3))) {
     throw std::invalid_argument("give a user and a password by --header, not in the URL");
   }
   if (!is_encoded) throw refuse("a URL has no spaces, and only ASCII: encode others with %");
-  const auto colon = text.find("://");
   std::string scheme(text.substr(0, colon == std::string_view::npos ? 0 : colon));
   for (char& c : scheme) c = static_cast<char>(std::tolower(c));
   url location;

@@ -30,6 +30,11 @@ TEST(Url, KeepsItsPartsAsTheyAreWritten) {
   EXPECT_EQ(read_url("ws://h/a/../${client%20}").path, "/a/../${client%20}");
 }
 
+TEST(Url, ShowsNoPasswordAfterAMistypedScheme) {
+  EXPECT_THAT([] { (void)read_url("http:/ada:hunter2@h"); },
+              ::testing::ThrowsMessage<std::invalid_argument>(Not(HasSubstr("hunter2"))));
+}
+
 TEST(ServerUsage, AddsUpTheSamplesOfItsTwoMetrics) {
   const auto found = usage_in(
       "# HELP process_cpu_seconds_total 9\nprocess_cpu_seconds_total{a=\"}\"} 1.5 1700000\r\n"
