@@ -26,7 +26,8 @@ void fan_out(const selection_job& job, lane_index current_lane, lane_event& even
 void notify_actors(const selection_job& job, lane_index current_lane,
                    const socketio::frame_set& frames);
 
-/// Broadcasts an event that the namespace's parser has encoded. Errors: those of `broadcast`.
+/// Broadcasts an event that the namespace's parser has encoded.
+/// Errors: those of `broadcast` in <gossamer/detail/operations.hpp>, such as a full queue.
 error_code broadcast_frames(nsp_core& nsp, const recipients& selection, socketio::frame_set frames);
 
 /// The lanes that must get an event, one bit for each, and the selection of its sockets there.

@@ -23,7 +23,7 @@ struct selection_job;
 class emit_trace {
  public:
   virtual ~emit_trace() = default;
-  /// Reports that this node has sent the broadcast, or has failed to with `error`.
+  /// Called on the node where the broadcast began. `error` says why it could not be sent.
   virtual void on_source(const nsp_core& nsp, const socketio::frame_set& event,
                          error_code error) = 0;
   /// Reports how many sockets of one lane have got the broadcast. Runs on: `current_lane`.

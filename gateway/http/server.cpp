@@ -129,6 +129,8 @@ std::size_t server::connection_count() const {
   return sum;
 }
 
+// Adds up the counters of all lanes. A ledger counts what each client address holds of a shared
+// resource, and an eviction closes a connection when that resource runs out.
 server_stats server::stats() const {
   server_stats sum;
   for (const auto& part : per_lane_) {

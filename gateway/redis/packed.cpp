@@ -98,8 +98,9 @@ std::optional<std::int64_t> date_in(const msgpack::object_ext& ext) {
 using packer = msgpack::packer<msgpack::sbuffer>;
 
 /// Node's msgpack library, notepack, uses the extension type 0 for three things. `undefined` and
-/// dates have the forms of a fixed size (0xd4, 0xd7). An ArrayBuffer has a form with a length,
-/// whose last byte precedes the type.
+/// dates are written as fixext, and an ArrayBuffer as ext 8, 16 or 32:
+/// `[0xc7][length][type][data]`. So the byte before the type tells a short ArrayBuffer from the
+/// other two.
 bool is_array_buffer(const msgpack::object_ext& ext) {
   constexpr std::uint32_t fixed_size_max = 16;
   return ext.type() == 0 &&

@@ -103,6 +103,8 @@ std::string rounded_to_float(std::string_view spelling) {
 }
 
 // Appends the segments that the handler will see in a parameter. `is_rest` marks the parameter `*`.
+// `reading` is one way in which a handler may interpret the text, such as a number or a file path.
+// In a rooted path, `..` cannot climb above the parameter.
 void append_parameter(seen_path& path, std::string_view spelling, bool is_rest,
                       path_reading reading) {
   if (reading == path_reading::floats) {

@@ -1,5 +1,6 @@
-// Implements `storage::session` for SQLite and PostgreSQL: converts requests to the arguments of
-// the routines in schema.hpp, and their rows to results.
+// Implements `storage::session`, the queries on one database connection, for SQLite and PostgreSQL.
+// It converts requests to the arguments of the SQL routines in schema.hpp, and their rows to
+// results.
 #pragma once
 
 #include "gateway/store/sql_connection.hpp"

@@ -102,8 +102,9 @@ class incoming_link {
   void consumed(const message_place& place, time_point now, lane_set lanes = ~lane_set{0});
   /// Reports that the lane has handled this message, and all earlier messages that it got.
   void consumed_through(const message_place& place, lane_index lane, time_point now);
-  /// Call it when the owner gets the accepted messages, and assigns them before the next `due`.
-  /// Credit confirms only assigned messages, so no break of the connection hides a dropped one.
+  /// Lets the next credit acknowledge the messages that were accepted so far. The caller must
+  /// assign them to their lanes, or drop them, before it calls `due`. An earlier acknowledgement
+  /// could hide a later drop from the sender, if the connection broke in between.
   void handed_over();
 
   /// Returns the credit to send now, if it is due.

@@ -87,8 +87,8 @@ class node_core {
     /// Reports the actions of the directory, whose frames the core has already sent.
     virtual void on_directory(const directory::actions& done) = 0;
     virtual void on_link(const cluster::link_notice& notice) = 0;
-    /// Reports that a member has gone, or that messages to or from it are lost, so its streams must
-    /// end.
+    /// Reports that a member has gone, or that messages to or from it are lost. The client requests
+    /// and WebSockets that are forwarded between the two nodes must then end.
     virtual void on_lost(const node_id& peer_id) = 0;
     /// Reports, once for each member, that none of its servers has the scope of a server here.
     virtual void on_other_scope(const node_id& /*peer_id*/, std::string_view /*peer_scope*/) {}

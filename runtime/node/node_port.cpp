@@ -424,6 +424,8 @@ void node_port::execute(commands::server_ends) {
   executor_.end_server();
 }
 
+// The application has asked for a room's size in the whole cluster. This stores the count that is
+// known now. If the command has a message, it asks the peers to keep reporting their counts.
 void node_port::execute(const commands::count_watch& count_request) {
   counts_.set(count_request.key, node_->state().directory().count_elsewhere(count_request.key));
   if (!count_request.room) return;

@@ -8,6 +8,8 @@
 
 namespace gossamer::redis {
 
+// Begins to connect. The lane calls `flush` later, which also reports a failure of this attempt.
+// Dropping the returned handle closes the stream.
 lane_stream::owned lane_stream::open(lane& home, const target& server, const tls_context& tls,
                                      handlers callbacks) {
   const auto new_stream = std::make_shared<lane_stream>(home);

@@ -57,6 +57,8 @@ void replica::begin_pull(peer& peer_state) {
   peer_state.next_pull = {};
 }
 
+// Takes the current members. This node may have missed revocations if it has a new id, has just
+// joined, or is back from a partition or a pause, which `members.merges` counts.
 void replica::set_roster(const cluster::roster& members, time_point now) {
   // If a peer goes in the middle of a pull, all pulls begin again. That peer may have given its
   // remaining entries to a peer from which this node has already pulled.

@@ -28,6 +28,9 @@ http::error error_of_history(const failure& error) {
 
 }  // namespace
 
+// Runs before any command of a request, so that a wrong batch changes nothing. It checks that each
+// room has a history, that its positions are well-formed, and that the JSON text of each entry
+// fits.
 void check_history_commands(const context& app, route op, const std::vector<command>& commands) {
   for (const command& instruction : commands) {
     if (row_of(instruction.op).kind != route_kind::history) continue;
