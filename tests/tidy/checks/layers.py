@@ -118,6 +118,9 @@ RINGS = {
     # A server, its namespaces and its sockets refer to each other; their memory outlives all three.
     frozenset(("actors/table/nsp_cell", "actors/table/nsp_core", "actors/table/server_core",
                "actors/table/socket_core")),
+    # The other three hold the nested classes of `recovery`, which owns them, and whose sessions they move.
+    frozenset(("actors/recovery/recovery", "actors/recovery/lane_mover", "actors/recovery/recovery_nodes",
+               "actors/recovery/recovery_parts")),
 }
 # Sources that define what a header of another name declares.
 HEADER_ELSEWHERE = {
