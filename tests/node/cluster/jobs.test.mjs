@@ -80,7 +80,7 @@ describe('jobs', concurrently, () => {
 
   it('a job counts towards no minimum, and no request waits for it', staged(async (stage) => {
     // The name shows that a worker is not mistaken for a job.
-    const host = { ...await clusterVariables(), GOSSAMER_CLUSTER_MEMBERS_MIN: '2', GOSSAMER_CLUSTER_NAME: 'web-emitter' };
+    const host = { ...await clusterVariables(), GOSSAMER_CLUSTER_MEMBERS_MIN: '2', GOSSAMER_CLUSTER_NAME: 'web@emitter' };
     const deployment = await Deployment.withWorkers(stage, 1, {}, { env: host });
     const [worker] = deployment.workers;
     const isReady = () => worker.run(({ attach, io }) => attach(io).isReady());
@@ -90,8 +90,10 @@ describe('jobs', concurrently, () => {
     const metrics = () => worker.run(({ attach, io }) => attach(io).metrics());
     await waitFor(async () => /^gossamer_link_open.*-job-.* 1$/m.test(await metrics()), 'the link to the job');
     assert.equal(await isReady(), false);
-    await deployment.forkServing();
+    const secondWorker = await deployment.forkServing();
     await waitFor(isReady, 'the readiness');
+    // A worker answers requests only once it has joined, for which it needs a link to the job.
+    await waitFor(() => secondWorker.run(({ attach, io }) => attach(io).isReady()), 'the join of the second worker');
     stage.pause(childrenOf(job.pid)[0]);
     await worker.run(({ io }) => void (io.sockets.adapter.requestsTimeout = 3000));
     assert.deepEqual(await worker.fetchIds(), []);
