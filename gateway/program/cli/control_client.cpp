@@ -9,6 +9,7 @@
 #include <array>
 #include <filesystem>
 #include <fmt/format.h>
+#include <map>
 #include <set>
 #include <sys/socket.h>
 #include <sys/stat.h>
@@ -20,6 +21,8 @@ namespace gossamer::cli {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr int unanswered_status = 504;
 
 /// Returns true for the socket of a single server, which is a server without a cluster.
 bool is_single(const fs::path& socket) {
@@ -75,17 +78,50 @@ std::optional<node_answer> ask_at(const fs::path& socket, const node_request& re
   const auto head_end = answer.find("\r\n\r\n");
   if (!answer.starts_with(version) || head_end == std::string::npos) {
     if (request.is_repeatable || !is_connected) return std::nullopt;
-    return node_answer{504, "the node has not answered, but may still do it\n"};
+    return node_answer{unanswered_status, "the node has not answered, but may still do it\n"};
   }
   return node_answer{std::atoi(answer.c_str() + version.size()), answer.substr(head_end + 4),
                      peer.pid, socket};
 }
 
+/// Finds out what runs at the control sockets. A frozen server costs a second, so each socket is
+/// probed only when it matters, and at most once.
+class socket_survey {
+ public:
+  /// Returns true if a process listens at the socket, even a frozen one.
+  bool is_listening(const fs::path& socket) { return probe(socket).has_value(); }
+
+  /// Returns the identity of the Node application at a socket, an empty text for a native server,
+  /// or nothing if nobody answers.
+  std::optional<std::string> application_at(const fs::path& socket) {
+    const auto& answer = probe(socket);
+    if (!answer || answer->status == unanswered_status) return std::nullopt;
+    return answer->status == 200 ? answer->body : "";
+  }
+
+  /// Returns true if the socket has been probed, and nobody has answered.
+  bool was_silent(const fs::path& socket) {
+    return answers_.contains(socket) && !application_at(socket);
+  }
+
+ private:
+  const std::optional<node_answer>& probe(const fs::path& socket) {
+    const auto [entry, is_new] = answers_.try_emplace(socket);
+    if (is_new)
+      entry->second = ask_at(
+          socket,
+          {.node = "", .target = "/application", .is_repeatable = false, .timeout_seconds = 1});
+    return entry->second;
+  }
+
+  std::map<fs::path, std::optional<node_answer>> answers_;
+};
+
 /// Throws if several servers are running, and at least one of them has no cluster.
-void refuse_ambiguity(std::vector<fs::path> sockets) {
+void refuse_ambiguity(std::vector<fs::path> sockets, socket_survey& survey) {
   if (sockets.size() < 2 || std::ranges::none_of(sockets, is_single)) return;
-  const node_request probe{.node = "", .target = "/", .is_repeatable = false, .timeout_seconds = 1};
-  std::erase_if(sockets, [&probe](const fs::path& socket) { return !ask_at(socket, probe); });
+  std::erase_if(sockets,
+                [&survey](const fs::path& socket) { return !survey.is_listening(socket); });
   if (sockets.size() < 2 || std::ranges::none_of(sockets, is_single)) return;
   std::string names;
   for (const fs::path& socket : sockets) names += " " + socket.stem().string();
@@ -95,23 +131,16 @@ void refuse_ambiguity(std::vector<fs::path> sockets) {
       names);
 }
 
-/// Returns the identity of the Node application at a socket, an empty text for a native server, or
-/// nothing if nobody answers.
-std::optional<std::string> application_at(const fs::path& socket) {
-  const auto answer = ask_at(socket, {.node = "", .target = "/application", .timeout_seconds = 1});
-  if (!answer) return std::nullopt;
-  return answer->status == 200 ? answer->body : "";
-}
-
 /// Removes the sockets of Node applications without a cluster if another server runs, and tells the
 /// user. Up to release 0.5 such an application has no control socket, and a command that reaches
 /// the other server with that release must still reach it.
-void skip_single_applications(std::vector<fs::path>& sockets, bool needs_native_server) {
+void skip_single_applications(std::vector<fs::path>& sockets, socket_survey& survey,
+                              bool needs_native_server) {
   if (sockets.size() < 2 || std::ranges::none_of(sockets, is_single)) return;
   std::vector<fs::path> singles;
   bool has_other_server = false;
   for (const fs::path& socket : sockets) {
-    const auto identity = application_at(socket);
+    const auto identity = survey.application_at(socket);
     if (!identity) continue;
     if (is_single(socket) && !identity->empty()) {
       singles.push_back(socket);
@@ -129,12 +158,12 @@ void skip_single_applications(std::vector<fs::path>& sockets, bool needs_native_
 
 /// Throws if the sockets belong to several applications. An event must not reach the clients of
 /// whichever Node application has the first name.
-void refuse_several_applications(const std::vector<fs::path>& sockets) {
+void refuse_several_applications(const std::vector<fs::path>& sockets, socket_survey& survey) {
   if (sockets.size() < 2) return;
   std::set<std::string> identities;
   std::string choices;
   for (const fs::path& socket : sockets) {
-    const auto identity = application_at(socket);
+    const auto identity = survey.application_at(socket);
     if (!identity) continue;
     if (identity->empty() && identities.empty()) return;  // The first node is no Node application.
     if (identities.insert(*identity).second)
@@ -159,9 +188,16 @@ std::optional<node_answer> ask(const node_request& request) {
       sockets.push_back(entry.path());
   }
   std::sort(sockets.begin(), sockets.end());
-  if (request.preferred.empty()) skip_single_applications(sockets, request.target == "/emit");
-  if (request.target == "/emit") refuse_several_applications(sockets);
-  if (request.preferred.empty()) refuse_ambiguity(sockets);
+  socket_survey survey;
+  if (request.preferred.empty())
+    skip_single_applications(sockets, survey, request.needs_one_application);
+  if (request.needs_one_application) refuse_several_applications(sockets, survey);
+  if (request.preferred.empty()) refuse_ambiguity(sockets, survey);
+  // A frozen node is asked last. An event keeps the order, as the next node may belong to another
+  // application than the frozen one.
+  if (request.is_repeatable)
+    std::stable_partition(sockets.begin(), sockets.end(),
+                          [&survey](const fs::path& socket) { return !survey.was_silent(socket); });
   // A trace that has begun at the preferred socket continues only within that node's cluster.
   if (!request.preferred.empty())
     std::erase_if(sockets, [&request](const fs::path& socket) {

@@ -18,6 +18,8 @@ struct node_request {
   std::string target;
   std::string body{};
   bool allows_single = false;  // If true, a single server may answer too. Its name is its pid.
+  /// If true, the user must choose a node where several Node applications run.
+  bool needs_one_application = false;
   /// If true, the next node gets a request that a node has taken but not answered.
   bool is_repeatable = true;
   int timeout_seconds = 5;  // Each node has this time to answer.

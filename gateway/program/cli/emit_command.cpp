@@ -99,6 +99,7 @@ std::optional<int> run_emit_command(int argc, char** argv) {
                        .method = "POST",
                        .target = "/emit",
                        .allows_single = true,
+                       .needs_one_application = true,
                        .is_repeatable = false};
   control::emit_request event;
   app.add_option("--nsp", event.nsp, "the namespace (/)");
