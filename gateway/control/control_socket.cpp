@@ -4,6 +4,7 @@
 #include "gateway/control/control_socket.hpp"
 
 #include "gateway/control/members_text.hpp"
+#include "runtime/base/log_field.hpp"
 #include "runtime/base/plain_text.hpp"
 
 #include <algorithm>
@@ -75,6 +76,30 @@ void change_keys(node::socket_network& network, change apply, bool with_all_line
   response.send(network.key_names() + "\n");
 }
 
+/// Answers with the worker that holds the affinity key in the request's body.
+void name_key_holder(const application_hooks& application, const http::routed_request& request,
+                     http::responder& response) {
+  constexpr std::size_t key_bytes_max = 1024;
+  const std::string& key = request.body();
+  if (key.empty() || key.size() > key_bytes_max || !is_utf8(key))
+    return response.status(400).send("a key must have 1 to 256 characters, in UTF-8\n");
+  if (!application.find_key) {
+    return response.status(409).send(
+        application.identity.empty()
+            ? "the node belongs to no Node application, so it has no affinity rules\n"
+            : "the application has no affinity rules; GOSSAMER_AFFINITY sets them\n");
+  }
+  const bool as_json = request.query("json").has_value();
+  application.find_key(key, [key, as_json, response](const std::string& holder_name) mutable {
+    if (holder_name.empty())
+      return response.status(409).send(fmt::format("no worker holds the key {}\n", log_field(key)));
+    if (!as_json) return response.send(holder_name + "\n");
+    const auto json =
+        fmt::format(R"({{"key":{},"holder":{}}})", to_json(key), to_json(holder_name));
+    response.json(without_controls(json) + "\n");
+  });
+}
+
 }  // namespace
 
 std::optional<std::string> make_private_folder(const std::string& folder) {
@@ -101,7 +126,7 @@ control_socket::control_socket(lane_group& lanes, const server_source& servers, 
     const auto filter = from_json<tracing::trace_filter>(request.body());
     if (!filter || !filter->is_valid())
       return response.status(400).send(
-          "give --user, --room or --socket, with 1 to 1024 bytes of UTF-8\n");
+          "give --key, --user, --room or --socket, with 1 to 1024 bytes of UTF-8\n");
     std::string lines;
     for (const server& each_server : servers()) {
       const auto new_lines = each_server.contents.trace(*filter);
@@ -113,6 +138,11 @@ control_socket::control_socket(lane_group& lanes, const server_source& servers, 
   routes_.get("/application", [servers](const auto&, auto& response) {
     const auto all_servers = servers();
     response.send(all_servers.empty() ? "" : all_servers.front().contents.application->identity);
+  });
+  routes_.post("/key", [servers](const auto& request, auto& response) {
+    const auto all_servers = servers();
+    if (all_servers.empty()) return response.status(409).send("the node has no server yet\n");
+    name_key_holder(*all_servers.front().contents.application, request, response);
   });
   routes_.post("/emit", [servers](const auto& request, auto& response) {
     const auto event = from_json<emit_request>(request.body());

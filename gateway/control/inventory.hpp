@@ -61,6 +61,10 @@ struct application_hooks {
   /// Names the application. The workers of a host that act as one server share the name.
   std::string identity;
   emit_function emit;  // Takes the place of `inventory::emit`.
+  /// Finds the worker that holds a key of affinity. It is empty if the application has no rules.
+  /// `done` runs on a lane, and gets an empty name if nobody holds the key. Runs on: any thread.
+  std::function<void(std::string key, std::function<void(std::string holder_name)> done)>
+      find_key{};
 };
 
 /// The functions through which commands reach one server of a node. Runs on: any thread.

@@ -5,7 +5,7 @@
 //     gossamer cluster [options]          serves with several nodes, see cluster_command.hpp
 //     gossamer members, rooms, ...        asks a node of this machine, see node_commands.hpp
 //     gossamer emit                       sends an event, see emit_command.hpp
-//     gossamer init, token, trace         see the headers with these names
+//     gossamer init, key, token, trace    see the headers with these names
 //     gossamer compat-check               looks at a Node project, see compat_check.hpp
 //     gossamer doctor                     looks at the limits of the machine, see doctor.hpp
 //     gossamer bridge ...                 is the child of a Node application, see child.hpp
@@ -23,6 +23,7 @@
 #include "gateway/program/cli/doctor.hpp"
 #include "gateway/program/cli/emit_command.hpp"
 #include "gateway/program/cli/init_command.hpp"
+#include "gateway/program/cli/key_command.hpp"
 #include "gateway/program/cli/node_commands.hpp"
 #include "gateway/program/cli/token_command.hpp"
 #include "gateway/program/cli/trace_command.hpp"
@@ -256,6 +257,7 @@ int run(int argc, char** argv) {
   if (const auto exit_code = cli::run_compat_check(argc, argv)) return *exit_code;
   if (const auto exit_code = cli::run_emit_command(argc, argv)) return *exit_code;
   if (const auto exit_code = cli::run_init_command(argc, argv)) return *exit_code;
+  if (const auto exit_code = cli::run_key_command(argc, argv)) return *exit_code;
   if (const auto exit_code = cli::run_token_command(argc, argv)) return *exit_code;
   if (const auto exit_code = cli::run_trace_command(argc, argv)) return *exit_code;
   if (const auto exit_code = cli::run_node_command(argc, argv)) return *exit_code;

@@ -1,5 +1,5 @@
-// Matches sockets, users and rooms against the filter of a `gossamer trace`, and bounds the size of
-// its lines.
+// Matches sockets, users, rooms and keys against the filter of a `gossamer trace`, and bounds the
+// size of its lines.
 #include "gateway/trace/trace_filter.hpp"
 
 #include "gossamer/ascii.hpp"
@@ -51,8 +51,10 @@ boost::json::value cut_value(const boost::json::value& input, std::size_t& bytes
 }  // namespace
 
 bool trace_filter::is_valid() const {
-  return !id.empty() && user.size() + room.size() + socket.size() != 0 &&
-         std::max({id.size(), user.size(), room.size(), socket.size()}) <= name_bytes_max;
+  const std::size_t longest_name_bytes =
+      std::max({user.size(), room.size(), socket.size(), key ? key->size() : 0});
+  return !id.empty() && longest_name_bytes != 0 &&
+         std::max(id.size(), longest_name_bytes) <= name_bytes_max;
 }
 
 bool trace_filter::matches_socket(std::string_view candidate) const {
@@ -73,6 +75,10 @@ bool trace_filter::matches_rooms(std::span<const std::string> rooms) const {
 
 bool trace_filter::matches(const trace_note& note) const {
   if ((!user.empty() && note.user == user) || matches_socket(note.socket)) return true;
+  if (key && !key->empty()) {
+    const auto* const detail = note.details.if_contains("key");
+    if (detail != nullptr && detail->is_string() && detail->get_string() == *key) return true;
+  }
   return note.socket.empty() ? matches_rooms(note.rooms)
                              : !room.empty() && std::ranges::count(note.rooms, room) != 0;
 }

@@ -4,10 +4,12 @@
 #pragma once
 
 #include "gossamer/trace_note.hpp"
+#include "runtime/base/field_codec.hpp"
 
 #include <boost/describe/class.hpp>
 
 #include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -15,7 +17,7 @@
 
 namespace gossamer::tracing {
 
-/// A line is shown if `user`, `room` or `socket` matches it. An empty name matches nothing.
+/// A line is shown if `user`, `room`, `socket` or `key` matches it. An empty name matches nothing.
 struct trace_filter {
   static constexpr std::size_t name_bytes_max = 1024;
 
@@ -24,6 +26,8 @@ struct trace_filter {
   std::string room;
   std::string socket;
   bool shows_payloads = false;
+  /// A key of affinity, which matches a note's detail `key`. Release 0.5 sends no such member.
+  std::optional<std::string> key{};
 
   [[nodiscard]] bool is_valid() const;
   /// Returns true if `socket` is this socket id, or the alias that logs and traces show for the id.
@@ -34,11 +38,14 @@ struct trace_filter {
   [[nodiscard]] bool matches_rooms(std::span<const std::string> rooms) const;
   [[nodiscard]] bool matches(const trace_note& note) const;
 };
-BOOST_DESCRIBE_STRUCT(trace_filter, (), (id, user, room, socket, shows_payloads))
+BOOST_DESCRIBE_STRUCT(trace_filter, (), (id, user, room, socket, shows_payloads, key))
 
 template <class Io>
 void fields(Io& io, trace_filter& filter) {
   io(filter.id, filter.user, filter.room, filter.socket, filter.shows_payloads);
+  std::string key = filter.key.value_or("");
+  wire::later_fields(io, key);
+  if (std::same_as<Io, wire::field_reader> && !key.empty()) filter.key = std::move(key);
 }
 
 /// Returns the note as the JSON fields of a line. It cuts long texts and lists, and repairs their

@@ -1,5 +1,5 @@
-// `gossamer trace` polls one node of this machine for what has happened to a user, a room or a
-// socket in the whole cluster, and prints one line for each occurrence.
+// `gossamer trace` polls one node of this machine for what has happened to a user, a room, a
+// socket or a key in the whole cluster, and prints one line for each occurrence.
 #include "gateway/program/cli/trace_command.hpp"
 
 #include "gateway/program/cli/arguments.hpp"
@@ -68,12 +68,16 @@ class line_printer {
 };
 
 // In a rolling restart, the next node of this machine continues the trace.
-int follow_trace(node_request request, bool as_json, time_point until) {
+int follow_trace(node_request request, bool has_key, bool as_json, time_point until) {
   constexpr milliseconds poll_interval{100};
   constexpr seconds patience{10};
   line_printer printer(as_json);
   for (time_point gives_up_at{}; clock::now() < until; std::this_thread::sleep_for(poll_interval)) {
-    const auto answer = ask(request);
+    auto answer = ask(request);
+    // Release 0.5 ignores a key, and so asks for one of the filters that it knows.
+    if (answer && answer->status == 400 && has_key &&
+        answer->body.find("--key") == std::string::npos)
+      answer = node_answer{409, "the node is of an older release, which has no --key\n"};
     const bool is_good = answer && answer->status == 200;
     if (!printer.print(is_good ? answer->body : "")) return 1;
     if (is_good) {
@@ -92,8 +96,9 @@ int follow_trace(node_request request, bool as_json, time_point until) {
 
 std::optional<int> run_trace_command(int argc, char** argv) {
   if (argc < 2 || std::string_view(argv[1]) != "trace") return std::nullopt;
-  CLI::App app("Shows what happens to a user, a room or a socket, on all nodes. Times are UTC.",
-               "gossamer trace");
+  CLI::App app(
+      "Shows what happens to a user, a room, a socket or a key, on all nodes. Times are UTC.",
+      "gossamer trace");
   tracing::trace_filter filter;
   filter.id = std::to_string(kernel_random().next());
   node_request request{.node = "",
@@ -106,6 +111,9 @@ std::optional<int> run_trace_command(int argc, char** argv) {
   app.add_option("--user", filter.user, "the id of a user");
   app.add_option("--room", filter.room, "the name of a room");
   app.add_option("--socket", filter.socket, "the id of a socket");
+  app.add_option_function<std::string>(
+      "--key", [&filter](const std::string& key) { filter.key = key; },
+      "a key of a Node application's affinity");
   app.add_flag("--payloads", filter.shows_payloads, "show the first KiB of each event's arguments");
   app.add_flag("--json", as_json, "one JSON object on each line");
   app.add_option("--duration", duration_ms, "end after this time, as 30s; otherwise at Ctrl-C")
@@ -120,10 +128,10 @@ std::optional<int> run_trace_command(int argc, char** argv) {
     return refuse(app, error);
   }
   if (!filter.is_valid())
-    throw std::invalid_argument("give --user, --room or --socket, with 1 to 1024 bytes");
+    throw std::invalid_argument("give --key, --user, --room or --socket, with 1 to 1024 bytes");
   request.body = to_json(filter);
   return follow_trace(
-      request, as_json,
+      request, filter.key.has_value(), as_json,
       duration_ms == 0 ? time_point::max() : clock::now() + milliseconds(duration_ms));
 }
 
