@@ -1,4 +1,6 @@
 // Real clients on loopback: each counter counts its own events and no others.
+#include "gateway/program/npm_child/affinity_metrics.hpp"
+#include "gateway/server/server_inside.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/history.hpp"
 #include "gossamer/store.hpp"
@@ -57,6 +59,39 @@ std::set<std::string> documented_names() {
   return names;
 }
 
+std::shared_ptr<npm_child::affinity_counts> add_affinity_counts(server& io) {
+  struct child_server : server {
+    using server::inside;
+  };
+  auto counts = std::make_shared<npm_child::affinity_counts>();
+  npm_child::add_affinity_metrics(*(io.*&child_server::inside)().metrics, counts);
+  return counts;
+}
+
+TEST_F(Metrics, ShowEachCountOfAffinity) {
+  const auto counts = add_affinity_counts(server_.io);
+  counts->keys = 1;
+  counts->guests = 2;
+  counts->moves = 3;
+  counts->conflicts = 4;
+  counts->handovers = 5;
+  counts->rule_refusals = 6;
+  counts->limit_refusals = 7;
+  counts->unavailable_refusals = 8;
+  server_.expect({{"gossamer_affinity_keys", 1},
+                  {"gossamer_affinity_guests", 2},
+                  {"gossamer_affinity_moves_total", 3},
+                  {"gossamer_affinity_conflicts_total", 4},
+                  {"gossamer_affinity_handovers_total", 5},
+                  {R"(gossamer_affinity_refusals_total{reason="rule"})", 6},
+                  {R"(gossamer_affinity_refusals_total{reason="limit"})", 7},
+                  {R"(gossamer_affinity_refusals_total{reason="unavailable"})", 8}});
+  for (const auto& [name, family] : server_.scrape().families) {
+    if (!name.starts_with("gossamer_affinity_")) continue;
+    EXPECT_EQ(family.type, name.ends_with("_total") ? "counter" : "gauge") << name;
+  }
+}
+
 // Some metrics exist only in a cluster, and for each other member.
 TEST_F(Metrics, MatchTheirPage) {
   options seed;
@@ -73,6 +108,7 @@ TEST_F(Metrics, MatchTheirPage) {
     to.store = open_store("postgresql://127.0.0.1:1/none");
   });
   const history past(member.io, {.rooms = {"chat"}});
+  add_affinity_counts(member.io);
   member.listen();
   ASSERT_TRUE(eventually([&] { return member.io.cluster().members().size() == 2; }));
   EXPECT_EQ(member.scrape().names(), documented_names());
