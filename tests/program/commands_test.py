@@ -81,6 +81,13 @@ class Doctor(Configured):
         self.assertIn('no majority of 4', self.findings(text, '--nodes=4')[0])
         self.assertIn('exceeds', self.findings(text, '--nodes=1')[0])
 
+    def test_agrees_with_init_that_either_of_two_nodes_serves_alone(self):
+        text = self.init('--join=127.0.0.1,127.0.0.2').read_text()
+        self.assertIn('cluster_members_min = 1\n', text)
+        self.assertEqual(self.findings(text), [])
+        self.assertEqual(self.findings(text.replace('members_min = 1', 'members_min = 2')), [])
+        self.assertIn('no majority of 3', self.findings(text, '--nodes=3')[0])
+
     def test_names_a_whisper_limit_that_no_message_can_reach(self):
         text = self.init().read_text() + 'whisper_rooms = ["doc:*"]\nwhisper_bytes_max = 8000\n'
         self.assertEqual(self.findings(text + 'max_http_buffer_size = 9000\n'), [])
@@ -162,8 +169,12 @@ class Control(Configured):
         self.assertRegex(self.refused('emit', 'news', code=1, **own), '(?s)Redis.*no node answers')
         self.assertEqual(list(self.folder.glob('*.single')), [])
 
+    def test_key_needs_an_application_with_rules(self):
+        with self.serve():
+            self.assertIn('no affinity rules', self.refused('key', f'--dir={self.folder}', 'game:7', code=1))
+
     def test_trace_needs_a_name_and_a_node(self):
-        for flags in ((), ('--room', 'x' * 1025)):
+        for flags in ((), ('--room', 'x' * 1025), ('--key', ''), ('--key', 'x' * 1025)):
             self.assertIn('--user, --room or --socket', self.refused('trace', f'--dir={self.folder}', *flags))
         self.assertIn('no node answers', self.refused('trace', f'--dir={self.folder}', '--user=42', code=1))
 

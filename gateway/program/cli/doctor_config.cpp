@@ -153,24 +153,35 @@ void judge(std::vector<finding>& findings, bool is_good, const char* good_text,
       {is_good, is_good ? good_text : bad_text, is_good ? std::string() : std::move(cure)});
 }
 
-void examine_cluster(const config::settings& config, std::size_t node_count,
-                     std::vector<finding>& findings) {
-  const cluster_options& options = config.server.cluster;
+finding judge_members_min(const cluster_options& options, std::size_t node_count) {
   // One seed may be a name for any number of nodes.
   const std::size_t count =
       node_count != 0 ? node_count : std::max<std::size_t>(options.join.size(), 2);
   const bool is_known = node_count != 0 || options.join.size() > 1;
   const bool is_majority = options.members_min > count / 2;
-  findings.push_back(
-      {is_majority,
-       fmt::format("cluster_members_min = {} is {} majority of {} nodes", options.members_min,
-                   is_majority ? "a" : "no",
-                   is_majority ? fmt::format("up to {}", 2 * options.members_min - 1)
-                               : fmt::format("{}{}", is_known ? "" : "at least ", count)),
-       is_majority
-           ? ""
-           : fmt::format("a node that is cut off would go on admitting clients: set it to {}",
-                         count / 2 + 1)});
+  // The majority of two nodes is both, so the stop of either would make the other one unready.
+  if (is_known && count == 2 && !is_majority) {
+    return {
+        /*good=*/true,
+        fmt::format("cluster_members_min = {} lets either of 2 nodes serve alone{}",
+                    options.members_min, node_count == 0 ? "; give --nodes if there are more" : ""),
+        ""};
+  }
+  return {is_majority,
+          fmt::format("cluster_members_min = {} is {} majority of {} nodes", options.members_min,
+                      is_majority ? "a" : "no",
+                      is_majority ? fmt::format("up to {}", 2 * options.members_min - 1)
+                                  : fmt::format("{}{}", is_known ? "" : "at least ", count)),
+          is_majority
+              ? ""
+              : fmt::format("a node that is cut off would go on admitting clients: set it to {}",
+                            count / 2 + 1)};
+}
+
+void examine_cluster(const config::settings& config, std::size_t node_count,
+                     std::vector<finding>& findings) {
+  const cluster_options& options = config.server.cluster;
+  findings.push_back(judge_members_min(options, node_count));
   if (node_count != 0 && options.members_min > node_count)
     findings.push_back({/*good=*/false, "cluster_members_min exceeds the number of nodes",
                         "no node would get ready: lower it"});

@@ -54,8 +54,8 @@ drain_time = "5s"
 {off}cluster_join = {seeds}
 cluster_secret = "{cluster_secret}"
 cluster_legacy_links = false
-# A node that reaches no majority admits nobody. Raise this when you add nodes.
-cluster_members_min = {majority}
+# A node that counts fewer members admits nobody. From three nodes on, keep this at a majority.
+cluster_members_min = {members_min}
 # Clients of a node that may have missed a removal are checked again.
 cluster_on_gap = "reconnect"
 )";
@@ -77,6 +77,8 @@ std::string new_secret() {
 std::string config_text(wanted_config choices) {
   const char* const comment_mark = choices.seeds.empty() ? "# " : "";
   if (choices.seeds.empty()) choices.seeds = {"10.0.0.1", "10.0.0.2", "10.0.0.3"};
+  // The majority of two nodes is both, so the stop of either would make the other one unready.
+  const std::size_t members_min = choices.node_count == 2 ? 1 : choices.node_count / 2 + 1;
   std::string hook_secret;
   append_base64(hook_secret, new_secret());
   return fmt::format(fmt::runtime(production_config), fmt::arg("auth_secret", new_secret()),
@@ -85,8 +87,7 @@ std::string config_text(wanted_config choices) {
                      fmt::arg("audience", config::toml_text(&choices.audience)),
                      fmt::arg("state_dir", config::toml_text(&choices.state_dir)),
                      fmt::arg("seeds", config::toml_text(&choices.seeds)),
-                     fmt::arg("off", comment_mark),
-                     fmt::arg("majority", choices.node_count / 2 + 1));
+                     fmt::arg("off", comment_mark), fmt::arg("members_min", members_min));
 }
 
 void check_config_text(const std::string& text) {
