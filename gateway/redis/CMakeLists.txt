@@ -9,7 +9,7 @@ gossamer_library(gossamer_redis_emitter SEPARATE)
 target_link_libraries(gossamer_redis_emitter PUBLIC gossamer_socketio
   PRIVATE gossamer_redis_wire gossamer_redis_publisher)
 
-add_library(gossamer_redis_bridge STATIC bridge.cpp bridged_adapter.cpp fleet_mac_openssl.cpp writer.cpp)
+add_library(gossamer_redis_bridge STATIC bridge.cpp bridged_adapter.cpp fleet_mac_openssl.cpp requester.cpp writer.cpp)
 gossamer_library(gossamer_redis_bridge)
 target_link_libraries(gossamer_redis_bridge
   PUBLIC gossamer_actors gossamer_redis gossamer_redis_wire PRIVATE OpenSSL::Crypto)

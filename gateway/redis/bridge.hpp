@@ -3,7 +3,7 @@
 //
 //     P#N#  P#N#room#     events               -> broadcast, to this node's sockets only
 //     P-request#N#        requests             -> sockets_join, fetch_sockets, ...
-//     P-response#N#       answers to requests  -> the outcome of `ask`
+//     P-response#N#       answers to requests  -> requester.hpp
 //     P-gossamer-K#N#     barriers             -> barrier, in Redis's one order with the events
 //
 // P is the option redis_key, N a namespace, and K a name that only this cluster uses. A barrier
@@ -13,11 +13,6 @@
 // client gets an event twice. The messages of the cluster's own nodes are recognised by their uid,
 // whose second half is a MAC of its first half (see writer.hpp).
 //
-// Other servers do not name themselves in their answers. So the bridge counts those servers: the
-// subscribers of the request channel, less the subscribers of this cluster's channel. It counts
-// each second, so that it knows whether a request leaves out some servers while Redis is
-// unreachable.
-//
 // A *passive* bridge only receives events and commands, for all namespaces. It subscribes by
 // patterns, which no adapter counts, and publishes nothing but its heartbeats and barriers.
 //
@@ -26,19 +21,16 @@
 // Runs on: the service lane (event-loop thread), except where marked.
 // Limits: `held_max` bytes of messages that the lanes have not handled. Further events are dropped
 // and counted. So are messages over `message_max`, since reading a message takes up to 24 times its
-// size. At most `requests_max` requests wait in each direction, and `held_max` bytes of outgoing
-// requests wait for Redis. Further outgoing requests end at once as incomplete, and further
-// incoming requests get no answer.
+// size. At most `requests_max` requests of other servers wait, and further ones get no answer.
 #pragma once
 
 #include "gateway/redis/counters.hpp"
 #include "gateway/redis/dialect.hpp"
+#include "gateway/redis/requester.hpp"
 #include "gateway/redis/room_interest.hpp"
 #include "gateway/redis/writer.hpp"
 #include "gossamer/log.hpp"
-#include "runtime/cluster/ack_gatherer.hpp"
 #include "runtime/cluster/adapter.hpp"
-#include "runtime/cluster/pending_requests.hpp"
 #include "runtime/lanes/lane_group.hpp"
 #include "runtime/lanes/log_limiter.hpp"
 #include "runtime/redis/connection.hpp"
@@ -47,7 +39,6 @@
 #include <functional>
 #include <map>
 #include <memory>
-#include <optional>
 #include <set>
 #include <string>
 #include <string_view>
@@ -62,13 +53,13 @@ struct bridge_settings {
   bool is_passive = false;
 };
 
-class bridge final : private connection::owner, private timer {
+class bridge final : private connection::owner {
  public:
   static constexpr std::size_t held_max = std::size_t{64} << 20U;
   static constexpr std::size_t message_max = std::size_t{16} << 20U;
   static constexpr std::size_t requests_max = 4'096;
   /// The node id that stands for all servers on Redis, as the sender of their messages.
-  static constexpr node_id others{0x7265646973, 0};
+  static constexpr node_id others = requester::others;
   /// A passive bridge puts this before a room that is a number, because Node tells 7 from "7".
   static constexpr std::string_view number_mark = "\xfe";
 
@@ -90,12 +81,8 @@ class bridge final : private connection::owner, private timer {
 
   void publish(const channel_message& message);
 
-  using outcome_handler = std::function<void(cluster::request_outcome)>;
-  using acks_handler = std::function<void(cluster::ack_outcome)>;
-  void ask(const cluster::message& query, duration timeout, outcome_handler done);
-  void ask(cluster::broadcast_ack query, acks_handler done);
-  /// Ends all requests that were sent to other servers, without the answers that are missing.
-  void end_requests();
+  /// Returns the part that sends requests to the other servers.
+  [[nodiscard]] requester& requests() { return requester_; }
 
   /// Takes a part of this node's answer to another server, or a `barrier_request` to publish.
   void answer(cluster::message message);
@@ -114,22 +101,12 @@ class bridge final : private connection::owner, private timer {
     response collected{};
     time_point until{};
   };
-  struct outgoing_request {
-    cluster::request_id id{};
-    request_type type{};
-    bool counts_only = false;
-    std::size_t answers = 0;
-    std::size_t servers = 0;
-    std::uint32_t clients = 0;  // The number of clients that owe an ack.
-    std::uint64_t acks = 0;
-  };
 
   void on_up() override;
   void on_down(const std::string& reason) override;
   void on_message(std::string_view subscribed, std::string_view channel,
                   std::string_view payload) override;
   void on_published(bool is_confirmed) noexcept override;
-  void on_timer(time_point now) override;
 
   void subscribe_pattern(const std::string& pattern, subscription::kind kind);
   [[nodiscard]] std::string_view number_prefix() const { return is_passive_ ? number_mark : ""; }
@@ -150,29 +127,7 @@ class bridge final : private connection::owner, private timer {
   void forget_old_requests();
   void warn_of_replica();
   void check_format(std::string_view uid, std::string_view payload);
-
-  // Requests to other servers.
-  using count_handler = std::function<void(std::optional<std::size_t>)>;
-  struct pending_count {
-    time_point until{};
-    std::size_t size = 0;
-    count_handler on_count;
-  };
-  /// Asks Redis how many other servers there are. `on_count` gets 0 while Redis is unreachable, and
-  /// nothing if Redis does not answer in time. `size` is the size of the request that waits for the
-  /// count.
-  void count_others(const std::string& nsp, time_point until, std::size_t size,
-                    count_handler on_count);
-  void finish_count(std::uint64_t number, std::optional<std::size_t> count);
-  [[nodiscard]] std::vector<std::string> count_command(const std::string& nsp) const;
   void count_known_servers();
-  /// Wraps `done` so that the outcome is incomplete if some known servers cannot be asked now.
-  template <class Outcome>
-  [[nodiscard]] std::function<void(Outcome)> marking_absent_servers(
-      std::function<void(Outcome)> done) const;
-  void arm();
-  void send_request(const std::string& nsp, request outgoing, const outgoing_request& progress);
-  void report_finished();
   void hear_response(std::string_view payload);
 
   const lane_group& lanes_;
@@ -190,7 +145,7 @@ class bridge final : private connection::owner, private timer {
   std::map<std::string, subscription, std::less<>> subscriptions_;
   std::map<std::string, std::set<std::string>> channels_of_;  // The key is a namespace.
 
-  std::uint64_t last_number_ = 0;  // The last number given to a message, request or count.
+  std::uint64_t last_number_ = 0;  // The last number given to a message.
   /// The size of each message that the lanes have not handled yet, by its number.
   std::map<std::uint64_t, std::size_t> unhandled_;
   std::size_t unhandled_bytes_ = 0;
@@ -198,18 +153,7 @@ class bridge final : private connection::owner, private timer {
   std::set<std::uint64_t> unhandled_joins_;
   std::map<cluster::request_id, incoming_request> incoming_requests_;
   time_point forget_at_{};
-  std::map<std::uint64_t, pending_count> pending_counts_;
-  std::size_t counting_bytes_ = 0;
-  /// The number of other servers that should answer. It does not shrink during an outage.
-  std::size_t known_servers_ = 0;
-  /// The number of other servers at the last count; 0 while Redis is unreachable.
-  std::size_t present_servers_ = 0;
-  /// The time by which the other servers should have reconnected after an outage.
-  time_point others_back_by_{};
-  /// The key is the request's id in Redis.
-  std::map<std::string, outgoing_request, std::less<>> outgoing_requests_;
-  cluster::pending_requests requests_;
-  cluster::ack_gatherer acks_;
+  requester requester_;
   /// The connection is destroyed first, because its destructor calls the pending commands'
   /// handlers.
   connection connection_;

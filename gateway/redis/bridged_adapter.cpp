@@ -224,7 +224,7 @@ error_code bridged_adapter::ask(cluster::message query, duration timeout, outcom
     return {};
   }
   post([first = first_lane_, query = std::move(query), timeout, on_part](bridge& redis_bridge) {
-    redis_bridge.ask(query, timeout, [first, on_part](cluster::request_outcome outcome) {
+    redis_bridge.requests().ask(query, timeout, [first, on_part](cluster::request_outcome outcome) {
       (void)first->post(
           [on_part, outcome = std::move(outcome)]() mutable { on_part(std::move(outcome)); });
     });
@@ -246,7 +246,7 @@ error_code bridged_adapter::ask(cluster::broadcast_ack query, acks_handler done)
     return {};
   }
   post([first = first_lane_, query = std::move(query), on_part](bridge& redis_bridge) {
-    redis_bridge.ask(query, [first, on_part](cluster::ack_outcome outcome) {
+    redis_bridge.requests().ask(query, [first, on_part](cluster::ack_outcome outcome) {
       (void)first->post(
           [on_part, outcome = std::move(outcome)]() mutable { on_part(std::move(outcome)); });
     });
@@ -262,7 +262,7 @@ void bridged_adapter::set_receiver(receiver* target) {
     receiver_ = target;
   }
   if (inner_ != nullptr) inner_->set_receiver(target);
-  if (target == nullptr) post([](bridge& redis_bridge) { redis_bridge.end_requests(); });
+  if (target == nullptr) post([](bridge& redis_bridge) { redis_bridge.requests().end_requests(); });
 }
 
 void bridged_adapter::report_gap(gap_cause cause) {
