@@ -82,8 +82,9 @@ void store_grant(const socket& client, client_state& state, access_record record
 
 /// Gives a connecting socket its state and its rooms. Returns false if its user has too many
 /// sockets.
-task<bool> join_planned_rooms(context& app, const socket& client, const admission_facts& facts,
+task<bool> join_planned_rooms(context& app, const socket& client, admission_attempt& attempt,
                               room_plan& plan) {
+  const admission_facts& facts = attempt.facts();
   const auto user_room = limited_room(facts.granted, app.config);
   std::unique_lock lock(app.socket_count_mutex, std::defer_lock);
   if (user_room) {
@@ -92,9 +93,10 @@ task<bool> join_planned_rooms(context& app, const socket& client, const admissio
   }
   client_state state;
   store_grant(client, state, std::move(plan.record), facts);
-  if (facts.reply && !client.recovered()) state.first_events = facts.reply->events;
+  if (!client.recovered()) state.first_events = attempt.take_events();
   client.set_data(std::move(state));
   if (!plan.needs_confirmation) {
+    GOSSAMER_CHECK(!user_room);  // The sockets of a limited user must be counted on all nodes.
     client.join(plan.rooms_to_join);
     co_return true;
   }
@@ -141,8 +143,7 @@ task<> admit_client(context& app, const socket& client, const next& proceed) {
   admission_decision decision = co_await attempt.advance();
   if (const auto& user = attempt.facts().granted.user) client.charge_to(*user);
   if (decision.step == admission_step::join_rooms) {
-    const bool is_within_limit =
-        co_await join_planned_rooms(app, client, attempt.facts(), *decision.plan);
+    const bool is_within_limit = co_await join_planned_rooms(app, client, attempt, *decision.plan);
     attempt.finish_join(is_within_limit);
     decision = co_await attempt.advance();
   }

@@ -58,6 +58,10 @@ task<admission_decision> admission_attempt::advance() {
   }
 }
 
+initial_events admission_attempt::take_events() {
+  return facts_.reply ? std::exchange(facts_.reply->events, {}) : initial_events();
+}
+
 std::string admission_attempt::claimed_user() const {
   if (facts_.granted.user) return *facts_.granted.user;
   return tokens::unchecked_user(token_text_.value_or(""), app_.config.auth_user_claim);
@@ -69,7 +73,9 @@ void admission_attempt::observe_socket() {
   if (is_refresh_) {
     facts_.kind = admission_kind::refresh;
     facts_.earlier = &state_of(client_);
-    facts_.current_rooms = counted_rooms(client_);
+    // The rooms matter only after the last wait, which is the check for a revocation.
+    if (facts_.is_revoked.has_value() && !facts_.is_outdated.has_value())
+      facts_.current_rooms = counted_rooms(client_);
   } else {
     facts_.kind = client_.recovered() ? admission_kind::recovery : admission_kind::connect;
     facts_.earlier = client_.find_data<client_state>().get();

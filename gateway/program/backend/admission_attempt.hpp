@@ -26,6 +26,8 @@ class admission_attempt {
   void finish_join(bool is_within_socket_limit) {
     facts_.is_within_socket_limit = is_within_socket_limit;
   }
+  /// Moves the events for the client out of the hook's reply. No decision depends on them.
+  [[nodiscard]] initial_events take_events();
 
   [[nodiscard]] const admission_facts& facts() const { return facts_; }
   /// Returns the user for the log of a refusal. An invalid token only claims to be that user's.

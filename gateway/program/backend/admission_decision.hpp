@@ -27,7 +27,8 @@ struct admission_facts {
   bool has_ended = false;  // The socket has gone.
   /// Null for a new client. A client that could not recover may still have a record.
   const access_record* earlier = nullptr;
-  /// In a refresh, the socket's rooms without those of its id and its user.
+  /// In a refresh, the socket's rooms without those of its id and its user. No decision reads them
+  /// before `is_revoked` is known.
   names current_rooms{};
 
   bool has_token = false;  // The client has sent a token, and the server has keys to check it.

@@ -96,6 +96,17 @@ TEST(AdmissionDecision, AdmitsNobodyWhileAFactIsUnavailable) {
   EXPECT_EQ(steps_of({.is_revoked_before_hook = outage}), steps_of({})) << "the last check decides";
 }
 
+TEST(AdmissionDecision, ConfirmsEveryJoinOfALimitedUser) {
+  const access_record earlier{.allowed = {.user = "ada"}};
+  admission_facts facts{.kind = admission_kind::recovery, .earlier = &earlier};
+  facts.granted.user = "ada";
+  facts.barred_rooms.emplace(names());
+  EXPECT_FALSE(decide_admission(facts, {.user_sockets_max = 0}).plan.value().needs_confirmation);
+  EXPECT_TRUE(decide_admission(facts, {.user_sockets_max = 1}).plan.value().needs_confirmation);
+  facts.kind = admission_kind::connect;
+  EXPECT_TRUE(decide_admission(facts, {.user_sockets_max = 1}).plan.value().needs_confirmation);
+}
+
 TEST(AdmissionDecision, GathersNoFactThatCannotMatter) {
   EXPECT_EQ(steps_of({.is_revoked_before_hook = true}), "token deny token_revoked");
   EXPECT_EQ(steps_of({.ends_during_hook = true}), "token hook abandon");
