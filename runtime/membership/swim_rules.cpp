@@ -202,6 +202,13 @@ void swim::on(const dead& incoming, const arrival& origin, time_point now) {
     post_reliable(peer->record.endpoint, version_for(*peer), incoming);
     return;
   }
+  // The death is recorded with its own incarnation. With an older one, a late rumour would revive
+  // the member here, and nodes that know better would ignore the claim that this node passes on.
+  if (claim == status::dead && incoming.incarnation > peer->record.incarnation) {
+    member_record record = peer->record;
+    record.incarnation = incoming.incarnation;
+    table_.update(*peer, record);
+  }
   declare(*peer, claim, incoming.accuser, now);
 }
 

@@ -88,6 +88,16 @@ TEST_F(SwimRules, LetsADeadMemberReturnWithAHigherIncarnation) {
   EXPECT_TRUE(told(hear(2, alive{at_incarnation(peer(2), 1)}), notice_kind::up));
 }
 
+TEST_F(SwimRules, KeepsTheIncarnationAtWhichAMemberHasDied) {
+  meet_peers(3);
+  EXPECT_TRUE(told(hear(1, dead{peer(2).id, 5, peer(1).id}), notice_kind::down));
+  const auto corrections = sent<dead>(hear(3, suspect{peer(2).id, 5, peer(3).id}));
+  ASSERT_FALSE(corrections.empty());
+  EXPECT_EQ(corrections[0].second.incarnation, 5U);
+  EXPECT_FALSE(told(hear(3, alive{at_incarnation(peer(2), 5)}), notice_kind::up));
+  EXPECT_TRUE(told(hear(2, alive{at_incarnation(peer(2), 6)}), notice_kind::up));
+}
+
 TEST_F(SwimRules, TellsAPingingMemberThatItCountsAsDead) {
   meet_peers(3);
   (void)hear(1, dead{peer(2).id, 0, peer(1).id});
