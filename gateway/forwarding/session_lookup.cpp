@@ -57,7 +57,8 @@ session_lookup::outcome session_lookup::on_answer(std::uint64_t request_number,
 }
 
 std::vector<session_lookup::outcome> session_lookup::lose(const node_id& peer_id) {
-  std::erase_if(owners_, [&](const auto& entry) { return entry.second == peer_id; });
+  if (std::erase_if(owners_, [&](const auto& entry) { return entry.second == peer_id; }) != 0)
+    std::erase_if(owners_order_, [this](const session_id& id) { return !owners_.contains(id); });
   std::vector<std::uint64_t> request_numbers;
   request_numbers.reserve(lookups_.size());
   for (const auto& [request_number, lookup] : lookups_) request_numbers.push_back(request_number);

@@ -73,6 +73,23 @@ TEST_F(SessionLookup, HaveALimit) {
   EXPECT_FALSE(seek('x'));
 }
 
+TEST_F(SessionLookup, CountASessionOnceThatIsFoundAgainAfterALoss) {
+  const auto find_at = [this](const session_id& id, const node_id& owner) {
+    const std::uint64_t request_number = all.seek(engine, id, {}, start).value();
+    (void)all.on_asked(request_number, {owner});
+    (void)all.on_answer(request_number, owner, true);
+  };
+  find_at(id_of('x'), first_node);
+  (void)all.lose(first_node);
+  find_at(id_of('x'), second_node);
+  seeded_random random(1);
+  for (std::size_t i = 1; i < session_lookup::known_max; ++i)
+    find_at(session_id(random, {}, {}), second_node);
+  EXPECT_EQ(all.known_owner(id_of('x')), second_node);
+  find_at(id_of('y'), second_node);
+  EXPECT_FALSE(all.known_owner(id_of('x')));
+}
+
 // -- what nodes write about a request -------------------------------------------------------------
 
 TEST(ForwardCodec, KeepsAllThatTheSessionNeeds) {
