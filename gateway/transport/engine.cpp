@@ -170,8 +170,11 @@ void engine::lane_router::join(http::connection& connection, websocket_request&&
   }
   lane* owner = engine_.lane_of(*request.parameters.sid);
   if (owner == nullptr) {  // The session has ended since `has_owner` was asked.
-    connection.send(raw_refusal(
-        engineio::refuse(engineio::errc::unknown_sid, engineio::request_form::upgrade)));
+    const auto refusal =
+        engineio::refuse(engineio::errc::unknown_sid, engineio::request_form::upgrade);
+    counters_.refusals[static_cast<std::size_t>(refusal.code)].add();
+    engine_.report_refusal(home_, {.refusal = refusal, .sid = request.parameters.sid->text()});
+    connection.send(raw_refusal(refusal));
     return connection.close_after_flush(milliseconds(limits::polling_close_ms));
   }
   const std::size_t message_max = engine_.options().max_http_buffer_size;

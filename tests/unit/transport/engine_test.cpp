@@ -68,6 +68,25 @@ TEST(TransportEngine, ForgetsAClientThatLeavesDuringTheDecision) {
   EXPECT_EQ(server.stats().opened, 0U);
 }
 
+TEST(TransportEngine, CountsAnUpgradeWhoseSessionEndsAtTheLastMoment) {
+  const std::string sid(session_id::length, 'A');
+  std::atomic<engine*> running_engine{nullptr};
+  engine_options options;
+  options.generate_id = [&](const handshake_info&) { return std::string(sid); };
+  // This hook runs after the session was found, and before the WebSocket goes to its lane.
+  options.headers = [&](const http::request& head, http::header_fields&) {
+    if (head.headers.count("Upgrade") != 0)
+      running_engine.load()->forget_id(*session_id::parse(sid));
+  };
+  test_server server(options);
+  running_engine = &server.io();
+  auto client = server.connect();
+  ASSERT_EQ(open_polling(client), sid);
+  EXPECT_EQ(server.connect().upgrade(url("websocket", sid)).status, 400U);
+  constexpr std::size_t unknown_sid_code = 1;
+  EXPECT_EQ(server.stats().refusals[unknown_sid_code], 1U);
+}
+
 TEST(TransportEngine, AcceptsIdsOfTheApplication) {
   engine_options options;
   std::atomic<int> made{0};
