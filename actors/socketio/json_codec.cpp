@@ -22,7 +22,7 @@ template <class T>
 bool parse_integer(std::string_view raw, T& output, double upper_bound) {
   const char* end = raw.data() + raw.size();
   const auto conversion = std::from_chars(raw.data(), end, output);
-  if (conversion.ec == std::errc() && conversion.ptr == end) return true;
+  if (conversion.ptr == end) return conversion.ec == std::errc();
   const double value = parse_json_number(raw);
   const double lowest = static_cast<double>(std::numeric_limits<T>::min());
   if (!(value >= lowest && value < upper_bound)) return false;

@@ -132,6 +132,7 @@ TEST(JsonCodec, ChecksTheRangeOfIntegers) {
   EXPECT_EQ(read<std::int64_t>("9223372036854775807"), std::numeric_limits<std::int64_t>::max());
   EXPECT_EQ(read<std::int64_t>("-9223372036854775808"), std::numeric_limits<std::int64_t>::min());
   EXPECT_NE(problem<std::int64_t>("9223372036854775808"), "fine");
+  EXPECT_NE(problem<std::int64_t>("-9223372036854775809"), "fine");
   EXPECT_EQ(read<std::uint64_t>("18446744073709551615"), std::numeric_limits<std::uint64_t>::max());
   EXPECT_NE(problem<std::uint64_t>("18446744073709551616"), "fine");
   EXPECT_EQ(read<int>("1e3"), 1000);
