@@ -4,8 +4,8 @@
 //
 // Runs on: any thread. The requests of other nodes arrive on the service lane (the thread that runs
 // the cluster).
-// Limits: other nodes have 2 s to answer. Only clients of Socket.IO's own Engine.IO server are
-// closed.
+// Limits: other nodes have 2 s to answer. Clients of mounted engines count too, and are closed
+// after those of Socket.IO's own Engine.IO server.
 // Errors: a node that is not ready, or does not answer, is listed with the reason.
 #pragma once
 
