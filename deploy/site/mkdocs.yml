@@ -57,6 +57,7 @@ nav:
       - Failures: failures.md
   - Node:
       - Node applications: node.md
+      - Affinity: affinity.md
       - Deploying: node-deployment.md
       - Porting to C++: migrating-from-node.md
       - Redis: redis.md
@@ -137,6 +138,7 @@ nav:
       - Contributing: CONTRIBUTING.md
       - Wire formats:
           - internals/wire/admin-ui.md
+          - internals/wire/affinity.md
           - internals/wire/cluster.md
           - internals/wire/directory.md
           - internals/wire/gossip.md
