@@ -70,7 +70,7 @@ include(cmake/gossamer_allocator.cmake)
 # A folder joins the build as soon as it has a CMakeLists.txt of its own.
 foreach(folder
     runtime/base runtime/membership runtime/directory runtime/cluster runtime/recovery runtime/presence runtime/revocation
-    runtime/shards runtime/entities runtime/history
+    runtime/shards runtime/entities runtime/history runtime/affinity
     runtime/lanes runtime/net runtime/discovery runtime/links runtime/node runtime/redis
     actors/ports actors/socketio actors/rooms actors
     gateway/engineio gateway/websocket gateway/http gateway/transport gateway/routing gateway/redis gateway/ops gateway

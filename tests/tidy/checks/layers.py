@@ -12,6 +12,7 @@ TABLE = {
     "runtime/directory": (("runtime/base",), ()),
     "runtime/cluster": (("runtime/base", "runtime/membership", "runtime/directory"), ()),
     "runtime/recovery": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
+    "runtime/affinity": (("runtime/base", "runtime/cluster"), ()),
     "runtime/presence": (("runtime/base", "runtime/cluster"), ()),
     "runtime/revocation": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
     "runtime/shards": (("runtime/base", "runtime/directory", "runtime/cluster"), ()),
@@ -83,7 +84,8 @@ SERVERLESS = ("runtime/base", "runtime/sync", "gateway/outbound", "gateway/token
 ON_PUBLIC_API = ("gateway/program/backend", "gateway/program/chat")
 PARTS = {f"runtime/links/{part}": "runtime/links" for part in ("basp", "crypto", "legacy")}
 PARTS |= {f"runtime/history/{part}": "runtime/history" for part in ("database", "memory")}
-PURE = ("runtime/membership", "runtime/directory", "runtime/cluster", "runtime/recovery", "runtime/presence",
+PURE = ("runtime/affinity",
+        "runtime/membership", "runtime/directory", "runtime/cluster", "runtime/recovery", "runtime/presence",
         "runtime/revocation", "runtime/shards", "runtime/entities", "runtime/history",
         "actors/socketio", "gateway/engineio", "gateway/websocket")
 

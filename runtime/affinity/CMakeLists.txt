@@ -1,0 +1,3 @@
+add_library(gossamer_affinity STATIC key_quota.cpp key_spread.cpp key_table.cpp)
+gossamer_library(gossamer_affinity SEPARATE)
+target_link_libraries(gossamer_affinity PUBLIC gossamer_cluster)

@@ -1,0 +1,442 @@
+// Keeps the holders of all keys, and votes on new keys. A record is one node's claim or hold, an
+// orphan is a record of a node that has gone, and the roster lists the other nodes.
+#include "runtime/affinity/key_table.hpp"
+
+#include <algorithm>
+#include <tuple>
+#include <unordered_set>
+#include <utility>
+
+namespace gossamer::affinity {
+
+// -- records --------------------------------------------------------------------------------------
+
+// A hold wins over a claim, a used key over an unused key, then the older claim, and then the later
+// generation.
+bool key_table::outranks(const record& a, const record& b) {
+  const auto rank_of = [](const record& entry) {
+    return std::tuple(!entry.is_held, !entry.terms.is_used, entry.terms.since_us,
+                      ~entry.terms.generation, entry.node);
+  };
+  return rank_of(a) < rank_of(b);
+}
+
+key_table::record* key_table::find(const std::string& key, const node_id& node) {
+  const auto entry = records_.find(key);
+  if (entry == records_.end()) return nullptr;
+  const auto found = std::ranges::find(entry->second, node, &record::node);
+  return found == entry->second.end() ? nullptr : &*found;
+}
+
+const key_table::record* key_table::best_holder(const std::string& key) const {
+  const auto entry = records_.find(key);
+  if (entry == records_.end()) return nullptr;
+  const record* best = nullptr;
+  for (const record& candidate : entry->second) {
+    if (!candidate.is_held || departures_.contains(candidate.node)) continue;
+    if (best == nullptr || outranks(candidate, *best)) best = &candidate;
+  }
+  return best;
+}
+
+std::optional<node_id> key_table::holder_of(const std::string& key) const {
+  const record* const holder = best_holder(key);
+  return holder == nullptr ? std::nullopt : std::optional(holder->node);
+}
+
+std::vector<std::string> key_table::keys_of(const node_id& node) const {
+  std::vector<std::string> keys;
+  for (const auto& [key, records] : records_) {
+    if (std::ranges::count(records, node, &record::node) != 0) keys.push_back(key);
+  }
+  return keys;
+}
+
+void key_table::put(const std::string& key, const record& new_record) {
+  erase(key, new_record.node);
+  records_[key].push_back(new_record);
+  quota_.add(new_record.terms.account);
+  if (new_record.node == self_ && new_record.is_held) ++held_count_;
+  latest_us_ = std::max(latest_us_, new_record.terms.since_us);
+}
+
+void key_table::erase(const std::string& key, const node_id& node) {
+  const auto entry = records_.find(key);
+  if (entry == records_.end()) return;
+  const auto old_record = std::ranges::find(entry->second, node, &record::node);
+  if (old_record == entry->second.end()) return;
+  quota_.remove(old_record->terms.account);
+  if (node == self_ && old_record->is_held) --held_count_;
+  entry->second.erase(old_record);
+  if (entry->second.empty()) records_.erase(entry);
+}
+
+void key_table::give_up(const std::string& key) {
+  erase(key, self_);
+  announce({change_kind::release, key});
+}
+
+tenure key_table::new_tenure(std::uint64_t account) {
+  return {std::max(listener_.wall_time_us(), latest_us_ + 1), /*generation=*/0, account};
+}
+
+// -- peers ----------------------------------------------------------------------------------------
+
+void key_table::set_roster(const cluster::roster& members, time_point now) {
+  has_joined_ = members.has_joined;
+  has_quorum_ = members.has_quorum;
+  if (members.self != self_) rename_self(members.self);
+  auto former_peers = std::exchange(peers_, {});
+  for (const auto& member : members.peers) {
+    if (!member.serves() && member.state != cluster::service_state::unknown) continue;
+    peers_.insert(former_peers.extract(member.id));
+    peer& peer_state = peers_.try_emplace(member.id, peer{.asked_at = now}).first->second;
+    if (!std::exchange(peer_state.has_service, member.serves()) && member.serves())
+      queue_snapshot(peer_state, /*wants_snapshot=*/true);
+  }
+  for (const auto& [id, peer_state] : former_peers) {
+    if (peer_state.is_synced) departures_[id] = now;
+    spread_.set_available(id, /*is_available=*/false);
+  }
+  check_at_ = std::min(check_at_, now);
+}
+
+// A node gets a new id when it returns after the others have given it up. Its claims begin anew.
+void key_table::rename_self(const node_id& new_id) {
+  std::vector<std::pair<std::string, tenure>> held_keys;
+  for (const std::string& key : keys_of(self_)) {
+    if (const record& own = *find(key, self_); own.is_held) held_keys.emplace_back(key, own.terms);
+    erase(key, self_);
+  }
+  spread_.set_available(std::exchange(self_, new_id), /*is_available=*/false);
+  spread_.set_available(self_, phase_ == node_phase::serving);
+  for (const auto& [key, terms] : held_keys) put(key, {self_, terms, /*is_held=*/true});
+  for (const auto& [id, peer_state] : peers_) lost(id);
+}
+
+void key_table::lost(const node_id& peer_id) {
+  const auto entry = peers_.find(peer_id);
+  if (entry != peers_.end() && entry->second.has_service)
+    queue_snapshot(entry->second, /*wants_snapshot=*/true);
+}
+
+node_phase key_table::phase_of(const node_id& peer_id) const {
+  const auto entry = peers_.find(peer_id);
+  return entry == peers_.end() ? node_phase::stopping : entry->second.phase;
+}
+
+void key_table::set_phase(node_phase phase) {
+  phase_ = phase;
+  spread_.set_available(self_, phase == node_phase::serving);
+  for (auto& [id, peer_state] : peers_) {
+    if (peer_state.has_service) peer_state.send_at = time_point::min();
+  }
+}
+
+void key_table::announce(const key_change& change, time_point send_at) {
+  for (auto& [id, peer_state] : peers_) {
+    if (!peer_state.has_service) continue;
+    peer_state.unsent.changes.push_back(change);
+    peer_state.send_at = std::min(peer_state.send_at, send_at);
+  }
+}
+
+void key_table::reply(const node_id& target, key_change change) {
+  peer& peer_state = peers_.at(target);
+  peer_state.unsent.changes.push_back(std::move(change));
+  peer_state.send_at = time_point::min();
+}
+
+// The snapshot replaces the unsent changes. Their votes are repeated for the peer's own snapshot.
+void key_table::queue_snapshot(peer& target, bool wants_snapshot) {
+  target.unsent = {phase_, /*is_snapshot=*/true, wants_snapshot || target.unsent.wants_snapshot};
+  target.send_at = time_point::min();
+  for (const auto& [key, records] : records_) {
+    const auto own = std::ranges::find(records, self_, &record::node);
+    if (own == records.end()) continue;
+    const change_kind kind = own->is_held ? change_kind::hold : change_kind::claim;
+    target.unsent.changes.push_back({kind, key, own->terms});
+  }
+}
+
+void key_table::receive(const node_id& sender, const key_update& update, time_point now) {
+  const auto entry = peers_.find(sender);
+  if (entry == peers_.end() || !entry->second.has_service) return;
+  peer& peer_state = entry->second;
+  if (!peer_state.is_synced && !update.is_snapshot) return;
+  peer_state.is_synced = true;
+  peer_state.is_silent = false;
+  peer_state.phase = update.phase;
+  departures_.erase(sender);
+  spread_.set_available(sender, update.phase == node_phase::serving);
+  if (update.wants_snapshot) {
+    // The peer may have forgotten this node, and with it the votes that it has given.
+    for (auto& [key, pending] : pending_) pending.votes.erase(sender);
+    peer_state.asked_at = now;
+    queue_snapshot(peer_state, /*wants_snapshot=*/false);
+  }
+  std::vector<std::string> dropped_keys;
+  if (update.is_snapshot) {
+    std::unordered_set<std::string_view> listed_keys;
+    for (const key_change& change : update.changes) {
+      if (change.kind == change_kind::claim || change.kind == change_kind::hold)
+        listed_keys.insert(change.key);
+    }
+    dropped_keys = keys_of(sender);
+    std::erase_if(dropped_keys, [&](const std::string& key) { return listed_keys.contains(key); });
+  }
+  for (const std::string& key : dropped_keys) erase(key, sender);
+  for (const key_change& change : update.changes) apply(sender, change, update.is_snapshot);
+  for (const std::string& key : dropped_keys) settle(key, now);
+  for (const key_change& change : update.changes) settle(change.key, now);
+}
+
+void key_table::apply(const node_id& sender, const key_change& change, bool is_snapshot) {
+  const auto& [kind, key, terms] = change;
+  if (kind == change_kind::release) return erase(key, sender);
+  const record* const own = find(key, self_);
+  if (kind == change_kind::grant || kind == change_kind::defer) {
+    if (own != nullptr && !own->is_held && own->terms.since_us == terms.since_us)
+      pending_.at(key).votes[sender] = kind == change_kind::grant;
+    return;
+  }
+  record* const known = find(key, sender);
+  if (kind == change_kind::challenge && own != nullptr && own->is_held)
+    reply(sender, {change_kind::confirm, key, terms});
+  if (kind == change_kind::confirm && known != nullptr && known->challenged_us == terms.since_us)
+    known->is_confirmed = true;
+  if (kind != change_kind::claim && kind != change_kind::hold) return;
+  if (known == nullptr && !is_snapshot && terms.generation == 0) spread_.count(sender);
+  if (kind == change_kind::hold) return put(key, {sender, terms, /*is_held=*/true});
+  const bool was_granted =
+      known != nullptr && known->is_granted && known->terms.since_us == terms.since_us;
+  const bool is_granted = was_granted || !records_.contains(key);
+  put(key, {sender, terms, /*is_held=*/false, is_granted});
+  reply(sender, {is_granted ? change_kind::grant : change_kind::defer, key, terms});
+}
+
+// -- the application's calls ----------------------------------------------------------------------
+
+void key_table::locate(const std::string& key, const key_lookup& lookup, time_point now) {
+  if (lookup.mode == lookup_mode::make) return make(key, lookup, now);
+  if (const auto holder = holder_of(key))
+    return listener_.on_located(lookup.number, lookup_result::held, *holder);
+  if (lookup_count_ == lookups_max)
+    return listener_.on_located(lookup.number, lookup_result::unavailable, {});
+  ++lookup_count_;
+  pending_[key].lookups.emplace_back(lookup, now + lookup_timeout);
+  settle(key, now);
+}
+
+void key_table::make(const std::string& key, const key_lookup& lookup, time_point now) {
+  const record* const holder = best_holder(key);
+  if (holder != nullptr && holder->terms.is_used)
+    return listener_.on_located(lookup.number, lookup_result::held, holder->node);
+  // The application may make a key while the news that this node has taken it is on its way.
+  const bool is_new = holder == nullptr || holder->node != self_;
+  if (is_new && !has_quorum_)
+    return listener_.on_located(lookup.number, lookup_result::unavailable, {});
+  if (is_new && !quota_.allows(lookup.account))
+    return listener_.on_located(lookup.number, lookup_result::over_limit, {});
+  tenure terms = is_new ? new_tenure(lookup.account) : holder->terms;
+  terms.is_used = true;
+  if (is_new) spread_.count(self_);
+  listener_.on_taken(key, terms);
+  hold(key, terms, now);
+  listener_.on_located(lookup.number, lookup_result::held, self_);
+}
+
+void key_table::hold(const std::string& key, const tenure& terms, time_point now) {
+  if (displaced_.erase({terms.since_us, terms.generation, key}) != 0) return;
+  const bool is_known = find(key, self_) != nullptr;
+  put(key, {self_, terms, /*is_held=*/true});
+  announce({change_kind::hold, key, terms}, is_known ? now + tick : now);
+  settle(key, now);
+}
+
+void key_table::release(const std::string& key, time_point now) {
+  const record* const own = find(key, self_);
+  if (own == nullptr || !own->is_held) return;
+  give_up(key);
+  settle(key, now);
+}
+
+void key_table::release_all(time_point now) {
+  for (const std::string& key : keys_of(self_)) release(key, now);
+}
+
+// -- decisions ------------------------------------------------------------------------------------
+
+void key_table::settle(const std::string& key, time_point now) {
+  yield_to_rival(key);
+  if (const auto entry = pending_.find(key); entry != pending_.end()) {
+    pending_key& pending = entry->second;
+    if (has_joined_ && !records_.contains(key)) begin_claim(key, pending, now);
+    if (const record* const own = find(key, self_); own != nullptr && !own->is_held) {
+      if (pending.lookups.empty() || !has_joined_ || !has_quorum_ ||
+          phase_ == node_phase::stopping) {
+        give_up(key);
+      } else if (has_won(pending)) {
+        const tenure terms = own->terms;
+        put(key, {self_, terms, /*is_held=*/true});
+        announce({change_kind::hold, key, terms}, now + tick);
+        listener_.on_taken(key, terms);
+      }
+    }
+    const auto holder = holder_of(key);
+    while (holder && !pending.lookups.empty()) answer_first(pending, lookup_result::held, *holder);
+    if (pending.lookups.empty()) pending_.erase(entry);
+  }
+  grant_next(key);
+}
+
+void key_table::yield_to_rival(const std::string& key) {
+  const record* const own = find(key, self_);
+  if (own == nullptr) return;
+  for (record& rival : records_.at(key)) {
+    if (departures_.contains(rival.node) || !outranks(rival, *own)) continue;
+    const bool is_handover = rival.terms.since_us == own->terms.since_us &&
+                             rival.terms.generation > own->terms.generation;
+    const bool is_conflict = own->terms.is_used && !is_handover;
+    if (is_conflict && !challenge(key, own->terms, rival)) continue;
+    if (own->is_held && !own->terms.is_used) {
+      if (displaced_.size() == displaced_max) displaced_.erase(displaced_.begin());
+      displaced_.emplace(own->terms.since_us, own->terms.generation, key);
+    }
+    if (own->is_held) listener_.on_displaced(key, rival.node, is_conflict);
+    return give_up(key);
+  }
+}
+
+// After a loss of messages, the rival's snapshot replaces its record, so the challenge is repeated.
+bool key_table::challenge(const std::string& key, const tenure& own_terms, record& rival) {
+  if (std::exchange(rival.challenged_us, own_terms.since_us) != own_terms.since_us) {
+    rival.is_confirmed = false;
+    reply(rival.node, {change_kind::challenge, key, own_terms});
+  }
+  return rival.is_confirmed;
+}
+
+// Votes for the oldest deferred claim, once the key has no holder and no claim with this node's
+// vote.
+void key_table::grant_next(const std::string& key) {
+  const auto entry = records_.find(key);
+  const auto is_obstacle = [this](const record& other) {
+    return other.is_held || other.is_granted || departures_.contains(other.node);
+  };
+  if (entry == records_.end() || std::ranges::any_of(entry->second, is_obstacle)) return;
+  record& oldest = *std::ranges::min_element(entry->second, outranks);
+  oldest.is_granted = true;
+  reply(oldest.node, {change_kind::grant, key, oldest.terms});
+}
+
+void key_table::begin_claim(const std::string& key, pending_key& pending, time_point now) {
+  while (!pending.lookups.empty()) {
+    const key_lookup& lookup = pending.lookups.front().first;
+    if (!quota_.allows(lookup.account)) {
+      answer_first(pending, lookup_result::over_limit);
+      continue;
+    }
+    const auto taker = choose_taker(key, lookup.mode);
+    if (!taker) {
+      answer_first(pending, lookup_result::unavailable);
+    } else if (*taker != self_) {
+      answer_first(pending, lookup_result::offered, *taker);
+    } else {
+      const tenure terms = new_tenure(lookup.account);
+      pending.claimed_at = now;
+      pending.votes.clear();
+      spread_.count(self_);
+      put(key, {self_, terms, /*is_held=*/false, /*is_granted=*/true});
+      return announce({change_kind::claim, key, terms});
+    }
+  }
+}
+
+// A stopping node that is asked again names another node, because the first may be blocked.
+std::optional<node_id> key_table::choose_taker(const std::string& key, lookup_mode mode) {
+  if (!has_quorum_) return std::nullopt;
+  if (phase_ == node_phase::stopping) return spread_.choose(self_);
+  return mode == lookup_mode::claim ? self_ : spread_.choose_for(key, self_);
+}
+
+// Also marks the peers whose votes are overdue as silent, so that later claims do not wait for
+// them, and no keys are offered to them.
+bool key_table::has_won(const pending_key& pending) {
+  std::size_t silent_count = 0;
+  for (auto& [id, peer_state] : peers_) {
+    if (const auto vote = pending.votes.find(id); vote != pending.votes.end()) {
+      if (!vote->second) return false;
+      continue;
+    }
+    const milliseconds timeout = peer_state.is_synced ? vote_timeout : first_vote_timeout;
+    peer_state.is_silent |=
+        checked_at_ >= std::max(pending.claimed_at, peer_state.asked_at) + timeout;
+    if (!peer_state.is_silent) return false;
+    spread_.set_available(id, /*is_available=*/false);
+    ++silent_count;
+  }
+  return 2 * silent_count < peers_.size() + 1;
+}
+
+void key_table::answer_first(pending_key& pending, lookup_result result, const node_id& node) {
+  listener_.on_located(pending.lookups.front().first.number, result, node);
+  pending.lookups.pop_front();
+  --lookup_count_;
+}
+
+// -- time -----------------------------------------------------------------------------------------
+
+void key_table::expire_orphans(time_point now) {
+  const bool may_return = std::ranges::any_of(
+      peers_, [](const auto& entry) { return entry.second.phase == node_phase::starting; });
+  const milliseconds wait = may_return ? orphan_time_max : orphan_time;
+  for (auto entry = departures_.begin(); entry != departures_.end();) {
+    if (now < entry->second + wait) {
+      ++entry;
+      continue;
+    }
+    for (const std::string& key : keys_of(entry->first)) {
+      erase(key, entry->first);
+      settle(key, now);
+    }
+    entry = departures_.erase(entry);
+  }
+}
+
+void key_table::expire_lookups(time_point now) {
+  for (auto entry = pending_.begin(); entry != pending_.end();) {
+    const std::string key = entry->first;
+    pending_key& pending = entry->second;
+    ++entry;  // `settle` may erase the key's entry.
+    while (!pending.lookups.empty() && now >= pending.lookups.front().second)
+      answer_first(pending, lookup_result::unavailable);
+    settle(key, now);
+  }
+}
+
+time_point key_table::flush(time_point now) {
+  if (now >= check_at_) {
+    if (now >= check_at_ + pause_min) {
+      for (auto& [id, peer_state] : peers_) peer_state.asked_at = now;
+    }
+    checked_at_ = now;
+    // A check visits all waiting keys, so it becomes rarer while many of them wait.
+    constexpr std::size_t keys_per_tick = 1000;
+    check_at_ = now + tick * (1 + pending_.size() / keys_per_tick);
+    expire_orphans(now);
+    expire_lookups(now);
+  }
+  time_point wake = pending_.empty() && departures_.empty() ? time_point::max() : check_at_;
+  for (auto& [id, peer_state] : peers_) {
+    if (peer_state.send_at <= now) {
+      peer_state.send_at = time_point::max();
+      peer_state.unsent.phase = phase_;
+      listener_.send(id, std::exchange(peer_state.unsent, {}));
+    }
+    wake = std::min(wake, peer_state.send_at);
+  }
+  return wake;
+}
+
+}  // namespace gossamer::affinity

@@ -1,0 +1,179 @@
+// Decides which node holds each key, such as the name of a game whose state is in the variables of
+// one process. Every node knows all keys, so finding a holder takes no message.
+//
+//     claim ──> all peers ── grant ──> the claimant holds the key ── hold ──> all peers
+//
+// A node grants one claim for a key at a time, and none while it knows a holder. A claimant
+// withdraws when it learns of an older claim. It needs the votes of all peers, but does without
+// those of silent peers if it has a majority. So a frozen node delays only its own keys.
+//
+// The keys of a node that has gone are *orphans* for `orphan_time`, because its application may
+// bring them back under a new node. Afterwards they are free, so a partition can give a key two
+// holders. When these meet, a used key wins over an unused key, and then the older claim wins. News
+// can be stale, so a node gives a used key up only when the winner has confirmed that it still
+// holds it.
+//
+// Pure. The functions of `listener` must not call the table. Call `flush` after other calls, and
+// again at the time that it returns.
+// Limits: key_quota.hpp limits the keys. `lookups_max` lookups wait, each for `lookup_timeout`.
+#pragma once
+
+#include "runtime/affinity/key_messages.hpp"
+#include "runtime/affinity/key_quota.hpp"
+#include "runtime/affinity/key_spread.hpp"
+#include "runtime/cluster/service.hpp"
+
+#include <list>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <tuple>
+#include <unordered_map>
+#include <vector>
+
+namespace gossamer::affinity {
+
+struct key_lookup {
+  std::uint64_t number = 0;
+  lookup_mode mode{};
+  std::uint64_t account = 0;
+};
+
+class key_table {
+ public:
+  static constexpr std::size_t lookups_max = 32'768;
+  static constexpr seconds lookup_timeout{15};
+  static constexpr milliseconds orphan_time{900};
+  /// Orphans stay this long while some node is starting, because that node may bring them back.
+  static constexpr seconds orphan_time_max{10};
+  /// A peer is silent if it has not answered a claim for this time.
+  static constexpr milliseconds vote_timeout{400};
+  /// The same for a peer whose keys are not known yet.
+  static constexpr seconds first_vote_timeout{2};
+
+  class listener {
+   public:
+    virtual void send(const node_id& target, const key_update& update) = 0;
+    /// Answers a lookup. If this node has taken the key for it, `on_taken` comes first.
+    virtual void on_located(std::uint64_t number, lookup_result result, const node_id& node) = 0;
+    virtual void on_taken(const std::string& key, const tenure& terms) = 0;
+    /// Reports that `holder` has a key of this node, after a conflict or a handover.
+    virtual void on_displaced(const std::string& key, const node_id& holder, bool is_conflict) = 0;
+    /// Returns the wall clock's time in microseconds since 1970.
+    [[nodiscard]] virtual std::uint64_t wall_time_us() const = 0;
+
+   protected:
+    ~listener() = default;
+  };
+
+  explicit key_table(listener& owner) : listener_(owner) {}
+
+  void set_roster(const cluster::roster& members, time_point now);
+  void receive(const node_id& sender, const key_update& update, time_point now);
+  /// Reports that messages to or from a peer are lost.
+  void lost(const node_id& peer_id);
+
+  void set_limit(std::size_t keys_max) { quota_.set_limit(keys_max); }
+  void set_phase(node_phase phase);
+  void locate(const std::string& key, const key_lookup& lookup, time_point now);
+  /// Holds a key without a vote: after a restart or a handover, or to mark the key as used. A
+  /// mark that has crossed `on_displaced` on its way is ignored.
+  void hold(const std::string& key, const tenure& terms, time_point now);
+  /// Gives a key up. Does nothing unless this node holds the key.
+  void release(const std::string& key, time_point now);
+  void release_all(time_point now);
+
+  /// Handles timeouts, and sends the changes that are due. Returns the time of the next call.
+  [[nodiscard]] time_point flush(time_point now);
+
+  /// Returns nothing for a key that is free, only claimed, or an orphan.
+  [[nodiscard]] std::optional<node_id> holder_of(const std::string& key) const;
+  [[nodiscard]] std::size_t held_count() const { return held_count_; }
+  [[nodiscard]] node_phase phase_of(const node_id& peer_id) const;
+
+ private:
+  /// Timeouts are checked at this interval. The news of an uncontested key waits as long, so that
+  /// it shares a message with other changes.
+  static constexpr milliseconds tick{10};
+  /// If a check is this late, this node was paused, and the votes that it lacks may wait unread.
+  static constexpr milliseconds pause_min = vote_timeout / 2;
+  static constexpr std::size_t displaced_max = 4096;
+
+  /// One node's claim or hold. A key has several records only during a race or a conflict.
+  struct record {
+    node_id node;
+    tenure terms;
+    bool is_held = false;
+    bool is_granted = false;  // True if this node has voted for the claim.
+    /// The `since_us` of this node's own tenure, once it has challenged this hold.
+    std::optional<std::uint64_t> challenged_us{};
+    bool is_confirmed = false;
+  };
+  struct peer {
+    bool has_service = false;  // False until the peer has listed its services.
+    bool is_synced = false;    // True once the peer's snapshot has arrived.
+    bool is_silent = false;
+    node_phase phase = node_phase::starting;
+    time_point asked_at{};  // The time for a vote begins no earlier than this.
+    key_update unsent{};
+    time_point send_at = time_point::max();
+  };
+  /// A key for which lookups wait, with the state of this node's claim.
+  struct pending_key {
+    std::list<std::pair<key_lookup, time_point>> lookups;  // Each lookup has its deadline.
+    time_point claimed_at{};
+    std::map<node_id, bool> votes;  // True for a grant, and false for a deferred vote.
+  };
+
+  [[nodiscard]] static bool outranks(const record& a, const record& b);
+  [[nodiscard]] record* find(const std::string& key, const node_id& node);
+  [[nodiscard]] const record* best_holder(const std::string& key) const;
+  [[nodiscard]] std::vector<std::string> keys_of(const node_id& node) const;
+  void put(const std::string& key, const record& new_record);
+  void erase(const std::string& key, const node_id& node);
+  void give_up(const std::string& key);
+  [[nodiscard]] tenure new_tenure(std::uint64_t account);
+
+  void announce(const key_change& change, time_point send_at = time_point::min());
+  void reply(const node_id& target, key_change change);
+  void queue_snapshot(peer& target, bool wants_snapshot);
+  void rename_self(const node_id& new_id);
+  void apply(const node_id& sender, const key_change& change, bool is_snapshot);
+
+  /// Draws all conclusions from the present records of a key.
+  void settle(const std::string& key, time_point now);
+  void yield_to_rival(const std::string& key);
+  /// Asks the rival, once, whether it still holds the key. Returns true if it has said so.
+  [[nodiscard]] bool challenge(const std::string& key, const tenure& own_terms, record& rival);
+  void grant_next(const std::string& key);
+  void make(const std::string& key, const key_lookup& lookup, time_point now);
+  /// Claims a free key for the first waiting lookup that may have it, and answers those before it.
+  void begin_claim(const std::string& key, pending_key& pending, time_point now);
+  [[nodiscard]] std::optional<node_id> choose_taker(const std::string& key, lookup_mode mode);
+  [[nodiscard]] bool has_won(const pending_key& pending);
+  void answer_first(pending_key& pending, lookup_result result, const node_id& node = {});
+  void expire_orphans(time_point now);
+  void expire_lookups(time_point now);
+
+  listener& listener_;
+  node_id self_;
+  bool has_joined_ = false;
+  bool has_quorum_ = true;
+  node_phase phase_ = node_phase::starting;
+  std::map<node_id, peer> peers_;
+  std::map<node_id, time_point> departures_;  // When each node that may have orphans has gone.
+  std::unordered_map<std::string, std::vector<record>> records_;
+  std::map<std::string, pending_key> pending_;
+  /// The `since_us`, generation and key of the latest tenures that this node has lost while unused.
+  std::set<std::tuple<std::uint64_t, std::uint32_t, std::string>> displaced_;
+  std::size_t lookup_count_ = 0;
+  std::size_t held_count_ = 0;
+  std::uint64_t latest_us_ = 0;  // The highest `since_us` that this node has seen.
+  time_point checked_at_{};
+  time_point check_at_{};
+  key_quota quota_;
+  key_spread spread_;
+};
+
+}  // namespace gossamer::affinity
