@@ -2,7 +2,9 @@
 'use strict';
 const { EventEmitter } = require('node:events');
 const { setTimeout: delay } = require('node:timers/promises');
+const { asKey, readRules } = require('./lib/affinity/rules.cjs');
 const { obstacleFor, runWithout } = require('./lib/fallback.cjs');
+const { hasCluster } = require('./lib/groups.cjs');
 const { Integration } = require('./lib/integration.cjs');
 const { canPatch, inspect } = require('./lib/internals.cjs');
 const { queryKinds } = require('./lib/messages.cjs');
@@ -17,9 +19,18 @@ const configureKey = Symbol.for('socket.io-gossamer.configure');
 const readinessWaitMs = 2000;
 const userLengthMax = 1024;
 
+/** @param {unknown} value */
+function checkKey(value) {
+  const key = asKey(value);
+  if (!key) throw new TypeError('socket.io-gossamer: a key is a number, or a string of 1 to 256 characters');
+  return key;
+}
+
 class Gossamer extends EventEmitter {
   /** @type {Integration | undefined} */
   #integration;
+  /** @type {Set<string>} the keys that a server without affinity has claimed */
+  #plainKeys = new Set();
 
   /** @param {import('./lib/internals.cjs').Server} io */
   constructor(io) {
@@ -32,6 +43,13 @@ class Gossamer extends EventEmitter {
     const obstacle = obstacleFor(io);
     if (obstacle) runWithout(io, obstacle);
     else this.#integration = new Integration(io, inspect(io), findProgram(), (gap) => this.emit('gap', gap));
+    const rulesText = process.env.GOSSAMER_AFFINITY?.trim();
+    if (rulesText) this.#addRules(readRules(rulesText, 'GOSSAMER_AFFINITY'));
+  }
+
+  /** @param {import('./index.d.cts').AffinityRules} rules */
+  #addRules(rules) {
+    this.#integration?.addRules(rules, (key) => this.emit('keyLost', key));
   }
 
   async members() {
@@ -72,8 +90,37 @@ class Gossamer extends EventEmitter {
     else if (user) warnOnce('setUser() ignores a user that is neither a string nor a number');
   }
 
+  /** @type {(key: unknown, socket?: import('./lib/internals.cjs').Socket) => Promise<boolean>} */
+  async claim(key, socket) {
+    const affinity = this.#integration?.affinity;
+    if (affinity) return affinity.claim(checkKey(key), socket);
+    if (hasCluster()) throw new Error('socket.io-gossamer: claim() needs rules of affinity');
+    this.#plainKeys.add(checkKey(key));
+    return true;
+  }
+
+  /** @param {unknown} key */
+  release(key) {
+    this.#plainKeys.delete(asKey(key));
+    this.#integration?.affinity?.release(asKey(key));
+  }
+
+  /** @param {unknown} key */
+  holds(key) {
+    return (this.#integration?.affinity?.keys.held ?? this.#plainKeys).has(asKey(key));
+  }
+
+  keys() {
+    return [...(this.#integration?.affinity?.keys.held ?? this.#plainKeys).keys()];
+  }
+
+  async handOver() {
+    return this.#integration?.affinity?.handover.run() ?? { handedOver: 0, kept: this.#plainKeys.size };
+  }
+
   /** @param {import('./index.d.cts').Options} options */
-  [configureKey]({ redisKey }) {
+  [configureKey]({ redisKey, affinity }) {
+    if (affinity !== undefined) this.#addRules(readRules(affinity, 'affinity'));
     if (redisKey !== undefined) this.#integration?.lifetime.redis.setKey(redisKey);
   }
 }

@@ -14,11 +14,67 @@ export interface Member {
   state: 'up' | 'suspect' | 'down' | 'left';
 }
 
+/** 7 and '7' are one key. A string has 1 to 256 characters. */
+export type Key = string | number;
+
+/**
+ * One worker, the holder, serves all sockets and requests of a key; see docs/affinity.md. A rule returns a `Key` or a promise of
+ * one. Any other result, or an exception, means no key. A promise that rejects or takes 5 s refuses the request or the event.
+ * Rules see input that nobody has authenticated.
+ */
+export interface AffinityRules {
+  /** Finds the key of a handshake or an HTTP request. */
+  request?(url: URL, request: import('node:http').IncomingMessage): unknown;
+  connect?(namespace: string, auth: Record<string, any>): unknown;
+  /** Finds the key of a client's event. `this` is the socket. */
+  event?(this: any, name: string, ...args: any[]): unknown;
+  /** Finds a key that the server has made, in an event or an ack. An ack has the name of the event that it answers. */
+  sent?(name: string, ...args: any[]): unknown;
+  /** Finds a key that the server has made, in a JSON response of up to 64 KiB. */
+  response?(url: URL, json: any): unknown;
+  /** Up to 8 names. When a socket moves, the latest event of each name runs again at the holder. */
+  repeat?: readonly string[];
+  /** Returns a key's state of up to 32 MiB when its worker stops, or `undefined` if it has none. It may be async. */
+  save?(key: string): unknown;
+  /** Takes the result of another worker's `save`. If it throws or rejects, that worker keeps the key. */
+  restore?(key: string, value: any): unknown;
+  /** Without `save`, a stopping worker waits this long for the clients of its keys to leave. The default is 0. */
+  drainMs?: number;
+  /** From this number of keys in the cluster on, whoever has most gets no more. The default is 250,000. */
+  keysMax?: number;
+}
+
+export interface HandoverResult {
+  /** The number of keys that other workers have restored. */
+  handedOver: number;
+  /** The number of keys that this worker still holds. */
+  kept: number;
+}
+
 /** The gossamer side of one Socket.IO server. Its requests reject before the server listens, and after it has closed. */
 export interface Gossamer {
   on(event: 'gap', listener: (gap: Gap) => void): this;
   once(event: 'gap', listener: (gap: Gap) => void): this;
   off(event: 'gap', listener: (gap: Gap) => void): this;
+  /** This worker does not hold a key for which it may have state. It has closed the key's clients. */
+  on(event: 'keyLost', listener: (key: string) => void): this;
+  once(event: 'keyLost', listener: (key: string) => void): this;
+  off(event: 'keyLost', listener: (key: string) => void): this;
+  /**
+   * Takes a key for this worker. Resolves to false if another worker holds it. Rejects at the limit of keys, without a quorum,
+   * and while the worker stops. The socket is charged for the key, and is one of its clients.
+   */
+  claim(key: Key, socket?: { readonly nsp: object }): Promise<boolean>;
+  /** Frees a key of this worker whose state has ended. Its sockets stay connected. */
+  release(key: Key): void;
+  holds(key: Key): boolean;
+  /** The keys that this worker holds. */
+  keys(): string[];
+  /**
+   * Takes no more keys, and hands the present ones over with `save`, or waits for `drainMs`. It never rejects. SIGTERM, SIGINT,
+   * `io.close()` and `server.close()` call it.
+   */
+  handOver(): Promise<HandoverResult>;
   /** This process's node comes first. The list is empty without a cluster, and up to a second old. */
   members(): Promise<Member[]>;
   /** The metrics of this process's node, in the text format of Prometheus. */
@@ -39,6 +95,8 @@ export interface Gossamer {
 export interface Options {
   /** The option `key` of the Redis emitters for this server, in place of `GOSSAMER_REDIS_KEY`. Set it before the server listens. */
   redisKey?: string;
+  /** Rules, `query:NAME` or a module's path. Its members override those of `GOSSAMER_AFFINITY`. Set it before the server listens. */
+  affinity?: AffinityRules | string;
 }
 
 /**

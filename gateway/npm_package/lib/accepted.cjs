@@ -135,7 +135,7 @@ function replaceHandle(socket) {
 function markAnswered(socket) {
   const prototype = Object.getPrototypeOf(socket);
   const get = () => Reflect.get(prototype, 'bytesWritten', socket) || responseBytes;
-  Object.defineProperty(socket, 'bytesWritten', { get, configurable: true });
+  Object.defineProperty(socket, 'bytesWritten', { get, set() {}, configurable: true });
 }
 
 /**

@@ -23,7 +23,7 @@ const { adapterListeners } = require('./wrapped_adapter.cjs');
  * @typedef {{ isComplete: boolean, items: Buffer[], missing: string[] }} Outcome
  * @typedef {{ id: string, rooms: string[], data: Buffer }} Claim
  * @typedef {{ status: number, headers: string[], body: Buffer }} Response
- * @typedef {Outcome | Claim | Response | string} Answer
+ * @typedef {Outcome | Claim | Response | import('./affinity/keys.cjs').Location | string} Answer
  * @typedef {import('./filters.cjs').Discovery} Discovery
  * @typedef {object} Listener
  * @property {(isFirstWorker: boolean) => void} ready
@@ -31,6 +31,7 @@ const { adapterListeners } = require('./wrapped_adapter.cjs');
  * @property {(payload: Buffer, answer?: (payload: Buffer | string) => void) => void} peerMessage
  * @property {(fields: import('./messages.cjs').Reader) => void} translate
  * @property {(number: number, request: string) => void} operatorEvent
+ * @property {(kind: number, fields: import('./messages.cjs').Reader) => () => void} readAffinity
  * @property {() => void} exiting is called before the link closes, when the process ends
  * @property {(discovery: Discovery) => void} checkAdapters is called when the application may have wrapped an adapter
  * @property {() => void} second is called once a second while the child runs
@@ -43,6 +44,7 @@ const { adapterListeners } = require('./wrapped_adapter.cjs');
  * @property {'emit' | 'serve' | 'serve-json'} role
  * @property {string[]} flags
  * @property {boolean} hasRecovery
+ * @property {boolean} hasAffinity
  */
 
 const exitWaitMs = 10_000;
@@ -134,11 +136,11 @@ class Child {
       this.#predecessor.waitForExit();
     }
     this.#predecessor = undefined;
-    const { program, group, serverName, identity, role, flags } = this.#plan;
+    const { program, group, serverName, identity, role, flags, hasAffinity } = this.#plan;
     const application = role === 'emit' ? anyApplication : applicationName();
     const hostOps = process.env.GOSSAMER_HOST_OPS_LISTEN?.trim() ?? '';
-    const args = ['bridge', linkVersion, group.folder, application, serverName, group.description, identity, hostOps, role,
-      ...flags];
+    const args = ['bridge', linkVersion, group.folder, application, serverName, group.description, identity, hostOps,
+      hasAffinity ? `${role}+keys` : role, ...flags];
     const env = { GOSSAMER_LOG_LEVEL: 'warn', GOSSAMER_OPS_LISTEN: '', ...programEnvironment() };
     // pm2 collects only what passes through process.stderr. A detached child does not get the terminal's signals.
     const childProcess = (this.#process = spawn(program.path, args,

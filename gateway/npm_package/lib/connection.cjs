@@ -3,6 +3,7 @@
 // Usually the child sends broadcasts to the client by itself. A session is *tapped* once the application filters, watches or
 // paces its packets. All of them then pass through Socket.IO's and Engine.IO's own methods, and through a write buffer.
 'use strict';
+const { randomUUID } = require('node:crypto');
 const { EventEmitter } = require('node:events');
 const { setImmediate } = require('node:timers');
 const { endStandIn } = require('./accepted.cjs');
@@ -19,6 +20,7 @@ const { transportClassesOf, wrapsOnPacket } = require('./transport_classes.cjs')
  * @property {import('./internals.cjs').Request} request
  * @property {string} address
  * @property {string} [id] the result of the application's own `generateId`
+ * @property {boolean} [isGuest] true if the session stands for one namespace of another worker's client
  */
 
 /** Few applications listen to these events, and they cost time for each packet. */
@@ -92,7 +94,11 @@ class Connection extends EventEmitter {
   onTraffic;
   /** The batch of the link that tells the child of the session's first socket. From then on, the child may send it events. */
   firstBatchNumber = Infinity;
+  /** @type {import('./affinity/session_router.cjs').SessionRouter | undefined} exists if the server has rules of affinity */
+  router;
   #number;
+  /** The session's key in `engine.clients`. Requests with a guest's id are for another worker, and must not find the guest. */
+  #clientKey;
   #sessionId;
   #isWebSocket;
   #engineMethods;
@@ -116,7 +122,7 @@ class Connection extends EventEmitter {
    * @param {string} sessionId
    * @param {Handshake} handshake
    */
-  constructor(child, number, sessionId, { engine, request, address, id }) {
+  constructor(child, number, sessionId, { engine, request, address, id, isGuest }) {
     super();
     this.child = child;
     this.#number = number;
@@ -125,6 +131,7 @@ class Connection extends EventEmitter {
     this.#engineMethods = engineMethodsOf(engine);
     this.transportClasses = transportClassesOf(engine);
     this.id = id ?? sessionId;
+    this.#clientKey = isGuest ? randomUUID() : this.id;
     this.server = engine;
     this.request = request;
     this.protocol = request._query.EIO === '4' ? 4 : 3;
@@ -147,11 +154,16 @@ class Connection extends EventEmitter {
     return [id.slice(0, randomCharacters), this.#sessionId.slice(randomCharacters)].join('');
   }
 
+  /** @param {import('./internals.cjs').Socket} socket */
+  routeOf(socket) {
+    return this.router?.routes.get(socket.nsp.name);
+  }
+
   announce() {
     const { child, server } = this;
     child.sessions.set(this.#number, this);
     child.updateKeepAlive();
-    server.clients[this.id] = this;
+    server.clients[this.#clientKey] = this;
     server.clientsCount++;
     if (checkClasses() || server.listenerCount('flush') + server.listenerCount('drain') > 0) this.tap();
     const { initialPacket } = server.opts;
@@ -406,6 +418,7 @@ class Connection extends EventEmitter {
   }
 
   onUpgrade() {
+    if (this.#isWebSocket) return; // A guest learns of the WebSocket even if its client has begun with one.
     const isWatched = this.listenerCount('upgrading') + this.listenerCount('upgrade') > 0;
     const transport = isWatched ? new Transport(this, 'websocket') : undefined;
     this.emit('upgrading', transport);
@@ -466,14 +479,16 @@ class Connection extends EventEmitter {
   onLost(reason, fault) {
     this.#forget();
     const description = this.fault ?? faultDescriptions.get(fault);
-    this.onClose(reason, fault && description ? new Error(description) : undefined);
+    const close = () => this.onClose(reason, fault && description ? new Error(description) : undefined);
+    if (this.router) this.router.closeWhenIdle(close);
+    else close();
   }
 
   /** @type {(reason: string, description?: Error) => void} */
   onClose(reason, description) {
     if (this.readyState === 'closed') return;
     this.readyState = 'closed';
-    if (this.server.clients[this.id] === this) delete this.server.clients[this.id];
+    if (this.server.clients[this.#clientKey] === this) delete this.server.clients[this.#clientKey];
     this.server.clientsCount--;
     if (this.accepted) endStandIn(this.accepted);
     this.emit('close', reason, description);

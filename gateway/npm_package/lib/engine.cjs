@@ -64,10 +64,21 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
   /** @type {(request: Request) => import('./connection.cjs').Handshake} */
   const describe = (request) => ({ engine, request, address: request.socket.remoteAddress ?? '', id: ownIds.get(request) });
 
+  /**
+   * The connection of a handshake that affinity has brought here is at another worker; see affinity/request_copy.cjs.
+   * @type {(request: Request, responseLines: string[]) => boolean}
+   */
+  const isTakenOver = (request, responseLines) => {
+    const takeHandshake = !request._query.sid && Reflect.get(request.socket, 'takeHandshake');
+    if (takeHandshake) takeHandshake(describe(request), responseLines);
+    return Boolean(takeHandshake);
+  };
+
   /** @type {(request: Request, isUpgrade: boolean, verdict: Verdict) => void} */
   const accept = (request, isUpgrade, verdict) => {
     if (isUpgrade) return verdict(); // The engine goes on to call `handleUpgrade`.
     if (request.socket.destroyed) return;
+    if (isTakenOver(request, [])) return;
     const child = childFor(request);
     if (child) return new RelayedRequest(child, describe(request), verdict).start();
     request.res.writeHead(503, { Connection: 'close' });
@@ -107,7 +118,7 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
       /** @type {string[]} */
       const responseLines = [];
       this.emit('headers', responseLines, request);
-      child.upgrades.pass(child, describe(request), socket, head, responseLines);
+      if (!isTakenOver(request, responseLines)) child.upgrades.pass(child, describe(request), socket, head, responseLines);
     }
 
     close() {

@@ -113,6 +113,11 @@ class Inbox {
         return commands.prepare(fields.number(), fields.texts(),
           fields.list(() => ({ socket: fields.number(), kind: fields.number(), room: fields.text() })));
       case fromChild.socketRooms: return commands.prepareRooms(fields.number(), fields.number(), fields.texts());
+      case fromChild.keyTaken:
+      case fromChild.keyLost:
+      case fromChild.workerNote:
+      case fromChild.workerLost:
+      case fromChild.workers: return listener.readAffinity(kind, fields);
       default: return this.#readNumbered(kind, fields.number(), fields);
     }
   }
@@ -136,6 +141,7 @@ class Inbox {
       case fromChild.settled: return settle();
       case fromChild.response: return settle({ status: fields.number(), headers: fields.texts(), body: fields.bytes() });
       case fromChild.claimed: return settle({ id: fields.text(), rooms: fields.texts(), data: fields.bytes() });
+      case fromChild.keyLocated: return settle({ result: fields.number(), worker: fields.text() });
       case fromChild.outcome: {
         const outcome = { isComplete: fields.flag(), items: fields.list(() => fields.bytes()), missing: fields.texts() };
         this.unsettledOutcomes.set(number, outcome);

@@ -54,6 +54,8 @@ class Integration {
    */
   isReportingGap = false;
   oldPeers = new OldPeers();
+  /** @type {import('./affinity/affinity.cjs').Affinity | undefined} */
+  affinity;
   #emitGap;
   #release;
   /** @type {any} */
@@ -87,6 +89,15 @@ class Integration {
     });
     if (isWorker) wrap(io, 'close', closeWorker);
     if (io.engine) this.#serve(io.engine);
+  }
+
+  /** @type {(rules: import('./affinity/rules.cjs').Rules, onLoss: (key: string) => void) => void} */
+  addRules(rules, onLoss) {
+    if (!this.affinity && this.servingChild) throw new Error('socket.io-gossamer: set affinity before the server listens');
+    this.affinity ??= new (require('./affinity/affinity.cjs').Affinity)(this, this.#release, onLoss);
+    const { keys } = this.affinity;
+    Object.assign(this.affinity.rules, rules);
+    keys.setStopping(keys.isStopping); // This tells a running child the new limit.
   }
 
   /** The existing adapters stay the same objects, because the application may listen to their events. */
@@ -197,6 +208,7 @@ class Integration {
       isOfOtherEngine: (sid) => [...lifetime.engines.keys()].some((other) => other !== engine && sessionOf(other, sid)),
       closed: () => lifetime.close(engine),
     });
+    this.affinity?.serve(engine, server);
     // The first port names the group of workers, so a second port must not start the child before the first listens.
     if (!server || lifetime.engines.size > 1) return;
     server.prependListener('listening', () => {
@@ -251,6 +263,13 @@ class Integration {
     /** @type {Connection} */
     const conn = client.conn;
     conn.client = client;
+    const identity = conn.router?.routes.get(nsp.name)?.identity;
+    if (identity) {
+      const socket = await create({ ...auth, pid: undefined });
+      socket.handshake.auth = auth;
+      this.affinity?.assumeIdentity(socket, identity, () => new Mirror(this, socket, conn.child.nextNumber(), ''));
+      return socket;
+    }
     const isOwn = this.owns(nsp.adapter) && conn.protocol === 4;
     const ticket = (isOwn && !nsp.adapter.isWrapped && this.recovery?.ticketOf(auth)) || '';
     const claim = ticket ? await this.recovery?.claim(conn, this.nameOf(nsp), auth.pid, ticket) : undefined;

@@ -158,6 +158,59 @@ function patchClasses({ prototypes }, hooks) {
 }
 
 /**
+ * @typedef {object} AffinityHooks
+ * @property {(socket: Socket, event: unknown[]) => void} sent
+ * @property {(operator: any, event: unknown[]) => void} broadcast
+ */
+
+/**
+ * Passes the packets of each session that has a `router` through that router; see affinity/session_router.cjs. Throws if the
+ * release lacks a method for that.
+ * @param {Release} release
+ * @param {AffinityHooks} hooks
+ */
+function patchForAffinity({ prototypes: { BroadcastOperator, Client, Socket } }, hooks) {
+  if (patchedPrototypes.has(Client)) return;
+  const { ondecoded, _packet: send } = Client;
+  if (!ondecoded || !send || !Client.setup || !Client.connect || !Socket.run) {
+    throw new Error('socket.io-gossamer: this release of socket.io lacks private methods that affinity needs');
+  }
+  patchedPrototypes.add(Client);
+  wrap(Client, 'setup', (client, setup) => {
+    if (client.conn.router) client.conn.router.client = client;
+    setup.call(client);
+  });
+  Client.ondecoded = function (/** @type {unknown} */ packet) {
+    const { router } = this.conn;
+    if (router && !router.isDelivering) router.onDecoded(packet);
+    else ondecoded.call(this, packet);
+  };
+  Client._packet = function (/** @type {any} */ packet, /** @type {unknown} */ options) {
+    if (this.conn.router?.routes.get(packet.nsp)?.allowsOutput(packet) !== false) send.call(this, packet, options);
+  };
+  wrap(Client, 'connect', (client, connect, args) => {
+    const { router, protocol } = client.conn;
+    if (router && !router.isDelivering && protocol === 3) router.onImplicitConnect();
+    else connect.apply(client, args);
+  });
+  wrap(Socket, 'run', (socket, run, [event, done]) => {
+    const route = socket.fns.length > 0 && socket.conn.routeOf?.(socket);
+    if (!route) return run.call(socket, event, done);
+    route.middlewareCount++;
+    return run.call(socket, event, (/** @type {unknown} */ failure) => {
+      route.middlewareCount--;
+      done(failure);
+    });
+  });
+  for (const [prototype, hook] of [[Socket, hooks.sent], [BroadcastOperator, hooks.broadcast]]) {
+    wrap(prototype, 'emit', (sender, emit, event) => {
+      hook(sender, event);
+      return emit.apply(sender, event);
+    });
+  }
+}
+
+/**
  * @typedef {(code?: number, context?: object) => void} Verdict
  * @typedef {object} EngineHooks
  * @property {(request: Request, isUpgrade: boolean, verdict: Verdict, verify: (verdict: Verdict) => void) => void} verify
@@ -246,9 +299,22 @@ const reportError = (socket, failure) => socket._onerror(failure);
 const notifyOutgoing = (socket, packet) => socket.notifyOutgoingListeners(packet);
 /** @type {(client: Client, frames: unknown[], options: object) => void} */
 const writeFrames = (client, frames, options) => client.writeToEngine(frames, options);
+/** @type {(client: Client, packet: unknown) => void} */
+const deliverPacket = (client, packet) => client.ondecoded(packet);
+/** @type {(client: Client, packet: unknown) => void} */
+const sendPacket = (client, packet) => client._packet(packet);
+/** @type {(client: Client) => void} */
+const stopConnectTimeout = (client) => clearTimeout(client.connectTimeout);
+/** @type {(socket: Socket, reason: string) => void} does not tell the client */
+const closeSocket = (socket, reason) => socket._onclose(reason);
+/** @type {(nsp: Namespace) => number} */
+const nextAckIdOf = (nsp) => nsp._ids;
+/** @type {(nsp: Namespace, firstId: number) => void} */
+const skipAckIds = (nsp, firstId) => { nsp._ids = Math.max(nsp._ids, firstId); };
 
 module.exports = {
-  canPatch, decodePacket, decoderOf, emitServerEvent, hasDynamicNamespaces, httpServerOf, inspect, isDynamic, namespacesOf,
-  notifyOutgoing, onConstruction, patchClasses, patchEngine, reportError, sessionOf, sessionPrototypeOf, setAdapterClass,
-  transportPrototypeOf, webSocketClassOf, wrap, writeFrames,
+  canPatch, closeSocket, decodePacket, decoderOf, deliverPacket, emitServerEvent, hasDynamicNamespaces, httpServerOf, inspect,
+  isDynamic, namespacesOf, nextAckIdOf, notifyOutgoing, onConstruction, patchClasses, patchEngine, patchForAffinity, reportError,
+  sendPacket, sessionOf, sessionPrototypeOf, setAdapterClass, skipAckIds, stopConnectTimeout, transportPrototypeOf,
+  webSocketClassOf, wrap, writeFrames,
 };

@@ -136,6 +136,7 @@ class Lifetime {
     const { child } = this;
     if (!child || !this.serves) return;
     this.serves = false;
+    this.#integration.affinity?.setChild(undefined);
     this.#idleSeconds = 0;
     if (!child.hasCluster) this.child = undefined;
     const retire = () => {
@@ -163,12 +164,13 @@ class Lifetime {
   }
 
   /**
-   * A process manager stops the old worker as soon as this one listens, and that worker's sessions need a node to go to. So
-   * `listening` waits until the child has joined.
+   * A process manager stops the old worker as soon as this one listens, and that worker's sessions and keys need a node to go
+   * to. So `listening` waits until the child has joined.
    */
   onListening() {
     const child = this.childToServe();
-    if (!child?.hasRecovery || child.isReady || !isWorker || !hasMembers(String(this.#group?.folder))) return;
+    const takesState = child?.hasRecovery || this.#integration.affinity !== undefined;
+    if (!child || !takesState || child.isReady || !isWorker || !hasMembers(String(this.#group?.folder))) return;
     withoutContext(() => child.link.readUntil(() => child.isReady, joinWaitMs));
   }
 
@@ -239,7 +241,10 @@ class Lifetime {
     const serves = role !== 'emit';
     const hasRecovery = serves && integration.recovery !== undefined;
     const identity = identityOf(this.name, this.place);
-    const plan = { program: this.#program, group, serverName: `server ${this.name.text}`, identity, role, flags, hasRecovery };
+    const affinity = serves ? integration.affinity : undefined;
+    const hasAffinity = affinity !== undefined;
+    const serverName = `server ${this.name.text}`;
+    const plan = { program: this.#program, group, serverName, identity, role, flags, hasRecovery, hasAffinity };
     /** @type {Child} */
     const child = withoutContext(() => new Child(plan, {
       ready: (isFirstWorker) => {
@@ -249,6 +254,12 @@ class Lifetime {
       },
       translate: (fields) => translate(integration, child.link, fields),
       operatorEvent: (number, request) => emitForOperator(integration, child.link, number, request),
+      readAffinity: (kind, fields) => {
+        const execute = affinity?.read(kind, fields);
+        return () => {
+          if (child === affinity?.workers.child) execute?.();
+        };
+      },
       exiting: () => {
         if (this.isJob && child === this.child) this.receipts.finish(child);
       },
@@ -269,6 +280,7 @@ class Lifetime {
     this.serves = serves;
     this.#noteUse();
     this.#predecessor = undefined;
+    affinity?.setChild(child);
     addChild(child, serves ? integration : undefined);
   }
 
@@ -283,7 +295,10 @@ class Lifetime {
 
   /** @param {Child} child */
   #onSecond(child) {
-    if (child === this.child && this.serves) this.#checkOptions(child);
+    if (child === this.child && this.serves) {
+      this.#checkOptions(child);
+      this.#integration.affinity?.onSecond();
+    }
     if (child.hasOpenRequests || !child.isReady) return;
     if (child !== this.child) child.link.end();
     else if (this.isJob && this.receipts.hasNewEvents) this.receipts.request(child);
@@ -304,6 +319,7 @@ class Lifetime {
     const { serves } = this;
     this.child = undefined;
     this.serves = false;
+    this.#integration.affinity?.setChild(undefined);
     const now = performance.now();
     this.#crashTimes = [...this.#crashTimes.filter((time) => time > now - crashWindowMs), now];
     const hasGivenUp = this.#crashTimes.length >= crashesMax;

@@ -25,7 +25,6 @@ class Mirror {
   /** @type {import('./connection.cjs').Connection} */
   #conn;
   #integration;
-  #id;
   #ticket;
   /** The name of the socket's namespace in the child, while the mirror is attached. */
   #namespace = '';
@@ -46,7 +45,7 @@ class Mirror {
     this.#conn = socket.conn;
     this.#ticket = ticket;
     // If middleware changes the id, the new id becomes an ordinary room.
-    this.#id = socket.conn.protocol === 4 ? socket.id : '';
+    this.firstId = socket.conn.protocol === 4 ? socket.id : '';
     socket[mirrorKey] = this;
   }
 
@@ -61,6 +60,7 @@ class Mirror {
     const conn = this.#conn;
     const { link, namespaces, sockets, socketCounts, hasCluster, hasOtherSenders } = conn.child;
     const name = this.#integration.nameOf(nsp);
+    conn.routeOf(this.socket)?.onConnect(this.socket);
     if (!namespaces.has(nsp)) {
       namespaces.add(nsp);
       // A dynamic namespace may have been cleaned up while the middleware decided.
@@ -79,12 +79,12 @@ class Mirror {
     const isOwn = this.#integration.owns(adapter);
     if (isOwn && hasCluster && adapter.isWrapped) conn.tap();
     const rooms = namesOfRooms(isOwn ? adapter.socketRooms(id) : []);
-    this.#begin(toChild.attach).number(conn.number).text(name).text(this.#ticket).text(isOwn && id === this.#id ? id : '')
+    this.#begin(toChild.attach).number(conn.number).text(name).text(this.#ticket).text(isOwn && id === this.firstId ? id : '')
       .text((isOwn && pid) || '').texts(rooms).text(this.user);
     conn.firstBatchNumber = Math.min(conn.firstBatchNumber, link.batchNumber);
     this.#namespace = name;
     this.#ticket = '';
-    this.#knownChange = this.#id || undefined;
+    this.#knownChange = this.firstId || undefined;
     sockets.set(this.number, this);
     socketCounts.set(name, (socketCounts.get(name) ?? 0) + 1);
     conn.mirrors = [...conn.mirrors, this];
@@ -118,12 +118,13 @@ class Mirror {
 
   /** @param {string} reason why the socket is about to close */
   setReason(reason) {
-    this.#reason = reason;
+    this.#reason = reason === 'moved' ? 'client namespace disconnect' : reason; // The child knows only Socket.IO's reasons.
   }
 
   detach() {
     const { sockets, socketCounts } = this.#conn.child;
     const name = this.#namespace;
+    this.#conn.routeOf(this.socket)?.onSocketEnd(this.socket);
     if (name || this.socket.recovered) this.#begin(toChild.detach).number(Math.max(0, reasons.indexOf(this.#reason)));
     if (!name) return;
     this.#namespace = '';

@@ -68,7 +68,7 @@ function findProgram() {
 
 /** @returns {NodeJS.ProcessEnv} the environment without the variables that only this package reads */
 function programEnvironment() {
-  const ownNames = ['GOSSAMER_BROADCASTS', 'GOSSAMER_GROUP', 'GOSSAMER_HOST_OPS_LISTEN', 'GOSSAMER_PROGRAM'];
+  const ownNames = ['GOSSAMER_AFFINITY', 'GOSSAMER_BROADCASTS', 'GOSSAMER_GROUP', 'GOSSAMER_HOST_OPS_LISTEN', 'GOSSAMER_PROGRAM'];
   return Object.fromEntries(Object.entries(process.env).filter(([name]) => !ownNames.includes(name)));
 }
 

@@ -58,14 +58,16 @@ class Recovery {
    * @param {string} ticket
    * @returns {Promise<{ number: number, user: string, session: object } | undefined>}
    */
-  claim({ child, number: sessionNumber }, namespace, pid, ticket) {
+  claim({ child, router, number: sessionNumber }, namespace, pid, ticket) {
     return new Promise((resolve) => {
       const number = child.expect((/** @type {import('./child.cjs').Claim | undefined} */ claim) => {
         if (!claim?.id) return resolve(undefined);
         const saved = claim.data.toString();
         const local = this.#forget(pid);
-        const { id, data, stays, user = '', rooms: formerRooms = [id] } = unpack(Buffer.from(saved, 'base64'));
-        if (stays && local?.saved !== saved) {
+        const { id, data, stays, key, keySinceUs, user = '', rooms: formerRooms = [id] } = unpack(Buffer.from(saved, 'base64'));
+        // A key that has been lost and claimed again has other state than the session has seen.
+        const lacksKey = key !== undefined && router?.affinity.keys.held.get(key)?.tenure.sinceUs !== keySinceUs;
+        if (lacksKey || (stays && local?.saved !== saved)) {
           child.link.begin(toChild.detach).number(number).number(0);
           return resolve(undefined);
         }
@@ -76,6 +78,21 @@ class Recovery {
           .map((name) => (roomsByName.has(name) ? roomsByName.get(name) : roomOfName(name)));
         const session = { sid: id, pid, rooms, data: local?.saved === saved ? local.data : data, missedPackets: [] };
         resolve({ number, user, session });
+      });
+      child.link.begin(toChild.claim).number(number).number(sessionNumber).text(namespace).text(ticket);
+    });
+  }
+
+  /**
+   * Reads the key of affinity that a saved session has used, and leaves the session to a later claim.
+   * @type {(conn: import('./connection.cjs').Connection, namespace: string, ticket: string) => Promise<string>}
+   */
+  findKey({ child, number: sessionNumber }, namespace, ticket) {
+    return new Promise((resolve) => {
+      const number = child.expect((/** @type {import('./child.cjs').Claim | undefined} */ claim) => {
+        if (!claim?.id) return resolve('');
+        child.link.begin(toChild.detach).number(number).number(0);
+        resolve(unpack(Buffer.from(claim.data.toString(), 'base64')).key ?? '');
       });
       child.link.begin(toChild.claim).number(number).number(sessionNumber).text(namespace).text(ticket);
     });
@@ -94,6 +111,8 @@ class Recovery {
     if (!socket.rooms.has(id)) return warnOnce('a socket that has left the room of its own id does not recover its session');
     const rooms = [...socket.rooms];
     const session = { id, rooms: namesOfRooms(rooms), user: mirrorOf(socket)?.user };
+    const entry = socket.conn.routeOf(socket)?.lastEntry;
+    if (entry && !entry.isReleased) Object.assign(session, { key: entry.key, keySinceUs: entry.tenure.sinceUs });
     let packed;
     try {
       packed = pack({ ...session, data }, dataBytesMax);

@@ -2,13 +2,14 @@
 // to other nodes.
 //
 // A signal without a listener would end the process before it has saved the data of its sockets. So this file listens while there
-// are sessions to hand over, and then lets the signal take its course. The data is saved only when the process really ends,
-// because the application could change it until then.
+// are sessions or keys to hand over, and then lets the signal take its course. The data is saved only when the process really
+// ends, because the application could change it until then.
 'use strict';
 const { constants } = require('node:os');
 const { setImmediate, setTimeout } = require('node:timers');
 const { isMainThread } = require('node:worker_threads');
 const { isWorker } = require('./groups.cjs');
+const { wrap } = require('./internals.cjs');
 const { findProgram } = require('./program.cjs');
 
 /**
@@ -25,10 +26,13 @@ const signals = ['SIGTERM', 'SIGINT'];
 const handledSignals = new Set();
 const stuckSecondsMax = 5;
 const primaryWaitMs = 1000;
+/** A terminal and a launcher may both pass on one signal. Only a later repetition ends the wait for a handover. */
+const repeatedSignalMs = 1000;
 /** Marks the listeners of all copies of this package, which are not those of the application. */
 const ownKey = Symbol.for('socket.io-gossamer');
 let isWatching = false;
 let hasFinished = false;
+let delaysSignals = false;
 
 /**
  * A connection that the primary has sent to a worker hangs if the worker ends without an answer. Once the primary has read that
@@ -108,7 +112,8 @@ function onSignal(signal) {
 function updateListeners() {
   if (hasFinished) return;
   process.off('exit', finish).on('exit', finish);
-  const hasSessions = [...runningChildren].some(([child, integration]) => integration && child.hasRecovery && child.hasCluster);
+  const hasSessions = [...runningChildren]
+    .some(([child, integration]) => integration && child.hasCluster && (child.hasRecovery || integration.affinity));
   for (const signal of signals) {
     const listeners = process.listeners(signal);
     const ownCount = listeners.findIndex((listener) => !(ownKey in listener));
@@ -141,6 +146,34 @@ function watchProcess() {
   process.on('removeListener', (name, listener) => onListenerChange(name, listener, false));
 }
 
+/** Makes the listeners of a signal wait until the keys of affinity are handed over, because many of them exit at once. */
+function delaySignals() {
+  if (delaysSignals) return;
+  delaysSignals = true;
+  /** @type {number | undefined} */
+  let waitingSince;
+  wrap(process, 'emit', (_, emit, args) => {
+    const [signal] = args;
+    if (!signals.includes(signal)) return emit.apply(process, args);
+    if (waitingSince !== undefined) return performance.now() < waitingSince + repeatedSignalMs || emit.apply(process, args);
+    const handovers = [...runningChildren.values()].flatMap((integration) => integration?.affinity?.handover.beforeStop() ?? []);
+    if (handovers.length === 0) return emit.apply(process, args);
+    guard(signal, 0);
+    waitingSince = performance.now();
+    Promise.all(handovers).then(() => setImmediate(() => {
+      waitingSince = -Infinity;
+      if (!emit.apply(process, args)) process.kill(process.pid, signal);
+    }));
+    return true;
+  });
+  // Node binds `process.emit` when a signal gets its first listener.
+  for (const signal of signals) {
+    const listeners = /** @type {NodeJS.SignalsListener[]} */ (process.rawListeners(signal));
+    process.removeAllListeners(signal);
+    for (const listener of listeners) process.on(signal, listener);
+  }
+}
+
 /**
  * @param {import('./child.cjs').Child} child
  * @param {import('./integration.cjs').Integration | undefined} integration is missing if the child only emits
@@ -156,4 +189,4 @@ function removeChild(child) {
   updateListeners();
 }
 
-module.exports = { addChild, closeWorker, isEnding: () => hasFinished, removeChild, watchProcess };
+module.exports = { addChild, closeWorker, delaySignals, isEnding: () => hasFinished, removeChild, watchProcess };

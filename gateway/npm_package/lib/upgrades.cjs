@@ -24,15 +24,20 @@ const retriesMax = 200;
 const siblingKeptMs = 60_000;
 const sentToSibling = 1;
 
+/** @type {(socket: Accepted) => boolean} */
+const hasDescriptor = (socket) => socket instanceof Socket && !socket.encrypted && socket._handle?.fd >= 0;
+
 /**
  * With `Connection: close`, a client whose upgrade fails cannot go on to send the child requests of its own.
  * @param {import('./connection.cjs').Handshake} handshake
  * @param {number} session
  * @param {string[]} responseLines
  * @param {Buffer[]} earlyData what the client has sent after its request
+ * @param {boolean} [isForGuest] true if the session's packets are for another worker
  */
-function requestOf({ request }, session, responseLines, earlyData) {
+function requestOf({ request }, session, responseLines, earlyData, isForGuest) {
   const headers = headersOf(request, upgradeHeaders, session);
+  if (isForGuest) headers.push('x-gossamer-guest', '1');
   for (const line of responseLines) headers.push('x-gossamer-header', line);
   let head = `GET ${targetOf(request)} HTTP/1.1\r\nHost: node\r\nConnection: Upgrade, close\r\nUpgrade: websocket\r\n`;
   for (let i = 0; i < headers.length; i += 2) head += `${headers[i]}: ${headers[i + 1].replace(/[\r\n]/g, ' ')}\r\n`;
@@ -102,9 +107,9 @@ class Upgrades {
    * @param {Buffer} head
    * @param {string[]} responseLines
    */
-  async pass(child, handshake, socket, head, responseLines) {
+  pass(child, handshake, socket, head, responseLines) {
     const { engine, request: { _query: { sid } } } = handshake;
-    const isPlain = socket instanceof Socket && !socket.encrypted && socket._handle?.fd >= 0;
+    const isPlain = hasDescriptor(socket);
     const existingConn = sessionOf(engine, sid);
     let conn = existingConn;
     const session = sid ? 0 : child.expectSession(handshake, (newConn) => {
@@ -117,7 +122,58 @@ class Upgrades {
       const childSide = pipe(socket, fd, () => conn?.accepted === socket && conn.transport.name === 'websocket' && conn);
       if (!session && !existingConn) this.notePiped(socket, childSide);
     };
-    const earlyData = [head];
+    const packetOf = (/** @type {Buffer[]} */ earlyData) =>
+      this.#packetOf(handshake, session, requestOf(handshake, session, responseLines, earlyData));
+    const send = (/** @type {number} */ fd, /** @type {Buffer} */ packet) => this.#send(existingConn ? '' : sid, fd, packet);
+    this.#transmit(socket, [head], { packetOf, send, usePair }, (result) => {
+      if (result < 0) child.settle(session);
+      if (result < 0 || (isPlain && result === sentToSibling)) {
+        socket.destroy();
+        return;
+      }
+      if (isPlain) replaceHandle(socket);
+      if (existingConn) tie(socket, existingConn);
+      if (!isPlain || session || existingConn) return;
+      this.#relayStandIn?.destroy();
+      this.#relayStandIn = socket.on('finish', () => socket.destroy());
+      this.#isRelayedNew = true;
+    });
+  }
+
+  /**
+   * Passes on a new WebSocket whose handshake the holder of its key has checked; see affinity/forwarding.cjs.
+   * @param {import('./connection.cjs').Handshake} handshake
+   * @param {Accepted} socket
+   * @param {Buffer[]} earlyData
+   * @param {string[]} responseLines
+   * @param {number} session
+   * @param {string} [socketName] names the holder's child. Without it, this worker's child becomes the front of the session.
+   * @returns {Promise<boolean>} false if that child has not got the connection
+   */
+  passForHolder(handshake, socket, earlyData, responseLines, session, socketName) {
+    const isFront = socketName === undefined;
+    const packetOf = () => this.#packetOf(handshake, session, requestOf(handshake, session, responseLines, earlyData, isFront));
+    const send = (/** @type {number} */ fd, /** @type {Buffer} */ packet) =>
+      (isFront ? this.#send('', fd, packet) : this.#sendToSibling(socketName, fd, packet) ?? -1);
+    const usePair = (/** @type {number} */ fd) => this.notePiped(socket, pipe(socket, fd, () => false));
+    return new Promise((resolve) => this.#transmit(socket, earlyData, { packetOf, send, usePair }, (result) => {
+      if (result >= 0 && hasDescriptor(socket)) socket.destroy();
+      resolve(result >= 0);
+    }));
+  }
+
+  /**
+   * Sends a socket's descriptor, or one end of a pair, and tries again while the receiver is full.
+   * @param {Accepted} socket
+   * @param {Buffer[]} earlyData grows by what the client sends meanwhile
+   * @param {object} receiver
+   * @param {(earlyData: Buffer[]) => Buffer} receiver.packetOf
+   * @param {(fd: number, packet: Buffer) => number} receiver.send
+   * @param {(fd: number) => void} receiver.usePair
+   * @param {(result: number) => void} done runs in the turn of the last try, before Node can read the client's first frames
+   */
+  async #transmit(socket, earlyData, { packetOf, send, usePair }, done) {
+    const isPlain = hasDescriptor(socket);
     socket.setTimeout?.(0);
     if (!isPlain) markAnswered(socket);
     let result = -EAGAIN;
@@ -125,22 +181,11 @@ class Upgrades {
       if (tries === 1) markAnswered(socket);
       if (tries > 0) await new Promise((resolve) => setTimeout(resolve, Math.min(2 ** tries, retryMs)));
       if (socket.readableLength > 0) earlyData.push(socket.read());
-      const packet = this.#packetOf(handshake, session, requestOf(handshake, session, responseLines, earlyData));
+      const packet = packetOf(earlyData);
       if (socket.destroyed || packet.length > packetBytesMax) break;
-      const send = (/** @type {number} */ fd) => this.#send(existingConn ? '' : sid, fd, packet);
-      result = isPlain ? send(socket._handle.fd) : this.#sendPair(send, usePair);
+      result = isPlain ? send(socket._handle.fd, packet) : this.#sendPair((fd) => send(fd, packet), usePair);
     }
-    if (result < 0) child.settle(session);
-    if (result < 0 || (isPlain && result === sentToSibling)) {
-      socket.destroy();
-      return;
-    }
-    if (isPlain) replaceHandle(socket); // This must happen in the same turn, or Node would read the client's first frames.
-    if (existingConn) tie(socket, existingConn);
-    if (!isPlain || session || existingConn) return;
-    this.#relayStandIn?.destroy();
-    this.#relayStandIn = socket.on('finish', () => socket.destroy());
-    this.#isRelayedNew = true;
+    done(result);
   }
 
   /**
@@ -192,14 +237,18 @@ class Upgrades {
    */
   #send(sid, fd, packet) {
     const tag = this.#folder && /^[\w-]{16}([\w-]{4})$/.exec(sid ?? '')?.[1];
+    return this.#sendToSibling(tag, fd, packet) ?? this.#addon.send(this.#childFd, fd, packet);
+  }
+
+  /** @type {(tag: string | undefined, fd: number, packet: Buffer) => number | undefined} nothing without such a child */
+  #sendToSibling(tag, fd, packet) {
     const sibling = tag && (this.#siblings.get(tag) ?? this.#connect(tag));
-    if (sibling) {
-      const result = this.#addon.send(sibling.fd, fd, packet);
-      if (result === 0) return sentToSibling;
-      if (result === -EAGAIN) return result;
-      this.#forget(tag, sibling);
-    }
-    return this.#addon.send(this.#childFd, fd, packet);
+    if (!sibling) return undefined;
+    const result = this.#addon.send(sibling.fd, fd, packet);
+    if (result === 0) return sentToSibling;
+    if (result === -EAGAIN) return result;
+    this.#forget(tag, sibling);
+    return undefined;
   }
 
   /** @param {string} tag */

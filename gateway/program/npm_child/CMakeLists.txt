@@ -4,10 +4,11 @@ gossamer_library(gossamer_npm_child_formats SEPARATE)
 target_link_libraries(gossamer_npm_child_formats PUBLIC gossamer_socketio)
 
 add_library(gossamer_npm_child STATIC app_cluster.cpp app_driver.cpp app_link.cpp app_sessions.cpp app_sockets.cpp child.cpp
+  affinity_metrics.cpp app_affinity.cpp front_sessions.cpp guest_sessions.cpp worker_channel.cpp
   host_ops.cpp operator_events.cpp redis_messages.cpp
   passed_websockets.cpp relayed_requests.cpp room_reports.cpp session_gate.cpp worker_group.cpp)
 target_compile_options(gossamer_npm_child PRIVATE -Wall -Wextra -Wpedantic)
-target_link_libraries(gossamer_npm_child PUBLIC gossamer_npm_child_formats gossamer_config)
+target_link_libraries(gossamer_npm_child PUBLIC gossamer_npm_child_formats gossamer_affinity gossamer_config)
 
 # Node loads this addon from the folder of the program. It needs only the C library, and no sanitizer's.
 add_library(gossamer_descriptors MODULE descriptors_addon.cpp)

@@ -9,6 +9,7 @@
 #include "gateway/http/server.hpp"
 #include "gateway/ops/health.hpp"
 #include "gateway/ops/metrics.hpp"
+#include "gateway/program/npm_child/host_ops.hpp"
 #include "gossamer/cluster.hpp"
 #include "runtime/node/node_metadata.hpp"
 
@@ -52,6 +53,7 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
       redis_(link_, core_, inside.redis_adapter),
       operator_events_(link_, core_, sockets_) {
   *inside.application = {arguments.identity, operator_events_.emit_function()};
+  if (arguments.has_affinity) affinity_.emplace(io, inside, arguments, link_, sockets_.sessions());
   if (forwarder_ != nullptr) forwarder_->set_entrance(arguments.server);
   if (!serves_) cluster_.end_all();
   io.mount_engine("/node", sockets_.sessions());
@@ -83,6 +85,7 @@ std::string app_driver::obstacle() const {
   // The application answers once a second, so the first second is no sign of a fault.
   if (silence_.load() - seconds(1) >= metrics_.inputs().lane_hangs_after)
     return "the application's event loop is blocked";
+  if (affinity_ && affinity_->is_stopping()) return std::string(handover_obstacle);
   return ops::check_readiness(metrics_.inputs()).missing;
 }
 
@@ -94,12 +97,15 @@ void app_driver::on_message(from_app::message& message) {
           answer(content);
         } else if constexpr (std::same_as<Kind, from_app::alive>) {
           link_.confirm_input();
+          if (affinity_) affinity_->confirm_input();
         } else if constexpr (std::same_as<Kind, from_app::retire>) {
           retire_number_ = content.number;
           stop_serving();
           (void)::eventfd_write(retired_.get(), 1);
         } else if constexpr (std::same_as<Kind, from_app::credentials>) {
           take_credentials(content);
+        } else if constexpr (requires(app_affinity part) { part.execute(content); }) {
+          if (affinity_) affinity_->execute(content);
         } else {
           execute_in(content, sockets_.sessions(), sockets_, cluster_, requests_, websockets_,
                      redis_, operator_events_);
@@ -148,6 +154,7 @@ void app_driver::take_credentials(const from_app::credentials& message) const {
 void app_driver::stop_serving() {
   serves_ = false;
   websockets_.stop_listening();
+  if (affinity_) affinity_->end();
   sockets_.end_all();
   cluster_.end_all();
 }
@@ -168,6 +175,7 @@ void app_driver::on_timer(time_point) {
                              forwarder_ == nullptr ? 0 : forwarder_->relayed()});
   }
   parts_.expire(home_.now());
+  if (affinity_) affinity_->on_second();
   if (!link_.is_reading() || !serves_) return;
   websockets_.listen(core_.lanes().tag());
   silence_ = silence_.load() + seconds(1);
@@ -175,7 +183,7 @@ void app_driver::on_timer(time_point) {
   home_.log().warn(
       "the application's event loop has been blocked for {} s, so its clients are closed",
       silence_max_.count());
-  sockets_.sessions().close_all(disconnect_reason::ping_timeout);
+  sockets_.sessions().close_unanswered();
 }
 
 void app_driver::on_end(bool is_malformed) {

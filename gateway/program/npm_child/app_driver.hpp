@@ -8,6 +8,7 @@
 // that lane.
 #pragma once
 
+#include "gateway/program/npm_child/app_affinity.hpp"
 #include "gateway/program/npm_child/app_cluster.hpp"
 #include "gateway/program/npm_child/child.hpp"
 #include "gateway/program/npm_child/operator_events.hpp"
@@ -78,6 +79,7 @@ class app_driver final : private app_link::receiver, private timer {
   app_cluster cluster_;
   redis_messages redis_;
   operator_events operator_events_;
+  std::optional<app_affinity> affinity_;
   std::set<std::tuple<gap_cause, std::string, bool>> unreported_gaps_;
   std::promise<void> ended_;
 };

@@ -4,9 +4,7 @@
 #include "gateway/program/npm_child/app_sessions.hpp"
 
 #include "actors/ports/fault_listener.hpp"
-#include "actors/ports/heartbeat_listener.hpp"
 #include "actors/ports/poll_listener.hpp"
-#include "actors/ports/upgrade_listener.hpp"
 #include "actors/table/callback_scope.hpp"
 #include "gateway/program/npm_child/opaque_events.hpp"
 
@@ -14,27 +12,35 @@
 
 namespace gossamer::npm_child {
 
-class app_sessions::relay final : public client,
+class app_sessions::relay final : public app_client,
                                   public detail::fault_listener,
-                                  public detail::heartbeat_listener,
-                                  public detail::poll_listener,
-                                  public detail::upgrade_listener {
+                                  public detail::poll_listener {
  public:
-  relay(app_sessions& owner, std::uint64_t number, engine_session& engine)
+  relay(app_sessions& owner, std::uint64_t number, engine_session& engine, bool is_guest)
       : owner_(owner),
         number_(number),
         state_{std::make_shared<session_gate>(owner.context_, number, engine)} {
+    state_.is_guest = is_guest;
     owner_.open_[number_] = &state_;
   }
 
-  void on_text(std::string_view message) override { pass(to_app::text{number_, message}); }
-  void on_binary(bytes message) override { pass(to_app::binary{number_, message.view()}); }
+  void on_text(std::string_view message) override {
+    if (!is_routed({/*is_binary=*/false, message})) pass(to_app::text{number_, message});
+  }
+  void on_binary(bytes message) override {
+    if (!is_routed({/*is_binary=*/true, message.view()}))
+      pass(to_app::binary{number_, message.view()});
+  }
   void on_upgrade() override {
     owner_.link_.send(to_app::upgraded{number_});
+    route(to_worker::session_event::upgraded);
     state_.gate->on_drain();
   }
   void on_poll() override { state_.gate->on_drain(); }
-  void on_drain() override { state_.gate->on_drain(); }
+  void on_drain() override {
+    route(to_worker::session_event::drained);
+    state_.gate->on_drain();
+  }
   void on_ping() override { report_heartbeat(/*is_pong=*/false); }
   void on_pong() override { report_heartbeat(/*is_pong=*/true); }
   void on_fault(std::string_view cause) override { fault_ = cause; }
@@ -43,10 +49,17 @@ class app_sessions::relay final : public client,
     state_.gate->on_close();
     owner_.open_.erase(number_);
     owner_.listener_.on_close(state_);
+    if (owner_.router_ != nullptr) owner_.router_->on_close(number_, reason);
     owner_.link_.send(to_app::closed{number_, reason, fault_});
   }
 
  private:
+  [[nodiscard]] bool is_routed(const frame_view& frame) const {
+    return owner_.router_ != nullptr && owner_.router_->takes_input(number_, frame);
+  }
+  void route(to_worker::session_event event) const {
+    if (owner_.router_ != nullptr) owner_.router_->on_event(number_, event);
+  }
   void pass(const to_app::message& input) {
     owner_.counts_.events_received.add();
     const bool is_traced = owner_.listener_.is_traced(state_);
@@ -56,6 +69,7 @@ class app_sessions::relay final : public client,
   }
   void report_heartbeat(bool is_pong) {
     owner_.listener_.on_heartbeat(state_, is_pong);
+    route(is_pong ? to_worker::session_event::pong : to_worker::session_event::ping);
     if (!owner_.link_.is_full()) owner_.link_.send(to_app::heartbeat{number_, is_pong});
   }
 
@@ -69,9 +83,16 @@ std::unique_ptr<client> app_sessions::on_session(engine_session& session) {
   const std::string digits = session.handshake()->header(session_header).value_or("");
   std::uint64_t number = 0;
   (void)std::from_chars(digits.data(), digits.data() + digits.size(), number);
+  return open(number, session, /*is_guest=*/false);
+}
+
+std::unique_ptr<app_client> app_sessions::open(std::uint64_t number, engine_session& session,
+                                               bool is_guest) {
   if (number == 0 || open_.contains(number) || !accepts_) return nullptr;
   link_.send(to_app::opened{number, session.id().text()});
-  return std::make_unique<relay>(*this, number, session);
+  auto session_client = std::make_unique<relay>(*this, number, session, is_guest);
+  if (router_ != nullptr) router_->on_open(number, session);
+  return session_client;
 }
 
 app_session* app_sessions::find(std::uint64_t number) const {
@@ -115,6 +136,14 @@ void app_sessions::execute(const from_app::count_bytes& message) const {
 void app_sessions::close_all(disconnect_reason reason) const {
   for (const auto& [number, session] : std::vector(open_.begin(), open_.end()))
     session->gate->close(reason);
+}
+
+void app_sessions::close_unanswered() const {
+  for (const auto& [number, session] : std::vector(open_.begin(), open_.end())) {
+    const bool has_moved =
+        router_ != nullptr && session->sockets.empty() && router_->has_routes(number);
+    if (!has_moved) session->gate->close(disconnect_reason::ping_timeout);
+  }
 }
 
 }  // namespace gossamer::npm_child

@@ -198,7 +198,9 @@ void app_sockets::offer(mirror& returning) {
 
 void app_sockets::on_heartbeat(const app_session& session, bool is_pong) {
   // Recovery takes a pong as proof that the packets before its ping have arrived. A ping overtakes
-  // the packets that the gate holds or diverts, so such a ping is not reported.
+  // the packets that the gate holds or diverts, or that are on their way to the child that has a
+  // guest's connection. Such a ping is not reported.
+  if (session.is_guest) return;
   if (server_.recovering == nullptr || (!is_pong && !session.gate->is_direct())) return;
   for (const std::uint64_t number : session.sockets) {
     const detail::socket_core& socket = *find(number)->core;
@@ -229,9 +231,7 @@ void app_sockets::execute(const from_app::save& message) {
 }
 
 void app_sockets::execute(const from_app::detach& message) {
-  // The decoder accepts any number as a reason, so the reason is capped at the highest known value.
-  if (mirror* const target = find(message.socket))
-    end(*target, std::min(message.reason, disconnect_reason::server_namespace_disconnect));
+  if (mirror* const target = find(message.socket)) end(*target, known_reason(message.reason));
 }
 
 // Ends a mirror. Its state is kept for recovery only if the application has saved the socket's

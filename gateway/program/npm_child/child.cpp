@@ -112,8 +112,11 @@ std::optional<child_arguments> take_arguments(std::vector<std::string>& words) {
   // because the application must be able to end first.
   for (const int signal : {SIGTERM, SIGINT, SIGHUP, SIGUSR2, SIGPIPE})
     (void)std::signal(signal, SIG_IGN);
-  child_arguments arguments{words[2], words[3], words[4],           words[5],
-                            words[6], words[7], words[8] == "emit", words[8] == "serve-json"};
+  child_arguments arguments{words[2], words[3], words[4], words[5], words[6], words[7]};
+  const std::string& role = words[8];
+  arguments.only_emits = role == "emit";
+  arguments.has_default_parser = role.starts_with("serve-json");
+  arguments.has_affinity = role.ends_with("+keys");
   words.erase(words.begin(), words.begin() + argument_count);
   return arguments;
 }

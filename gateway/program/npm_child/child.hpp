@@ -10,7 +10,8 @@
 //     gossamer bridge VERSION FOLDER APPLICATION SERVER DESCRIPTION IDENTITY HOST_OPS ROLE
 //     [options]
 //
-// ROLE is `emit`, `serve` or, for a server with Socket.IO's default parser, `serve-json`.
+// ROLE is `emit`, `serve` or, for a server with Socket.IO's default parser, `serve-json`. With
+// rules of affinity, `+keys` follows.
 //
 // Only gateway/npm_package starts this command, with the descriptors that app_driver.hpp names.
 #pragma once
@@ -33,6 +34,7 @@ struct child_arguments {
   std::string host_ops_listen;  // The address that `host_ops` serves, or an empty text.
   bool only_emits = false;
   bool has_default_parser = false;
+  bool has_affinity = false;
 };
 
 /// Removes `bridge` and its arguments from the front of `words`, and returns the arguments. Returns

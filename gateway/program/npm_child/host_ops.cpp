@@ -8,6 +8,7 @@
 #include "gateway/program/npm_child/merged_metrics.hpp"
 #include "gateway/server/listen_address.hpp"
 
+#include <algorithm>
 #include <array>
 #include <fmt/format.h>
 #include <future>
@@ -130,7 +131,10 @@ void send_metrics(const std::vector<worker_report>& reports, http::responder& re
 
 void send_readiness(const std::vector<worker_report>& reports, http::responder& response) {
   ops::readiness readiness{reports.empty() ? "no worker serves" : ""};
+  const auto stays = [](const auto& report) { return report.obstacle() != handover_obstacle; };
+  const bool has_staying_worker = std::ranges::any_of(reports, stays);
   for (const worker_report& report : reports) {
+    if (has_staying_worker && !stays(report)) continue;
     if (const std::string obstacle = report.obstacle(); !obstacle.empty())
       readiness.missing = fmt::format("worker {}: {}", report.worker, obstacle);
   }

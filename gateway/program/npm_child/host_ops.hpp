@@ -24,6 +24,9 @@
 
 namespace gossamer::npm_child {
 
+/// A worker that is unready for this reason leaves its host ready, as long as another worker stays.
+inline constexpr std::string_view handover_obstacle = "the worker gives its keys away";
+
 class host_ops {
  public:
   static constexpr unsigned workers_max = 512;

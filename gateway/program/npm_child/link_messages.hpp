@@ -10,8 +10,10 @@
 #pragma once
 
 #include "gossamer/session.hpp"
+#include "runtime/affinity/key_messages.hpp"
 #include "runtime/base/field_codec.hpp"
 
+#include <algorithm>
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -35,6 +37,24 @@ struct encoded_packet {
     io(self.is_volatile, self.compress, self.frames);
   }
 };
+
+struct frame_view {
+  bool is_binary = false;
+  std::string_view data{};
+  friend void fields(auto& io, frame_view& self) { io(self.is_binary, self.data); }
+};
+
+/// The peer of a client's connection, and the client's header `X-Forwarded-For`.
+struct client_origin {
+  std::string_view address{};
+  std::string_view forwarded_for{};
+  friend void fields(auto& io, client_origin& self) { io(self.address, self.forwarded_for); }
+};
+
+/// The decoder accepts any number as a reason, so this caps a reason at the highest known value.
+[[nodiscard]] inline disconnect_reason known_reason(disconnect_reason reason) {
+  return std::min(reason, disconnect_reason::server_namespace_disconnect);
+}
 
 struct socket_selection {
   std::string_view nsp{};
@@ -67,7 +87,20 @@ inline constexpr std::string_view session_header = "x-gossamer-session";
 /// The application adds this HTTP header to an upgrade, once for each header line that it wants in
 /// the response.
 inline constexpr std::string_view response_header = "x-gossamer-header";
+/// The application adds this HTTP header to a handshake whose whole session is for another worker.
+inline constexpr std::string_view guest_header = "x-gossamer-guest";
 
+/// What a worker asks for the packets of one namespace of a session; see front_sessions.hpp.
+enum class route_action : std::uint8_t { pause, take, give_back };
+enum class key_event : std::uint8_t {
+  joined,
+  restored,
+  moved,
+  conflict,
+  rule_refusal,
+  limit_refusal,
+  unavailable_refusal
+};
 enum class command_kind : std::uint8_t { join, leave, disconnect, disconnect_and_close };
 enum class tcp_option : std::uint8_t { keep_alive_seconds, no_delay, reset };
 enum class query_kind : std::uint8_t { metrics, members, synced, round_trip, obstacle };
@@ -363,12 +396,101 @@ struct refusal {
   }
 };
 
+// The remaining messages belong to affinity (app_affinity.hpp). They name a worker by the text of
+// its node's id.
+
+/// Says that the application has named the keys that it already holds, or that it is stopping.
+struct serve_keys {
+  std::uint32_t keys_max = 0;
+  bool is_stopping = false;
+  friend void fields(auto& io, serve_keys& self) { io(self.keys_max, self.is_stopping); }
+};
+
+/// Asks for a key's holder. A new key is charged to the user, or else to the address. The child
+/// answers with `key_located`.
+struct locate_key {
+  std::uint64_t number = 0;
+  std::string_view key{};
+  bool only_finds = false;  // If true, a free key stays free, and counts as unavailable.
+  affinity::lookup_mode mode{};
+  std::string_view user{};
+  client_origin origin{};
+  friend void fields(auto& io, locate_key& self) {
+    io(self.number, self.key, self.only_finds, self.mode, self.user, self.origin);
+  }
+};
+
+/// The application has used or restored a key, or has held it before this child started.
+struct hold_key {
+  std::string_view key{};
+  affinity::tenure terms{};
+  friend void fields(auto& io, hold_key& self) { io(self.key, self.terms); }
+};
+
+struct release_key {
+  std::string_view key{};
+  friend void fields(auto& io, release_key& self) { io(self.key); }
+};
+
+/// A message for one worker's application, which gets it as `worker_note`.
+struct tell_worker {
+  std::string_view worker{};
+  std::string_view payload{};
+  friend void fields(auto& io, tell_worker& self) { io(self.worker, self.payload); }
+};
+
+/// Opens a session for a client of the worker `front`; see guest_sessions.hpp.
+struct open_guest {
+  std::uint64_t session = 0;
+  std::string_view front{};
+  std::uint64_t front_session = 0;
+  std::string_view nsp{};  // An empty name stands for all namespaces.
+  std::string_view id{};
+  std::uint8_t revision = 0;
+  client_origin origin{};
+  friend void fields(auto& io, open_guest& self) {
+    io(self.session, self.front, self.front_session, self.nsp, self.id, self.revision, self.origin);
+  }
+};
+
+/// Changes where a namespace's packets go. A pause is answered with an `outcome`.
+struct route_socket {
+  std::uint64_t number = 0;
+  std::uint64_t session = 0;
+  std::string_view nsp{};
+  route_action action{};
+  friend void fields(auto& io, route_socket& self) {
+    io(self.number, self.session, self.nsp, self.action);
+  }
+};
+
+/// Returns a client's packet for a namespace that has moved, if the child cannot parse packets.
+struct route_input {
+  std::uint64_t session = 0;
+  std::string_view nsp{};
+  std::vector<frame_view> frames{};
+  friend void fields(auto& io, route_input& self) { io(self.session, self.nsp, self.frames); }
+};
+
+/// Reports an event for the metrics and for `gossamer trace`. Texts that do not apply are empty.
+struct key_report {
+  key_event event{};
+  std::string_view key{};
+  std::string_view user{};
+  std::string_view socket_id{};
+  std::string_view holder{};
+  friend void fields(auto& io, key_report& self) {
+    io(self.event, self.key, self.user, self.socket_id, self.holder);
+  }
+};
+
 using message =
     std::variant<send, close, attach, claim, save, detach, change_room, divert, await_drain,
                  client_ack, declare, broadcast, deliver, command, ask_clients, tell_peers,
                  answer_peer, query, request, request_body, request_aborted, alive, retire,
                  credentials, count_bytes, set_tcp_option, translation, operator_result, name_user,
-                 received, refusal>;
+                 received, refusal, serve_keys, locate_key, hold_key, release_key, tell_worker,
+                 open_guest, route_socket, route_input, key_report>;
 
 }  // namespace from_app
 
@@ -455,19 +577,13 @@ struct socket_rooms {
   }
 };
 
-struct outgoing_frame {
-  bool is_binary = false;
-  std::string_view data{};
-  friend void fields(auto& io, outgoing_frame& self) { io(self.is_binary, self.data); }
-};
-
 /// A packet that the application must send itself, to a session for which it has sent `divert`.
 /// Without frames, it repeats the frames of the last `outgoing`.
 struct outgoing {
   std::uint64_t session = 0;
   bool is_foreign = false;  // True if the packet comes from another node, and is no replay.
   bool compress = true;
-  std::vector<outgoing_frame> frames{};
+  std::vector<frame_view> frames{};
   friend void fields(auto& io, outgoing& self) {
     io(self.session, self.is_foreign, self.compress, self.frames);
   }
@@ -559,10 +675,61 @@ struct traced {
   friend void fields(auto& io, traced& self) { io(self.session, self.is_traced); }
 };
 
+/// Answers `locate_key`.
+struct key_located {
+  std::uint64_t number = 0;
+  affinity::lookup_result result{};
+  std::string_view worker{};
+  friend void fields(auto& io, key_located& self) { io(self.number, self.result, self.worker); }
+};
+
+struct key_taken {
+  std::string_view key{};
+  affinity::tenure terms{};
+  friend void fields(auto& io, key_taken& self) { io(self.key, self.terms); }
+};
+
+/// Another worker holds a key that this worker has held.
+struct key_lost {
+  std::string_view key{};
+  friend void fields(auto& io, key_lost& self) { io(self.key); }
+};
+
+struct worker_note {
+  std::string_view worker{};
+  std::string_view payload{};
+  friend void fields(auto& io, worker_note& self) { io(self.worker, self.payload); }
+};
+
+/// Notes to or from this worker may be lost.
+struct worker_lost {
+  std::string_view worker{};
+  friend void fields(auto& io, worker_lost& self) { io(self.worker); }
+};
+
+struct worker_entry {
+  std::string id{};
+  /// Where the worker takes descriptors if it is on this host (passed_websockets.hpp), or empty.
+  std::string socket_name{};
+  bool is_stopping = false;
+  friend void fields(auto& io, worker_entry& self) {
+    io(self.id, self.socket_name, self.is_stopping);
+  }
+};
+
+/// Lists the other workers that have rules of affinity, after each change.
+struct workers {
+  std::string own_id{};
+  std::vector<worker_entry> peers{};
+  std::uint32_t other_count = 0;  // The members without rules, among them jobs and other servers.
+  friend void fields(auto& io, workers& self) { io(self.own_id, self.peers, self.other_count); }
+};
+
 using message =
     std::variant<text, binary, opened, settled, upgraded, heartbeat, closed, response, command,
                  socket_rooms, outgoing, drained, claimed, peer_message, outcome, gap_found, ready,
-                 alive, bytes_sent, translate, operator_event, traced>;
+                 alive, bytes_sent, translate, operator_event, traced, key_located, key_taken,
+                 key_lost, worker_note, worker_lost, workers>;
 
 }  // namespace to_app
 

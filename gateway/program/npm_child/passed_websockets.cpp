@@ -35,7 +35,6 @@ void passed_websockets::add_source(unique_fd fd) {
 }
 
 void passed_websockets::listen(node_tag tag) {
-  constexpr std::size_t random_characters = 16;
   if (folder_.empty()) return;
   const auto was_removed = [this] {
     return listener_ && ::access(path_.c_str(), F_OK) != 0 && ::access(folder_.c_str(), W_OK) == 0;
@@ -44,8 +43,7 @@ void passed_websockets::listen(node_tag tag) {
   stop_listening();
   tag_ = tag;
   lane& home = server_.home();
-  path_ = folder_ + "/" +
-          session_id(home.random(), tag, home.index()).string().substr(random_characters);
+  path_ = folder_ + "/" + socket_name_of(home, tag);
   ::unlink(path_.c_str());
   const auto address = http::parse_address("unix:" + path_, 0);
   unique_fd socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
@@ -155,6 +153,11 @@ void passed_websockets::execute(const from_app::set_tcp_option& message) const {
     const sockaddr nowhere{AF_UNSPEC, {}};  // A TCP socket that connects to this sends a reset.
     (void)::connect(fd, &nowhere, sizeof nowhere);
   }
+}
+
+std::string socket_name_of(lane& home, node_tag tag) {
+  constexpr std::size_t random_characters = 16;
+  return session_id(home.random(), tag, home.index()).string().substr(random_characters);
 }
 
 void add_response_headers(const http::request& upgrade, http::header_fields& headers) {

@@ -73,6 +73,8 @@ class passed_websockets final : private pollable {
   std::unordered_map<int, std::string> sessions_by_fd_;
 };
 
+/// Returns the name of the Unix socket at which the node with this tag takes descriptors.
+[[nodiscard]] std::string socket_name_of(lane& home, node_tag tag);
 /// Adds the headers that the application wants in the response to an upgrade.
 void add_response_headers(const http::request& upgrade, http::header_fields& headers);
 

@@ -52,6 +52,7 @@ class session_gate final : public engine_session {
   [[nodiscard]] bool hold(std::uint64_t round);
   /// Sends the packets that wait for this round or an earlier round.
   void release(std::uint64_t round);
+  void release_all() { release(round_); }
   /// Returns true if all packets so far are in the session's queue, or have left that queue.
   [[nodiscard]] bool is_direct() const { return !is_diverted_ && held_frames_.empty(); }
   /// Sends the application one `drained`, as soon as no packet waits and a WebSocket or a poll

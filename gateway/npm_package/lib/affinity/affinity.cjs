@@ -1,0 +1,211 @@
+// Affinity by key for one Socket.IO server: one worker, the holder, serves all sockets and requests of a key. This file connects
+// the parts in this folder with the server, its classes and its child (the gossamer process). Without rules, none of them is
+// loaded.
+'use strict';
+const { patchForAffinity, wrap } = require('../internals.cjs');
+const { fromChild } = require('../messages.cjs');
+const { delaySignals } = require('../shutdown.cjs');
+const { nameOfNamespace } = require('../values.cjs');
+const { Entrance } = require('./entrance.cjs');
+const { Handover } = require('./handover.cjs');
+const { Keys, callApplication, claimantOf } = require('./keys.cjs');
+const { assumeIdentity, receiveMove } = require('./moves.cjs');
+const { keyOf } = require('./rules.cjs');
+const { SessionRouter } = require('./session_router.cjs');
+const { Tunnels } = require('./tunnels.cjs');
+const { Workers } = require('./workers.cjs');
+
+/**
+ * @typedef {import('../connection.cjs').Connection} Connection
+ * @typedef {import('../internals.cjs').Socket} Socket
+ * @typedef {import('./socket_route.cjs').SocketRoute} SocketRoute
+ */
+
+/** @type {WeakMap<object, Affinity>} by Socket.IO server */
+const affinities = new WeakMap();
+
+/** @type {import('../internals.cjs').AffinityHooks} */
+const classHooks = {
+  sent(socket, event) {
+    socket.conn.router?.affinity.onSent(event, () => [socket.conn.routeOf(socket)]);
+  },
+  broadcast({ adapter, rooms, exceptRooms: except }, event) {
+    affinities.get(adapter.nsp?.server)?.onSent(event, () => {
+      /** @type {SocketRoute[]} */
+      const routes = [];
+      if (rooms.size === 0) return routes; // An event for all sockets ties none of them to its key.
+      adapter.apply({ rooms, except }, (/** @type {Socket} */ socket) => routes.push(socket.conn.routeOf(socket)));
+      return routes;
+    });
+  },
+};
+
+class Affinity {
+  /** @type {import('./rules.cjs').Rules} */
+  rules = {};
+  workers = new Workers();
+  keys = new Keys(this);
+  handover = new Handover(this);
+  tunnels = new Tunnels(this.workers, (tunnel, copy, front) => this.entranceAt(copy.entrance).serveTunnel(tunnel, copy, front));
+  assumeIdentity = assumeIdentity;
+  /** @type {Entrance[]} one for each port of the server */
+  #entrances = [];
+  #integration;
+  #onLoss;
+
+  /**
+   * @param {import('../integration.cjs').Integration} integration
+   * @param {import('../internals.cjs').Release} release
+   * @param {(key: string) => void} onLoss
+   */
+  constructor(integration, release, onLoss) {
+    const { io, lifetime } = integration;
+    this.io = io;
+    this.#integration = integration;
+    this.#onLoss = onLoss;
+    patchForAffinity(release, classHooks);
+    affinities.set(io, this);
+    this.workers.handlers.set('move', (move) => receiveMove(this, move));
+    this.workers.handlers.set('admitted', ({ session }) => this.workers.child?.sessions.get(session)?.router?.noteAdmission());
+    for (const [engine, server] of lifetime.engines) this.serve(engine, server);
+    wrap(io, 'close', (_, close, args) => this.handover.beforeStop()?.then(() => close.apply(io, args)) ?? close.apply(io, args));
+    delaySignals();
+  }
+
+  /** True if the child can tell the namespace of a client's packet. */
+  get childReadsPackets() {
+    return this.#integration.hasDefaultParser;
+  }
+
+  /** @param {string} key */
+  emitLoss(key) {
+    callApplication(() => this.#onLoss(key));
+  }
+
+  // -- the server --
+
+  /** @type {(engine: import('../internals.cjs').Engine, server?: import('node:net').Server) => void} */
+  serve(engine, server) {
+    const { engines } = this.#integration.lifetime;
+    this.#entrances = this.#entrances.filter((entrance) => engines.has(entrance.engine));
+    const entrance = new Entrance(this, this.#entrances.length, engine, server);
+    this.#entrances.push(entrance);
+    engine.prependListener('connection', (/** @type {Connection} */ conn) => conn.router ?? this.addRouter(entrance, conn));
+    if (!server) return;
+    // The event `close` ends the child, so it waits for the handover.
+    /** @type {Promise<unknown> | undefined} */
+    let handover;
+    wrap(server, 'close', (_, close, args) => {
+      const isLast = [...engines.values()].every((other) => other === server || (other && !other.listening));
+      handover = isLast && engines.has(engine) ? this.handover.beforeStop() : undefined;
+      return close.apply(server, args);
+    });
+    wrap(server, 'emit', (_, emit, args) => {
+      if (args[0] === 'listening' && this.keys.isStopping) this.keys.setStopping(false);
+      if (args[0] !== 'close' || !handover) return emit.apply(server, args);
+      handover.then(() => callApplication(() => emit.apply(server, args)));
+      return true;
+    });
+  }
+
+  /** @param {number} index */
+  entranceAt(index) {
+    return this.#entrances[index] ?? this.#entrances[0];
+  }
+
+  /** @type {(entrance: Entrance, conn: Connection, front?: import('./guests.cjs').Front) => SessionRouter} */
+  addRouter(entrance, conn, front) {
+    conn.router = new SessionRouter(this, entrance, conn, front);
+    return conn.router;
+  }
+
+  // -- keys --
+
+  /**
+   * Applies the rule `sent` to an event of the server.
+   * @param {unknown[]} event
+   * @param {() => (SocketRoute | undefined)[]} findReceivers names the sockets that use the key from now on
+   */
+  onSent(event, findReceivers) {
+    const result = keyOf(this.rules.sent, event);
+    if (!result) return;
+    const routes = findReceivers();
+    const make = (/** @type {string} */ key) => {
+      if (key) this.keys.make(key, claimantOf(routes[0]?.router.conn.request, routes[0]?.socket));
+      const entry = this.keys.held.get(key);
+      if (entry) for (const route of routes) route?.join(entry);
+    };
+    if (typeof result === 'string') make(result);
+    else result.then(make, (failure) => this.keys.noteRefusal(failure, ''));
+  }
+
+  /** @type {(key: string, socket?: Socket) => Promise<boolean>} */
+  async claim(key, socket) {
+    if (this.#integration.lifetime.mayServe) this.startChild();
+    if (!this.workers.child) throw new Error('socket.io-gossamer: the server does not listen');
+    const { value: holder } = await this.keys.holders(key, claimantOf(socket?.request, socket), false).next().catch((failure) => {
+      throw this.keys.noteRefusal(failure, key, socket);
+    });
+    if (typeof holder === 'string' && this.keys.isStopping) throw new Error('socket.io-gossamer: this worker is stopping');
+    if (typeof holder === 'string') return false;
+    this.keys.use(holder);
+    socket?.conn.routeOf(socket)?.join(holder);
+    return true;
+  }
+
+  /** @param {string} key */
+  release(key) {
+    const entry = this.keys.held.get(key);
+    if (!entry) return;
+    entry.isReleased = true;
+    this.keys.release(key);
+  }
+
+  /** @type {(conn: Connection, namespace: string, auth: any) => string | Promise<string>} the key of a returning client */
+  keyOfSession(conn, namespace, auth) {
+    const { recovery, lifetime } = this.#integration;
+    const ticket = conn.protocol === 4 && recovery?.ticketOf(auth);
+    if (!recovery || !ticket) return '';
+    return recovery.findKey(conn, nameOfNamespace(lifetime.name.text, namespace), ticket)
+      .then(async (key) => (key && await this.keys.hasHolder(key) ? key : ''));
+  }
+
+  // -- the child --
+
+  /** A server whose connections come from elsewhere has no child before its first request. */
+  startChild() {
+    const { lifetime } = this.#integration;
+    if (!this.workers.child && lifetime.engines.size > 0) lifetime.childToServe();
+  }
+
+  /** @param {import('../child.cjs').Child} [child] is missing if the server's child has ended, or serves no more */
+  setChild(child) {
+    this.workers.child = child;
+    if (child) this.keys.onNewChild();
+    else this.workers.onLost();
+  }
+
+  onSecond() {
+    this.keys.onSecond();
+    this.workers.onSecond();
+  }
+
+  /** @type {(kind: number, fields: import('../messages.cjs').Reader) => () => void} returns what executes the child's message */
+  read(kind, fields) {
+    const { keys, workers } = this;
+    const name = fields.text();
+    switch (kind) {
+      case fromChild.keyTaken:
+        return keys.onTaken.bind(keys, name,
+          { sinceUs: fields.number(), generation: fields.number(), account: fields.number(), isUsed: fields.flag() });
+      case fromChild.keyLost: return () => keys.onLost(name);
+      case fromChild.workerNote: return workers.onNote.bind(workers, name, fields.bytes());
+      case fromChild.workerLost: return () => workers.onLost(name);
+      default:
+        return workers.onList.bind(workers, name,
+          fields.list(() => ({ id: fields.text(), socketName: fields.text(), isStopping: fields.flag() })), fields.number());
+    }
+  }
+}
+
+module.exports = { Affinity };

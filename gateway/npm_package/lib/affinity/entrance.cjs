@@ -1,0 +1,294 @@
+// Takes the requests of one HTTP server before any listener sees them, and lets the holders of their keys serve them. It also
+// serves the requests that other workers have accepted; see forwarding.cjs. The worker with the client's connection is the front.
+'use strict';
+const http = require('node:http');
+const { adopt, uncount } = require('../accepted.cjs');
+const { wrap } = require('../internals.cjs');
+const { forwardRequest, forwardUpgrade } = require('./forwarding.cjs');
+const { openGuest, tieToRequest } = require('./guests.cjs');
+const { callApplication, claimantOf } = require('./keys.cjs');
+const { RemoteSocket, applyHead, copyRequest, requestWithoutBody } = require('./request_copy.cjs');
+const { refuseRequest, statusOf, watchResponse } = require('./responses.cjs');
+const { Refusal, keyOf } = require('./rules.cjs');
+
+/**
+ * @typedef {import('./keys.cjs').HeldKey} HeldKey
+ * @typedef {import('./request_copy.cjs').RequestCopy} RequestCopy
+ * @typedef {import('./tunnels.cjs').Tunnel} Tunnel
+ */
+
+const requestEvents = new Set(['request', 'upgrade', 'checkContinue']);
+const seenKey = Symbol('seen');
+const copyKey = Symbol('copy');
+const noBytes = Buffer.alloc(0);
+/** @type {WeakMap<object, Entrance[]>} Several Socket.IO servers can share an HTTP server. The first one gets its routes. */
+const entrancesByServer = new WeakMap();
+
+/** @param {any} request */
+function urlOf({ url, headers, socket }) {
+  const target = url[0] === '/' ? url : `/${url.replace(/^\w+:\/\/[^/?]*\/?/, '')}`;
+  const result = new URL(`${socket?.encrypted ? 'https' : 'http'}://localhost${target}`);
+  result.host = headers.host ?? headers[':authority'] ?? ''; // The setter ignores an invalid host.
+  return result;
+}
+
+/** Makes an HTTP server without a port, which reads the requests of tunnels with the classes of the application's server. */
+function makeReader(/** @type {object} */ server) {
+  const classes = Object.getOwnPropertySymbols(server).map((symbol) => [symbol.description, Reflect.get(server, symbol)])
+    .filter(([name]) => name === 'IncomingMessage' || name === 'ServerResponse');
+  return http.createServer(Object.fromEntries(classes), (request, response) => request.socket.emit('request', request, response));
+}
+
+class Entrance {
+  #affinity;
+  #index;
+  #server;
+  #enginePath;
+  /** @type {http.Server | undefined} */
+  #reader;
+  /** @type {(event: string, args: any[]) => void} runs the application's listeners */
+  #dispatch;
+  #forwardedCount = 0;
+
+  /**
+   * @param {import('./affinity.cjs').Affinity} affinity
+   * @param {number} index
+   * @param {import('../internals.cjs').Engine} engine
+   * @param {any} [server] is missing if the application passes the requests to the engine
+   */
+  constructor(affinity, index, engine, server) {
+    this.engine = engine;
+    this.#affinity = affinity;
+    this.#index = index;
+    this.#server = server;
+    this.#enginePath = server ? String(engine.opts.path ?? '/socket.io').replace(/\/$/, '') : '';
+    if (server) {
+      this.#dispatch = (event, args) => server.emit(event, ...args);
+      this.#watch(server);
+      return;
+    }
+    this.#dispatch = (event, args) => engine[event === 'upgrade' ? 'handleUpgrade' : 'handleRequest'](...args);
+    for (const [event, method] of [['request', 'handleRequest'], ['upgrade', 'handleUpgrade']]) {
+      wrap(engine, method, (_, handle, args) => {
+        if (!this.#divert(event, args)) handle.apply(engine, args);
+      });
+    }
+  }
+
+  /** @param {object} server */
+  #watch(server) {
+    const entrances = entrancesByServer.get(server) ?? [];
+    entrancesByServer.set(server, entrances);
+    if (entrances.unshift(this) > 1) return;
+    wrap(server, 'emit', (_, emit, [event, ...args]) => {
+      if (!requestEvents.has(event)) return emit.call(server, event, ...args);
+      const entrance = entrances.find((candidate) => candidate.#isForEngine(args[0])) ?? this;
+      return entrance.#divert(event, args) || emit.call(server, event, ...args);
+    });
+  }
+
+  /** @param {{ url: string }} request */
+  #isForEngine({ url }) {
+    return url.startsWith(this.#enginePath) && /[?&]transport=/.test(url);
+  }
+
+  /** @type {(request: any) => RequestCopy} returns the first request of a session, as it was before any middleware */
+  copyOf(request) {
+    const event = request._query.transport === 'websocket' ? 'upgrade' : 'request';
+    return request[copyKey] ?? copyRequest(request, event, this.#index);
+  }
+
+  /** @type {(request: any) => string | Promise<string>} A framework may have given the engine a handshake by another way. */
+  keyOfHandshake(request) {
+    return request[copyKey]?.key ?? keyOf(this.#affinity.rules.request, [urlOf(request), request]);
+  }
+
+  // -- at the front --
+
+  /** @type {(event: string, args: any[]) => boolean} returns false if the application gets the request at once */
+  #divert(event, args) {
+    const [request] = args;
+    const { keys, rules } = this.#affinity;
+    const isForEngine = this.#isForEngine(request);
+    // The id of a session already leads to its worker.
+    if (request[seenKey] || (isForEngine && /[?&]sid=[^&]/.test(request.url))) return false;
+    request[seenKey] = true;
+    if (isForEngine) request[copyKey] = copyRequest(request, event, this.#index);
+    const key = rules.request ? keyOf(rules.request, [urlOf(request), request]) : '';
+    const entry = typeof key === 'string' ? keys.active(key) : undefined;
+    if (entry || (!key && !this.#leavesToOthers(request))) {
+      this.#prepare(event, args, entry);
+      return false;
+    }
+    this.#route(event, args, key);
+    return true;
+  }
+
+  /** A stopping worker passes on the requests that may make a key. Health checks stay, because they are GETs. */
+  #leavesToOthers(/** @type {any} */ request) {
+    const { keys, rules, workers } = this.#affinity;
+    if (!keys.isStopping || workers.stayingIds.length === 0) return false;
+    return Boolean(request[copyKey]) || (Boolean(rules.response) && request.method !== 'GET' && request.method !== 'HEAD');
+  }
+
+  /** @type {(event: string, args: any[], result: string | Promise<string>) => Promise<void>} */
+  async #route(event, args, result) {
+    const [request, output] = args;
+    const { keys, workers } = this.#affinity;
+    /** @type {RequestCopy} */
+    const copy = request[copyKey] ?? copyRequest(request, event, this.#index);
+    const claimant = claimantOf(request);
+    if (event === 'upgrade') output.on('error', () => {});
+    try {
+      copy.key = await result;
+      this.#affinity.startChild();
+      if (!copy.key) {
+        const { stayingIds } = workers;
+        const worker = this.#leavesToOthers(request) && stayingIds[this.#forwardedCount++ % stayingIds.length];
+        if (!worker || !await this.#forward(worker, copy, args)) this.#serve(event, args);
+        return;
+      }
+      for await (const holder of keys.holders(copy.key, claimant, true)) {
+        if (request.socket.destroyed) return;
+        if (typeof holder !== 'string') return this.#serve(event, args, holder);
+        if (await this.#forward(holder, copy, args)) return;
+      }
+    } catch (failure) {
+      const refusal = keys.noteRefusal(failure, copy.key);
+      if (event !== 'upgrade') return refuseRequest(output, refusal);
+      const status = statusOf(refusal);
+      output.end(`HTTP/1.1 ${status} ${http.STATUS_CODES[status]}\r\nConnection: close\r\n\r\n`, () => output.destroy());
+    }
+  }
+
+  /** @type {(worker: string, copy: RequestCopy, args: any) => Promise<boolean>} */
+  #forward(worker, copy, args) {
+    const { tunnels, workers: { child, peers } } = this.#affinity;
+    if (!child) throw new Refusal('unavailable');
+    const tunnel = tunnels.open(worker, copy);
+    if (copy.event !== 'upgrade') return forwardRequest(tunnel, args[0], args[1]);
+    return forwardUpgrade(tunnel, args, child, peers.find(({ id }) => id === worker)?.socketName ?? '');
+  }
+
+  // -- at the holder --
+
+  /** @type {(event: string, args: any[], entry?: HeldKey) => void} */
+  #serve(event, args, entry) {
+    args[0][seenKey] = true;
+    this.#prepare(event, args, entry);
+    callApplication(() => this.#dispatch(event, args));
+  }
+
+  /**
+   * Ties a request to its key. A handshake uses its key only when a socket is admitted.
+   * @type {(event: string, args: any[], entry?: HeldKey) => void}
+   */
+  #prepare(event, [request, output], entry) {
+    const { keys, rules } = this.#affinity;
+    if (request[copyKey]) {
+      request[copyKey].key ||= entry?.key ?? '';
+      return;
+    }
+    const isRequest = event !== 'upgrade';
+    if (isRequest && rules.response) watchResponse(this.#affinity, urlOf(request), output);
+    if (!entry) return;
+    const member = { close: () => output.destroy(), isRequest };
+    entry.members.add(member);
+    output.once('close', () => entry.members.delete(member));
+    if (entry.tenure.isUsed) return;
+    if (isRequest) {
+      // Only an answer counts, because the client may leave before the application has refused it.
+      for (const method of ['write', 'end']) {
+        wrap(output, method, (_, send, args) => {
+          if (output.statusCode < 400) keys.use(entry);
+          return send.apply(output, args);
+        });
+      }
+      return;
+    }
+    wrap(output, 'write', (_, write, args) => {
+      output.write = write;
+      if (String(args[0]).startsWith('HTTP/1.1 101')) keys.use(entry);
+      return write.apply(output, args);
+    });
+  }
+
+  /** @type {(request: any, copy: RequestCopy, otherArgs: any[], entry?: HeldKey) => void} */
+  #serveCopy(request, copy, otherArgs, entry) {
+    request.socket.server = this.#server;
+    if (this.#isForEngine(request)) request[copyKey] = copy;
+    this.#serve(copy.event, [request, ...otherArgs], entry);
+  }
+
+  /** @type {(tunnel: Tunnel, copy: RequestCopy, front: string) => Promise<void>} */
+  async serveTunnel(tunnel, copy, front) {
+    const { keys } = this.#affinity;
+    const entry = await keys.own(copy.key);
+    if (tunnel.destroyed || (copy.key ? !entry : keys.isStopping)) return tunnel.signal('declined');
+    tunnel.signal('accepted');
+    if (typeof this.#server?._connections === 'number') {
+      this.#server._connections++; // So `server.close()` waits for the request.
+      Object.assign(tunnel, { _server: this.#server }).once('close', () => uncount(/** @type {any} */ (tunnel)));
+    }
+    if (copy.event === 'upgrade') {
+      tunnel.takeHandshake = (handshake, responseLines) => this.#fetchWebSocket(tunnel, front, handshake, responseLines);
+      return this.#serveCopy(requestWithoutBody(tunnel, copy), copy, [tunnel, noBytes], entry);
+    }
+    // A handover must wait for the request, even before its head has arrived.
+    const member = { close: () => tunnel.destroy(), isRequest: true };
+    entry?.members.add(member);
+    tunnel.once('close', () => entry?.members.delete(member)).once('request', (request, response) => {
+      applyHead(request, copy);
+      this.#serveCopy(request, copy, [response], entry);
+    });
+    (this.#reader ??= makeReader(this.#server ?? {})).emit('connection', tunnel);
+  }
+
+  /**
+   * Asks the front to bring a checked WebSocket to this worker's child.
+   * @type {(tunnel: Tunnel, front: string, handshake: import('../connection.cjs').Handshake, responseLines: string[]) => void}
+   */
+  #fetchWebSocket(tunnel, front, handshake, responseLines) {
+    const { child } = this.#affinity.workers;
+    if (!child || tunnel.destroyed) {
+      tunnel.destroy();
+      return;
+    }
+    const session = child.expectSession(handshake, (conn) => {
+      tunnel.detach();
+      adopt(conn);
+      uncount(/** @type {any} */ (tunnel));
+      tieToRequest(conn);
+    }, () => tunnel.destroy());
+    tunnel.bytesWritten++; // Other listeners of `upgrade` must not take the socket for abandoned.
+    tunnel.once('close', () => child.settle(session));
+    tunnel.once('opened', ({ session: frontSession, id }) =>
+      openGuest(child, session, handshake, { worker: front, session: frontSession, id }, ''));
+    tunnel.signal('checked', { session, query: { ...handshake.request._query }, responseLines });
+  }
+
+  /**
+   * Runs the application's checks on the handshake of a client whose socket moves here.
+   * @param {RequestCopy} copy
+   * @param {(handshake?: import('../connection.cjs').Handshake) => void} done gets nothing after a refusal. It runs in the
+   *   async context that the middleware has made.
+   */
+  repeatHandshake(copy, done) {
+    const socket = new RemoteSocket(copy.connection);
+    const request = Object.assign(requestWithoutBody(socket, copy), { [copyKey]: copy });
+    const response = copy.event === 'upgrade' ? undefined : new http.ServerResponse(request);
+    const refuse = () => socket.destroy();
+    const onRefused = () => done();
+    socket.once('written', refuse).once('finish', refuse).once('close', onRefused);
+    socket.takeHandshake = (handshake) => {
+      if (socket.destroyed) return;
+      socket.off('written', refuse).off('close', onRefused).bytesWritten++;
+      response?.end();
+      done(handshake);
+    };
+    response?.assignSocket(/** @type {any} */ (socket));
+    this.#serveCopy(request, copy, response ? [response] : [socket, noBytes]);
+  }
+}
+
+module.exports = { Entrance };

@@ -1,0 +1,58 @@
+// A guest is a session of this worker's child (the gossamer process) whose client is connected to another worker, the front.
+// The two children carry its packets; see gateway/program/npm_child/front_sessions.hpp.
+'use strict';
+const { clearTimeout, setTimeout } = require('node:timers');
+const { uncount } = require('../accepted.cjs');
+const { toChild } = require('../messages.cjs');
+const { claimantOf } = require('./keys.cjs');
+
+/**
+ * @typedef {import('../connection.cjs').Connection} Connection
+ * @typedef {{ worker: string, session: number, id: string }} Front The client's own session, with its number and id.
+ */
+
+const lingeringMax = 1000;
+/** @type {Set<Connection>} the guests whose socket has gone, oldest first */
+const lingeringGuests = new Set();
+
+/**
+ * @param {import('../child.cjs').Child} child
+ * @param {number} session the result of `Child.expectSession`
+ * @param {import('../connection.cjs').Handshake} handshake
+ * @param {Front} front
+ * @param {string} namespace is empty if the guest gets the packets of all namespaces
+ */
+function openGuest({ link }, session, { request }, front, namespace) {
+  const { address, forwardedFor } = claimantOf(request);
+  link.begin(toChild.openGuest).number(session).text(front.worker).number(front.session).text(namespace).text(String(front.id))
+    .number(request._query.EIO === '4' ? 4 : 3).text(address).text(forwardedFor);
+}
+
+/**
+ * An application may close a client by way of `socket.request.socket`.
+ * @param {Connection} conn
+ */
+function tieToRequest(conn) {
+  const { socket } = conn.request;
+  const close = () => conn.end('transport close');
+  socket.once('close', close).once('finish', close);
+  conn.once('close', () => socket.destroy());
+}
+
+/**
+ * Closes a guest that gets no more packets. Until then, the handlers of its earlier events can still answer.
+ * @type {(conn: Connection, delayMs: number) => void}
+ */
+function closeGuestLater(conn, delayMs) {
+  if (conn.readyState === 'closed') return;
+  if (conn.accepted) uncount(conn.accepted);
+  const timer = setTimeout(() => conn.end('transport close'), delayMs).unref();
+  conn.once('close', () => {
+    clearTimeout(timer);
+    lingeringGuests.delete(conn);
+  });
+  const [oldestGuest] = lingeringGuests.add(conn);
+  if (lingeringGuests.size > lingeringMax) oldestGuest.end('transport close');
+}
+
+module.exports = { closeGuestLater, openGuest, tieToRequest };

@@ -1,0 +1,313 @@
+// The keys that this worker holds, and the search for the holders of other keys. The child (the gossamer process) decides who
+// gets a key. This process remembers its own keys, so they outlive that child.
+//
+// Limits: a key that nobody has used lapses after `lapseSeconds`. A search ends after `searchTimeoutMs`.
+'use strict';
+const { performance } = require('node:perf_hooks');
+const { setTimeout: delay } = require('node:timers/promises');
+const { inspect } = require('node:util');
+const { keyEvents, lookupModes, lookupResults, toChild } = require('../messages.cjs');
+const { mirrorOf } = require('../mirror.cjs');
+const { warn, warnOnce } = require('../program.cjs');
+const { Refusal } = require('./rules.cjs');
+const { within } = require('./waits.cjs');
+
+/**
+ * @typedef {{ sinceUs: number, generation: number, account: number, isUsed: boolean }} Tenure See key_messages.hpp.
+ * @typedef {{ user: string, address: string, forwardedFor: string }} Claimant Who is charged for a new key.
+ * @typedef {{ result: number, worker: string }} Location
+ * @typedef {{ close: () => void, isRequest?: boolean }} Member A socket or an open request that uses a key.
+ */
+
+const lapseSeconds = 10;
+const searchTimeoutMs = 20_000;
+const retryMsMax = 200;
+const offerTimeoutMs = 250;
+const usualKeysMax = 250_000;
+const ruleWarningIntervalMs = 60_000;
+const lossWarningsMax = 10;
+
+/** @type {(request?: import('node:http').IncomingMessage, socket?: import('../internals.cjs').Socket) => Claimant} */
+const claimantOf = (request, socket) => ({
+  user: mirrorOf(socket)?.user ?? '',
+  address: request?.socket?.remoteAddress ?? '',
+  forwardedFor: String(request?.headers['x-forwarded-for'] ?? ''),
+});
+
+class HeldKey {
+  /** @type {Set<Member>} */
+  members = new Set();
+  /** @type {Promise<unknown> | undefined} While the key is being handed over, its packets and requests wait for this promise. */
+  pause;
+  idleSeconds = 0;
+  /** True if the application itself has ended the key. */
+  isReleased = false;
+
+  /**
+   * @param {string} key
+   * @param {Tenure} tenure
+   */
+  constructor(key, tenure) {
+    this.key = key;
+    this.tenure = tenure;
+  }
+}
+
+class Keys {
+  /** @type {Map<string, HeldKey>} */
+  held = new Map();
+  /** @type {Set<string>} the keys that this worker has handed over, and whose old state may still emit events */
+  givenKeys = new Set();
+  isStopping = false;
+  /** @type {Set<HeldKey>} */
+  #unused = new Set();
+  /** @type {Set<string>} the workers whose answer to the offer of a key is overdue */
+  #slowWorkers = new Set();
+  #lossWarningCount = 0;
+  #nextRuleWarningAt = 0;
+  #affinity;
+  #workers;
+
+  /** @param {import('./affinity.cjs').Affinity} affinity */
+  constructor(affinity) {
+    this.#affinity = affinity;
+    this.#workers = affinity.workers;
+    this.#workers.handlers.set('offer', ({ key, claimant }) => this.#askChild(key, claimant, lookupModes.claim));
+  }
+
+  // -- the child --
+
+  /** Tells a new child the keys that this worker already holds. */
+  onNewChild() {
+    for (const entry of this.held.values()) {
+      entry.tenure.generation++;
+      this.#announce(entry);
+    }
+    this.setStopping(this.isStopping);
+  }
+
+  /** @param {boolean} isStopping */
+  setStopping(isStopping) {
+    this.isStopping = isStopping;
+    if (!isStopping) this.givenKeys.clear();
+    this.#workers.child?.link.begin(toChild.serveKeys).number(this.#affinity.rules.keysMax ?? usualKeysMax).flag(isStopping);
+    this.#workers.child?.link.flushNow();
+  }
+
+  /** @param {HeldKey} entry */
+  #announce({ key, tenure: { sinceUs, generation, account, isUsed } }) {
+    this.#workers.child?.link.begin(toChild.holdKey).text(key).number(sinceUs).number(generation).number(account).flag(isUsed);
+  }
+
+  /** @type {(key: string, claimant: Claimant, mode?: number) => Promise<Location | undefined>} nothing without a child */
+  #askChild(key, { user, address, forwardedFor }, mode) {
+    const { child } = this.#workers;
+    return new Promise((resolve) => {
+      if (!child) return resolve(undefined);
+      const number = child.expect(resolve);
+      child.link.begin(toChild.locateKey).number(number).text(key).flag(mode === undefined).number(mode ?? 0)
+        .text(user).text(address).text(forwardedFor);
+    });
+  }
+
+  /** @type {(event: keyof typeof keyEvents, key: string, socket?: import('../internals.cjs').Socket, holder?: string) => void} */
+  report(event, key, socket, holder = '') {
+    this.#workers.child?.link.begin(toChild.keyReport).number(keyEvents[event]).text(key).text(mirrorOf(socket)?.user ?? '')
+      .text(String(socket?.id ?? '')).text(holder);
+  }
+
+  /**
+   * Counts a refusal and returns it. Throws any other error.
+   * @type {(failure: unknown, key: unknown, socket?: import('../internals.cjs').Socket) => Refusal}
+   */
+  noteRefusal(failure, key, socket) {
+    if (!(failure instanceof Refusal)) throw failure;
+    this.report(failure.reason, typeof key === 'string' ? key : '', socket);
+    if (failure.reason === 'limit') {
+      warnOnce('the cluster has keysMax keys, so some new keys are refused. Release the keys that have ended, or raise keysMax');
+    }
+    if (failure.reason === 'rule' && performance.now() >= this.#nextRuleWarningAt) {
+      this.#nextRuleWarningAt = performance.now() + ruleWarningIntervalMs;
+      const { cause } = failure;
+      warn(`${failure.message}: ${inspect(cause instanceof Error ? cause.message : cause, { depth: 0, maxStringLength: 500 })}`);
+    }
+    return failure;
+  }
+
+  // -- this worker's keys --
+
+  /** @type {(key: string, tenure: Tenure) => HeldKey} */
+  onTaken(key, tenure) {
+    const entry = this.held.get(key) ?? new HeldKey(key, tenure);
+    entry.tenure = { ...tenure, isUsed: tenure.isUsed || entry.tenure.isUsed };
+    this.held.set(key, entry);
+    if (!entry.tenure.isUsed) this.#unused.add(entry);
+    return entry;
+  }
+
+  /**
+   * Holds a key whose state another worker has handed over.
+   * @type {(key: string, tenure: Tenure) => void}
+   */
+  adopt(key, tenure) {
+    this.#announce(this.onTaken(key, { ...tenure, generation: tenure.generation + 1, isUsed: true }));
+    this.report('restored', key);
+  }
+
+  /** @param {HeldKey} entry */
+  isHeld(entry) {
+    return this.held.get(entry.key) === entry;
+  }
+
+  /** @param {HeldKey} entry never lapses from now on */
+  use(entry) {
+    if (!this.#unused.delete(entry)) return;
+    entry.tenure.isUsed = true;
+    this.#announce(entry);
+  }
+
+  /**
+   * Holds a key that the application has just made, before any client can know it. If the child refuses the key, it is lost.
+   * @type {(key: string, claimant: Claimant) => Promise<Refusal | undefined>}
+   */
+  async make(key, claimant) {
+    const knownEntry = this.held.get(key);
+    if (knownEntry) this.use(knownEntry);
+    if (knownEntry || this.givenKeys.has(key)) return undefined;
+    const entry = this.onTaken(key, { sinceUs: 1000 * Date.now(), generation: 0, account: 0, isUsed: true });
+    const location = await this.#askChild(key, claimant, lookupModes.make);
+    const isHeld = location?.result === lookupResults.held;
+    if (!location || (isHeld && location.worker === this.#workers.ownId)) {
+      if (!this.isHeld(entry)) this.release(key);
+      else if (this.isStopping && this.#affinity.rules.save) this.#affinity.handover.run();
+      return undefined;
+    }
+    const refusal = new Refusal(location.result === lookupResults.overLimit ? 'limit' : 'unavailable');
+    if (isHeld) this.report('conflict', key, undefined, location.worker);
+    else this.noteRefusal(refusal, key);
+    this.onLost(key, isHeld ? undefined : `it is refused: ${refusal.message}`);
+    return refusal;
+  }
+
+  /**
+   * Stops serving a key, but does not tell the child.
+   * @param {string} key
+   */
+  forget(key) {
+    const entry = this.held.get(key);
+    this.held.delete(key);
+    if (entry) this.#unused.delete(entry);
+    return entry;
+  }
+
+  /** @param {string} key */
+  release(key) {
+    this.forget(key);
+    this.#workers.child?.link.begin(toChild.releaseKey).text(key);
+  }
+
+  /** @type {(key: string, cause?: string) => void} */
+  onLost(key, cause = 'another worker has held it for longer') {
+    const entry = this.held.get(key);
+    if (!entry) return;
+    this.release(key);
+    if (entry.tenure.isUsed && ++this.#lossWarningCount <= lossWarningsMax) {
+      warn(`this worker gives up the key ${JSON.stringify(key)} and closes its clients, because ${cause}`);
+    }
+    closeMembers(entry);
+    if (entry.tenure.isUsed) this.#affinity.emitLoss(key);
+  }
+
+  onSecond() {
+    this.#lossWarningCount = 0;
+    for (const entry of this.#unused) {
+      if (++entry.idleSeconds > lapseSeconds && entry.members.size === 0) this.release(entry.key);
+    }
+  }
+
+  /** @type {(key: string) => HeldKey | undefined} nothing unless this worker can serve the key at once */
+  active(key) {
+    const entry = this.held.get(key);
+    if (entry) entry.idleSeconds = 0;
+    return entry?.pause ? undefined : entry;
+  }
+
+  /** @type {(key: string) => Promise<HeldKey | undefined>} like `active`, but waits for the end of a handover */
+  async own(key) {
+    while (this.held.get(key)?.pause) await this.held.get(key)?.pause;
+    return this.active(key);
+  }
+
+  // -- the search --
+
+  /** @param {string} key is not claimed if it is free */
+  async hasHolder(key) {
+    return this.held.has(key) || (await this.#askChild(key, claimantOf()))?.result === lookupResults.held;
+  }
+
+  /**
+   * Finds a key's holder, and gives the key one if it has none. Yields this worker's entry, or another worker's id. That worker
+   * may have given the key up meanwhile, and the caller then asks for the next holder. Throws a `Refusal` in the end.
+   * @param {string} key
+   * @param {Claimant} claimant
+   * @param {boolean} maySpread is false if a new key should stay with this worker
+   * @returns {AsyncGenerator<HeldKey | string, never>}
+   */
+  async * holders(key, claimant, maySpread) {
+    const deadline = performance.now() + searchTimeoutMs;
+    for (let retryMs = 1; performance.now() < deadline; retryMs = Math.min(2 * retryMs, retryMsMax)) {
+      const worker = this.held.has(key) ? this.#workers.ownId : await this.#locate(key, claimant, maySpread);
+      const holder = worker === this.#workers.ownId ? await this.own(key) : worker;
+      if (holder) yield holder;
+      await delay(retryMs);
+    }
+    throw new Refusal('unavailable');
+  }
+
+  /** @type {(key: string, claimant: Claimant, maySpread: boolean) => Promise<string | undefined>} */
+  async #locate(key, claimant, maySpread) {
+    if (!this.#workers.child) throw new Refusal('unavailable');
+    const location = await this.#askChild(key, claimant, maySpread ? lookupModes.spread : lookupModes.claim);
+    if (!location || location.result === lookupResults.held) return location?.worker;
+    if (location.result === lookupResults.overLimit) throw new Refusal('limit');
+    if (location.result === lookupResults.unavailable) throw new Refusal('unavailable');
+    return await this.#offer(location.worker, key, claimant) ?? (maySpread ? this.#locate(key, claimant, false) : undefined);
+  }
+
+  /**
+   * Asks another worker to claim a key. Only a running event loop claims, so a blocked worker gets no new keys.
+   * @type {(worker: string, key: string, claimant: Claimant) => Promise<string | undefined>}
+   */
+  async #offer(worker, key, claimant) {
+    if (this.#slowWorkers.has(worker)) return undefined;
+    const answer = this.#workers.ask(worker, { kind: 'offer', key, claimant });
+    const location = await within(answer, offerTimeoutMs);
+    if (!location) {
+      this.#slowWorkers.add(worker);
+      answer.then(() => this.#slowWorkers.delete(worker));
+    }
+    return location?.result === lookupResults.held ? location.worker : undefined;
+  }
+}
+
+/**
+ * Runs code that calls the application. An exception becomes an uncaught exception, as it would without affinity, and does not
+ * interrupt the caller.
+ * @param {() => unknown} action
+ */
+function callApplication(action) {
+  try {
+    action();
+  } catch (error) {
+    process.nextTick(() => {
+      throw error;
+    });
+  }
+}
+
+/** @param {HeldKey} entry */
+function closeMembers({ members }) {
+  for (const member of [...members]) callApplication(() => member.close());
+}
+
+module.exports = { HeldKey, Keys, callApplication, claimantOf, closeMembers };

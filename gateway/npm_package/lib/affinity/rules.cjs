@@ -1,0 +1,133 @@
+// Reads and checks the rules of affinity, and turns their results into keys. index.d.cts describes the rules.
+'use strict';
+const { createRequire } = require('node:module');
+const path = require('node:path');
+const { warnOnce } = require('../program.cjs');
+const { within } = require('./waits.cjs');
+
+/** @typedef {import('../../index.d.cts').AffinityRules} Rules */
+
+const keyLengthMax = 256;
+const ruleTimeoutMs = 5000;
+const repeatsMax = 8;
+
+/** @type {(min: number) => (value: any) => boolean} */
+const isIntegerFrom = (min) => (value) => Number.isInteger(value) && value >= min && value < 2 ** 31;
+/** @type {[(value: any) => boolean, string]} */
+const functionCheck = [(value) => typeof value === 'function', 'a function'];
+/** @type {Record<string, [(value: any) => boolean, string]>} */
+const memberChecks = {
+  request: functionCheck,
+  connect: functionCheck,
+  event: functionCheck,
+  sent: functionCheck,
+  response: functionCheck,
+  save: functionCheck,
+  restore: functionCheck,
+  repeat: [(names) => Array.isArray(names) && names.length <= repeatsMax && names.every((name) => typeof name === 'string'),
+    `a list of up to ${repeatsMax} event names`],
+  drainMs: [isIntegerFrom(0), 'a whole number of milliseconds'],
+  keysMax: [isIntegerFrom(1), 'a positive whole number'],
+};
+
+const refusalTexts = {
+  rule: 'a rule of affinity has failed',
+  limit: 'too many keys',
+  unavailable: 'the key is unavailable',
+};
+
+/** Why a request, a connect or an event does not reach a holder. Its message is fit for the client. */
+class Refusal extends Error {
+  /**
+   * @param {keyof typeof refusalTexts} reason
+   * @param {unknown} [cause]
+   */
+  constructor(reason, cause) {
+    super(refusalTexts[reason], { cause });
+    this.reason = reason;
+  }
+}
+
+/** @type {(text: string, origin: string) => unknown} */
+function rulesOfText(text, origin) {
+  const name = /^query:\s*([^\s,&=]+)$/.exec(text)?.[1];
+  if (name) return { request: (/** @type {URL} */ url) => url.searchParams.get(name) };
+  const { resolve } = createRequire(path.resolve('any.js'));
+  let file;
+  try {
+    file = resolve(path.resolve(text));
+  } catch {
+    throw new Error(`socket.io-gossamer: ${origin} = '${text}': must be query:NAME or a module's path, `
+      + `but ${path.resolve(text)} does not exist`);
+  }
+  try {
+    const exported = createRequire(file)(file);
+    return exported?.default ?? exported;
+  } catch (cause) {
+    const { code, message } = /** @type {NodeJS.ErrnoException} */ (cause);
+    const problem = code === 'ERR_REQUIRE_ESM' ? 'this Node needs a CommonJS module, whose name ends in .cjs' : message;
+    throw new Error(`socket.io-gossamer: ${origin}: cannot load ${file}: ${problem}`, { cause });
+  }
+}
+
+/**
+ * Throws if the rules are malformed.
+ * @param {unknown} source the rules, their short form, or the path of their module
+ * @param {string} origin names the source in errors
+ * @returns {Rules}
+ */
+function readRules(source, origin) {
+  /** @type {any} */
+  const members = typeof source === 'string' ? rulesOfText(source.trim(), origin) : source;
+  const errorOf = (/** @type {string} */ problem) => new TypeError(`socket.io-gossamer: ${origin}: ${problem}`);
+  if (typeof members !== 'object' || members === null) throw errorOf('the rules must be an object');
+  const names = Object.keys(memberChecks);
+  const unknownName = Object.keys(members).find((name) => !names.includes(name) && name !== '__esModule');
+  if (unknownName) throw errorOf(`${unknownName} is unknown; the members are ${names.join(', ')}`);
+  const entries = names.map((name) => [name, members[name]]).filter(([, value]) => value !== undefined);
+  if (entries.length === 0 && typeof source === 'string') throw errorOf(`${source} exports no rule`);
+  for (const [name, value] of entries) {
+    const [isValid, expectation] = memberChecks[name];
+    if (!isValid(value)) throw errorOf(`${name} must be ${expectation}`);
+  }
+  if (!members.save !== !members.restore) throw errorOf('save and restore need each other');
+  return Object.fromEntries(entries);
+}
+
+/**
+ * @param {unknown} value
+ * @returns {string} an empty string if the value is no key
+ */
+function asKey(value) {
+  if (typeof value === 'number') return Number.isFinite(value) ? String(value) : '';
+  // Half of a surrogate pair would not come back unchanged from the gossamer process.
+  return typeof value === 'string' && value.length <= keyLengthMax && !/\p{Surrogate}/u.test(value) ? value : '';
+}
+
+/** @param {PromiseLike<unknown>} result */
+async function awaitKey(result) {
+  const key = await within(Promise.resolve(result).then(asKey), ruleTimeoutMs).catch((cause) => {
+    throw new Refusal('rule', cause);
+  });
+  if (key === undefined) throw new Refusal('rule', new Error(`it has given no result within ${ruleTimeoutMs} ms`));
+  return key;
+}
+
+/**
+ * Runs a rule. Clients choose its input, so an exception only means that there is no key.
+ * @param {Function | undefined} rule
+ * @param {unknown[]} args
+ * @param {unknown} [socket]
+ * @returns {string | Promise<string>} a key or an empty string. The promise rejects with a `Refusal`.
+ */
+function keyOf(rule, args, socket) {
+  try {
+    const result = rule?.apply(socket, args);
+    return typeof result?.then === 'function' ? awaitKey(result) : asKey(result);
+  } catch (failure) {
+    if (failure instanceof ReferenceError) warnOnce(`a rule of affinity finds no key, because ${failure.message}`);
+    return '';
+  }
+}
+
+module.exports = { Refusal, asKey, keyOf, readRules };

@@ -1,0 +1,168 @@
+// Stands between a session's decoder and Socket.IO, and gives each packet to the route of its namespace (socket_route.cjs).
+//
+// The front is the worker whose child has the client's own session. At other workers, the session is a guest (guests.cjs), and
+// has one namespace.
+//
+// Limits: a client is closed if more than `sessionBytesMax` of its packets wait, or more than `smallBytesMax` while
+// `totalBytesMax` wait in this process.
+'use strict';
+const { setImmediate } = require('node:timers');
+const { stopConnectTimeout } = require('../internals.cjs');
+const { asFrame, asList, routeActions, toChild } = require('../messages.cjs');
+const { callApplication } = require('./keys.cjs');
+const { SocketRoute, packetTypes } = require('./socket_route.cjs');
+const { waitUntil } = require('./waits.cjs');
+
+/**
+ * @typedef {import('../messages.cjs').Frame} Frame
+ * @typedef {import('./socket_route.cjs').Packet} Packet
+ */
+
+const sessionBytesMax = 8 << 20;
+const smallBytesMax = 64 << 10;
+const totalBytesMax = 256 << 20;
+const returnWaitMs = 10_000;
+const returnCheckMs = 250;
+let totalBytes = 0;
+
+class SessionRouter {
+  /** @type {Map<string, SocketRoute>} by namespace */
+  routes = new Map();
+  /** @type {import('../internals.cjs').Client} */
+  client;
+  /** True while Socket.IO gets a packet that has passed its route. */
+  isDelivering = false;
+  /** @type {Frame[]} the frames of the packet that is being decoded */
+  #frames = [];
+  /** @type {(() => void)[]} */
+  #decodeListeners = [];
+  /** @type {(() => void) | undefined} */
+  #deferredClose;
+  #waitingBytes = 0;
+  #remoteFront;
+
+  /**
+   * @param {import('./affinity.cjs').Affinity} affinity
+   * @param {import('./entrance.cjs').Entrance} entrance
+   * @param {import('../connection.cjs').Connection} conn Socket.IO must not listen to it yet.
+   * @param {import('./guests.cjs').Front} [front] is given for a guest
+   */
+  constructor(affinity, entrance, conn, front) {
+    this.affinity = affinity;
+    this.entrance = entrance;
+    this.conn = conn;
+    this.#remoteFront = front;
+    conn.on('data', (frame) => this.#frames.push(frame ?? ''));
+    conn.on('close', () => {
+      this.#takeFrames();
+      for (const route of this.routes.values()) route.onSessionClose();
+    });
+  }
+
+  get isGuest() {
+    return this.#remoteFront !== undefined;
+  }
+
+  get isOpen() {
+    return this.conn.readyState === 'open';
+  }
+
+  /** @returns {import('./guests.cjs').Front} */
+  get front() {
+    return this.#remoteFront ?? { worker: this.affinity.workers.ownId, session: this.conn.number, id: this.conn.id };
+  }
+
+  /** @param {string} namespace */
+  routeOf(namespace) {
+    let route = this.routes.get(namespace);
+    if (!route) this.routes.set(namespace, (route = new SocketRoute(this, namespace)));
+    return route;
+  }
+
+  #takeFrames() {
+    const frames = this.#frames;
+    this.#frames = [];
+    while (this.#decodeListeners.length > 0) this.#decodeListeners.pop()?.();
+    return frames;
+  }
+
+  /** @param {Packet} packet */
+  onDecoded(packet) {
+    const namespace = String(packet.nsp);
+    this.routeOf(this.conn.protocol === 3 ? namespace.split('?')[0] : namespace).add({ packet, frames: this.#takeFrames() });
+  }
+
+  /** Socket.IO connects a client of version 2 to the main namespace without a packet. */
+  onImplicitConnect() {
+    if (this.isGuest) return;
+    const packet = { type: packetTypes.connect, nsp: '/' };
+    this.routeOf('/').add({ packet, frames: asList(this.affinity.io.encoder.encode(packet)).map(asFrame) });
+  }
+
+  /** The front closes a client without any socket after Socket.IO's `connectTimeout`, so it must learn of a guest's socket. */
+  noteAdmission() {
+    const front = this.#remoteFront;
+    if (front) this.affinity.workers.tell(front.worker, { kind: 'admitted', session: front.session });
+    else stopConnectTimeout(this.client);
+  }
+
+  /** @param {number} sizeBytes how much the waiting packets have grown or shrunk. A single packet may exceed the limits. */
+  countWaiting(sizeBytes) {
+    const isOverLimit = this.#waitingBytes > (totalBytes > totalBytesMax ? smallBytesMax : sessionBytesMax);
+    this.#waitingBytes += sizeBytes;
+    totalBytes += sizeBytes;
+    if (sizeBytes > 0 && isOverLimit) this.close();
+  }
+
+  /**
+   * Makes the front's child keep the further packets of a namespace. Resolves when all earlier packets have reached their route.
+   * @param {string} namespace
+   */
+  async pause(namespace) {
+    const { child, number } = this.conn;
+    await child.ask(toChild.routeSocket, (fields) => fields.number(number).text(namespace).number(routeActions.pause));
+    if (this.#frames.length === 0 || this.#deferredClose) return;
+    await new Promise((resolve) => this.#decodeListeners.push(() => resolve(undefined)));
+  }
+
+  /** @type {(namespace: string, action: number) => void} ends a guest's pause */
+  resume(namespace, action) {
+    this.conn.child.link.begin(toChild.routeSocket).number(0).number(this.conn.number).text(namespace).number(action);
+  }
+
+  /** @type {(namespace: string, frames: Frame[]) => void} gives the child a packet whose namespace it could not read */
+  passOn(namespace, frames) {
+    const fields = this.conn.child.link.begin(toChild.routeInput).number(this.conn.number).text(namespace).number(frames.length);
+    for (const frame of frames) fields.flag(typeof frame !== 'string').text(asFrame(frame));
+  }
+
+  /**
+   * The packets that a client has sent before it left are still handled.
+   * @param {() => void} close runs when no packet waits
+   */
+  closeWhenIdle(close) {
+    this.#takeFrames();
+    this.#deferredClose = close;
+    const routes = [...this.routes.values()];
+    if (routes.some((route) => route.isBusy)) return;
+    const { keys, rules, workers } = this.affinity;
+    const isLastClient = () => routes.some(({ lastEntry }) => lastEntry && keys.isHeld(lastEntry)
+      && ![...lastEntry.members].some((member) => member instanceof SocketRoute && member.socket && member.router !== this));
+    // A stopping worker closes the connections that it carries for this worker, and many `disconnect` handlers delete an empty
+    // game. So a key's last socket stays until a client has returned. A session that recovers must be saved before that.
+    if (!rules.save || !workers.isRolling || this.conn.child.hasRecovery || !isLastClient()) return close();
+    waitUntil(() => !isLastClient(), returnWaitMs, returnCheckMs).then(() => callApplication(close));
+  }
+
+  onRouteIdle() {
+    const close = this.#deferredClose;
+    if (close) setImmediate(() => this.closeWhenIdle(close));
+  }
+
+  /** Closes the client's connection in a way that makes it reconnect. */
+  close() {
+    callApplication(() => this.conn.end(this.affinity.keys.isStopping ? 'server shutting down' : 'transport close'));
+  }
+}
+
+module.exports = { SessionRouter };

@@ -1,0 +1,147 @@
+// Byte streams between two workers, each of which carries one forwarded request. They travel as notes; see workers.cjs.
+//
+// Limits: at most `windowBytes` of each direction are on their way, so a slow reader slows only its own writer.
+'use strict';
+const { RemoteSocket } = require('./request_copy.cjs');
+
+const windowBytes = 256 << 10;
+const creditStepBytes = 64 << 10;
+
+/** One end of a stream. It emits the other end's signals, apart from those that carry the bytes, as events. */
+class Tunnel extends RemoteSocket {
+  /** @type {((signal: string, value?: unknown) => void) | undefined} is missing once the other end has gone */
+  #send;
+  #onDetach;
+  #creditBytes = windowBytes;
+  #unreportedBytes = 0;
+  #hasInputEnded = false;
+  /** @type {(() => void) | undefined} goes on with a write that waits for credit */
+  #resumeWrite;
+
+  /**
+   * @param {(signal: string, value?: unknown) => void} send
+   * @param {() => void} onDetach
+   * @param {Record<string, any>} [connection]
+   */
+  constructor(send, onDetach, connection) {
+    super(connection);
+    this.#send = send;
+    this.#onDetach = onDetach;
+  }
+
+  /** @type {(signal: string, value?: unknown) => void} */
+  signal(signal, value) {
+    this.#send?.(signal, value);
+  }
+
+  /** Ends the exchange with the other end without telling it. Later writes are dropped. */
+  detach() {
+    this.#send = undefined;
+    this.#onDetach();
+    this.#addCredit(Infinity);
+  }
+
+  /** @type {(signal: string, value?: any) => void} */
+  onSignal(signal, value) {
+    this.idleTimer?.refresh();
+    if (signal === 'data') {
+      this.bytesRead += value.length;
+      this.#unreportedBytes += value.length;
+      if (this.push(value)) this._read();
+    } else if (signal === 'credit') {
+      this.#addCredit(value);
+    } else if (signal === 'end') {
+      this.#hasInputEnded = true;
+      this.push(null);
+    } else if (signal === 'close') {
+      this.detach();
+      // After an orderly end, the reader still gets all bytes.
+      if (this.#hasInputEnded && this.readableLength > 0) this.once('end', () => this.destroy());
+      else this.destroy();
+    } else {
+      this.emit(signal, value);
+    }
+  }
+
+  /** @param {number} sizeBytes */
+  #addCredit(sizeBytes) {
+    const resumeWrite = this.#resumeWrite;
+    this.#creditBytes += sizeBytes;
+    this.#resumeWrite = undefined;
+    resumeWrite?.();
+  }
+
+  _read() {
+    if (this.#unreportedBytes < creditStepBytes) return;
+    this.signal('credit', this.#unreportedBytes);
+    this.#unreportedBytes = 0;
+  }
+
+  /** @type {(chunk: Buffer, encoding: string, done: () => void) => void} */
+  _write(chunk, encoding, done) {
+    const part = chunk.subarray(0, this.#creditBytes);
+    this.idleTimer?.refresh();
+    this.#creditBytes -= part.length;
+    this.bytesWritten += part.length;
+    if (part.length > 0) this.signal('data', part);
+    if (part.length === chunk.length) done();
+    else this.#resumeWrite = () => this._write(chunk.subarray(part.length), encoding, done);
+  }
+
+  /** @type {(writes: { chunk: Buffer }[], done: () => void) => void} */
+  _writev(writes, done) {
+    this._write(Buffer.concat(writes.map(({ chunk }) => chunk)), 'buffer', done);
+  }
+
+  /** @param {() => void} done */
+  _final(done) {
+    this.signal('end');
+    done();
+  }
+
+  /** @type {(failure: Error | null, done: (failure: Error | null) => void) => void} */
+  _destroy(failure, done) {
+    this.signal('close');
+    this.detach();
+    done(failure);
+  }
+}
+
+class Tunnels {
+  /** @type {Map<string, Tunnel>} by worker and number. The number is positive at the end that has opened the tunnel. */
+  #ends = new Map();
+  #lastNumber = 0;
+  #workers;
+
+  /**
+   * @param {import('./workers.cjs').Workers} workers
+   * @param {(tunnel: Tunnel, copy: import('./request_copy.cjs').RequestCopy, front: string) => void} serve
+   */
+  constructor(workers, serve) {
+    this.#workers = workers;
+    workers.handlers.set('open', ({ number, copy }, sender) => serve(this.#add(sender, -number, copy.connection), copy, sender));
+    workers.handlers.set('signal', ({ number, signal, value }, sender) =>
+      this.#ends.get(`${sender} ${-number}`)?.onSignal(signal, value));
+    workers.on('lost', (worker = '') => {
+      for (const [name, tunnel] of this.#ends) if (name.startsWith(worker)) tunnel.onSignal('close');
+    });
+  }
+
+  /** @type {(worker: string, copy: import('./request_copy.cjs').RequestCopy) => Tunnel} */
+  open(worker, copy) {
+    const number = ++this.#lastNumber;
+    this.#workers.tell(worker, { kind: 'open', number, copy });
+    return this.#add(worker, number);
+  }
+
+  /** @type {(worker: string, number: number, connection?: Record<string, any>) => Tunnel} */
+  #add(worker, number, connection) {
+    const name = `${worker} ${number}`;
+    const tunnel = new Tunnel((signal, value) => this.#workers.tell(worker, { kind: 'signal', number, signal, value }),
+      () => this.#ends.delete(name), connection);
+    this.#ends.set(name, tunnel);
+    return tunnel;
+  }
+}
+
+module.exports = { Tunnel, Tunnels };

@@ -1,0 +1,96 @@
+// Knows the other workers that have rules of affinity, and exchanges notes with single workers. A note is an object with a
+// `kind`. Notes travel through the children (the gossamer processes) in order, so no client can forge one.
+'use strict';
+const { EventEmitter } = require('node:events');
+const { performance } = require('node:perf_hooks');
+const v8 = require('node:v8');
+const { toChild } = require('../messages.cjs');
+const { warn } = require('../program.cjs');
+const { within } = require('./waits.cjs');
+
+/** @typedef {{ id: string, socketName: string, isStopping: boolean }} Peer */
+
+const answerTimeoutMs = 30_000;
+const afterStopMs = 1000;
+const countTimeoutMs = 5000;
+const warningIntervalSeconds = 60;
+
+/** Emits `lost` with a worker's id when notes to or from that worker may be lost, and without an id for all workers. */
+class Workers extends EventEmitter {
+  /** @type {import('../child.cjs').Child | undefined} */
+  child;
+  ownId = '';
+  /** @type {Peer[]} */
+  peers = [];
+  /** @type {Map<string, (note: any, sender: string) => unknown>} by kind; the result answers `ask` */
+  handlers = new Map();
+  /** @type {Map<number, { worker: string, resolve: (answer?: any) => void }>} */
+  #questions = new Map();
+  #lastNumber = 0;
+  #secondsToCheck = Infinity;
+  #rollEndsAt = 0;
+
+  /** The workers that take new keys. */
+  get stayingIds() {
+    return this.peers.filter(({ isStopping }) => !isStopping).map(({ id }) => id);
+  }
+
+  /** True while another worker stops, and shortly after it has gone. */
+  get isRolling() {
+    return performance.now() < this.#rollEndsAt;
+  }
+
+  /** @type {(worker: string, note: object) => void} */
+  tell(worker, note) {
+    const payload = v8.serialize(note);
+    this.child?.link.begin(toChild.tellWorker).text(worker).text(payload);
+  }
+
+  /** @type {(worker: string, note: object, timeoutMs?: number) => Promise<any>} resolves to nothing if no answer comes */
+  async ask(worker, note, timeoutMs = answerTimeoutMs) {
+    if (!this.child) return undefined;
+    const question = ++this.#lastNumber;
+    this.tell(worker, { ...note, question });
+    const answer = await within(new Promise((resolve) => this.#questions.set(question, { worker, resolve })), timeoutMs);
+    this.#questions.delete(question);
+    return answer;
+  }
+
+  /** @type {(sender: string, payload: Buffer) => Promise<void>} */
+  async onNote(sender, payload) {
+    const note = v8.deserialize(payload);
+    if (note.kind === 'answer') return this.#questions.get(note.question)?.resolve(note.answer);
+    const answer = this.handlers.get(note.kind)?.(note, sender);
+    if (note.question) this.tell(sender, { kind: 'answer', question: note.question, answer: await answer });
+  }
+
+  /** @param {string} [lostWorker] is missing if this worker's child has ended */
+  onLost(lostWorker) {
+    for (const { worker, resolve } of this.#questions.values()) if (!lostWorker || worker === lostWorker) resolve();
+    this.emit('lost', lostWorker);
+  }
+
+  /** @type {(ownId: string, peers: Peer[], otherCount: number) => void} */
+  onList(ownId, peers, otherCount) {
+    this.ownId = ownId;
+    this.peers = peers;
+    const hasStoppingPeer = peers.some(({ isStopping }) => isStopping);
+    this.#rollEndsAt = hasStoppingPeer ? Infinity : Math.min(this.#rollEndsAt, performance.now() + afterStopMs);
+    this.#secondsToCheck = otherCount > 0 ? 2 : Infinity;
+  }
+
+  /** Warns of workers without rules. Jobs and other servers are members too, but do not answer the request for receipts. */
+  onSecond() {
+    if (--this.#secondsToCheck > 0) return;
+    this.#secondsToCheck = warningIntervalSeconds;
+    const { peers } = this;
+    this.child?.requestReceipts(countTimeoutMs, (outcome) => {
+      const count = (outcome?.items.length ?? 0) - peers.length;
+      if (count <= 0 || peers !== this.peers) return;
+      warn(`${count} of the other workers ${count === 1 ? 'has' : 'have'} no rules of affinity, so a key can be served in `
+        + 'several places. Give all workers the same rules');
+    });
+  }
+}
+
+module.exports = { Workers };
