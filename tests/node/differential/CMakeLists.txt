@@ -10,3 +10,16 @@ gossamer_suite(node_differential_defects_control COMMAND ${node_test} defects.te
 
 gossamer_long(node_differential PART clients COMMAND ${node_test} gossamer.test.mjs ENVIRONMENT ${program} SEED_COUNT=150 ${options})
 gossamer_long(node_differential_control PART clients COMMAND ${node_test} plain.test.mjs ENVIRONMENT SEED_COUNT=50 ${options})
+
+# Applications with state in their variables: three workers with rules of affinity against one plain process.
+gossamer_suite(node_differential_stateful COMMAND ${node_test} stateful.test.mjs
+  ENVIRONMENT ${program} SEED_COUNT=4 ${options} TIER extended COST 12)
+gossamer_suite(node_differential_missing_rules COMMAND ${node_test} missing_rules.test.mjs
+  ENVIRONMENT ${program} ${options} TIER extended COST 4)
+
+gossamer_long(node_differential_stateful PART affinity COMMAND ${node_test} stateful.test.mjs
+  ENVIRONMENT ${program} SEED_COUNT=150 ${options})
+gossamer_long(node_differential_missing_rules PART affinity COMMAND ${node_test} missing_rules.test.mjs
+  ENVIRONMENT ${program} EACH_RULE=1 ${options})
+gossamer_long(node_differential_stateful_control PART affinity COMMAND ${node_test} stateful_plain.test.mjs
+  ENVIRONMENT SEED_COUNT=50 ${options})

@@ -1,7 +1,7 @@
 // Runs a scenario on a subject and on the reference, and finds the first difference.
 import assert from 'node:assert/strict';
 import { Deployment } from './deployment.mjs';
-import { play } from './run.mjs';
+import { stateless } from './families.mjs';
 
 const contextLines = 4;
 
@@ -12,7 +12,7 @@ function differenceIn(actual, expected) {
   if (actual.failure) return { track: 'failure', text: actual.failure };
   const tracks = [...new Set([...Object.keys(actual.tracks), ...Object.keys(expected.tracks)])].sort();
   // What the handlers see comes first, because it is usually the cause of what the clients get.
-  const isOfServer = (track) => /^(exceptions|worker)/.test(track);
+  const isOfServer = (track) => /^(exceptions|worker|game)/.test(track);
   for (const track of [...tracks.filter(isOfServer), ...tracks.filter((name) => !isOfServer(name))]) {
     const sides = [entriesOf(expected.tracks, track), entriesOf(actual.tracks, track)];
     const longer = sides[0].length > sides[1].length ? sides[0] : sides[1];
@@ -35,13 +35,15 @@ export class Comparison {
   entryCount = 0;
 
   /** `variant` is that of a Deployment. The reference is always plain socket.io. */
-  constructor(variant, workerCount) {
+  constructor(variant, workerCount, family = stateless) {
+    this.family = family;
     this.subject = new Deployment(variant, workerCount);
-    this.reference = new Deployment('plain', workerCount);
+    this.reference = new Deployment('plain', family.referenceWorkerCount ?? workerCount);
   }
 
   /** The first difference, or nothing. It throws if the scenario does not work on the reference, which is a fault of the test. */
   async differenceOf(scenario) {
+    const { play } = this.family;
     const { phases, orders } = await play(this.subject, scenario);
     const reference = await play(this.reference, scenario, orders);
     for (const [index, expected] of reference.phases.entries()) {

@@ -91,11 +91,11 @@ export class Deployment {
   }
 
   /** Starts an application, and returns its Socket.IO path. That keeps it apart from what is left of the earlier ones. */
-  async start(source) {
+  async start(source, ruleNames) {
     if (this.#applicationCount >= applicationsMax) await this.end();
     if (!this.#host) await this.#launch();
     const socketIoPath = `/application-${++this.#applicationCount}`;
-    await this.callAll('start', { source, path: socketIoPath });
+    await this.callAll('start', { source, path: socketIoPath, ruleNames });
     const isFormed = async () => (await this.callAll('countWorkers')).every((count) => count === this.workerCount);
     if (this.workerCount > 1) await poll(isFormed, 'the workers are one server', { patience_ms, pause_ms: 2, pause_max_ms: 20 });
     return socketIoPath;

@@ -13,6 +13,7 @@ const { Scope } = require('./scope.cjs');
 
 const { port, controlPath, workerCount, redisPath, isGossamer } = JSON.parse(process.env.HOST_SETTINGS);
 const worker = Number(process.env.HOST_WORKER ?? 0);
+const attach = (...args) => require('../../../../gateway/npm_package/index.cjs').attach(...args);
 
 /** One run of one application. Its public methods are the commands of the control connection. */
 class Instance {
@@ -20,19 +21,26 @@ class Instance {
   #io;
   #barrier;
   #subscriber;
-  #server = http.createServer((_, response) => response.end(String(worker)));
+  #server = http.createServer((request, response) => (
+    request.url.startsWith('/games') ? this.#scope.route(request, response) : response.end(String(worker))));
   /** What is known about each connection, by the key in its query. */
   #connections = new Map();
   /** Each batch has the messages of one connection that were dispatched without a tick between them. */
   #batches = [];
   #hasStopped = false;
 
-  async start({ source, path }, redis) {
+  /** A stateful application has `ruleNames`, which selects among its rules. It must attach them before the server listens. */
+  async start({ source, path, ruleNames }, redis) {
     this.#server.keepAliveTimeout = 0;
-    await once(this.#server.listen(port, '127.0.0.1'), 'listening');
+    const listen = () => once(this.#server.listen(port, '127.0.0.1'), 'listening');
+    if (!ruleNames) await listen();
     this.#subscriber = redis?.[1];
     this.#scope = new Scope(worker, Boolean(redis), (options) => this.#serve(options, path, redis));
     this.#scope.run(source);
+    if (!ruleNames) return;
+    const rules = Object.entries(this.#scope.names.rules).filter(([name]) => ruleNames.includes(name));
+    if (isGossamer && rules.length > 0) attach(this.#io, { affinity: Object.fromEntries(rules) });
+    await listen();
   }
 
   #serve(options, path, redis) {
@@ -87,13 +95,20 @@ class Instance {
   async fence(number) {
     if (workerCount > 1) {
       await this.#subscriber?.ping();
-      if (isGossamer) await require('../../../../gateway/npm_package/index.cjs').attach(this.#io).synced();
+      if (isGossamer) await attach(this.#io).synced();
       await this.countWorkers();
     }
     this.#barrier.emit('fence', worker, number);
   }
 
   mark(namespaces) { for (const name of namespaces) this.#io.of(name).emit('mark', worker); }
+
+  census() {
+    return { taskCount: this.#scope.taskCount, ids: [...this.#io._nsps.values()].flatMap((nsp) => [...nsp.sockets.keys()]) };
+  }
+
+  /** A moved socket's packets take another way than those of `/barrier`, so this fence goes through the socket's namespace. */
+  fenceIn({ namespaces, number }) { for (const name of namespaces) this.#io.of(name).emit('fence', worker, number); }
 
   takeBatches() { return this.#batches.splice(0); }
 

@@ -4,9 +4,9 @@ import { Application } from './application.mjs';
 import { Choices } from './choices.mjs';
 import { textOf } from './source.mjs';
 
-const transports = ['polling', 'websocket', 'upgrade'];
-const values = [0, 1, 'secret', { card: 'secret' }, [null, 'größe 😀'], 'x'.repeat(130)];
-const binaries = [Buffer.from([1, 2, 3]), { parts: [Buffer.from([0]), Buffer.from([255, 254])] }];
+export const transports = ['polling', 'websocket', 'upgrade'];
+export const values = [0, 1, 'secret', { card: 'secret' }, [null, 'größe 😀'], 'x'.repeat(130)];
+export const binaries = [Buffer.from([1, 2, 3]), { parts: [Buffer.from([0]), Buffer.from([255, 254])] }];
 const stepCount = 24;
 
 export const oneLine = (value) => inspect(value, { depth: null, breakLength: Infinity, compact: true, maxStringLength: 40 });
@@ -74,6 +74,6 @@ export function generate(seed, workerCount) {
 
 export const describe = ({ nodes, clients, watcher, steps }) => [
   'The application:', textOf(nodes), '',
-  'The clients:', ...[...clients, watcher].map(oneLine), '',
+  'The clients:', ...clients.concat(watcher ?? []).map(oneLine), '',
   'The steps:', ...steps.map((step, index) => `${index + 1}. ${oneLine(step)}`),
 ].join('\n');

@@ -2,6 +2,7 @@
 'use strict';
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { inspect } = require('node:util');
+const { gzipSync } = require('node:zlib');
 
 // An enabled storage is never freed, so all applications of a process share one.
 const storage = new AsyncLocalStorage();
@@ -18,6 +19,8 @@ class Scope {
   /** It grows whenever the application does something. */
   activityCount = 0;
   taskCount = 0;
+  /** A stateful application's listener for HTTP requests. */
+  route;
 
   constructor(worker, usesRedis, serve) {
     this.worker = worker;
@@ -28,7 +31,10 @@ class Scope {
     };
     const seeAnswer = (...values) => this.record(`answers at worker ${worker}`, values);
     this.names = {
-      storage, never, workerRoom, serve, origin, seeAnswer,
+      storage, never, workerRoom, serve, origin, seeAnswer, gzipSync,
+      rules: {},
+      route: (listener) => { this.route = listener; },
+      seeIn: (track, ...values) => this.record(track, values),
       see: (...values) => this.record(workerRoom, values),
       task: (listener) => (...args) => this.#track(listener, args),
       sorted: (list) => sortedBy(list, oneLine),

@@ -5,7 +5,8 @@ import { after, describe as suite, it } from 'node:test';
 import { program } from '../../../cluster/lib/launcher.mjs';
 import { release } from '../../variant.cjs';
 import { Comparison } from './compare.mjs';
-import { describe, generate } from './scenario.mjs';
+import { stateless } from './families.mjs';
+import { describe } from './scenario.mjs';
 import { shrink } from './shrink.mjs';
 
 function numberIn(variable, fallback, least) {
@@ -18,8 +19,8 @@ const firstSeed = numberIn('FIRST_SEED', 1, 1) + numberIn('SEED_OFFSET', 0, 0);
 const seedCount = numberIn('SEED_COUNT', 10, 1);
 const shrinkSeconds = numberIn('SHRINK_SECONDS', 10, 0);
 const layouts = { 1: 'one process', 3: 'three workers' };
-const workerCounts = process.env.WORKERS ? [numberIn('WORKERS', 1, 1)] : [1, 3];
-assert.ok(workerCounts.every((count) => layouts[count]), 'WORKERS must be 1 or 3');
+const chosenCount = process.env.WORKERS && numberIn('WORKERS', 1, 1);
+assert.ok(!chosenCount || layouts[chosenCount], 'WORKERS must be 1 or 3');
 
 const commandOf = (variant, seed, workerCount) => [
   ...variant === 'gossamer' && program ? [`GOSSAMER_PROGRAM=${path.resolve(program)}`] : [],
@@ -29,15 +30,15 @@ const commandOf = (variant, seed, workerCount) => [
 
 const reportOf = ({ title, stepIndex, text }) => `In step ${stepIndex + 1}, where ${title}:\n${text}`;
 
-export function expectNoDifference(variant) {
-  for (const workerCount of workerCounts) {
+export function expectNoDifference(variant, family = stateless, workerCounts = [1, 3]) {
+  for (const workerCount of chosenCount ? [chosenCount] : workerCounts) {
     suite(layouts[workerCount], () => {
-      const comparison = new Comparison(variant, workerCount);
+      const comparison = new Comparison(variant, workerCount, family);
       let hasShrunk = shrinkSeconds === 0;
       after(() => comparison.end());
 
       async function check(seed) {
-        const scenario = generate(seed, workerCount);
+        const scenario = family.generate(seed, workerCount);
         const heading = `Seed ${seed} with ${layouts[workerCount]}. To repeat it:\n${commandOf(variant, seed, workerCount)}\n`;
         const { entryCount } = comparison;
         const difference = await comparison.differenceOf(scenario).catch((error) => {
