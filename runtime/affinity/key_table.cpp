@@ -271,7 +271,8 @@ void key_table::settle(const std::string& key, time_point now) {
   yield_to_rival(key);
   if (const auto entry = pending_.find(key); entry != pending_.end()) {
     pending_key& pending = entry->second;
-    if (has_joined_ && !records_.contains(key)) begin_claim(key, pending, now);
+    const bool may_claim = has_joined_ && now >= pending.claimed_at + pending.retry_time;
+    if (may_claim && !records_.contains(key)) begin_claim(key, pending, now);
     if (const record* const own = find(key, self_); own != nullptr && !own->is_held) {
       if (pending.lookups.empty() || !has_joined_ || !has_quorum_ ||
           phase_ == node_phase::stopping) {
@@ -345,6 +346,7 @@ void key_table::begin_claim(const std::string& key, pending_key& pending, time_p
     } else {
       const tenure terms = new_tenure(lookup.account);
       pending.claimed_at = now;
+      pending.retry_time = std::clamp(2 * pending.retry_time, tick, retry_time_max);
       pending.votes.clear();
       spread_.count(self_);
       put(key, {self_, terms, /*is_held=*/false, /*is_granted=*/true});

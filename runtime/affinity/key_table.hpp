@@ -98,6 +98,7 @@ class key_table {
   static constexpr milliseconds tick{10};
   /// If a check is this late, this node was paused, and the votes that it lacks may wait unread.
   static constexpr milliseconds pause_min = vote_timeout / 2;
+  static constexpr milliseconds retry_time_max{1280};
   static constexpr std::size_t displaced_max = 4096;
 
   /// One node's claim or hold. A key has several records only during a race or a conflict.
@@ -123,6 +124,9 @@ class key_table {
   struct pending_key {
     std::list<std::pair<key_lookup, time_point>> lookups;  // Each lookup has its deadline.
     time_point claimed_at{};
+    /// The least time from one claim to the next. It doubles, because claims that are withdrawn but
+    /// still on their way would otherwise make the rivals withdraw and claim without end.
+    milliseconds retry_time{};
     std::map<node_id, bool> votes;  // True for a grant, and false for a deferred vote.
   };
 

@@ -129,6 +129,7 @@ class Link {
 
   /** @param {boolean} isNeeded true if the link must keep the process alive */
   keepAlive(isNeeded) {
+    if (this.#socket.destroyed) return;
     if (isNeeded) this.#socket.ref();
     else this.#socket.unref();
   }

@@ -165,10 +165,11 @@ void guest_sessions::receive(const node_id& sender, const to_worker::input_probe
   if (probing_fronts_.insert(sender).second) link_.send(to_app::alive{});
 }
 
-// While the link is blocked, the application's answer may be to an older `alive`. Another `alive`
-// follows within a second once the link is free.
+// While the link is blocked, the application's answer may be to an older `alive`, so the
+// application is asked again.
 void guest_sessions::confirm_input() {
-  if (link_.is_blocked()) return;
+  if (probing_fronts_.empty()) return;
+  if (link_.is_blocked()) return link_.send(to_app::alive{});
   for (const node_id& front : std::exchange(probing_fronts_, {}))
     channel_.send(front, to_worker::input_confirmed{});
 }

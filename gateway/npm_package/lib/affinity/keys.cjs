@@ -30,7 +30,7 @@ const lossWarningsMax = 10;
 /** @type {(request?: import('node:http').IncomingMessage, socket?: import('../internals.cjs').Socket) => Claimant} */
 const claimantOf = (request, socket) => ({
   user: mirrorOf(socket)?.user ?? '',
-  address: request?.socket?.remoteAddress ?? '',
+  address: socket?.conn.remoteAddress ?? request?.socket?.remoteAddress ?? '',
   forwardedFor: String(request?.headers['x-forwarded-for'] ?? ''),
 });
 
@@ -208,9 +208,8 @@ class Keys {
 
   /** @type {(key: string, cause?: string) => void} */
   onLost(key, cause = 'another worker has held it for longer') {
-    const entry = this.held.get(key);
+    const entry = this.forget(key);
     if (!entry) return;
-    this.release(key);
     if (entry.tenure.isUsed && ++this.#lossWarningCount <= lossWarningsMax) {
       warn(`this worker gives up the key ${JSON.stringify(key)} and closes its clients, because ${cause}`);
     }

@@ -37,6 +37,8 @@ const { waitUntil, within } = require('./waits.cjs');
  */
 
 const handlerWaitMs = 2000;
+/** The wait for a listener that the old socket did not have either. */
+const unknownListenerWaitMs = 1000;
 
 /**
  * Resolves when the socket's next event of this name has been handled, also by listeners that are async functions.
@@ -127,8 +129,11 @@ async function reconnect(route, identity, eventName) {
   await route.awaitAdmission();
   const { socket } = route;
   // The handler of `connection` may add its listeners after an `await`.
-  const awaitListener = (/** @type {unknown} */ name) =>
-    waitUntil(() => !socket.connected || !identity.eventNames.includes(name) || socket.listenerCount(name) > 0, handlerWaitMs);
+  const awaitListener = (/** @type {unknown} */ name) => {
+    const isExpected = identity.eventNames.includes(name);
+    const hasListener = () => socket.listenerCount(name) > 0 || (!isExpected && socket.listenersAny().length > 0);
+    return waitUntil(() => !socket.connected || hasListener(), isExpected ? handlerWaitMs : unknownListenerWaitMs);
+  };
   if (!socket) return route.close();
   for (const frames of identity.repeats) {
     const { packet: { id, ...packet } } = inputOf(route, frames);
