@@ -1,5 +1,6 @@
 // The simulator as a program: runs seeds, prints what failed, and measures the figures of
 // docs/internals/membership.md and README.md.
+#include "tests/simulation/affinity_scenario.hpp"
 #include "tests/simulation/cluster_scenario.hpp"
 #include "tests/simulation/copies_scenario.hpp"
 #include "tests/simulation/figures.hpp"
@@ -40,6 +41,7 @@ struct options {
 
 scenario_factory factory_of(const options& o) {
   if (o.of == "handover") return [] { return std::make_unique<handover_scenario>(); };
+  if (o.of == "affinity") return [] { return std::make_unique<affinity_scenario>(); };
   if (o.of == "copies") return [] { return std::make_unique<copies_scenario>(); };
   if (o.of == "history") return [] { return std::make_unique<history_scenario>(); };
   if (o.of == "presence") return [] { return std::make_unique<presence_scenario>(); };
@@ -108,15 +110,17 @@ int main(int argc, char** argv) {
   app.add_option("--seed", o.seed, "the first seed");
   app.add_option("--count", o.count, "how many seeds");
   app.add_option("--budget", o.budget_s, "seconds after which no further seed begins; 0: no limit");
-  app.add_option("--nodes", o.nodes,
-                 "machines in each run; 0: 3 to 15 (handover, presence, history: 3 to 6), drawn");
+  app.add_option(
+      "--nodes", o.nodes,
+      "machines in each run; 0: 3 to 15 (handover, presence, history, affinity: 3 to 6), drawn");
   app.add_option("--minutes", o.minutes, "virtual minutes with faults");
   app.add_option("--threads", o.threads, "runs at the same time; 0: as many as there are cores");
   app.add_option("--of", o.of,
                  "what runs on each machine: a whole node under a load, its membership only, a "
-                 "node that hands over sessions and entities, or one with presence, room history "
-                 "or copied entities")
-      ->check(CLI::IsMember({"node", "membership", "handover", "presence", "history", "copies"}));
+                 "node that hands over sessions and entities, or one with presence, room history, "
+                 "copied entities or the keys of affinity")
+      ->check(CLI::IsMember(
+          {"node", "membership", "handover", "presence", "history", "copies", "affinity"}));
   app.add_flag("--no-reduce", o.keeps_plans, "print failures without making them smaller");
   app.add_flag("--trace", o.trace, "print the transcript of every run");
   app.add_option("--figures", o.figures,

@@ -1,5 +1,6 @@
 // Runs a few seeds, and tests that runs are deterministic, that nodes exchange messages, and that
 // no check fails. The program runs thousands of seeds (fast/CMakeLists.txt).
+#include "tests/simulation/affinity_scenario.hpp"
 #include "tests/simulation/cluster_scenario.hpp"
 #include "tests/simulation/handover_scenario.hpp"
 #include "tests/simulation/membership_scenario.hpp"
@@ -86,6 +87,17 @@ TEST(Presence, PassesEveryCheckInARollAndUnderFaults) {
     EXPECT_EQ(counted.violations(), std::vector<std::string>{});
     EXPECT_GT(counted.comparisons(), 1000U);
   }
+}
+
+TEST(Affinity, PassesEveryCheckWithHandoversRestartsAndConflicts) {
+  affinity_scenario counted;
+  run_with(counted, draw_handover_plan(2, 0, 0.25));
+  EXPECT_EQ(counted.violations(), std::vector<std::string>{});
+  EXPECT_GT(counted.totals().voted_keys, 100U);
+  EXPECT_GT(counted.totals().handovers, 10U);
+  EXPECT_GT(counted.totals().conflicts, 0U);
+  EXPECT_GT(counted.totals().returned_keys, 0U);
+  EXPECT_GT(counted.totals().comparisons, 1000U);
 }
 
 TEST(Handover, PassesEveryCheckUnderFaults) {

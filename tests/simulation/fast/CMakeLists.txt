@@ -7,7 +7,7 @@ endif()
 set(CMAKE_CXX_FLAGS_DEBUG "-O1")
 
 set(product_sources "")
-foreach(folder base membership directory cluster links_crypto recovery shards entities presence history)
+foreach(folder base membership directory cluster links_crypto recovery shards entities presence history affinity)
   gossamer_sources_of(files gossamer_${folder})
   list(APPEND product_sources ${files})
 endforeach()
@@ -46,6 +46,8 @@ gossamer_suite(simulation_handover COMMAND $<TARGET_FILE:simulation> --of handov
   TIER full LABEL slow COST 10)
 gossamer_suite(simulation_presence COMMAND $<TARGET_FILE:simulation> --of presence --count 100 --minutes 0.5
   TIER full LABEL slow COST 10)
+gossamer_suite(simulation_affinity COMMAND $<TARGET_FILE:simulation> --of affinity --count 40 --minutes 0.25
+  TIER full LABEL slow COST 5)
 gossamer_suite(simulation_history COMMAND $<TARGET_FILE:simulation> --of history --count 100 --minutes 0.25
   TIER full LABEL slow COST 15)
 

@@ -1,4 +1,5 @@
 // The simulator must find each planted defect within 500 seeds.
+#include "tests/simulation/affinity_scenario.hpp"
 #include "tests/simulation/cluster_scenario.hpp"
 #include "tests/simulation/handover_scenario.hpp"
 #include "tests/simulation/history_scenario.hpp"
@@ -24,10 +25,17 @@ std::unique_ptr<scenario> with_history() {
   return std::make_unique<history_scenario>();
 }
 
+std::unique_ptr<scenario> with_keys() {
+  return std::make_unique<affinity_scenario>();
+}
+
 class PlantedDefect : public ::testing::TestWithParam<planting> {};
 
 // Runs with membership alone, because they are short.
 TEST_P(PlantedDefect, IsFoundWithin500Seeds) {
+  if (GetParam().defect > 500) {
+    return expect_found(GetParam(), with_keys, 0, 0.25, draw_handover_plan);
+  }
   if (GetParam().defect > 400) {
     return expect_found(GetParam(), with_history, 0, 0.25, draw_history_plan);
   }
@@ -80,6 +88,11 @@ INSTANTIATE_TEST_SUITE_P(Node, PlantedDefect,
 
 INSTANTIATE_TEST_SUITE_P(History, PlantedDefect,
                          ::testing::Values(planting{401, 21}, planting{402, 1}, planting{403, 1}),
+                         name_of);
+
+INSTANTIATE_TEST_SUITE_P(Affinity, PlantedDefect,
+                         ::testing::Values(planting{501, 1}, planting{502, 1}, planting{503, 1},
+                                           planting{504, 1}),
                          name_of);
 
 TEST(PlantedDefects, AreInactiveUntilEnabled) {

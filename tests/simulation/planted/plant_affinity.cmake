@@ -1,0 +1,13 @@
+# Plants defects into copies of the sources of runtime/affinity, as plant_recovery.cmake does.
+cmake_minimum_required(VERSION 3.25)
+
+include(${CMAKE_CURRENT_LIST_DIR}/planting.cmake)
+
+# 501: the keys of a restarting child are free at once
+plant(key_table.cpp "now < entry->second + wait" "now < entry->second + wait && !planted(501)")
+# 502: an older unused key wins over a used key
+plant(key_table.cpp "!entry.terms.is_used," "!entry.terms.is_used && !planted(502),")
+# 503: a minority takes keys
+plant(key_table.cpp "= members.has_quorum" "= members.has_quorum || planted(503)")
+# 504: a claimant waits for no vote
+plant(key_table.cpp "(has_won(pending))" "(has_won(pending) || planted(504))")
