@@ -51,6 +51,7 @@ foreach(name old_clients recovery)
     ENVIRONMENT CONTROL=1 STRICTER=0 "SERVER_CMD=node apps/conformance.mjs")
 endforeach()
 
+add_subdirectory(affinity)
 add_subdirectory(classic)
 add_subdirectory(cluster)
 add_subdirectory(differential)

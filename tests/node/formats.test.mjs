@@ -106,7 +106,8 @@ it('a batch has these bytes', () => {
 });
 
 it('the numbers and the version are those of the C++ headers', () => {
-  const code = ['gateway/program/npm_child/link_messages.hpp', 'actors/ports/include/gossamer/session.hpp']
+  const code = ['gateway/program/npm_child/link_messages.hpp', 'actors/ports/include/gossamer/session.hpp',
+    'runtime/affinity/key_messages.hpp']
     .map((name) => fs.readFileSync(fromRoot(name), 'utf8')).join('').replace(/\/\/.*/g, '');
   const namesIn = (pattern) => new RegExp(pattern, 's').exec(code)[1].match(/\w+/g);
   const variant = (name) => namesIn(`namespace ${name} {.*?std::variant<(.*?)>`);
@@ -119,6 +120,10 @@ it('the numbers and the version are those of the C++ headers', () => {
   assert.deepEqual(messages.emitterKinds, numbered(enumerators('emitter_kind')));
   assert.deepEqual(messages.tcpOptions, numbered(enumerators('tcp_option')));
   assert.deepEqual(messages.queryKinds, numbered(enumerators('query_kind')));
+  assert.deepEqual(messages.lookupModes, numbered(enumerators('lookup_mode')));
+  assert.deepEqual(messages.lookupResults, numbered(enumerators('lookup_result')));
+  assert.deepEqual(messages.routeActions, numbered(enumerators('route_action')));
+  assert.deepEqual(messages.keyEvents, numbered(enumerators('key_event').map((name) => name.replace('_refusal', ''))));
   assert.deepEqual(messages.reasons, enumerators('disconnect_reason').map((name) => name.replaceAll('_', ' ')));
   assert.deepEqual([messages.linkVersion], namesIn('link_version = "(.*?)"'));
 });

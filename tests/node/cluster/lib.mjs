@@ -83,7 +83,7 @@ class Worker {
 }
 
 /** An official client that records what happens to it. */
-class Client {
+export class Client {
   events = [];
   disconnects = [];
   /** For each connect, whether it has recovered the session. */

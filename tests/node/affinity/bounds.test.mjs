@@ -1,0 +1,107 @@
+// Rules see unauthenticated input, so keys and waiting packets have bounds.
+import assert from 'node:assert/strict';
+import { describe, it } from 'node:test';
+import { waitFor } from '../../cluster/lib/wait.mjs';
+import { each, polling, range } from '../cluster/lib.mjs';
+import {
+  alone, claim, costlyLayouts, disconnected, keyAt, keysOf, metricBecomes, newKey, next, recorded, release,
+} from './lib.mjs';
+
+const keysMax = 10;
+const limited = { count: 2, affinity: { keysMax } };
+const allKeys = async ({ workers }) => (await each(workers, keysOf)).flat().sort();
+
+// The first case waits for keys to lapse, and meanwhile the others run one after another.
+describe('bounds', { concurrency: 2 }, () => {
+  it('a key lapses unless it was used', alone({ count: 2 }, async (arena, front, other) => {
+    await arena.connect(front, { query: { game: 'handshake' } });
+    await arena.connect(front, { auth: { game: 'connect' } });
+    const client = await arena.connect(front);
+    await client.ask('create', 'made');
+    await client.ask('join', 'event');
+    await arena.request(front, '/?game=request&status=302');
+    await claim(front, 'claimed');
+    arena.closeClients();
+    const used = ['claimed', 'connect', 'event', 'handshake', 'made', 'request'];
+
+    await arena.request(front, '/?game=unused-1&status=400');
+    await arena.request(front, '/absent?game=unused-2');
+    await arena.request(front, '/socket.io/?EIO=4&transport=polling&game=unused-3');
+    await arena.refusal(front, { query: { game: 'unused-4' }, auth: { isBanned: true } });
+    await arena.refusal(front, { auth: { game: 'unused-5', isBanned: true } });
+    const aborted = arena.begin(front, '/hang?game=unused-6').end();
+    await waitFor(async () => (await arena.history('unused-6')).length > 0, 'the request');
+    await next(aborted.destroy(), 'error');
+    let keys = await allKeys(arena);
+    assert.equal(keys.length, used.length + 6);
+    await waitFor(async () => !(keys = await allKeys(arena)).some((key) => key.startsWith('unused')), () => `a lapse in ${keys}`);
+    assert.deepEqual(keys, used);
+    await metricBecomes(used.length, arena.workers, 'keys');
+    assert.equal(await claim(other, 'unused-1'), true);
+  }));
+
+  for (const [place, layout] of costlyLayouts) {
+    it(`the limit refuses the largest address first, ${place}`, alone({ ...layout, ...limited }, async (arena, ...workers) => {
+      const [front, address] = [workers[0], '127.0.0.66'];
+      let turn = 0;
+      const statusOf = async (localAddress, key = newKey()) =>
+        (await arena.request(workers[turn++ % 2], `/?game=${key}`, { localAddress })).status;
+      const keys = range(keysMax).map(newKey).sort();
+      for (const key of keys) assert.equal(await statusOf(address, key), 200);
+      assert.deepEqual([await statusOf(address), await statusOf(address)], [429, 429]);
+      assert.equal((await arena.refusal(front, { ...polling, address, query: { game: newKey() } })).description, 429);
+      await arena.refusal(front, { address, auth: { game: newKey() } });
+      const client = await arena.connect(front, { address });
+      client.socket.emit('play', newKey(), 'refused');
+      await recorded(front, client.id, 'error');
+      await client.ask('play', keys[0], 'known');
+      assert.deepEqual([client.got('played'), await allKeys(arena)], [['known'], keys]);
+      await metricBecomes(5, workers, 'refusals_total', '"limit"');
+
+      const released = keys.pop();
+      await each(workers, (worker) => release(worker, released));
+      await waitFor(async () => await statusOf(address) === 200, 'room for a key');
+      const statuses = [];
+      for (const number of range(keysMax + 2)) statuses.push(await statusOf(`127.0.1.${number + 1}`));
+      assert.deepEqual(statuses, [...Array(keysMax).fill(200), 429, 429]);
+      const remaining = await allKeys(arena);
+      assert.deepEqual(keys.filter((key) => !remaining.includes(key)), []);
+    }));
+  }
+
+  it("a user's keys count against the user, and not against the address", alone(limited, async (arena, front) => {
+    const greedy = await arena.connect(front, { auth: { user: 'greedy' } });
+    for (const key of range(keysMax).map(newKey)) await greedy.ask('join', key);
+    const twin = await arena.connect(front, { auth: { user: 'greedy' }, address: '127.0.0.66' });
+    const modest = await arena.connect(front, { auth: { user: 'modest' } });
+    const claimFor = ({ id }) => front.run(({ gossamer, socketOf }, key, id) => gossamer.claim(key, socketOf(id)), newKey(), id);
+    twin.socket.emit('join', newKey());
+    await recorded(front, twin.id, 'error');
+    await assert.rejects(claimFor(twin), /limit|too many/i);
+    assert.equal(await claimFor(modest), true);
+    twin.socket.emit('create', 'surplus', () => {});
+    await recorded(front, 'surplus', 'keyLost');
+    assert.equal((await allKeys(arena)).length, keysMax + 1);
+  }));
+
+  it('simultaneous new keys stay within twice the limit', alone(limited, async (arena, ...workers) => {
+    const answers = await each(range(100), (number) => arena.request(workers[number % 2], `/?game=${newKey()}`));
+    const count = answers.filter(({ status }) => status !== 429).length;
+    assert.ok(count >= keysMax / 2 && count <= 2 * keysMax, `${count} keys were taken`);
+    assert.equal((await allKeys(arena)).length, count);
+  }));
+
+  it('8 MiB of packets may wait for a rule, and more close the client', alone({ count: 2 }, async (arena, front, holder) => {
+    async function flood(count) {
+      const [key, client] = [await keyAt(holder), await arena.connect(front)];
+      client.socket.emit('join', `gate:${key}`);
+      for (const number of range(count)) client.socket.emit('note', number, 'x'.repeat(1 << 19));
+      return { key, client, id: client.id };
+    }
+    const [modest, greedy] = [await flood(14), await flood(20)];
+    await disconnected(greedy.client);
+    await each([greedy, modest], ({ key }) => arena.openGate(key));
+    assert.deepEqual(await recorded(holder, modest.id, 'note', 14), range(14));
+    assert.deepEqual((await arena.history(greedy.id)).map(([, kind]) => kind), ['middleware', 'connection', 'disconnect']);
+  }));
+});

@@ -1,0 +1,106 @@
+// An application that keeps its games in a Map. APP_SETTINGS has its settings as JSON; README.md lists them.
+'use strict';
+const cluster = require('node:cluster');
+const { once } = require('node:events');
+const net = require('node:net');
+const { setTimeout: delay } = require('node:timers/promises');
+const { attach } = require('../../../gateway/npm_package/index.cjs');
+const { offer } = require('../cluster/control.cjs');
+const { socketIoPackage } = require('../variant.cjs');
+const { createSite } = require('./site.cjs');
+require('./rules.cjs');
+
+const settings = JSON.parse(process.env.APP_SETTINGS);
+const { pid } = process;
+const databaseMs = 50;
+const games = new Map();
+const journal = [];
+/** A case may set the functions `save` and `restore`, which run before the application's own. */
+const hooks = {};
+
+/** The subject is a socket's id or a key. All processes of a machine share the clock. */
+const record = (subject, kind, value) => void journal.push({ subject, kind, value, pid, time: process.hrtime.bigint() });
+const movesOf = (game) => games.get(String(game)) ?? games.set(String(game), []).get(String(game));
+
+/** The header x-refuse names a check and the process in which it fails. */
+const refuses = (check, { headers }) => headers['x-refuse'] === `${check} ${pid}`;
+
+function admit(socket, next) {
+  attach(socket.nsp.server).setUser(socket, socket.handshake.auth.user);
+  record(socket.id, 'middleware');
+  const isRefused = refuses('middleware', socket.handshake) || socket.handshake.auth.isBanned;
+  next(isRefused ? Object.assign(new Error('not welcome'), { data: { pid } }) : undefined);
+}
+
+async function onConnection(socket) {
+  const { id, data } = socket;
+  record(id, 'connection');
+  socket.on('disconnect', (reason) => record(id, 'disconnect', reason));
+  socket.on('error', (error) => record(id, 'error', error.message));
+  for (const name of ['worker', 'go home']) socket.on(name, (ack) => ack(pid));
+  socket.on('echo', (value, ack) => ack(value));
+  socket.on('note', (value) => record(id, 'note', value));
+  socket.on('colour', (colour) => record(id, 'colour', colour));
+  socket.on('create', (code, ack) => ack({ code }));
+  socket.on('quit', () => socket.emit('farewell', pid) && socket.disconnect());
+  socket.on('login', async (user, ack) => {
+    await delay(databaseMs);
+    record(id, 'login', data.user = user);
+    ack(pid);
+  });
+  socket.on('join', (game, ack) => {
+    record(id, 'join', data.user);
+    socket.join(String(game));
+    ack?.(pid);
+  });
+  socket.on('play', (game, move, ack) => {
+    const count = movesOf(game).push(move);
+    socket.emit('played', move);
+    ack?.(count);
+  });
+  await delay(databaseMs);
+  socket.on('late', (_, ack) => ack(pid));
+}
+
+const handover = {
+  async save(key) {
+    record(key, 'save');
+    await hooks.save?.(key);
+    return games.get(key);
+  },
+  async restore(key, moves) {
+    record(key, 'restore');
+    await hooks.restore?.(key);
+    games.set(key, moves);
+  },
+};
+
+async function serve() {
+  const { Server } = require(socketIoPackage);
+  const server = createSite(settings, { movesOf, record });
+  const io = new Server(server, {
+    allowRequest: (request, done) => done(null, !refuses('allowRequest', request)),
+    parser: settings.msgpack && require('socket.io-msgpack-parser'),
+    ...settings.options,
+  });
+  const gossamer = attach(io, { affinity: settings.saves ? handover : settings.affinity });
+  gossamer.on('keyLost', (key) => record(key, 'keyLost', games.delete(key)));
+  io.engine.use((request, _, next) => {
+    request.checkedBy = pid;
+    next(refuses('engine', request) ? new Error('not welcome') : undefined);
+  });
+  for (const nsp of [io, io.of('/side'), io.of(/^\/game-/)]) nsp.use(admit).on('connection', onConnection);
+  // Workers share the server's port, so a case chooses a worker by a second port that only this one has.
+  const door = net.createServer({ allowHalfOpen: !settings.pem, noDelay: true }, (socket) => server.emit('connection', socket));
+  await once(door.listen({ port: 0, host: '127.0.0.1', exclusive: true }), 'listening');
+  await once(server.listen(settings.port, '127.0.0.1'), 'listening');
+  offer({ io, servers: [io], server, door, gossamer, games, hooks, journal, record, ...globalThis.ruleProbes }, settings);
+}
+
+if (cluster.isPrimary && settings.forks) {
+  const exits = {};
+  cluster.on('exit', (worker, code, signal) => { exits[worker.process.pid] = signal ?? code; });
+  offer({ servers: [], cluster, exits }, settings);
+} else {
+  serve();
+}

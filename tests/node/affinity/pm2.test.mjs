@@ -1,0 +1,30 @@
+// Live games survive `pm2 reload`.
+import { test } from 'node:test';
+import { slowness } from '../../cluster/lib/wait.mjs';
+import { ended, linked, staged } from '../cluster/lib.mjs';
+import { startPm2 } from '../cluster/pm2.mjs';
+import { Arena, reconnecting, rules, script } from './lib.mjs';
+import { startPlayers } from './players.mjs';
+
+for (const [name, settings] of Object.entries({
+  'three workers': { workers: 3 },
+  'a single worker': { workers: 1 },
+  'two workers with recovery': { workers: 2, options: { connectionStateRecovery: {} } },
+})) {
+  test(`live games survive two reloads of ${name}`, staged(async (stage) => {
+    stage.env.GOSSAMER_AFFINITY = rules;
+    const pm2 = await startPm2(stage);
+    const timeouts = { listen_timeout: 30_000 * slowness, kill_timeout: 12_000 * slowness };
+    const app = await pm2.start('game', script, { ...settings, saves: true }, timeouts);
+    await linked(app.workers);
+    const { loops, finish } = await startPlayers(new Arena(stage), app, reconnecting);
+    for (let round = 0; round < 2; round++) {
+      const pids = app.workers.map(({ pid }) => pid);
+      await pm2.command('reload', 'game');
+      await ended(pids);
+      await app.listening();
+      await loops.advances(3);
+    }
+    await finish(app);
+  }));
+}
