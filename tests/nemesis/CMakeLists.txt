@@ -1,10 +1,16 @@
 # Clusters of real programs under overlapping faults.
-gossamer_suite(nemesis_checker COMMAND ${node_test} checker.test.mjs room_logs.test.mjs copied_entities.test.mjs store.test.mjs)
+gossamer_suite(nemesis_checker
+  COMMAND ${node_test} checker.test.mjs room_logs.test.mjs copied_entities.test.mjs store.test.mjs affinity.test.mjs)
 
 set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
 gossamer_suite(nemesis_node COMMAND node nemesis.mjs --node mixed_faults ENVIRONMENT ${program} TIER extended LABEL cluster)
 set_tests_properties(nemesis_node PROPERTIES RUN_SERIAL TRUE)
 gossamer_long(nemesis_node PART nemesis_node COMMAND node nemesis.mjs --node {filter} --minutes 30 --first-seed {seed}
+  ENVIRONMENT ${program})
+
+gossamer_suite(nemesis_affinity COMMAND node nemesis.mjs --affinity mixed_faults ENVIRONMENT ${program} TIER extended LABEL cluster)
+set_tests_properties(nemesis_affinity PROPERTIES RUN_SERIAL TRUE)
+gossamer_long(nemesis_affinity PART affinity COMMAND node nemesis.mjs --affinity {filter} --jobs 2 --minutes 20 --first-seed {seed}
   ENVIRONMENT ${program})
 
 if(NOT TARGET documents)

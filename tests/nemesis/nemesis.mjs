@@ -1,11 +1,11 @@
 // Disturbs clusters of real processes, each plan in a network namespace of its own, and checks what their clients have seen.
 //
 //   node nemesis.mjs [PLAN...] [--seeds N] [--first-seed N] [--minutes N] [--rounds N] [--repeat N] [--jobs N] [--keep]
-//                    [--no-history] [--no-copies] [--node] [--store postgres|sqlite]
-//   node nemesis.mjs --check FOLDER...
+//                    [--no-history] [--no-copies] [--node] [--affinity] [--store postgres|sqlite]
+//   node nemesis.mjs --check [--affinity] FOLDER...
 //
-// GOSSAMER_PROGRAM is the `gossamer` program, and DOCUMENTS_BIN is tests/cluster/documents, which --node does not need.
-// Exits with 77 if it can make no namespace.
+// GOSSAMER_PROGRAM is the `gossamer` program, and DOCUMENTS_BIN is tests/cluster/documents, which --node and --affinity do not
+// need. Exits with 77 if it can make no namespace.
 import { AssertionError } from 'node:assert';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -20,6 +20,8 @@ import { unshare, whyUnavailable } from '../cluster/lib/network.mjs';
 import { select } from '../cluster/lib/select.mjs';
 import { patience_ms } from '../cluster/lib/wait.mjs';
 import { judge } from './checker/checker.mjs';
+import { affinityPlans, runAffinitySeed } from './lib/affinity_plans.mjs';
+import { AffinityTrial } from './lib/affinity_trial.mjs';
 import { copiesPlans } from './lib/copies_plans.mjs';
 import { durabilityPlans } from './lib/durability_plans.mjs';
 import { historyPlans } from './lib/history_plans.mjs';
@@ -37,27 +39,29 @@ const { values, positionals } = parseArgs({
   allowPositionals: true,
   options: {
     seeds: number(20), 'first-seed': number(1), minutes: number(Infinity), rounds: number(7), repeat: number(1), jobs: number(3),
-    keep: { type: 'boolean' }, check: { type: 'boolean' }, inside: { type: 'string' },
+    keep: { type: 'boolean' }, check: { type: 'boolean' }, inside: { type: 'string' }, affinity: { type: 'boolean' },
     'no-history': { type: 'boolean' }, 'no-copies': { type: 'boolean' }, node: { type: 'boolean' }, store: { type: 'string' },
   },
 });
-const isNode = Boolean(values.node);
+const hasAffinity = Boolean(values.affinity);
+const isNode = hasAffinity || Boolean(values.node);
 const hasLogs = !isNode && !values['no-history'];
 const { store } = values;
 if (store !== undefined && !(Object.hasOwn(storePlans, store) && hasLogs)) {
-  console.error('--store takes postgres or sqlite, and excludes --node and --no-history');
+  console.error('--store takes postgres or sqlite, and excludes --node, --affinity and --no-history');
   process.exit(2);
 }
 const hasCopies = !isNode && !store && !values['no-copies'];
-const specialPlans = isNode ? nodePlans : storePlans[store];
+const specialPlans = (hasAffinity && affinityPlans) || (isNode ? nodePlans : storePlans[store]);
 const plans = specialPlans ? { ...specialPlans } : {
   ...scripted, ...recoveryPlans, ...hasLogs && historyPlans, ...hasCopies && copiesPlans,
   ...hasLogs && hasCopies && durabilityPlans,
 };
+const runSpecialSeed = hasAffinity ? runAffinitySeed : store && runStoreSeed;
 const firstSeed = Number(values['first-seed']);
 for (let seed = firstSeed; seed < firstSeed + Number(values.seeds); seed++) {
   const rounds = Number(values.rounds);
-  plans[`seed_${seed}`] = (trial) => (store ? runStoreSeed(trial, seed, rounds) : runPlan(trial, planOf(seed, rounds)));
+  plans[`seed_${seed}`] = (trial) => runSpecialSeed?.(trial, seed, rounds) ?? runPlan(trial, planOf(seed, rounds));
 }
 const plan_ms = (5 + 2 * Number(values.rounds)) * patience_ms;
 
@@ -75,7 +79,7 @@ function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps, pu
 
 async function runHere(name) {
   const folder = mkdtempSync(path.join(tmpdir(), `gossamer-nemesis-${name}-`));
-  const trial = store ? new StoreTrial(name, folder, store) : new Trial(name, folder);
+  const trial = store ? new StoreTrial(name, folder, store) : new (hasAffinity ? AffinityTrial : Trial)(name, folder);
   Object.assign(trial.history, { isNode, hasLogs, hasCopies });
   const problems = [];
   await within(plan_ms, plans[name](trial).then(() => trial.finish()), name).catch((error) => {
@@ -85,7 +89,7 @@ async function runHere(name) {
   writeFileSync(path.join(folder, 'history.json'), JSON.stringify(trial.history));
   const verdict = judge(trial.history);
   const passed = problems.length + Object.keys(verdict.violations).length === 0;
-  const summary = store ? trial.summary : summaryOf(trial.history);
+  const summary = trial.summary ?? summaryOf(trial.history);
   console.log(`${passed ? 'ok  ' : 'FAIL'} ${name}: ${summary}, ${(performance.now() / 1000).toFixed(1)} s`);
   console.log([...problems, ...linesOf(name, verdict)].join('\n'));
   if (!passed) {
@@ -101,7 +105,7 @@ async function runHere(name) {
 function checkFolders() {
   const verdicts = positionals.map((folder) => judge(JSON.parse(readFileSync(path.join(folder, 'history.json'), 'utf8'))));
   const reports = positionals.map((folder, i) => [folder, ...linesOf(path.basename(folder), verdicts[i])].join('\n'));
-  console.log([...reports, ...totalsOf(reports)].join('\n'));
+  console.log([...reports, ...totalsOf(reports, hasAffinity)].join('\n'));
   return verdicts.length > 0 && verdicts.every(({ violations }) => Object.keys(violations).length === 0);
 }
 
@@ -137,7 +141,7 @@ async function runAll() {
       else results.push(await runInNamespace(name));
     }
   }));
-  if (!store) console.log(totalsOf(results.map(({ report }) => report)).join('\n'));
+  if (!store) console.log(totalsOf(results.map(({ report }) => report), hasAffinity).join('\n'));
   if (omitted.length > 0) console.log(`${values.minutes} minutes have passed, so the seeds from ${omitted[0]} on have not run`);
   const failed = results.filter(({ passed }) => !passed).map(({ name }) => name);
   if (failed.length > 0) console.log(`${failed.length} failed: ${failed.join(', ')}`);

@@ -1,9 +1,10 @@
 // Judges a history. The checker is pure: it has no clock, and asks no node.
+import * as affinity from './affinity.mjs';
 import * as answers from './answers.mjs';
 import * as copiedEntities from './copied_entities.mjs';
 import * as delivery from './delivery.mjs';
 import * as entities from './entities.mjs';
-import { excusesOfRules, isViolation } from './excuses.mjs';
+import { allExcuses, isViolation } from './excuses.mjs';
 import * as presence from './presence.mjs';
 import * as processes from './processes.mjs';
 import * as recovery from './recovery.mjs';
@@ -17,11 +18,12 @@ const rules = { ...processes, ...delivery, ...recovery, ...answers, ...entities,
 export function judge(history) {
   const timeline = new Timeline(history);
   const [violations, excuses] = [{}, {}];
-  for (const [name, rule] of Object.entries(history.store ? store : rules)) {
+  const specialRules = history.hasAffinity ? affinity : history.store && store;
+  for (const [name, rule] of Object.entries(specialRules ?? rules)) {
     for (const finding of rule(timeline)) {
       const key = `${name}.${finding.excuse}`;
       if (isViolation(finding)) (violations[name] ??= []).push(finding);
-      else if (excusesOfRules[name]?.includes(finding.excuse)) excuses[key] = (excuses[key] ?? 0) + 1;
+      else if (allExcuses[name]?.includes(finding.excuse)) excuses[key] = (excuses[key] ?? 0) + 1;
       else throw new Error(`excuses.mjs does not list ${key}`);
     }
   }

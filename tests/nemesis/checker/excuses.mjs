@@ -27,6 +27,16 @@ export const excusesOfRules = {
   crashes: ['silentPeer', 'deadPeer'],
 };
 
+export const excusesOfAffinity = {
+  doubleHolders: ['split'],
+  wrongLosers: ['uncommitted', 'olderRival'],
+  lostLines: ['holderKilled', 'conflict', 'stopInFault'],
+  failedPlays: ['frontAway', 'holderEnded', 'holderBlocked', 'holderCutOff', 'undecided', 'offerLost'],
+  closedPlayers: ['frontAway', 'holderEnded', 'holderCutOff'],
+};
+
+export const allExcuses = { ...excusesOfRules, ...excusesOfAffinity };
+
 /** The finding for `violation`. `excuses` says for each name whether it applies, and the first one that does is counted. */
 export function unless(excuses, violation) {
   const excuse = Object.keys(excuses).find((name) => excuses[name]);

@@ -15,10 +15,12 @@ export function emptyHistory(slowness = 1) {
     isNode: false,
     /** `postgres` or `sqlite` if the nodes have the option `store`. The rules of store.mjs then judge the history. */
     store: undefined,
+    /** The nodes run games_app.cjs. The rules of affinity.mjs then judge the history. */
+    hasAffinity: false,
     hasRecovery: true,
     hasLogs: true,
     hasCopies: true,
-    /** The `cluster_members_min` that the entities with copies need, or 0 if they need no quorum. */
+    /** The `cluster_members_min` that the entities with copies or the keys need, or 0 if they need no quorum. */
     quorum: 0,
     // For entities with copies, a round also has `changesLostBefore` and `changesLost`.
     // For rooms with history, a round also has `entriesLostBefore`, `logs: { reads, lost, at }` and perhaps `branches`.
@@ -42,6 +44,12 @@ export function emptyHistory(slowness = 1) {
     pages: [], // { room, boot, sentAt, answeredAt, entries, complete, error }, for each read of a log's end under load
     revocations: [], // { user, lifts, boot, sentAt, answeredAt, ok, error }
     visits: [], // { user, boot, sentAt, outcome }, for each connect of such a user under load
+    // With affinity, a boot names its `worker`, and a round has `games: { reads, keys, at }`. `reads` has a list of
+    // { worker, game, lines } or { status } for each key. `keys` has { held, stored } for each boot. `line` is a play's index.
+    plays: [], // { key, previousKey, line, boot, entrance, seat, sentAt, answeredAt, error, worker, game, position, appliedAt }
+    seats: [], // { id, boot, key, previousKey, worker, game, from, to, reason, closedByClient }, for each connection of a player
+    gameChanges: [], // { change, key, game, worker, at }, where the change is created, restored or lost
+    blocks: [], // { worker, from, to }, for each blocked event loop
     lines: [], // { boot, app, text, at }, for each line that a node has logged
     restorations: [], // The times at which the metrics showed all copies of the logs in place.
     entityRestorations: [], // The same for the copies of entities.

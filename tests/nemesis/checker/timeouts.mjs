@@ -29,6 +29,10 @@ const timeouts = {
   loneDetection_ms: slotCount * probe_ms + 6 * suspicion_ms,
   /** A starting node gives up its search: cluster_join_time. */
   join_ms: 5000,
+  /** The keys of a worker that has ended are free: key_table::orphan_time, and a probe. */
+  orphan_ms: 900 + probe_ms,
+  /** A player gives up. A silent member delays a claim by key_table::vote_timeout, and each of two connects by a second. */
+  play_ms: 3000,
 };
 
 export const timeoutsAt = (slowness) =>

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import { judge } from '../checker/checker.mjs';
-import { excusesOfRules } from '../checker/excuses.mjs';
+import { allExcuses } from '../checker/excuses.mjs';
 
 export const fourBoots = () => ['n0', 'n1', 'n2', 'n3']
   .map((slot) => ({ id: `${slot}.1`, slot, host: slot, isSeed: slot < 'n2', startedAt: 0, readyAt: 100 }));
@@ -53,7 +53,7 @@ export function declareCases(flawless, accepted, refused, elsewhere = []) {
   it('counts each excuse in some accepted case', () => {
     const counted = Object.values(accepted).flatMap((steps) => Object.keys(verdictOf(steps).excuses));
     const listed = Object.keys(refused).flatMap((rules) => rules.split(' ')).filter((rule) => !elsewhere.includes(rule))
-      .flatMap((rule) => (excusesOfRules[rule] ?? []).map((name) => `${rule}.${name}`));
+      .flatMap((rule) => (allExcuses[rule] ?? []).map((name) => `${rule}.${name}`));
     assert.deepEqual(listed.filter((name) => !counted.includes(name)), []);
   });
 }

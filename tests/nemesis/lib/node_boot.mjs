@@ -6,8 +6,9 @@ import { Process, isAlive } from '../../cluster/lib/launcher.mjs';
 import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
 import { Boot, Node, descriptorsOf, environmentOf, numberOf, pingTimeout_ms } from './boot.mjs';
 import { request } from './http.mjs';
+import { testTimeOf } from './player.mjs';
 
-const [preload, script] = ['../../../gateway/npm_package/register.cjs', '../app.cjs']
+const [preload, script, gamesScript] = ['../../../gateway/npm_package/register.cjs', '../app.cjs', '../games_app.cjs']
   .map((file) => fileURLToPath(new URL(file, import.meta.url)));
 
 /** A child appends its port to the name of its slot. */
@@ -23,24 +24,29 @@ class Application extends Node {
   constructor(boot, { history, folder, layout, log }) {
     super('backend', boot);
     this.opsPort = this.port;
+    this.worker = boot.id;
     const env = {
       ...environmentOf(this, { history, folder }, (slot) => `${layout[slot]}:${7000 + 10 * numberOf(slot)}`),
       GOSSAMER_PROGRAM: process.env.GOSSAMER_PROGRAM,
       GOSSAMER_LOG_LEVEL: 'info', // The checker takes its evidence from the log.
       TMPDIR: path.join(folder, layout[boot.slot]),
+      ...history.hasAffinity && history.quorum > 0 && { GOSSAMER_CLUSTER_MEMBERS_MIN: history.quorum },
     };
     mkdirSync(env.TMPDIR, { recursive: true });
     const noteExit = (status) =>
       history.exits.push({ boot: this.boot.id, app: this.app, status, report: this.process.crash, at: performance.now() });
     const onLine = (line) => {
       log(`${this.name}: ${withSlotNames(line)}`);
+      const note = JSON.parse(/^game (.*)/.exec(line)?.[1] ?? 'null');
+      if (note) history.gameChanges.push({ ...note, at: testTimeOf(note.at) });
       const { cause, node: peer, affectsClients } = JSON.parse(/^heard (.*)/.exec(withSlotNames(line))?.[1] ?? '{}');
       if (affectsClients) history.gaps.push({ boot: this.boot.id, peer, cause, at: performance.now() });
       if (cause !== 'restart') return;
       noteExit(this.#awaitsRestart ? 'SIGKILL' : 'a crash of its child');
       this.#awaitsRestart = false;
     };
-    const command = [process.execPath, '-r', preload, script, this.port, pingTimeout_ms];
+    const command =
+      [process.execPath, '-r', preload, history.hasAffinity ? gamesScript : script, this.port, pingTimeout_ms, this.worker];
     this.process = new Process(command, { env, name: this.name, onLine });
     // This also waits for the child, which shares the pipe. The application has no signal handler, so a stop ends it by SIGTERM.
     this.ended = this.process.ended.then(({ code, signal }) => {
@@ -84,7 +90,9 @@ class Application extends Node {
 export class NodeBoot extends Boot {
   startNodes(trial) {
     const previous = trial.boot(this.slot)?.backend;
-    return [previous?.process.alive() ? Object.assign(previous, { boot: this }) : new Application(this, trial)];
+    const application = previous?.process.alive() ? Object.assign(previous, { boot: this }) : new Application(this, trial);
+    this.record.worker = application.worker;
+    return [application];
   }
 
   /** `victim` is child or application. Without it, both get the signal. */

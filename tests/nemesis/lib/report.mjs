@@ -1,5 +1,5 @@
 // The checker's verdicts as text. The test runner never repeats a suite that has printed a line that starts with `violation:`.
-import { excusesOfRules } from '../checker/excuses.mjs';
+import { excusesOfAffinity, excusesOfRules } from '../checker/excuses.mjs';
 
 const examplesMax = 4;
 
@@ -12,9 +12,9 @@ export function linesOf(plan, { violations, excuses }) {
 }
 
 /** Adds up the excuses in the output of several plans. It also lists those that never applied. */
-export function totalsOf(reports) {
+export function totalsOf(reports, hasAffinity) {
   const counts = reports.flatMap((report) => [...(/^ {2}excused: .*/m.exec(report)?.[0] ?? '').matchAll(/(\d+) ([\w.]+)/g)]);
   const totalOf = (key) => counts.filter(([, , name]) => name === key).reduce((sum, [, count]) => sum + Number(count), 0);
-  return ['excused in total:', ...Object.entries(excusesOfRules)
+  return ['excused in total:', ...Object.entries(hasAffinity ? excusesOfAffinity : excusesOfRules)
     .map(([rule, names]) => `  ${rule}: ${names.map((name) => `${totalOf(`${rule}.${name}`)} ${name}`).join(', ')}`)];
 }
