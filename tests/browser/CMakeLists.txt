@@ -16,3 +16,5 @@ gossamer_browser_test(quiz "GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>;QUIZ_BIN=$<
 gossamer_browser_test(clients SERVER_BIN=$<TARGET_FILE:conformance>)
 gossamer_browser_test(bench SERVER_BIN=$<TARGET_FILE:conformance>)
 gossamer_long(browser_of_nodes PART clients COMMAND ${node_test} clients.test.mjs ENVIRONMENT SERVER_BIN=$<TARGET_FILE:conformance> NODES=3)
+gossamer_long(browser_four_in_a_row PART clients COMMAND ${node_test} four_in_a_row.test.mjs
+  ENVIRONMENT GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)

@@ -60,7 +60,7 @@ def tsc(tree, names, library_check="--skipLibCheck"):
                library_check, "--pretty", "false", "--target", "es2022", "--module", "preserve",
                "--moduleDetection", "force", "--typeRoots", NODE_TOOLS / "@types", "--types", "node",
                "--baseUrl", NODE_TOOLS]  # where the examples find the types of their packages
-    problems = problems_of([*command, *names], tree.root, findings=(1, 2)) if names else []
+    problems = problems_of([*command, HERE / "own_packages.d.ts", *names], tree.root, findings=(1, 2)) if names else []
     return [problem for problem in problems if not is_exempt(problem)]
 
 
