@@ -3,7 +3,7 @@ import { median } from '../../median.mjs';
 import { threeDigits } from '../tables.mjs';
 
 /** A cell with a failed run has no value, so that no ratio rests on it. */
-function cellOf(server, runs, figure) {
+export function cellOf(server, runs, figure) {
   if (server.obstacle) return { text: 'not run' };
   if (runs.length === 0) return { text: '-' };
   if (runs.some((run) => run.flaw)) return { text: '**failed**' };

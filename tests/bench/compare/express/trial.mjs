@@ -8,7 +8,7 @@ import { flawsOf, generate } from '../trial.mjs';
 
 const release_ms = 300;
 
-const sum = (values) => values.reduce((all, value) => all + value, 0);
+export const sum = (values) => values.reduce((all, value) => all + value, 0);
 
 /** Returns an empty text if the process has ended. */
 function procFile(pid, name) {
@@ -23,7 +23,7 @@ function procFile(pid, name) {
 const childrenOf = (parents) => fs.readdirSync('/proc').map(Number).filter(Boolean)
   .filter((pid) => parents.includes(Number(procFile(pid, 'stat').split(') ').at(-1).split(' ')[1])));
 
-const withDescendants = (pids) => (pids.length === 0 ? [] : [...pids, ...withDescendants(childrenOf(pids))]);
+export const withDescendants = (pids) => (pids.length === 0 ? [] : [...pids, ...withDescendants(childrenOf(pids))]);
 
 const mainThreadMicroseconds = (pid) => parseInt(procFile(pid, `task/${pid}/schedstat`), 10) / 1000;
 
