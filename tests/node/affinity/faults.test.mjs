@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { slowness, waitFor } from '../../cluster/lib/wait.mjs';
 import { assertBroadcasts, each, range } from '../cluster/lib.mjs';
 import {
-  claim, costlyLayouts, disconnected, journalOf, keyAt, newKey, next, reconnecting, recorded, rules, sharing, stalled,
+  claim, costlyLayouts, disconnected, journalOf, keyAt, newKey, next, reconnecting, recorded, sharing, stalled,
 } from './lib.mjs';
 
 for (const [place, layout] of costlyLayouts) {

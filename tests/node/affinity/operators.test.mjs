@@ -12,7 +12,7 @@ for (const [place, layout] of layouts) {
   describe(`operators ${place}`, () => {
     const shared = sharing({ ...layout, count: 2, saves: true });
 
-    it('the metrics count keys, guests, moves and refusals, and the log says why a rule has failed', shared(async (arena, front, holder) => {
+    it('metrics count keys, guests, moves and refusals, and a failed rule is logged', shared(async (arena, front, holder) => {
       const { workers } = arena;
       const [text] = await front.metrics();
       for (const name of ['keys', 'guests', 'moves_total', 'conflicts_total', 'handovers_total', 'refusals_total']) {

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { Loops } from '../../cluster/lib/loops.mjs';
 import { waitFor } from '../../cluster/lib/wait.mjs';
-import { disconnected, newKey, transports } from './lib.mjs';
+import { newKey, transports } from './lib.mjs';
 
 /** Starts a game for each place of a key, with a player on each transport. `finish` checks that no confirmed move is lost. */
 export async function startPlayers(arena, front, connection) {
