@@ -234,7 +234,7 @@ void app_affinity::trace_change(std::string_view key, std::string_view change) c
 
 void app_affinity::execute(const from_app::key_report& message) {
   struct event_form {
-    std::atomic<std::uint64_t> affinity_counts::*counter;
+    std::atomic<std::uint64_t> ops::affinity_counts::*counter;
     const char* kind;
     const char* field;
     const char* value;  // If it is null, the field has the name of the holder.
@@ -242,12 +242,12 @@ void app_affinity::execute(const from_app::key_report& message) {
   // The rows are in the order of `key_event`.
   static constexpr std::array<event_form, 7> forms{{
       {nullptr, "key", "change", "joined"},
-      {&affinity_counts::handovers, "key", "change", "restored"},
-      {&affinity_counts::moves, "move", "holder", nullptr},
-      {&affinity_counts::conflicts, "conflict", "holder", nullptr},
-      {&affinity_counts::rule_refusals, "refusal", "reason", "a rule of affinity has failed"},
-      {&affinity_counts::limit_refusals, "refusal", "reason", "too many keys"},
-      {&affinity_counts::unavailable_refusals, "refusal", "reason", "the key is unavailable"},
+      {&ops::affinity_counts::handovers, "key", "change", "restored"},
+      {&ops::affinity_counts::moves, "move", "holder", nullptr},
+      {&ops::affinity_counts::conflicts, "conflict", "holder", nullptr},
+      {&ops::affinity_counts::rule_refusals, "refusal", "reason", "a rule of affinity has failed"},
+      {&ops::affinity_counts::limit_refusals, "refusal", "reason", "too many keys"},
+      {&ops::affinity_counts::unavailable_refusals, "refusal", "reason", "the key is unavailable"},
   }};
   const event_form& form = forms.at(static_cast<std::size_t>(message.event));
   if (form.counter != nullptr) ++(*counts_.*form.counter);

@@ -12,7 +12,7 @@
 #pragma once
 
 #include "gateway/http/trusted_proxies.hpp"
-#include "gateway/program/npm_child/affinity_metrics.hpp"
+#include "gateway/ops/affinity_metrics.hpp"
 #include "gateway/program/npm_child/child.hpp"
 #include "gateway/program/npm_child/front_sessions.hpp"
 #include "gateway/program/npm_child/guest_sessions.hpp"
@@ -79,7 +79,7 @@ class app_affinity final : private worker_channel::receiver,
   app_link& link_;
   tracing::recorder& traces_;
   const http::trusted_proxies& proxies_;
-  const std::shared_ptr<affinity_counts> counts_ = std::make_shared<affinity_counts>();
+  const std::shared_ptr<ops::affinity_counts> counts_ = std::make_shared<ops::affinity_counts>();
   worker_channel channel_;
   affinity::key_table table_{*this};
   front_sessions fronts_;

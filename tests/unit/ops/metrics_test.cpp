@@ -1,5 +1,5 @@
 // Real clients on loopback: each counter counts its own events and no others.
-#include "gateway/program/npm_child/affinity_metrics.hpp"
+#include "gateway/ops/affinity_metrics.hpp"
 #include "gateway/server/server_inside.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/history.hpp"
@@ -59,12 +59,12 @@ std::set<std::string> documented_names() {
   return names;
 }
 
-std::shared_ptr<npm_child::affinity_counts> add_affinity_counts(server& io) {
+std::shared_ptr<ops::affinity_counts> add_affinity_counts(server& io) {
   struct child_server : server {
     using server::inside;
   };
-  auto counts = std::make_shared<npm_child::affinity_counts>();
-  npm_child::add_affinity_metrics(*(io.*&child_server::inside)().metrics, counts);
+  auto counts = std::make_shared<ops::affinity_counts>();
+  ops::add_affinity_metrics(*(io.*&child_server::inside)().metrics, counts);
   return counts;
 }
 

@@ -9,7 +9,7 @@
 #include <cstdint>
 #include <memory>
 
-namespace gossamer::npm_child {
+namespace gossamer::ops {
 
 /// The numbers of one worker. `keys` and `guests` rise and fall, and the others only rise.
 struct affinity_counts {
@@ -24,6 +24,6 @@ struct affinity_counts {
 };
 
 /// Makes each later scrape show the counts as `gossamer_affinity_*`. Call it once for a server.
-void add_affinity_metrics(ops::metrics& metrics, std::shared_ptr<const affinity_counts> counts);
+void add_affinity_metrics(metrics& registry, std::shared_ptr<const affinity_counts> counts);
 
-}  // namespace gossamer::npm_child
+}  // namespace gossamer::ops

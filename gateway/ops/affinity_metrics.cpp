@@ -1,10 +1,10 @@
-#include "gateway/program/npm_child/affinity_metrics.hpp"
+#include "gateway/ops/affinity_metrics.hpp"
 
 #include <prometheus/collectable.h>
 #include <prometheus/metric_family.h>
 #include <utility>
 
-namespace gossamer::npm_child {
+namespace gossamer::ops {
 namespace {
 
 class affinity_collector final : public prometheus::Collectable {
@@ -54,8 +54,8 @@ class affinity_collector final : public prometheus::Collectable {
 
 }  // namespace
 
-void add_affinity_metrics(ops::metrics& metrics, std::shared_ptr<const affinity_counts> counts) {
-  metrics.add(std::make_shared<affinity_collector>(std::move(counts)));
+void add_affinity_metrics(metrics& registry, std::shared_ptr<const affinity_counts> counts) {
+  registry.add(std::make_shared<affinity_collector>(std::move(counts)));
 }
 
-}  // namespace gossamer::npm_child
+}  // namespace gossamer::ops
