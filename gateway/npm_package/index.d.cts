@@ -72,7 +72,7 @@ export interface Gossamer {
   keys(): string[];
   /**
    * Takes no more keys, and hands the present ones over with `save`, or waits for `drainMs`. It never rejects. SIGTERM, SIGINT,
-   * `io.close()` and `server.close()` call it.
+   * `io.close()`, `server.close()` and the end of a worker's primary call it.
    */
   handOver(): Promise<HandoverResult>;
   /** This process's node comes first. The list is empty without a cluster, and up to a second old. */

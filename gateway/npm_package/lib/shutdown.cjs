@@ -32,7 +32,7 @@ const repeatedSignalMs = 1000;
 const ownKey = Symbol.for('socket.io-gossamer');
 let isWatching = false;
 let hasFinished = false;
-let delaysSignals = false;
+let delaysStops = false;
 
 /**
  * A connection that the primary has sent to a worker hangs if the worker ends without an answer. Once the primary has read that
@@ -146,24 +146,35 @@ function watchProcess() {
   process.on('removeListener', (name, listener) => onListenerChange(name, listener, false));
 }
 
-/** Makes the listeners of a signal wait until the keys of affinity are handed over, because many of them exit at once. */
-function delaySignals() {
-  if (delaysSignals) return;
-  delaysSignals = true;
+/** @type {(done: () => void) => boolean} returns false, and never calls `done`, if no server has keys to wait for */
+function afterHandovers(done) {
+  const handovers = [...runningChildren.values()].flatMap((integration) => integration?.affinity?.handover.beforeStop() ?? []);
+  if (handovers.length > 0) Promise.all(handovers).then(() => setImmediate(done));
+  return handovers.length > 0;
+}
+
+/**
+ * Makes the listeners of a signal wait until the keys of affinity are handed over, because many of them exit at once. The event
+ * `disconnect` of a worker waits too, because Node exits at that event if the primary has ended.
+ */
+function delayStops() {
+  if (delaysStops) return;
+  delaysStops = true;
   /** @type {number | undefined} */
   let waitingSince;
   wrap(process, 'emit', (_, emit, args) => {
-    const [signal] = args;
-    if (!signals.includes(signal)) return emit.apply(process, args);
-    if (waitingSince !== undefined) return performance.now() < waitingSince + repeatedSignalMs || emit.apply(process, args);
-    const handovers = [...runningChildren.values()].flatMap((integration) => integration?.affinity?.handover.beforeStop() ?? []);
-    if (handovers.length === 0) return emit.apply(process, args);
-    guard(signal, 0);
-    waitingSince = performance.now();
-    Promise.all(handovers).then(() => setImmediate(() => {
+    const [name] = args;
+    const emitNow = () => emit.apply(process, args);
+    if (name === 'disconnect' && isWorker) return afterHandovers(emitNow) || emitNow();
+    if (!signals.includes(name)) return emitNow();
+    if (waitingSince !== undefined) return performance.now() < waitingSince + repeatedSignalMs || emitNow();
+    const isDelayed = afterHandovers(() => {
       waitingSince = -Infinity;
-      if (!emit.apply(process, args)) process.kill(process.pid, signal);
-    }));
+      if (!emitNow()) process.kill(process.pid, name);
+    });
+    if (!isDelayed) return emitNow();
+    guard(name, 0);
+    waitingSince = performance.now();
     return true;
   });
   // Node binds `process.emit` when a signal gets its first listener.
@@ -189,4 +200,4 @@ function removeChild(child) {
   updateListeners();
 }
 
-module.exports = { addChild, closeWorker, delaySignals, isEnding: () => hasFinished, removeChild, watchProcess };
+module.exports = { addChild, closeWorker, delayStops, isEnding: () => hasFinished, removeChild, watchProcess };

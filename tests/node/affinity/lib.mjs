@@ -46,7 +46,7 @@ export class Arena {
 
   static async start(stage, { count = 3, ...settings } = {}) {
     const arena = new Arena(stage, settings);
-    if (settings.hasHosts) arena.clusterPort = await freePorts(2);
+    if (settings.hasHosts) arena.clusterPort = await freePorts(4);
     else arena.primary = await launch(stage, { ...settings, forks: true });
     await arena.grow(count);
     return arena;
@@ -54,9 +54,9 @@ export class Arena {
 
   get workers() { return this.#workers.filter(({ pid }) => isAlive(pid)); }
 
-  #startHost(env) {
+  #startHost(env, settings = this.settings) {
     const [number, folder] = [++this.#hostCount, temporaryFolder()];
-    return launch(this.stage, this.settings, {
+    return launch(this.stage, settings, {
       ...secret,
       TMPDIR: folder,
       XDG_RUNTIME_DIR: folder,
@@ -81,6 +81,12 @@ export class Arena {
     this.#workers.push(...added);
     await this.ready();
     return added;
+  }
+
+  /** Adds a host with a primary, and returns its workers. */
+  async addPrimary(count) {
+    this.primary = await this.#startHost({}, { ...this.settings, forks: true });
+    return this.grow(count);
   }
 
   async ready() {

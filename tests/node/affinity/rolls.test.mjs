@@ -116,6 +116,34 @@ describe('stops', () => {
     assert.equal(await arena.exitOf(heir), 'SIGTERM');
   }));
 
+  it('games survive the end of a primary that does not wait for its workers', staged(async (stage) => {
+    const arena = await Arena.start(stage, { hasHosts: true, saves: true, count: 1 });
+    const [heir] = arena.workers;
+    for (const isSignalled of [false, true]) {
+      const leavers = await arena.addPrimary(2);
+      const keys = await each(range(10), (number) => keyAt(leavers[number % 2], [number]));
+      if (isSignalled) for (const { pid } of leavers) process.kill(pid, 'SIGTERM'); // systemd signals all processes.
+      process.kill(arena.primary.pid, 'SIGTERM');
+      await waitFor(() => arena.workers.length === 1, 'the end of the workers');
+      assert.deepEqual(await each(keys, (key) => gameAt(heir, key)), range(10).map((number) => [number]));
+    }
+  }));
+
+  it('the last worker warns once of the keys that it keeps', alone({ saves: true, count: 1 }, async (arena, worker) => {
+    await keyAt(worker, ['move']);
+    await worker.run(({ io }) => void process.on('SIGTERM', () => io.close(() => process.exit(3))).kill(process.pid));
+    assert.equal(await arena.exitOf(worker), 3);
+    await worker.app.process.says(/not handed over.*no other worker takes keys/);
+    assert.equal(worker.app.process.log.match(/not handed over/g).length, 1);
+  }));
+
+  it('keys go to the worker that has the fewest', alone(pair, async (arena, stayer, leaver) => {
+    await each(range(16), (number) => keyAt(number < 6 ? stayer : leaver, [number]));
+    const [newcomer] = await arena.grow();
+    assert.deepEqual(await handOver(leaver), { handedOver: 10, kept: 0 });
+    assert.deepEqual(await each([stayer, newcomer], async (worker) => (await keysOf(worker)).length), [8, 8]);
+  }));
+
   it('a key stays with its waiting packets if the heir dies in restore', alone(pair, async (arena, heir, leaver) => {
     const game = await keyAt(leaver, ['first']);
     const client = await arena.connect(leaver, { query: { game } });

@@ -4,7 +4,7 @@
 'use strict';
 const { patchForAffinity, wrap } = require('../internals.cjs');
 const { fromChild } = require('../messages.cjs');
-const { delaySignals } = require('../shutdown.cjs');
+const { delayStops } = require('../shutdown.cjs');
 const { nameOfNamespace } = require('../values.cjs');
 const { Entrance } = require('./entrance.cjs');
 const { Handover } = require('./handover.cjs');
@@ -69,7 +69,7 @@ class Affinity {
     this.workers.handlers.set('admitted', ({ session }) => this.workers.child?.sessions.get(session)?.router?.noteAdmission());
     for (const [engine, server] of lifetime.engines) this.serve(engine, server);
     wrap(io, 'close', (_, close, args) => this.handover.beforeStop()?.then(() => close.apply(io, args)) ?? close.apply(io, args));
-    delaySignals();
+    delayStops();
   }
 
   /** True if the child can tell the namespace of a client's packet. */

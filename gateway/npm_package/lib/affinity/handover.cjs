@@ -32,14 +32,15 @@ const textOf = (failure) => String(failure?.message ?? failure);
 class Handover {
   /** @type {Promise<import('../../index.d.cts').HandoverResult> | undefined} */
   #running;
-  /** @type {Set<string>} the workers that have said that they take keys */
-  #takers = new Set();
+  /** @type {Map<string, number>} the workers that have said that they take keys, each with the number of its keys */
+  #takers = new Map();
   /** @type {Promise<void> | undefined} */
   #takerSearch;
   /** @type {Map<string, { sender: string, restored: Promise<string> }>} the keys of other workers that wait for their commit */
   #incoming = new Map();
+  /** @type {Map<HeldKey, string>} */
+  #reportedProblems = new Map();
   #sendingBytes = 0;
-  #sentCount = 0;
   #drainDeadline = 0;
   #affinity;
   #keys;
@@ -51,7 +52,7 @@ class Handover {
     this.#keys = affinity.keys;
     this.#workers = affinity.workers;
     const { handlers } = this.#workers;
-    handlers.set('takesKeys', () => this.#takesKeys);
+    handlers.set('takesKeys', () => this.#takesKeys && { keyCount: this.#keys.held.size });
     handlers.set('restore', ({ key, value }, sender) => this.#restore(sender, key, value));
     handlers.set('commit', ({ key, tenure }) => this.#commit(key, tenure));
     handlers.set('abort', ({ key }, sender) => this.#abort(sender, key));
@@ -111,9 +112,19 @@ class Handover {
       }));
       await waitUntil(() => this.#incoming.size === 0, callTimeoutMs);
     } while (untriedEntries().length > 0);
-    const [[{ key }, problem] = [{ key: '' }, '']] = problems;
-    if (key) warn(`${problems.size} of this worker's keys are not handed over, such as ${JSON.stringify(key)}: ${problem}`);
+    this.#warnOfKept(problems);
     return count;
+  }
+
+  /**
+   * A stop often tries twice, at the signal and at `io.close()`, so a key causes only one warning.
+   * @param {Map<HeldKey, string>} problems
+   */
+  #warnOfKept(problems) {
+    const [entry, problem] = [...problems].find(([keptEntry]) => !this.#reportedProblems.has(keptEntry)) ?? [];
+    this.#reportedProblems = problems;
+    if (!entry) return;
+    warn(`${problems.size} of this worker's keys are not handed over, such as ${JSON.stringify(entry.key)}: ${problem}`);
   }
 
   /** Asks all workers, because a blocked worker would use up the time of the keys that went to it. */
@@ -121,9 +132,9 @@ class Handover {
     let openCount = 0;
     for (const worker of this.#workers.stayingIds) {
       openCount++;
-      this.#workers.ask(worker, { kind: 'takesKeys' }, callTimeoutMs).then((takesKeys) => {
+      this.#workers.ask(worker, { kind: 'takesKeys' }, callTimeoutMs).then((answer) => {
         openCount--;
-        if (takesKeys) this.#takers.add(worker);
+        if (answer) this.#takers.set(worker, answer.keyCount);
       });
     }
     await waitUntil(() => openCount === 0 || this.#takers.size > 0, callTimeoutMs);
@@ -132,10 +143,20 @@ class Handover {
     if (this.#takers.size > 0) this.#takerSearch = undefined;
   }
 
-  /** @returns {Promise<string[]>} */
-  async #currentTakers() {
+  /** @returns {Promise<boolean>} false if no worker takes keys */
+  async #awaitTakers() {
     if (this.#takers.size === 0) await (this.#takerSearch ??= this.#findTakers());
-    return [...this.#takers];
+    return this.#takers.size > 0;
+  }
+
+  /**
+   * Chooses the worker with the fewest keys. In a roll that is the newest worker, so most keys move only once.
+   * @type {(triedWorkers: Set<string>) => string | undefined}
+   */
+  #chooseTaker(triedWorkers) {
+    const [taker] = [...this.#takers].filter(([worker]) => !triedWorkers.has(worker)).sort((a, b) => a[1] - b[1]);
+    if (taker) this.#takers.set(taker[0], taker[1] + 1);
+    return taker?.[0];
   }
 
   /**
@@ -144,7 +165,7 @@ class Handover {
    * @returns {Promise<boolean>} false if the key had no state
    */
   async #handOver(entry) {
-    if ((await this.#currentTakers()).length === 0) throw new Error('no other worker takes keys');
+    if (!await this.#awaitTakers()) throw new Error('no other worker takes keys');
     const { key } = entry;
     const transfer = this.#transfer(entry);
     entry.pause = transfer.catch(() => {}).then(() => { entry.pause = undefined; });
@@ -192,8 +213,7 @@ class Handover {
   async #sendValue(key, value) {
     const triedWorkers = new Set();
     let problem = 'no other worker takes keys';
-    for (let takers; (takers = (await this.#currentTakers()).filter((id) => !triedWorkers.has(id))).length > 0;) {
-      const worker = takers[this.#sentCount++ % takers.length];
+    for (let worker; await this.#awaitTakers() && (worker = this.#chooseTaker(triedWorkers));) {
       triedWorkers.add(worker);
       while (this.#sendingBytes > sendingBytesMax) await waitUntil(() => this.#sendingBytes <= sendingBytesMax, callTimeoutMs);
       this.#sendingBytes += value.length;
@@ -202,7 +222,7 @@ class Handover {
       if (answer === '') return worker;
       this.#workers.tell(worker, { kind: 'abort', key });
       if (!answer) this.#takers.delete(worker);
-      if (answer !== false) problem = answer ?? `restore has given no result within ${callTimeoutMs} ms`;
+      if (answer !== false) problem = answer ?? `the other worker has ended, or its restore has taken ${callTimeoutMs} ms`;
     }
     throw new Error(problem);
   }
