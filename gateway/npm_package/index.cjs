@@ -102,12 +102,13 @@ class Gossamer extends EventEmitter {
   /** @param {unknown} key */
   release(key) {
     this.#plainKeys.delete(asKey(key));
-    this.#integration?.affinity?.release(asKey(key));
+    this.#integration?.affinity?.keys.releaseUnlessPending(asKey(key));
   }
 
   /** @param {unknown} key */
   holds(key) {
-    return (this.#integration?.affinity?.keys.held ?? this.#plainKeys).has(asKey(key));
+    const heldKeys = this.#integration?.affinity?.keys.held;
+    return heldKeys ? heldKeys.get(asKey(key))?.isSaved === false : this.#plainKeys.has(asKey(key));
   }
 
   keys() {

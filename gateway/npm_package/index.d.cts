@@ -65,8 +65,12 @@ export interface Gossamer {
    * and while the worker stops. The socket is charged for the key, and is one of its clients.
    */
   claim(key: Key, socket?: { readonly nsp: object }): Promise<boolean>;
-  /** Frees a key of this worker whose state has ended. Its sockets stay connected. */
+  /**
+   * Frees a key of this worker whose state has ended. Its sockets stay connected. If a connect, an event or a request of the key
+   * is under way and succeeds, the key stays.
+   */
   release(key: Key): void;
+  /** True if this worker holds the key. In a handover, it is false from the call of `save` on. */
   holds(key: Key): boolean;
   /** The keys that this worker holds. */
   keys(): string[];

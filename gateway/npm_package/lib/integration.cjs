@@ -206,7 +206,7 @@ class Integration {
         return lifetime.childToServe();
       },
       isOfOtherEngine: (sid) => [...lifetime.engines.keys()].some((other) => other !== engine && sessionOf(other, sid)),
-      closed: () => lifetime.close(engine),
+      closed: () => (this.affinity ? this.affinity.afterRequests(() => lifetime.close(engine)) : lifetime.close(engine)),
     });
     this.affinity?.serve(engine, server);
     // The first port names the group of workers, so a second port must not start the child before the first listens.
@@ -263,7 +263,8 @@ class Integration {
     /** @type {Connection} */
     const conn = client.conn;
     conn.client = client;
-    const identity = conn.router?.routes.get(nsp.name)?.identity;
+    const route = conn.router?.routes.get(nsp.name);
+    const identity = route?.identity;
     if (identity) {
       const socket = await create({ ...auth, pid: undefined });
       socket.handshake.auth = auth;
@@ -279,6 +280,7 @@ class Integration {
     const socket = await pendingSocket;
     if (claim) {
       socket.handshake.auth = auth;
+      if (route && claim.repeats) route.repeats = claim.repeats;
     } else if (isOwn) {
       socket.id = conn.withNodeTag(socket.id);
       socket.pid &&= conn.withNodeTag(socket.pid);

@@ -196,9 +196,9 @@ function patchForAffinity({ prototypes: { BroadcastOperator, Client, Socket } },
   wrap(Socket, 'run', (socket, run, [event, done]) => {
     const route = socket.fns.length > 0 && socket.conn.routeOf?.(socket);
     if (!route) return run.call(socket, event, done);
-    route.middlewareCount++;
+    const endMiddleware = route.beginMiddleware();
     return run.call(socket, event, (/** @type {unknown} */ failure) => {
-      route.middlewareCount--;
+      endMiddleware();
       done(failure);
     });
   });

@@ -9,6 +9,8 @@ const { warn, warnOnce } = require('./program.cjs');
 const { clamp } = require('./settings.cjs');
 const { nameOfRoom, namesOfRooms, pack, roomOfName, unpack } = require('./values.cjs');
 
+/** @typedef {import('./affinity/socket_route.cjs').SocketRoute['repeats']} Repeats */
+
 /** The child replaces this last argument of an event by its offset, with leading zeros. */
 const offsetMarker = 'gossamer-offs';
 const keptMax = 10_000;
@@ -17,7 +19,7 @@ const dataBytesMax = 1 << 20;
 class Recovery {
   /**
    * The sessions that this process has saved, by private id.
-   * @type {Map<string, { data: unknown, rooms: unknown[], saved: string, timer: NodeJS.Timeout }>}
+   * @type {Map<string, { data: unknown, rooms: unknown[], repeats?: Repeats, saved: string, timer: NodeJS.Timeout }>}
    */
   #localSessions = new Map();
 
@@ -56,7 +58,7 @@ class Recovery {
    * @param {string} namespace
    * @param {string} pid
    * @param {string} ticket
-   * @returns {Promise<{ number: number, user: string, session: object } | undefined>}
+   * @returns {Promise<{ number: number, user: string, session: object, repeats?: Repeats } | undefined>}
    */
   claim({ child, router, number: sessionNumber }, namespace, pid, ticket) {
     return new Promise((resolve) => {
@@ -64,7 +66,8 @@ class Recovery {
         if (!claim?.id) return resolve(undefined);
         const saved = claim.data.toString();
         const local = this.#forget(pid);
-        const { id, data, stays, key, keySinceUs, user = '', rooms: formerRooms = [id] } = unpack(Buffer.from(saved, 'base64'));
+        const { id, data, stays, key, keySinceUs, repeats = local?.repeats, user = '', rooms: formerRooms = [id] }
+          = unpack(Buffer.from(saved, 'base64'));
         // A key that has been lost and claimed again has other state than the session has seen.
         const lacksKey = key !== undefined && router?.affinity.keys.held.get(key)?.tenure.sinceUs !== keySinceUs;
         if (lacksKey || (stays && local?.saved !== saved)) {
@@ -77,7 +80,7 @@ class Recovery {
         const rooms = [...new Set([...formerRooms.filter((/** @type {string} */ name) => names.has(name)), ...names])]
           .map((name) => (roomsByName.has(name) ? roomsByName.get(name) : roomOfName(name)));
         const session = { sid: id, pid, rooms, data: local?.saved === saved ? local.data : data, missedPackets: [] };
-        resolve({ number, user, session });
+        resolve({ number, user, session, repeats });
       });
       child.link.begin(toChild.claim).number(number).number(sessionNumber).text(namespace).text(ticket);
     });
@@ -111,11 +114,13 @@ class Recovery {
     if (!socket.rooms.has(id)) return warnOnce('a socket that has left the room of its own id does not recover its session');
     const rooms = [...socket.rooms];
     const session = { id, rooms: namesOfRooms(rooms), user: mirrorOf(socket)?.user };
-    const entry = socket.conn.routeOf(socket)?.lastEntry;
+    const route = socket.conn.routeOf(socket);
+    const entry = route?.lastEntry;
+    const repeats = route?.repeats.size ? new Map(route.repeats) : undefined;
     if (entry && !entry.isReleased) Object.assign(session, { key: entry.key, keySinceUs: entry.tenure.sinceUs });
     let packed;
     try {
-      packed = pack({ ...session, data }, dataBytesMax);
+      packed = pack({ ...session, data, ...repeats && { repeats } }, dataBytesMax);
     } catch (failure) {
       const cause = failure instanceof RangeError ? 'exceeds 1 MiB' : 'cannot be copied';
       warnOnce(`socket.data ${cause}, so such sessions recover only in their own process`);
@@ -125,7 +130,7 @@ class Recovery {
     this.#forget(pid);
     if (this.#localSessions.size === keptMax) this.#forget(String(this.#localSessions.keys().next().value));
     this.#localSessions.set(pid,
-      { data, rooms, saved, timer: setTimeout(this.#forget.bind(this, pid), this.durationMs).unref() });
+      { data, rooms, repeats, saved, timer: setTimeout(this.#forget.bind(this, pid), this.durationMs).unref() });
   }
 
   /** @param {string} pid */

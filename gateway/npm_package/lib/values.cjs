@@ -9,7 +9,7 @@ const { types } = require('node:util');
 const v8 = require('node:v8');
 
 const roomLengthMax = 8192;
-const depthMax = 512;
+const usualDepthMax = 512;
 const valueBytes = 8; // Each value counts this many bytes, besides its text or binary data.
 const needsEscape = /^\0|\p{Surrogate}/u;
 
@@ -85,10 +85,15 @@ class Copier {
   /** @type {Map<object, unknown>} */
   #copies = new Map();
   #bytesLeft;
+  #depthMax;
 
-  /** @param {number} bytesMax the size beyond which `copy` throws a RangeError */
-  constructor(bytesMax) {
+  /**
+   * @param {number} bytesMax the size beyond which `copy` throws a RangeError
+   * @param {number} [depthMax] Deeper values are left out. With Infinity, `copy` throws if the stack is too small.
+   */
+  constructor(bytesMax, depthMax = usualDepthMax) {
     this.#bytesLeft = bytesMax;
+    this.#depthMax = depthMax;
   }
 
   /** @param {number} sizeBytes */
@@ -104,7 +109,7 @@ class Copier {
    */
   copy(value, depth = 0) {
     this.#count(valueBytes + (typeof value === 'string' ? value.length : 0));
-    if (typeof value === 'function' || typeof value === 'symbol' || depth > depthMax) return undefined;
+    if (typeof value === 'function' || typeof value === 'symbol' || depth > this.#depthMax) return undefined;
     if (typeof value !== 'object' || value === null || types.isDate(value)) return value;
     if (ArrayBuffer.isView(value) || types.isArrayBuffer(value)) {
       this.#count(value.byteLength);
@@ -129,8 +134,8 @@ class Copier {
   }
 }
 
-/** @type {(value: unknown, bytesMax?: number) => Buffer} */
-const pack = (value, bytesMax = Infinity) => v8.serialize(new Copier(bytesMax).copy(value));
+/** @type {(value: unknown, bytesMax?: number, depthMax?: number) => Buffer} */
+const pack = (value, bytesMax = Infinity, depthMax) => v8.serialize(new Copier(bytesMax, depthMax).copy(value));
 /** @type {(bytes: Buffer) => any} */
 const unpack = (bytes) => v8.deserialize(bytes);
 

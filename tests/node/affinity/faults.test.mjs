@@ -4,7 +4,7 @@ import { describe, it } from 'node:test';
 import { slowness, waitFor } from '../../cluster/lib/wait.mjs';
 import { assertBroadcasts, each, range } from '../cluster/lib.mjs';
 import {
-  claim, costlyLayouts, disconnected, journalOf, keyAt, newKey, next, reconnecting, recorded, sharing, stalled,
+  alone, claim, costlyLayouts, disconnected, journalOf, keyAt, newKey, next, reconnecting, recorded, sharing, stalled,
 } from './lib.mjs';
 
 for (const [place, layout] of costlyLayouts) {
@@ -90,6 +90,21 @@ for (const [place, layout] of costlyLayouts) {
       assert.equal(await (await guest.connected(2)).ask('play', guest.key, 'second'), 2);
       await arena.assertHolder(idle, holder);
       await arena.assertHolder(foreign, front);
+    }));
+
+    it('no key gets a second holder when all children restart', alone(layout, async (arena, front, other, holder) => {
+      const key = await keyAt(holder);
+      const children = arena.workers.map((worker) => worker.child());
+      const unblock = await arena.block(holder);
+      for (const pid of children) process.kill(pid, 'SIGKILL');
+      await waitFor(() => ![undefined, children[0]].includes(front.child()), 'the new child');
+      setTimeout(unblock, 500);
+      assert.equal((await arena.request(front, `/?game=${key}`)).pid, holder.pid);
+      assert.deepEqual(await arena.holdersOf(key, [front, other, holder]), [holder.pid]);
+    }));
+
+    it('a request that crashes its holder is not repeated', alone({ ...layout, count: 2 }, async (arena, front, holder) => {
+      assert.equal((await arena.request(front, `/crash?game=${await keyAt(holder)}`)).status, 502);
     }));
 
     it('a killed worker frees its keys, and ends only its guests and its connections', shared(async (arena, ...workers) => {

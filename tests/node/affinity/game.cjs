@@ -37,7 +37,7 @@ async function onConnection(socket) {
   record(id, 'connection');
   socket.on('disconnect', (reason) => record(id, 'disconnect', reason));
   socket.on('error', (error) => record(id, 'error', error.message));
-  for (const name of ['worker', 'go home']) socket.on(name, (ack) => ack(pid));
+  socket.on('worker', (ack) => ack(pid));
   socket.on('echo', (value, ack) => ack(value));
   socket.on('note', (value) => record(id, 'note', value));
   socket.on('colour', (colour) => record(id, 'colour', colour));
@@ -94,7 +94,8 @@ async function serve() {
   const door = net.createServer({ allowHalfOpen: !settings.pem, noDelay: true }, (socket) => server.emit('connection', socket));
   await once(door.listen({ port: 0, host: '127.0.0.1', exclusive: true }), 'listening');
   await once(server.listen(settings.port, '127.0.0.1'), 'listening');
-  offer({ io, servers: [io], server, door, gossamer, games, hooks, journal, record, ...globalThis.ruleProbes }, settings);
+  const probes = { attach, games, hooks, journal, record, ...globalThis.ruleProbes };
+  offer({ io, servers: [io], server, door, gossamer, ...probes }, settings);
 }
 
 if (cluster.isPrimary && settings.forks) {

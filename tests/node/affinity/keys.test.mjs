@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../cluster/lib/wait.mjs';
 import { each, idsOf, range } from '../cluster/lib.mjs';
-import { alone, claim, keyAt, keysOf, newKey, next, recorded, release, sharing, transports } from './lib.mjs';
+import { alone, atGate, claim, holds, keyAt, keysOf, newKey, next, recorded, release, sharing, transports } from './lib.mjs';
 
 const entrances = {
   'the query': (game) => ({ query: { game } }),
@@ -91,6 +91,31 @@ describe('keys', () => {
     await maker.run(({ io }, code) => io.emit('created', { code }), key);
     await recorded(maker, key, 'keyLost');
     await arena.assertHolder(key, holder);
+  }));
+
+  it('a released key stays for a connect, an event or a request under way', alone({ count: 2 }, async (arena, front, holder) => {
+    await holder.run(({ io, gate }) => void io.use((socket, proceed) => {
+      const { game } = socket.handshake.query;
+      socket.use(([name, key], pass) => (name === 'play' ? gate(key).opened.then(() => pass()) : pass()));
+      (game ? gate(game).opened : Promise.resolve()).then(() => proceed());
+    }));
+    for (const use of [
+      (game) => arena.connect(front, { query: { game } }),
+      async (game) => (await arena.connect(holder)).ask('play', game, 'move'),
+      (game) => arena.request(front, `/slow?game=${game}`),
+    ]) {
+      const key = await keyAt(holder);
+      const result = use(key);
+      await atGate(holder, key);
+      await release(holder, key);
+      await arena.openGate(key);
+      await result;
+      assert.equal(await claim(front, key), false, String(use));
+    }
+    const key = await keyAt(holder);
+    await holder.run(({ server, gossamer }, key) => void server.prependOnceListener('request', () => gossamer.release(key)), key);
+    assert.equal((await arena.request(front, `/?game=${key}`)).status, 200);
+    await waitFor(async () => !await holds(holder, key), 'the release by the only request');
   }));
 
   it('new keys spread evenly from one front, and stay when a worker is added', alone({ count: 2 }, async (arena, front) => {

@@ -302,6 +302,14 @@ for (const [place, layout] of costlyLayouts) {
       for (const { key } of [early, late]) assert.deepEqual(await arena.holdersOf(key), []);
     }));
 
+    it('a recovered socket still has the events to repeat', shared(async (arena, front, first, second) => {
+      const client = await arena.guest(front, first);
+      await client.ask('login', 'ann');
+      await interrupt(client, client.key, first, second);
+      assert.equal(await client.ask('join', await keyAt(second)), second.pid);
+      assert.deepEqual([client.socket.recovered, await recorded(second, client.id, 'join')], [true, ['ann']]);
+    }));
+
     it('a recovered socket moves on, and gets no event twice', shared(async (arena, front, holder) => {
       const [key, client] = [await keyAt(front), await arena.connect(front)];
       await client.ask('join', key);

@@ -45,7 +45,7 @@ for (const [place, layout] of layouts) {
 
     it('gossamer trace follows a key through a move, a handover and its release', shared(async (arena, front, holder) => {
       const [key, frontName, holderName] = [newKey(), await nameOf(front), await nameOf(holder)];
-      const [ofKey, ofUser] = await each([['--room', key], ['--user', 'ann']], (args) => startTrace(arena, front, ...args));
+      const [ofKey, ofUser] = await each([['--key', key], ['--user', 'ann']], (args) => startTrace(arena, front, ...args));
       await claim(holder, key);
       await ofKey({ kind: 'key', key, change: 'taken', node: holderName });
       const client = await arena.connect(front, { auth: { user: 'ann' } });

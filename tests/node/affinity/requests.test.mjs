@@ -10,7 +10,7 @@ import { describe, it } from 'node:test';
 import zlib from 'node:zlib';
 import { WebSocket } from 'ws';
 import { within } from '../../clients/lib/poll.mjs';
-import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
 import { each, range } from '../cluster/lib.mjs';
 import { answerTo, claim, costlyLayouts, keyAt, layouts, newKey, next, recorded, sharing, stalled, transports } from './lib.mjs';
 
@@ -64,6 +64,20 @@ function addCommonCases(shared, isSecure) {
     assert.ok(mebibyte.equals(await next(socket, 'message')));
     socket.close(4001);
     assert.deepEqual([await next(socket, 'close'), await recorded(holder, path, 'closed')], [4001, [4001]]);
+  }));
+
+  it("the holder's early head, Connection: close and timeout apply at the front", shared(async (arena, front, holder) => {
+    const game = await keyAt(holder);
+    const request = arena.begin(front, `/head?game=${game}`, { headers: { connection: 'keep-alive' } }).end();
+    assert.equal((await next(request, 'response')).headers.connection, 'close');
+    request.on('error', () => {}).destroy();
+    await front.run(({ server, hooks }, event) => {
+      server.once(event, (socket) => { hooks.connection = socket.setTimeout(600_000); });
+    }, isSecure ? 'secureConnection' : 'connection');
+    const answer = arena.request(front, `/slow?game=${game}`);
+    await waitFor(() => front.run(({ hooks }) => hooks.connection?.timeout === 0), "the holder's timeout");
+    await arena.openGate(game);
+    assert.equal((await answer).status, 200);
   }));
 
   it('a body streams in both directions at once', shared(async (arena, front, holder) => {

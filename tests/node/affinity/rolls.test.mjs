@@ -1,11 +1,15 @@
 // A stopping worker hands its keys over with their games, or waits for their sockets.
 import assert from 'node:assert/strict';
+import http from 'node:http';
 import { describe, it } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { get } from '../../cluster/lib/launcher.mjs';
 import { endless_ms, waitFor } from '../../cluster/lib/wait.mjs';
 import { barrier, each, linked, range, staged, websocket } from '../cluster/lib.mjs';
-import { Arena, alone, claim, costlyLayouts, disconnected, handOver, keyAt, keysOf, launch, newKey, recorded } from './lib.mjs';
+import { childrenOf } from '../project.mjs';
+import {
+  Arena, alone, atGate, claim, costlyLayouts, disconnected, handOver, holds, keyAt, keysOf, launch, newKey, recorded,
+} from './lib.mjs';
 import { startPlayers } from './players.mjs';
 
 const gameAt = (worker, key) => worker.run(({ games }, key) => games.get(key), key);
@@ -41,7 +45,7 @@ for (const [place, layout] of costlyLayouts) {
       const dropped = each(clients, (client) => assert.rejects(client.ask('play', key, 'late'), /disconnected/));
       const answers = each([heir, leaver], (front) => arena.request(front, `/moves?game=${key}`));
       await barrier([leaver], clients);
-      assert.deepEqual(await arena.holdersOf(key), [leaver.pid]);
+      assert.deepEqual([await keysOf(leaver), await keysOf(heir)], [[key], []]);
       await arena.openGate(key);
       assert.deepEqual(await result, { handedOver: 1, kept: 0 });
       await dropped;
@@ -51,8 +55,44 @@ for (const [place, layout] of costlyLayouts) {
       await arena.assertHolder(key, heir);
     }));
 
+    it('no client gets an answer for a change that comes after save', alone(settings, async (arena, heir, leaver) => {
+      const guest = await arena.guest(heir, leaver);
+      const { key, id } = guest;
+      await leaver.run(({ socketOf, games, gate }, id, key) => {
+        games.set(key, []);
+        socketOf(id).use(([name], next) => (name === 'play' ? gate('middleware').opened.then(() => next()) : next()));
+        socketOf(id).on('think', (ack) => gate(key).opened.then(() => ack(games.get(key).push('thought'))));
+      }, id, key);
+      await holdUp(heir, 'restore');
+      const lateAnswers = Promise.all([assert.rejects(guest.ask('think'), /disconnected/),
+        arena.request(heir, `/slow?game=${key}`).then(({ status }) => assert.equal(status, 502))]);
+      const count = guest.ask('play', key, 'in middleware');
+      await Promise.all([atGate(leaver, 'middleware'), recorded(leaver, key, 'waiting')]);
+      await leaver.run(({ gossamer, gate }) => void (gossamer.handOver(), setTimeout(gate('middleware').open, 100)));
+      await recorded(heir, key, 'restore');
+      assert.equal(await holds(leaver, key), false);
+      await leaver.run(({ gate }, key) => gate(key).open(), key);
+      await arena.openGate(key);
+      await lateAnswers;
+      assert.deepEqual([await count, await gameAt(heir, key)], [1, ['in middleware']]);
+    }));
+
+    for (const victim of ['heir', 'leaver']) {
+      it(`games survive a crash of the ${victim}'s child before the commit`, alone(settings, async (arena, heir, leaver) => {
+        const keys = await each(range(5), (number) => keyAt(leaver, [number]));
+        await leaver.run(({ io }, pid) => void io.once('connection', (socket) => {
+          socket.on('disconnect', () => process.kill(pid, 'SIGKILL')); // The handover closes its clients just before the commit.
+        }), childrenOf({ heir, leaver }[victim].pid)[0]);
+        await arena.connect(leaver, { query: { game: keys[0] } });
+        assert.deepEqual(await handOver(leaver), { handedOver: 5, kept: 0 });
+        assert.deepEqual(await each(keys, (key) => gameAt(heir, key)), range(5).map((number) => [number]));
+        assert.deepEqual(await keysOf(heir), keys.sort());
+      }));
+    }
+
     it('a key stays if save or restore fails, and ends if it has no state', alone(settings, async (arena, heir, leaver) => {
       const state = [new Map([[1, new Set([new Date(0)])]]), Buffer.alloc(3 << 20, 'abc')];
+      state.push(range(600).reduce((previous) => ({ previous }), 'first move'));
       const [rich, empty] = [await keyAt(leaver, state), await keyAt(leaver)];
       await leaver.run(({ gossamer, games }, numbers) => Promise.all(numbers.map((number) => {
         games.set(String(number), [number]);
@@ -135,6 +175,50 @@ describe('stops', () => {
     assert.equal(await arena.exitOf(worker), 3);
     await worker.app.process.says(/not handed over.*no other worker takes keys/);
     assert.equal(worker.app.process.log.match(/not handed over/g).length, 1);
+  }));
+
+  it('a handover waits for a slow save, a slow restore and a blocked heir', staged(async (stage) => {
+    const slowMs = 5500; // A worker that is silent for 5 s is passed over if there is another.
+    await each(['save', 'restore', 'block'], async (step) => {
+      const arena = await Arena.start(stage, pair);
+      const [heir, leaver] = arena.workers;
+      const key = await keyAt(leaver, ['move']);
+      if (step !== 'block') await holdUp(step === 'save' ? leaver : heir, step);
+      setTimeout(step === 'block' ? await arena.block(heir) : () => arena.openGate(key), slowMs);
+      assert.deepEqual([await handOver(leaver), await gameAt(heir, key)], [{ handedOver: 1, kept: 0 }, ['move']], step);
+    });
+  }));
+
+  it('io.close() lets forwarded requests finish, and hands over the games that they make', staged(async (stage) => {
+    const arena = await Arena.start(stage, { ...pair, count: 1 });
+    const agent = new http.Agent({ keepAlive: true });
+    stage.after(() => agent.destroy());
+    const [leaver] = arena.workers;
+    const [game, code] = [newKey(), newKey()];
+    // Only connections to the shared port delay a server's close, so they are made while the leaver is alone.
+    const sharedPort = { port: leaver.app.port };
+    await each(range(2), () => arena.request(sharedPort, '/', { agent }));
+    const [holder] = await arena.grow();
+    await claim(holder, game);
+    const answers = each([`game=${game}`, `code=${code}`], (query) => arena.request(sharedPort, `/slow?${query}`, { agent }));
+    await Promise.all([recorded(holder, game, 'waiting'), recorded(leaver, code, 'waiting')]);
+    await leaver.run(({ io }) => void io.close(() => process.exit(3)));
+    await waitFor(() => leaver.run(({ server }) => !server.listening), 'the close');
+    await arena.openGate(game);
+    await leaver.run(({ gate }, code) => void setImmediate(gate(code).open), code);
+    assert.deepEqual((await answers).map(({ status, headers, pid }) => [status, headers.connection, pid]),
+      [[200, 'close', holder.pid], [200, 'close', leaver.pid]]);
+    assert.deepEqual([await arena.exitOf(leaver), await gameAt(holder, code)], [3, ['slow']]);
+  }));
+
+  it('a holder finishes its requests after io.close(), and takes no more', alone({ count: 2 }, async (arena, front, holder) => {
+    const game = await keyAt(holder);
+    const answer = arena.request(front, `/slow?game=${game}`);
+    await recorded(holder, game, 'waiting');
+    await holder.run(({ io }) => void io.close(() => process.exit(3)));
+    await waitFor(async () => (await arena.request(front, `/?game=${game}`)).pid === front.pid, 'the next holder');
+    await holder.run(({ gate }, game) => void setImmediate(gate(game).open), game);
+    assert.deepEqual([(await answer).status, (await answer).pid, await arena.exitOf(holder)], [200, holder.pid, 3]);
   }));
 
   it('keys go to the worker that has the fewest', alone(pair, async (arena, stayer, leaver) => {

@@ -30,10 +30,7 @@ exports.request = (url, request) => {
   return keyOf(url.searchParams.get('game') ?? request.headers['x-game']);
 };
 exports.connect = (namespace, auth) => /^\/game-(.*)/.exec(namespace)?.[1] ?? keyOf(auth.game);
-exports.event = function (name, game) {
-  if (name === 'go home') return this.handshake.auth.home;
-  return ['join', 'play', 'late', 'unheard', 'quit'].includes(name) && keyOf(game);
-};
+exports.event = (name, game) => ['join', 'play', 'late', 'unheard', 'quit'].includes(name) && keyOf(game);
 exports.sent = (name, first) => ['create', 'created'].includes(name) && first.code;
-exports.response = (url, json) => url.pathname.startsWith('/new') && json.code;
+exports.response = (url, json) => /^\/(new|slow)/.test(url.pathname) && json.code;
 exports.repeat = ['login', 'colour'];

@@ -93,9 +93,20 @@ describe('rules', { concurrency: 2 }, () => {
     assert.deepEqual(await keysOf(worker), []);
   }));
 
-  it('the rule for events gets the socket as this', shared(async (arena, front, holder) => {
-    const client = await arena.connect(front, { auth: { home: await keyAt(holder) } });
-    assert.deepEqual([client.worker.pid, await client.ask('go home')], [front.pid, holder.pid]);
+  it('the rule for events gets the socket as this, after the earlier handlers', alone({ count: 2 }, async (arena, ...workers) => {
+    const [front, holder] = workers;
+    await each(workers, (worker) => worker.run(({ io, attach }) => {
+      attach(io, { affinity: { event(name) { return name === 'worker' && this.data.home; } } });
+      io.on('connection', (socket) => {
+        if (socket.handshake.auth.hasMiddleware) socket.use((_, next) => setTimeout(next, 20));
+        socket.on('home', (home) => { socket.data.home = home; });
+      });
+    }));
+    for (const hasMiddleware of [false, true]) {
+      const [home, client] = [await keyAt(holder), await arena.connect(front, { ...polling, auth: { hasMiddleware } })];
+      client.socket.emit('note').emit('home', home); // The first event keeps the poll busy, so the next two share a request.
+      assert.equal(await client.ask('worker'), holder.pid);
+    }
   }));
 
   it('the rule for requests sees no later request of a session, but a route with a sid', shared(async (arena, front, holder) => {
@@ -122,6 +133,7 @@ describe('rules', { concurrency: 2 }, () => {
       assert.equal((await arena.connect(front, { query: { room } })).worker, holder);
       assert.equal((await arena.request(front, `/?room=${room}`)).pid, holder.pid);
       assert.equal((await arena.request(front, `/?game=${room}`)).pid, front.pid);
+      if (name.includes('query')) assert.equal((await arena.request(front, `/?room=other&room=${room}`)).pid, holder.pid);
       assert.equal(await (await arena.connect(front)).ask('join', room), (settings.env ? front : holder).pid);
     }));
   }

@@ -35,6 +35,15 @@ const routesOf = ({ movesOf, record }) => ({
     record(game, 'hanging');
     response.on('close', () => record(game, 'aborted'));
   },
+  async '/slow'(request, response, { game, code }) {
+    record(game ?? code, 'waiting');
+    request.setTimeout(0);
+    await globalThis.ruleProbes.gate(game ?? code).opened;
+    movesOf(game ?? code).push('slow');
+    response.end(JSON.stringify({ code }));
+  },
+  '/head': (_, response) => response.writeHead(200, { 'content-length': 1, connection: 'close' }).flushHeaders(),
+  '/crash': () => process.kill(process.pid, 'SIGKILL'),
   '/break': (request, response) => response.write('half', () => request.once('data', () => response.destroy())),
   '/new'(_, response, { code, encoding, status = 200, padding = 0 }) {
     const json = Buffer.from(JSON.stringify({ code, padding: 'x'.repeat(padding) }));

@@ -13,6 +13,7 @@ const { assumeIdentity, receiveMove } = require('./moves.cjs');
 const { keyOf } = require('./rules.cjs');
 const { SessionRouter } = require('./session_router.cjs');
 const { Tunnels } = require('./tunnels.cjs');
+const { waitUntil } = require('./waits.cjs');
 const { Workers } = require('./workers.cjs');
 
 /**
@@ -21,6 +22,7 @@ const { Workers } = require('./workers.cjs');
  * @typedef {import('./socket_route.cjs').SocketRoute} SocketRoute
  */
 
+const requestCheckMs = 20;
 /** @type {WeakMap<object, Affinity>} by Socket.IO server */
 const affinities = new WeakMap();
 
@@ -50,6 +52,10 @@ class Affinity {
   assumeIdentity = assumeIdentity;
   /** @type {Entrance[]} one for each port of the server */
   #entrances = [];
+  /** @type {(() => void) | undefined} */
+  #pendingClose;
+  /** True during the event `close` of an HTTP server, whose listeners may attach or listen again. */
+  #isServerClosing = false;
   #integration;
   #onLoss;
 
@@ -92,20 +98,46 @@ class Affinity {
     this.#entrances.push(entrance);
     engine.prependListener('connection', (/** @type {Connection} */ conn) => conn.router ?? this.addRouter(entrance, conn));
     if (!server) return;
-    // The event `close` ends the child, so it waits for the handover.
-    /** @type {Promise<unknown> | undefined} */
-    let handover;
     wrap(server, 'close', (_, close, args) => {
       const isLast = [...engines.values()].every((other) => other === server || (other && !other.listening));
-      handover = isLast && engines.has(engine) ? this.handover.beforeStop() : undefined;
+      if (isLast && engines.has(engine) && !this.#pendingClose) this.handover.beforeStop();
+      entrance.endKeepAlive();
       return close.apply(server, args);
     });
     wrap(server, 'emit', (_, emit, args) => {
-      if (args[0] === 'listening' && this.keys.isStopping) this.keys.setStopping(false);
-      if (args[0] !== 'close' || !handover) return emit.apply(server, args);
-      handover.then(() => callApplication(() => emit.apply(server, args)));
+      if (args[0] === 'listening' && this.keys.isStopping) {
+        this.#pendingClose = undefined;
+        this.keys.resume();
+      }
+      if (args[0] !== 'close') return emit.apply(server, args);
+      const emitClose = () => {
+        this.#isServerClosing = true;
+        callApplication(() => emit.apply(server, args));
+        this.#isServerClosing = false;
+      };
+      // The event `close` ends the child, so it waits for the handover.
+      if (this.handover.running) this.handover.running.then(emitClose);
+      else emitClose();
       return true;
     });
+  }
+
+  /**
+   * Call it when an engine has closed. The child must go on while the HTTP server finishes its requests, because they may be
+   * forwarded or make keys. Meanwhile, other workers serve new requests.
+   * @param {() => void} close lets the child retire
+   */
+  async afterRequests(close) {
+    const isBusy = () => this.tunnels.count > 0 || this.handover.running
+      || this.#entrances.some(({ hasRequests }) => hasRequests);
+    this.#pendingClose = close;
+    if (this.keys.isStopping && !this.#isServerClosing && this.#integration.lifetime.engines.size === 1 && isBusy()) {
+      if (this.workers.stayingIds.length > 0) this.keys.suspend();
+      await waitUntil(() => !isBusy() || this.#pendingClose !== close, Infinity, requestCheckMs);
+    }
+    if (this.#pendingClose !== close) return;
+    this.#pendingClose = undefined;
+    close();
   }
 
   /** @param {number} index */
@@ -151,14 +183,6 @@ class Affinity {
     this.keys.use(holder);
     socket?.conn.routeOf(socket)?.join(holder);
     return true;
-  }
-
-  /** @param {string} key */
-  release(key) {
-    const entry = this.keys.held.get(key);
-    if (!entry) return;
-    entry.isReleased = true;
-    this.keys.release(key);
   }
 
   /** @type {(conn: Connection, namespace: string, auth: any) => string | Promise<string>} the key of a returning client */

@@ -49,6 +49,8 @@ class Entrance {
   /** @type {(event: string, args: any[]) => void} runs the application's listeners */
   #dispatch;
   #forwardedCount = 0;
+  /** @type {Set<http.ServerResponse>} the open responses to this worker's own clients, apart from those of Engine.IO */
+  #responses = new Set();
 
   /**
    * @param {import('./affinity.cjs').Affinity} affinity
@@ -105,6 +107,22 @@ class Entrance {
 
   // -- at the front --
 
+  get hasRequests() {
+    return this.#responses.size > 0;
+  }
+
+  /** Makes the open responses close their connections, whose later requests a closed server could not forward. */
+  endKeepAlive() {
+    for (const response of this.#responses) response.shouldKeepAlive = false;
+  }
+
+  /** @param {http.ServerResponse} response */
+  #track(response) {
+    this.#responses.add(response);
+    response.once('close', () => this.#responses.delete(response));
+    if (this.#affinity.keys.isStopping && !this.#server.listening) response.shouldKeepAlive = false;
+  }
+
   /** @type {(event: string, args: any[]) => boolean} returns false if the application gets the request at once */
   #divert(event, args) {
     const [request] = args;
@@ -114,6 +132,7 @@ class Entrance {
     if (request[seenKey] || (isForEngine && /[?&]sid=[^&]/.test(request.url))) return false;
     request[seenKey] = true;
     if (isForEngine) request[copyKey] = copyRequest(request, event, this.#index);
+    else if (event !== 'upgrade' && this.#server) this.#track(args[1]);
     const key = rules.request ? keyOf(rules.request, [urlOf(request), request]) : '';
     const entry = typeof key === 'string' ? keys.active(key) : undefined;
     if (entry || (!key && !this.#leavesToOthers(request))) {
@@ -192,15 +211,16 @@ class Entrance {
     const isRequest = event !== 'upgrade';
     if (isRequest && rules.response) watchResponse(this.#affinity, urlOf(request), output);
     if (!entry) return;
-    const member = { close: () => output.destroy(), isRequest };
+    const isPending = () => (isRequest ? !output.headersSent : !output.bytesWritten);
+    const member = { close: () => output.destroy(), isPending, isRequest };
     entry.members.add(member);
     output.once('close', () => entry.members.delete(member));
-    if (entry.tenure.isUsed) return;
     if (isRequest) {
       // Only an answer counts, because the client may leave before the application has refused it.
       for (const method of ['write', 'end']) {
         wrap(output, method, (_, send, args) => {
-          if (output.statusCode < 400) keys.use(entry);
+          const mayHaveReleased = entry.isBeingReleased || (entry.isReleased && request.method === 'DELETE');
+          if (output.statusCode < 400 && !mayHaveReleased) keys.use(entry);
           return send.apply(output, args);
         });
       }
@@ -226,6 +246,8 @@ class Entrance {
     const entry = await keys.own(copy.key);
     if (tunnel.destroyed || (copy.key ? !entry : keys.isStopping)) return tunnel.signal('declined');
     tunnel.signal('accepted');
+    // If the handler crashes this worker, the front must not take the request to the next worker.
+    if (!this.#isForEngine(copy)) this.#affinity.workers.child?.link.flushNow();
     if (typeof this.#server?._connections === 'number') {
       this.#server._connections++; // So `server.close()` waits for the request.
       Object.assign(tunnel, { _server: this.#server }).once('close', () => uncount(/** @type {any} */ (tunnel)));
@@ -235,9 +257,11 @@ class Entrance {
       return this.#serveCopy(requestWithoutBody(tunnel, copy), copy, [tunnel, noBytes], entry);
     }
     // A handover must wait for the request, even before its head has arrived.
-    const member = { close: () => tunnel.destroy(), isRequest: true };
+    const member = { close: () => tunnel.destroy(), isPending: () => true, isRequest: true };
     entry?.members.add(member);
     tunnel.once('close', () => entry?.members.delete(member)).once('request', (request, response) => {
+      entry?.members.delete(member);
+      response.removeHeader('Connection'); // The front then sees this header only if the application sets it.
       applyHead(request, copy);
       this.#serveCopy(request, copy, [response], entry);
     });

@@ -7,6 +7,7 @@
 // passes its packets on.
 'use strict';
 const http = require('node:http');
+const { setImmediate } = require('node:timers');
 const { hasBody } = require('./request_copy.cjs');
 const { Refusal } = require('./rules.cjs');
 const { within } = require('./waits.cjs');
@@ -39,8 +40,10 @@ function relayResponse(answer, response) {
     if (!hopHeaders.has(name.toLowerCase())) response.setHeader(name, values.length === 1 ? values[0] : values);
   }
   if (response.req.httpVersionMajor === 1) response.statusMessage = String(answer.statusMessage);
+  if (/\bclose\b/i.test(answer.headers.connection ?? '')) response.shouldKeepAlive = false;
   response.writeHead(Number(statusCode));
-  if (!headersDistinct['content-length']) response.flushHeaders();
+  // A head that has come with its body leaves in one write with it.
+  setImmediate(() => answer.readableDidRead || answer.readableEnded || response.destroyed || response.flushHeaders());
   answer.on('end', () => response.addTrailers(/** @type {http.OutgoingHttpHeaders} */ (answer.trailers)));
   answer.on('error', () => response.destroy()).pipe(response);
 }
@@ -58,6 +61,7 @@ async function forwardRequest(tunnel, request, response) {
   const outgoing = http.request({ createConnection, method, headers, maxHeaderSize: headerBytesMax }).on('error', () => {});
   const abort = () => tunnel.destroy();
   response.on('close', abort);
+  tunnel.once('timeoutSet', () => request.setTimeout(0));
   if (!sendsBody) outgoing.end();
   // With a body, the holder has not even got the head yet, so the request is as safe to repeat as a GET.
   if (!await isAccepted(tunnel, sendsBody ? 'GET' : request.method)) {

@@ -4,12 +4,13 @@
 //     the old holder: closes the key's clients ── commit ──> the new holder holds the key
 //
 // The clients stay until the value is restored, because many `disconnect` handlers delete an empty game. If no worker restores
-// a key, it goes on here.
+// a key, it goes on here. If a commit fails, the saved value is sent again.
 //
-// Limits: a value has at most `valueBytesMax`. `save` and `restore` each get `callTimeoutMs`, and all keys `totalTimeoutMs`.
+// Limits: a value has at most `valueBytesMax`, and all keys together get `totalTimeoutMs`. A worker that does not answer for
+// `answerTimeoutMs` is passed over only if there is another, because a key that is not handed over ends with this worker.
 'use strict';
 const { performance } = require('node:perf_hooks');
-const { setImmediate: nextTurn } = require('node:timers/promises');
+const { setImmediate: nextTurn, setTimeout: delay } = require('node:timers/promises');
 const { warn } = require('../program.cjs');
 const { pack, unpack } = require('../values.cjs');
 const { closeMembers } = require('./keys.cjs');
@@ -20,28 +21,37 @@ const { waitUntil, within } = require('./waits.cjs');
 const valueBytesMax = 32 << 20;
 const sendingBytesMax = 16 << 20;
 const concurrentKeysMax = 128;
-const callTimeoutMs = 5000;
+const answerTimeoutMs = 5000;
 const totalTimeoutMs = 60_000;
-const requestWaitMs = 500;
+const streamWaitMs = 500;
+const pendingWaitMs = 2000;
+const announcementWaitMs = 1500;
 const otherTakersWaitMs = 50;
-const drainIntervalMs = 50;
+const pollIntervalMs = 50;
+const overdueText = `the handover has taken ${totalTimeoutMs / 1000} s`;
 
 /** @type {(failure: any) => string} */
 const textOf = (failure) => String(failure?.message ?? failure);
 
 class Handover {
   /** @type {Promise<import('../../index.d.cts').HandoverResult> | undefined} */
-  #running;
+  running;
   /** @type {Map<string, number>} the workers that have said that they take keys, each with the number of its keys */
   #takers = new Map();
   /** @type {Promise<void> | undefined} */
   #takerSearch;
-  /** @type {Map<string, { sender: string, restored: Promise<string> }>} the keys of other workers that wait for their commit */
+  /**
+   * The keys of other workers that wait for their commit.
+   * @type {Map<string, { sender: string, restored: Promise<string>, aborted?: Promise<void> }>}
+   */
   #incoming = new Map();
   /** @type {Map<HeldKey, string>} */
   #reportedProblems = new Map();
   #sendingBytes = 0;
+  #deadline = 0;
   #drainDeadline = 0;
+  /** After a worker has been lost, the search for takers goes on until this time, because a child may be restarting. */
+  #searchDeadline = 0;
   #affinity;
   #keys;
   #workers;
@@ -65,7 +75,7 @@ class Handover {
   beforeStop() {
     const { save, drainMs } = this.#affinity.rules;
     if (!this.#workers.child?.hasCluster) return undefined;
-    if (this.#running || ((save || drainMs) && this.#keys.held.size + this.#incoming.size > 0)) return this.run();
+    if (this.running || ((save || drainMs) && this.#keys.held.size + this.#incoming.size > 0)) return this.run();
     this.#keys.setStopping(true);
     return undefined;
   }
@@ -75,8 +85,8 @@ class Handover {
     const { save, drainMs = 0 } = this.#affinity.rules;
     if (!this.#keys.isStopping) this.#drainDeadline = performance.now() + drainMs;
     this.#keys.setStopping(true);
-    return (this.#running ??= (save ? this.#handOverAll() : this.#drain()).then((handedOver) => {
-      this.#running = undefined;
+    return (this.running ??= (save ? this.#handOverAll() : this.#drain()).then((handedOver) => {
+      this.running = undefined;
       return { handedOver, kept: this.#keys.held.size };
     }));
   }
@@ -85,12 +95,12 @@ class Handover {
 
   async #drain() {
     const isEmpty = () => [...this.#keys.held.values()].every(({ members }) => members.size === 0);
-    await waitUntil(isEmpty, this.#drainDeadline - performance.now(), drainIntervalMs);
+    await waitUntil(isEmpty, this.#drainDeadline - performance.now(), pollIntervalMs);
     return 0;
   }
 
   async #handOverAll() {
-    const deadline = performance.now() + totalTimeoutMs;
+    this.#deadline = performance.now() + totalTimeoutMs;
     /** @type {Map<HeldKey, string>} */
     const problems = new Map();
     let count = 0;
@@ -103,14 +113,14 @@ class Handover {
       await Promise.all(Array.from({ length: concurrentKeysMax }, async () => {
         for (let entry; (entry = entries.pop());) {
           try {
-            if (performance.now() > deadline) throw new Error(`the handover has taken ${totalTimeoutMs / 1000} s`);
+            if (this.#remainingMs === 0) throw new Error(overdueText);
             if (await this.#handOver(entry)) count++;
           } catch (failure) {
             problems.set(entry, textOf(failure));
           }
         }
       }));
-      await waitUntil(() => this.#incoming.size === 0, callTimeoutMs);
+      await waitUntil(() => this.#incoming.size === 0, answerTimeoutMs);
     } while (untriedEntries().length > 0);
     this.#warnOfKept(problems);
     return count;
@@ -127,17 +137,37 @@ class Handover {
     warn(`${problems.size} of this worker's keys are not handed over, such as ${JSON.stringify(entry.key)}: ${problem}`);
   }
 
+  get #remainingMs() {
+    return Math.max(0, this.#deadline - performance.now());
+  }
+
+  /** @type {(worker: string, note: object) => Promise<any>} resolves to nothing if the worker is lost, or the time is up */
+  async #ask(worker, note) {
+    const answer = await this.#workers.ask(worker, note, Math.max(this.#remainingMs, answerTimeoutMs));
+    if (answer === undefined && !this.#workers.hasStopped(worker)) this.#searchDeadline = performance.now() + answerTimeoutMs;
+    return answer;
+  }
+
   /** Asks all workers, because a blocked worker would use up the time of the keys that went to it. */
   async #findTakers() {
+    const askedWorkers = new Set();
     let openCount = 0;
-    for (const worker of this.#workers.stayingIds) {
-      openCount++;
-      this.#workers.ask(worker, { kind: 'takesKeys' }, callTimeoutMs).then((answer) => {
-        openCount--;
-        if (answer) this.#takers.set(worker, answer.keyCount);
-      });
-    }
-    await waitUntil(() => openCount === 0 || this.#takers.size > 0, callTimeoutMs);
+    const askNewWorkers = () => {
+      for (const worker of this.#workers.stayingIds.filter((id) => !askedWorkers.has(id))) {
+        askedWorkers.add(worker);
+        openCount++;
+        this.#ask(worker, { kind: 'takesKeys' }).then((answer) => {
+          openCount--;
+          if (answer) this.#takers.set(worker, answer.keyCount);
+          else if (answer === undefined) askedWorkers.delete(worker);
+        });
+      }
+    };
+    await waitUntil(() => {
+      askNewWorkers();
+      const mayFindMore = openCount > 0 || this.#workers.missesPeers || performance.now() < this.#searchDeadline;
+      return this.#takers.size > 0 || !mayFindMore;
+    }, this.#remainingMs);
     await waitUntil(() => openCount === 0, otherTakersWaitMs);
     // Once these workers have stopped too, newer workers may be there.
     if (this.#takers.size > 0) this.#takerSearch = undefined;
@@ -151,10 +181,10 @@ class Handover {
 
   /**
    * Chooses the worker with the fewest keys. In a roll that is the newest worker, so most keys move only once.
-   * @type {(triedWorkers: Set<string>) => string | undefined}
+   * @type {(failedWorkers: Set<string>) => string | undefined}
    */
-  #chooseTaker(triedWorkers) {
-    const [taker] = [...this.#takers].filter(([worker]) => !triedWorkers.has(worker)).sort((a, b) => a[1] - b[1]);
+  #chooseTaker(failedWorkers) {
+    const [taker] = [...this.#takers].filter(([worker]) => !failedWorkers.has(worker)).sort((a, b) => a[1] - b[1]);
     if (taker) this.#takers.set(taker[0], taker[1] + 1);
     return taker?.[0];
   }
@@ -166,65 +196,88 @@ class Handover {
    */
   async #handOver(entry) {
     if (!await this.#awaitTakers()) throw new Error('no other worker takes keys');
-    const { key } = entry;
-    const transfer = this.#transfer(entry);
-    entry.pause = transfer.catch(() => {}).then(() => { entry.pause = undefined; });
-    const worker = await transfer;
-    const isCommitted = worker && await this.#workers.ask(worker, { kind: 'commit', key, tenure: entry.tenure }, callTimeoutMs);
-    if (worker && !isCommitted) warn(`the worker that has restored the key ${JSON.stringify(key)} does not confirm it`);
-    this.#keys.release(key);
-    return Boolean(isCommitted);
+    const transfer = this.#transfer(entry).finally(() => {
+      if (entry.isGiven) this.#keys.release(entry.key);
+    });
+    entry.pause = transfer.catch(() => {}).then(() => {
+      entry.pause = undefined;
+      entry.isSaved = false;
+    });
+    return transfer;
   }
 
   /**
-   * Saves a paused key, lets another worker restore it, and stops serving it.
+   * Saves a paused key, lets another worker restore it, and closes its clients.
    * @param {HeldKey} entry
-   * @returns {Promise<string | undefined>} the other worker, unless the key has no state or has been released meanwhile
+   * @returns {Promise<boolean>} false if the key has no state, or has been released meanwhile
    */
   async #transfer(entry) {
     const { key, members } = entry;
     await nextTurn();
-    await waitUntil(() => ![...members].some(({ isRequest }) => isRequest), requestWaitMs);
-    if (!this.#keys.isHeld(entry)) return undefined;
-    const value = entry.tenure.isUsed || members.size > 0 ? await this.#save(key) : undefined;
-    const worker = value && await this.#sendValue(key, value);
-    if (!this.#keys.isHeld(entry)) {
-      if (worker) this.#workers.tell(worker, { kind: 'abort', key });
-      return undefined;
+    await Promise.all([waitUntil(() => ![...members].some(({ isRequest }) => isRequest), streamWaitMs),
+      waitUntil(() => !entry.hasPendingMember, pendingWaitMs)]);
+    if (!this.#keys.isHeld(entry)) return false;
+    const value = entry.tenure.isUsed || members.size > 0 ? await this.#save(entry) : undefined;
+    for (;;) {
+      const worker = value && await this.#sendValue(entry, value);
+      if (!this.#keys.isHeld(entry)) {
+        if (worker) this.#workers.tell(worker, { kind: 'abort', key });
+        return entry.isGiven;
+      }
+      entry.isGiven = true;
+      this.#keys.givenKeys.add(key);
+      closeMembers(entry);
+      if (!worker) return false;
+      if (await this.#ask(worker, { kind: 'commit', key, tenure: entry.tenure })) return true;
+      // If only the answer is lost, the new holder announces the key, and this worker's child then ends the entry.
+      await waitUntil(() => !this.#keys.isHeld(entry), announcementWaitMs, pollIntervalMs);
     }
-    this.#keys.forget(key);
-    this.#keys.givenKeys.add(key);
-    closeMembers(entry);
-    return worker;
   }
 
-  /** @type {(key: string) => Promise<Buffer | undefined>} */
-  async #save(key) {
+  /** @type {(entry: HeldKey) => Promise<Buffer | undefined>} */
+  async #save(entry) {
     try {
-      const result = await within(Promise.all([this.#affinity.rules.save?.(key)]), callTimeoutMs);
-      if (!result) throw new Error(`it has given no result within ${callTimeoutMs} ms`);
-      return result[0] === undefined ? undefined : pack(result[0], valueBytesMax);
+      const saving = Promise.all([this.#affinity.rules.save?.(entry.key)]);
+      entry.isSaved = true;
+      // A later answer would confirm a change that the saved value may lack.
+      for (const member of entry.members) if (member.isRequest && member.isPending()) member.close();
+      const result = await within(saving, this.#remainingMs);
+      if (!result) throw new Error(overdueText);
+      return result[0] === undefined ? undefined : pack(result[0], valueBytesMax, Infinity);
     } catch (cause) {
       throw new Error(`save has failed: ${textOf(cause)}`, { cause });
     }
   }
 
-  /** @type {(key: string, value: Buffer) => Promise<string>} returns the worker that has restored the value, or throws */
-  async #sendValue(key, value) {
-    const triedWorkers = new Set();
+  /**
+   * Returns the worker that has restored the value, or nothing if this worker no longer holds the key. Throws if no worker does.
+   * @type {(entry: HeldKey, value: Buffer) => Promise<string | undefined>}
+   */
+  async #sendValue(entry, value) {
+    const { key } = entry;
+    const failedWorkers = new Set();
     let problem = 'no other worker takes keys';
-    for (let worker; await this.#awaitTakers() && (worker = this.#chooseTaker(triedWorkers));) {
-      triedWorkers.add(worker);
-      while (this.#sendingBytes > sendingBytesMax) await waitUntil(() => this.#sendingBytes <= sendingBytesMax, callTimeoutMs);
+    while (this.#keys.isHeld(entry)) {
+      if (this.#remainingMs === 0) throw new Error(overdueText);
+      const worker = await this.#awaitTakers() && this.#chooseTaker(failedWorkers);
+      if (!worker) throw new Error(problem);
+      while (this.#sendingBytes > sendingBytesMax) await delay(pollIntervalMs);
       this.#sendingBytes += value.length;
-      const answer = await this.#workers.ask(worker, { kind: 'restore', key, value }, callTimeoutMs);
+      const pendingAnswer = this.#ask(worker, { kind: 'restore', key, value }).then((answer) => ({ answer }));
+      const hasOtherTaker = () => [...this.#takers.keys()].some((id) => id !== worker && !failedWorkers.has(id));
+      let result;
+      do result = await within(pendingAnswer, answerTimeoutMs); while (!result && !hasOtherTaker());
       this.#sendingBytes -= value.length;
-      if (answer === '') return worker;
+      if (result?.answer === '') return worker;
       this.#workers.tell(worker, { kind: 'abort', key });
-      if (!answer) this.#takers.delete(worker);
-      if (answer !== false) problem = answer ?? `the other worker has ended, or its restore has taken ${callTimeoutMs} ms`;
+      if (result?.answer) {
+        problem = result.answer;
+        failedWorkers.add(worker);
+      } else {
+        this.#takers.delete(worker);
+      }
     }
-    throw new Error(problem);
+    return undefined;
   }
 
   // -- at the new holder --
@@ -238,6 +291,8 @@ class Handover {
    * @returns a problem, an empty string for success, or false if this worker takes no keys
    */
   async #restore(sender, key, value) {
+    const earlierAbort = this.#incoming.get(key)?.aborted;
+    if (earlierAbort) await earlierAbort;
     if (!this.#takesKeys) return false;
     if (this.#incoming.has(key) || this.#keys.held.has(key)) return 'the other worker already has this key';
     const restored = new Promise((resolve) => resolve(this.#affinity.rules.restore?.(key, unpack(value))))
@@ -253,12 +308,13 @@ class Handover {
     return isRestored;
   }
 
-  /** @type {(sender: string, key: string) => Promise<void>} */
-  async #abort(sender, key) {
+  /** @type {(sender: string, key: string) => void} */
+  #abort(sender, key) {
     const arrival = this.#incoming.get(key);
     if (arrival?.sender !== sender) return;
-    const problem = await arrival.restored;
-    if (this.#incoming.delete(key) && !problem && !this.#keys.held.has(key)) this.#affinity.emitLoss(key);
+    arrival.aborted ??= arrival.restored.then((problem) => {
+      if (this.#incoming.delete(key) && !problem && !this.#keys.held.has(key)) this.#affinity.emitLoss(key);
+    });
   }
 }
 

@@ -4,19 +4,23 @@
 // Limits: a key that nobody has used lapses after `lapseSeconds`. A search ends after `searchTimeoutMs`.
 'use strict';
 const { performance } = require('node:perf_hooks');
+const { setImmediate } = require('node:timers');
 const { setTimeout: delay } = require('node:timers/promises');
 const { inspect } = require('node:util');
 const { keyEvents, lookupModes, lookupResults, toChild } = require('../messages.cjs');
 const { mirrorOf } = require('../mirror.cjs');
 const { warn, warnOnce } = require('../program.cjs');
 const { Refusal } = require('./rules.cjs');
-const { within } = require('./waits.cjs');
+const { waitUntil, within } = require('./waits.cjs');
 
 /**
  * @typedef {{ sinceUs: number, generation: number, account: number, isUsed: boolean }} Tenure See key_messages.hpp.
  * @typedef {{ user: string, address: string, forwardedFor: string }} Claimant Who is charged for a new key.
  * @typedef {{ result: number, worker: string }} Location
- * @typedef {{ close: () => void, isRequest?: boolean }} Member A socket or an open request that uses a key.
+ * @typedef {object} Member A socket or an open request that uses a key.
+ * @property {() => void} close
+ * @property {() => boolean} isPending is true if the application may be about to handle it
+ * @property {boolean} [isRequest]
  */
 
 const lapseSeconds = 10;
@@ -42,6 +46,12 @@ class HeldKey {
   idleSeconds = 0;
   /** True if the application itself has ended the key. */
   isReleased = false;
+  /** True in the turn of the event loop in which the application has ended the key. */
+  isBeingReleased = false;
+  /** True from `save` to the end of the handover. Changes of the state are lost meanwhile, so no client gets an ack. */
+  isSaved = false;
+  /** True once another worker has restored the state, and the clients are closed. */
+  isGiven = false;
 
   /**
    * @param {string} key
@@ -51,6 +61,10 @@ class HeldKey {
     this.key = key;
     this.tenure = tenure;
   }
+
+  get hasPendingMember() {
+    return [...this.members].some((member) => member.isPending());
+  }
 }
 
 class Keys {
@@ -59,6 +73,8 @@ class Keys {
   /** @type {Set<string>} the keys that this worker has handed over, and whose old state may still emit events */
   givenKeys = new Set();
   isStopping = false;
+  /** True while the server is closed, and other workers may take its keys. */
+  #isSuspended = false;
   /** @type {Set<HeldKey>} */
   #unused = new Set();
   /** @type {Set<string>} the workers whose answer to the offer of a key is overdue */
@@ -79,17 +95,29 @@ class Keys {
 
   /** Tells a new child the keys that this worker already holds. */
   onNewChild() {
-    for (const entry of this.held.values()) {
-      entry.tenure.generation++;
+    for (const entry of this.#isSuspended ? [] : this.held.values()) {
+      if (!entry.isGiven) entry.tenure.generation++; // The new holder of a given key must keep the higher generation.
       this.#announce(entry);
     }
     this.setStopping(this.isStopping);
   }
 
+  /** Frees the keys for other workers, but remembers them, because the server may listen again. */
+  suspend() {
+    this.#isSuspended = true;
+    for (const key of this.held.keys()) this.#workers.child?.link.begin(toChild.releaseKey).text(key);
+  }
+
+  /** Takes keys again after a stop. */
+  resume() {
+    this.isStopping = this.#isSuspended = false;
+    this.givenKeys.clear();
+    this.onNewChild();
+  }
+
   /** @param {boolean} isStopping */
   setStopping(isStopping) {
     this.isStopping = isStopping;
-    if (!isStopping) this.givenKeys.clear();
     this.#workers.child?.link.begin(toChild.serveKeys).number(this.#affinity.rules.keysMax ?? usualKeysMax).flag(isStopping);
     this.#workers.child?.link.flushNow();
   }
@@ -162,12 +190,14 @@ class Keys {
   /** @param {HeldKey} entry never lapses from now on */
   use(entry) {
     if (!this.#unused.delete(entry)) return;
+    entry.isReleased = false;
     entry.tenure.isUsed = true;
     this.#announce(entry);
   }
 
   /**
    * Holds a key that the application has just made, before any client can know it. If the child refuses the key, it is lost.
+   * A stopping worker hands the key over before it resolves.
    * @type {(key: string, claimant: Claimant) => Promise<Refusal | undefined>}
    */
   async make(key, claimant) {
@@ -179,7 +209,7 @@ class Keys {
     const isHeld = location?.result === lookupResults.held;
     if (!location || (isHeld && location.worker === this.#workers.ownId)) {
       if (!this.isHeld(entry)) this.release(key);
-      else if (this.isStopping && this.#affinity.rules.save) this.#affinity.handover.run();
+      else if (this.isStopping && this.#affinity.rules.save) await this.#affinity.handover.run();
       return undefined;
     }
     const refusal = new Refusal(location.result === lookupResults.overLimit ? 'limit' : 'unavailable');
@@ -206,10 +236,28 @@ class Keys {
     this.#workers.child?.link.begin(toChild.releaseKey).text(key);
   }
 
+  /**
+   * Releases a key whose state the application has deleted. A pending connect, event or request may create that state anew, so
+   * the key then stays, and lapses unless it is used. The request that deletes the state usually ends within the same turn.
+   * @param {string} key
+   */
+  releaseUnlessPending(key) {
+    const entry = this.held.get(key);
+    if (!entry || entry.isGiven) return;
+    entry.isReleased = true;
+    if (!entry.hasPendingMember) return this.release(key);
+    entry.isBeingReleased = true;
+    this.#unused.add(entry);
+    setImmediate(() => {
+      entry.isBeingReleased = false;
+      if (this.#unused.has(entry) && !entry.hasPendingMember) this.release(key);
+    });
+  }
+
   /** @type {(key: string, cause?: string) => void} */
   onLost(key, cause = 'another worker has held it for longer') {
     const entry = this.forget(key);
-    if (!entry) return;
+    if (!entry || entry.isGiven) return;
     if (entry.tenure.isUsed && ++this.#lossWarningCount <= lossWarningsMax) {
       warn(`this worker gives up the key ${JSON.stringify(key)} and closes its clients, because ${cause}`);
     }
@@ -220,7 +268,7 @@ class Keys {
   onSecond() {
     this.#lossWarningCount = 0;
     for (const entry of this.#unused) {
-      if (++entry.idleSeconds > lapseSeconds && entry.members.size === 0) this.release(entry.key);
+      if (++entry.idleSeconds > lapseSeconds && entry.members.size === 0 && !entry.pause) this.release(entry.key);
     }
   }
 
@@ -228,7 +276,7 @@ class Keys {
   active(key) {
     const entry = this.held.get(key);
     if (entry) entry.idleSeconds = 0;
-    return entry?.pause ? undefined : entry;
+    return entry?.pause || this.#isSuspended ? undefined : entry;
   }
 
   /** @type {(key: string) => Promise<HeldKey | undefined>} like `active`, but waits for the end of a handover */
@@ -255,7 +303,8 @@ class Keys {
   async * holders(key, claimant, maySpread) {
     const deadline = performance.now() + searchTimeoutMs;
     for (let retryMs = 1; performance.now() < deadline; retryMs = Math.min(2 * retryMs, retryMsMax)) {
-      const worker = this.held.has(key) ? this.#workers.ownId : await this.#locate(key, claimant, maySpread);
+      const isHere = this.held.has(key) && !this.#isSuspended;
+      const worker = isHere ? this.#workers.ownId : await this.#locate(key, claimant, maySpread);
       const holder = worker === this.#workers.ownId ? await this.own(key) : worker;
       if (holder) yield holder;
       await delay(retryMs);
@@ -265,6 +314,7 @@ class Keys {
 
   /** @type {(key: string, claimant: Claimant, maySpread: boolean) => Promise<string | undefined>} */
   async #locate(key, claimant, maySpread) {
+    if (this.#workers.missesPeers) await waitUntil(() => !this.#workers.missesPeers, searchTimeoutMs);
     if (!this.#workers.child) throw new Refusal('unavailable');
     const location = await this.#askChild(key, claimant, maySpread ? lookupModes.spread : lookupModes.claim);
     if (!location || location.result === lookupResults.held) return location?.worker;

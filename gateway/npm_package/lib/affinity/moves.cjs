@@ -80,7 +80,7 @@ async function moveAway(route, key, worker, holders) {
   const { router, namespace, socket } = route;
   const { keys, workers } = router.affinity;
   // Socket.IO drops an earlier event if its socket ends while the event is in the middleware.
-  if (route.middlewareCount > 0) await waitUntil(() => route.middlewareCount <= 0, handlerWaitMs);
+  await route.awaitHandlers();
   if (socket !== route.socket) return;
   keys.report('moved', key, socket, worker);
   const identity = socket && await endSocket(route, socket);

@@ -51,7 +51,8 @@ class Refusal extends Error {
 /** @type {(text: string, origin: string) => unknown} */
 function rulesOfText(text, origin) {
   const name = /^query:\s*([^\s,&=]+)$/.exec(text)?.[1];
-  if (name) return { request: (/** @type {URL} */ url) => url.searchParams.get(name) };
+  // Of a repeated parameter, Socket.IO shows the application the last value.
+  if (name) return { request: (/** @type {URL} */ url) => url.searchParams.getAll(name).at(-1) };
   const { resolve } = createRequire(path.resolve('any.js'));
   let file;
   try {
@@ -130,4 +131,14 @@ function keyOf(rule, args, socket) {
   }
 }
 
-module.exports = { Refusal, asKey, keyOf, readRules };
+/** @type {WeakMap<Function, boolean>} */
+const socketReaders = new WeakMap();
+
+/** @type {(rule: Function | undefined) => boolean} true if the rule may use `this`, which is the socket */
+function readsSocket(rule) {
+  if (!rule) return false;
+  if (!socketReaders.has(rule)) socketReaders.set(rule, /\bthis\b/.test(String(rule)));
+  return Boolean(socketReaders.get(rule));
+}
+
+module.exports = { Refusal, asKey, keyOf, readRules, readsSocket };

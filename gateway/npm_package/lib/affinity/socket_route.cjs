@@ -8,8 +8,8 @@ const { routeActions } = require('../messages.cjs');
 const { closeGuestLater } = require('./guests.cjs');
 const { callApplication, claimantOf } = require('./keys.cjs');
 const { moveAway } = require('./moves.cjs');
-const { keyOf } = require('./rules.cjs');
-const { within } = require('./waits.cjs');
+const { keyOf, readsSocket } = require('./rules.cjs');
+const { waitUntil, within } = require('./waits.cjs');
 
 /**
  * @typedef {import('./keys.cjs').HeldKey} HeldKey
@@ -23,6 +23,7 @@ const packetTypes = Object.freeze({ connect: 0, event: 2, ack: 3, connectError: 
 const packetCostBytes = 128;
 const openAcksMax = 1024;
 const connectTimeoutMs = 45_000;
+const middlewareWaitMs = 2000;
 const lingerMs = 1000;
 const lingerForAcksMs = 30_000;
 
@@ -34,6 +35,8 @@ const isAck = ({ type }) => type === packetTypes.ack || type === packetTypes.bin
 const sizeOf = ({ frames }) => frames.reduce((sum, frame) => sum + frame.length, packetCostBytes);
 /** @type {(result: string | Promise<string>, next: () => string | Promise<string>) => string | Promise<string>} */
 const orElse = (result, next) => (typeof result === 'string' ? result || next() : result.then((key) => key || next()));
+/** Resolves when the queue of `process.nextTick` is empty, through which Socket.IO dispatches events. */
+const afterTicks = () => new Promise((resolve) => process.nextTick(resolve));
 
 class SocketRoute {
   /** @type {Socket | undefined} the namespace's socket, while it is connected */
@@ -46,8 +49,6 @@ class SocketRoute {
   identity;
   /** @type {HeldKey | undefined} the key that the socket has used last */
   lastEntry;
-  /** The number of events that are in the middleware of `socket.use`. */
-  middlewareCount = 0;
   /** True while packets must wait. */
   isBusy = false;
   /** @type {Input[]} */
@@ -60,6 +61,10 @@ class SocketRoute {
   #connecting;
   /** @type {(value?: unknown) => void} */
   #resolveConnecting = () => {};
+  /** The number of events that are in the middleware of `socket.use`. */
+  #middlewareCount = 0;
+  /** True until Socket.IO has run the handlers of the last event, if the rule `event` may depend on them. */
+  #isDispatching = false;
   #hasLeft = false;
   #keys;
 
@@ -80,10 +85,16 @@ class SocketRoute {
     if (this.#hasLeft) return this.router.passOn(this.namespace, input.frames);
     // The handler of `connection` may await an ack before it adds the listener for which the queue waits.
     if (this.identity && this.socket && isAck(input.packet)) return this.deliver(input);
-    if (!this.isBusy && this.#deliverIfHere(input)) return;
+    if (!this.isBusy && !this.#awaitsHandlers(input) && this.#deliverIfHere(input)) return;
     this.#queue.push(input);
     this.router.countWaiting(sizeOf(input));
     if (!this.isBusy) this.work();
+  }
+
+  /** @type {(input: Input) => boolean} true if the rule may read what the handlers of earlier events have yet to set */
+  #awaitsHandlers({ packet }) {
+    const isBehind = this.#isDispatching || this.#middlewareCount > 0;
+    return isBehind && isEvent(packet) && readsSocket(this.router.affinity.rules.event);
   }
 
   /** @param {Input} input */
@@ -133,6 +144,29 @@ class SocketRoute {
       router.close(); // Socket.IO does the same if a packet makes it throw.
     }
     router.isDelivering = false;
+    if (!readsSocket(router.affinity.rules.event)) return;
+    this.#isDispatching = true;
+    afterTicks().then(() => { this.#isDispatching = false; });
+  }
+
+  /** Notes that an event enters the middleware of `socket.use`. Returns the function that notes its end. */
+  beginMiddleware() {
+    this.#middlewareCount++;
+    return () => {
+      this.#middlewareCount = Math.max(0, this.#middlewareCount - 1);
+      if (this.lastEntry?.isReleased) this.#keys.use(this.lastEntry);
+    };
+  }
+
+  /** Resolves when the earlier events have reached their handlers. Middleware may drop an event, so the wait is bounded. */
+  async awaitHandlers() {
+    await afterTicks();
+    if (this.#middlewareCount > 0) await waitUntil(() => this.#middlewareCount === 0, middlewareWaitMs);
+    this.#middlewareCount = 0;
+  }
+
+  isPending() {
+    return !this.socket || this.#middlewareCount > 0;
   }
 
   /** @type {(packet: Packet, frames: Frame[]) => void} */
@@ -183,6 +217,7 @@ class SocketRoute {
     if (this.#connecting) await this.awaitAdmission();
     // Socket.IO would let an ack or a disconnect overtake the events of the same tick.
     if (!isEvent(input.packet)) await nextTurn();
+    else if (this.#awaitsHandlers(input)) await this.awaitHandlers();
     const isObsolete = () => !router.isOpen || (!isConnect && !this.socket);
     while (!isObsolete() && !this.#deliverIfHere(input)) {
       if (typeof input.key !== 'string' || this.#handover) {
@@ -214,6 +249,7 @@ class SocketRoute {
 
   /** @param {HeldKey} entry */
   join(entry) {
+    if (entry.isReleased && this.socket) this.#keys.use(entry);
     if (entry === this.lastEntry || !this.router.isOpen) return;
     if (this.lastEntry && !this.#keys.isHeld(this.lastEntry)) this.#entries.delete(this.lastEntry);
     this.lastEntry = entry;
@@ -256,6 +292,11 @@ class SocketRoute {
   /** @type {(packet: Packet) => boolean} returns false if the client must not get this packet of the server */
   allowsOutput(packet) {
     const { type, id, data } = packet;
+    const savedEntry = this.#keys.isStopping && isAck(packet) && [...this.#entries].find(({ isSaved }) => isSaved);
+    if (savedEntry) {
+      savedEntry.pause?.then(() => this.socket && sendPacket(this.router.client, packet)); // The handover may fail.
+      return false;
+    }
     if (isAck(packet) && this.#openAcks) {
       const { affinity } = this.router;
       if (affinity.rules.sent) affinity.onSent([this.#openAcks.get(Number(id)), ...data], () => [this]);

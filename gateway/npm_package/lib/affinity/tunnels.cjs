@@ -34,6 +34,12 @@ class Tunnel extends RemoteSocket {
     this.#send?.(signal, value);
   }
 
+  /** @type {(timeoutMs: number, listener?: () => void) => this} The holder's timeout replaces that of the front's server. */
+  setTimeout(timeoutMs, listener) {
+    this.signal('timeoutSet');
+    return super.setTimeout(timeoutMs, listener);
+  }
+
   /** Ends the exchange with the other end without telling it. Later writes are dropped. */
   detach() {
     this.#send = undefined;
@@ -125,6 +131,10 @@ class Tunnels {
     workers.on('lost', (worker = '') => {
       for (const [name, tunnel] of this.#ends) if (name.startsWith(worker)) tunnel.onSignal('close');
     });
+  }
+
+  get count() {
+    return this.#ends.size;
   }
 
   /** @type {(worker: string, copy: import('./request_copy.cjs').RequestCopy) => Tunnel} */

@@ -12,6 +12,7 @@ const { within } = require('./waits.cjs');
 
 const answerTimeoutMs = 30_000;
 const afterStopMs = 1000;
+const returnWaitMs = 2000;
 const countTimeoutMs = 5000;
 const warningIntervalSeconds = 60;
 
@@ -29,6 +30,10 @@ class Workers extends EventEmitter {
   #lastNumber = 0;
   #secondsToCheck = Infinity;
   #rollEndsAt = 0;
+  /** @type {Peer[]} the list before `peers` */
+  #formerPeers = [];
+  /** The number of peers at the end of the last child, and the time until which they are awaited. */
+  #awaited = { count: 0, until: 0 };
 
   /** The workers that take new keys. */
   get stayingIds() {
@@ -38,6 +43,16 @@ class Workers extends EventEmitter {
   /** True while another worker stops, and shortly after it has gone. */
   get isRolling() {
     return performance.now() < this.#rollEndsAt;
+  }
+
+  /** True while a new child lacks workers that the last one had. If their children have ended too, nobody knows their keys. */
+  get missesPeers() {
+    return this.peers.length < this.#awaited.count && performance.now() < this.#awaited.until;
+  }
+
+  /** @type {(worker: string) => boolean} true if the worker stops, or has just ended after a stop */
+  hasStopped(worker) {
+    return [...this.peers, ...this.#formerPeers].some(({ id, isStopping }) => id === worker && isStopping);
   }
 
   /** @type {(worker: string, note: object) => void} */
@@ -66,6 +81,7 @@ class Workers extends EventEmitter {
 
   /** @param {string} [lostWorker] is missing if this worker's child has ended */
   onLost(lostWorker) {
+    if (!lostWorker) this.#awaited = { count: this.peers.splice(0).length, until: performance.now() + returnWaitMs };
     for (const { worker, resolve } of this.#questions.values()) if (!lostWorker || worker === lostWorker) resolve();
     this.emit('lost', lostWorker);
   }
@@ -73,6 +89,7 @@ class Workers extends EventEmitter {
   /** @type {(ownId: string, peers: Peer[], otherCount: number) => void} */
   onList(ownId, peers, otherCount) {
     this.ownId = ownId;
+    this.#formerPeers = this.peers;
     this.peers = peers;
     const hasStoppingPeer = peers.some(({ isStopping }) => isStopping);
     this.#rollEndsAt = hasStoppingPeer ? Infinity : Math.min(this.#rollEndsAt, performance.now() + afterStopMs);
