@@ -164,8 +164,10 @@ void app_affinity::report_workers() {
     const bool has_own_tag =
         member.tag && member.tag != core_.lanes().tag() &&
         std::ranges::count(members.peers, member.tag, &cluster::roster::peer::tag) == 1;
+    const affinity::node_phase phase = table_.phase_of(member.id);
     report.peers.push_back({member.id.text(), has_own_tag ? socket_name_of(home_, *member.tag) : "",
-                            table_.phase_of(member.id) == affinity::node_phase::stopping});
+                            phase == affinity::node_phase::starting,
+                            phase == affinity::node_phase::stopping});
   }
   link_.send(std::move(report));
 }

@@ -711,9 +711,10 @@ struct worker_entry {
   std::string id{};
   /// Where the worker takes descriptors if it is on this host (passed_websockets.hpp), or empty.
   std::string socket_name{};
+  bool is_starting = false;  // True until the worker has named the keys that it already holds.
   bool is_stopping = false;
   friend void fields(auto& io, worker_entry& self) {
-    io(self.id, self.socket_name, self.is_stopping);
+    io(self.id, self.socket_name, self.is_starting, self.is_stopping);
   }
 };
 

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { slowness, waitFor } from '../../cluster/lib/wait.mjs';
 import { assertBroadcasts, each, range } from '../cluster/lib.mjs';
+import { childrenOf } from '../project.mjs';
 import {
   alone, claim, costlyLayouts, disconnected, journalOf, keyAt, newKey, next, reconnecting, recorded, sharing, stalled,
 } from './lib.mjs';
@@ -94,13 +95,16 @@ for (const [place, layout] of costlyLayouts) {
 
     it('no key gets a second holder when all children restart', alone(layout, async (arena, front, other, holder) => {
       const key = await keyAt(holder);
-      const children = arena.workers.map((worker) => worker.child());
-      const unblock = await arena.block(holder);
-      for (const pid of children) process.kill(pid, 'SIGKILL');
-      await waitFor(() => ![undefined, children[0]].includes(front.child()), 'the new child');
-      setTimeout(unblock, 500);
-      assert.equal((await arena.request(front, `/?game=${key}`)).pid, holder.pid);
-      assert.deepEqual(await arena.holdersOf(key, [front, other, holder]), [holder.pid]);
+      for (const isBlocked of [false, true]) {
+        const children = arena.workers.map((worker) => worker.child());
+        const unblock = isBlocked && await arena.block(holder);
+        for (const pid of children) process.kill(pid, 'SIGKILL');
+        await waitFor(() => childrenOf(front.pid).some((pid) => pid !== children[0]), 'the new child');
+        if (unblock) setTimeout(unblock, 300);
+        assert.equal((await arena.request(front, `/?game=${key}`)).pid, holder.pid);
+        await arena.ready();
+        assert.deepEqual(await arena.holdersOf(key, [front, other, holder]), [holder.pid]);
+      }
     }));
 
     it('a request that crashes its holder is not repeated', alone({ ...layout, count: 2 }, async (arena, front, holder) => {

@@ -226,8 +226,9 @@ class Affinity {
       case fromChild.workerNote: return workers.onNote.bind(workers, name, fields.bytes());
       case fromChild.workerLost: return () => workers.onLost(name);
       default:
-        return workers.onList.bind(workers, name,
-          fields.list(() => ({ id: fields.text(), socketName: fields.text(), isStopping: fields.flag() })), fields.number());
+        return workers.onList.bind(workers, name, fields.list(() =>
+          ({ id: fields.text(), socketName: fields.text(), isStarting: fields.flag(), isStopping: fields.flag() })),
+        fields.number());
     }
   }
 }

@@ -8,7 +8,7 @@ const { toChild } = require('../messages.cjs');
 const { warn } = require('../program.cjs');
 const { within } = require('./waits.cjs');
 
-/** @typedef {{ id: string, socketName: string, isStopping: boolean }} Peer */
+/** @typedef {{ id: string, socketName: string, isStarting: boolean, isStopping: boolean }} Peer */
 
 const answerTimeoutMs = 30_000;
 const afterStopMs = 1000;
@@ -47,7 +47,8 @@ class Workers extends EventEmitter {
 
   /** True while a new child lacks workers that the last one had. If their children have ended too, nobody knows their keys. */
   get missesPeers() {
-    return this.peers.length < this.#awaited.count && performance.now() < this.#awaited.until;
+    const { count, until } = this.#awaited;
+    return performance.now() < until && this.peers.filter(({ isStarting }) => !isStarting).length < count;
   }
 
   /** @type {(worker: string) => boolean} true if the worker stops, or has just ended after a stop */
