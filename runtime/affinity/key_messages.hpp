@@ -10,8 +10,8 @@ namespace gossamer::affinity {
 
 /// Describes one node's hold on a key. It stays with the key through restarts and handovers.
 struct tenure {
-  /// The time of the claim in microseconds since 1970. It is later than that of every claim which
-  /// the node knew, even if the node's clock is behind.
+  /// The time at which the claim began, or once it has won, the time of that, in microseconds since
+  /// 1970. It is later than that of every claim which the node knew, even if its clock is behind.
   std::uint64_t since_us = 0;
   std::uint32_t generation = 0;  // Grows with each handover, and each restart of the node.
   std::uint64_t account = 0;     // The hash of the user or address that is charged for the key.

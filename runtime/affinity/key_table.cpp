@@ -85,6 +85,7 @@ tenure key_table::new_tenure(std::uint64_t account) {
 void key_table::set_roster(const cluster::roster& members, time_point now) {
   has_joined_ = members.has_joined;
   has_quorum_ = members.has_quorum;
+  member_count_ = members.peers.size() + 1;
   if (members.self != self_) rename_self(members.self);
   auto former_peers = std::exchange(peers_, {});
   for (const auto& member : members.peers) {
@@ -278,7 +279,8 @@ void key_table::settle(const std::string& key, time_point now) {
           phase_ == node_phase::stopping) {
         give_up(key);
       } else if (has_won(pending)) {
-        const tenure terms = own->terms;
+        // A claim that has waited in a partition must not outrank a game that began meanwhile.
+        const tenure terms = new_tenure(own->terms.account);
         put(key, {self_, terms, /*is_held=*/true});
         announce({change_kind::hold, key, terms}, now + tick);
         listener_.on_taken(key, terms);
@@ -378,7 +380,7 @@ bool key_table::has_won(const pending_key& pending) {
     spread_.set_available(id, /*is_available=*/false);
     ++silent_count;
   }
-  return 2 * silent_count < peers_.size() + 1;
+  return 2 * silent_count < peers_.size() + 1 && member_count_ - silent_count >= members_min_;
 }
 
 void key_table::answer_first(pending_key& pending, lookup_result result, const node_id& node) {

@@ -9,7 +9,7 @@
 //
 // The keys of a node that has gone are *orphans* for `orphan_time`, because its application may
 // bring them back under a new node. Afterwards they are free, so a partition can give a key two
-// holders. When these meet, a used key wins over an unused key, and then the older claim wins. News
+// holders. When these meet, a used key wins over an unused key, and then the older hold wins. News
 // can be stale, so a node gives a used key up only when the winner has confirmed that it still
 // holds it.
 //
@@ -75,6 +75,9 @@ class key_table {
   void lost(const node_id& peer_id);
 
   void set_limit(std::size_t keys_max) { quota_.set_limit(keys_max); }
+  /// A claim wins only if this many members, including this node, are not silent. The roster's
+  /// quorum lasts for some seconds into a partition, which is longer than `orphan_time`.
+  void set_members_min(std::size_t count) { members_min_ = count; }
   void set_phase(node_phase phase);
   void locate(const std::string& key, const key_lookup& lookup, time_point now);
   /// Holds a key without a vote: after a restart or a handover, or to mark the key as used. A
@@ -164,6 +167,8 @@ class key_table {
   node_id self_;
   bool has_joined_ = false;
   bool has_quorum_ = true;
+  std::size_t members_min_ = 1;
+  std::size_t member_count_ = 1;  // It includes this node, and the members without a table.
   node_phase phase_ = node_phase::starting;
   std::map<node_id, peer> peers_;
   std::map<node_id, time_point> departures_;  // When each node that may have orphans has gone.

@@ -38,7 +38,9 @@ struct affinity_node::service final : cluster::service {
 
 affinity_node::affinity_node(environment& env, const boot_info& boot, const wired_options& options,
                              time_point now, application& owner)
-    : service_node(env, boot, options, now), machine_(env), application_(&owner) {}
+    : service_node(env, boot, options, now), machine_(env), application_(&owner) {
+  table_.set_members_min(options.members_min);
+}
 
 affinity_node::~affinity_node() {
   if (application_ != nullptr) application_->on_ended();

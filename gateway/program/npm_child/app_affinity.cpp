@@ -3,6 +3,7 @@
 // the other nodes.
 #include "gateway/program/npm_child/app_affinity.hpp"
 
+#include "gateway/cluster/cluster_side.hpp"
 #include "gateway/control/inventory.hpp"
 #include "gateway/http/server.hpp"
 #include "gateway/program/npm_child/passed_websockets.hpp"
@@ -34,6 +35,7 @@ app_affinity::app_affinity(server& io, const detail::server_inside& inside,
                            const child_arguments& arguments, app_link& link, app_sessions& sessions)
     : io_(io),
       core_(io.sockets().ref().core->server()),
+      membership_(*inside.cluster),
       home_(inside.lanes->at(lane_index{})),
       link_(link),
       traces_(*inside.traces),
@@ -148,6 +150,7 @@ void app_affinity::end() {
 // -- other workers --------------------------------------------------------------------------------
 
 void app_affinity::on_roster() {
+  if (const auto view = membership_.view()) table_.set_members_min(view->members_min);
   table_.set_roster(channel_.roster(), home_.now());
   report_workers();
 }

@@ -75,6 +75,7 @@ class app_affinity final : private worker_channel::receiver,
 
   server& io_;
   detail::server_core& core_;
+  const detail::cluster_side& membership_;
   lane& home_;
   app_link& link_;
   tracing::recorder& traces_;

@@ -159,6 +159,37 @@ TEST(KeyTable, TakesNoKeyWithoutAQuorum) {
   EXPECT_EQ(nodes.ask(0, "old"), nodes.held_by(0));
 }
 
+// A firewall that rejects has removed two of five nodes from the roster, and a third is silent.
+TEST(KeyTable, CountsNoSilentNodeTowardsTheMinimum) {
+  table_network nodes(3);
+  nodes[0].table.set_members_min(3);
+  nodes[2].is_frozen = true;
+  const auto number = nodes.locate(0, "game");
+  nodes.run(2s);
+  EXPECT_EQ(nodes.answer(number), std::nullopt);
+  nodes[2].is_frozen = false;
+  nodes.run();
+  EXPECT_EQ(nodes.answer(number), nodes.held_by(0));
+}
+
+TEST(KeyTable, AnOlderHoldWinsOverAClaimThatHasWaited) {
+  table_network nodes(2);
+  nodes.stalls = {{0, 1}, {1, 0}};
+  nodes.locate(0, "game");
+  nodes.run(1s);
+  nodes.locate(1, "game");
+  for (const std::size_t node : {1U, 0U}) {
+    nodes.join({node});
+    nodes.run(1s);
+    nodes.use(node, "game", nodes[node].keys.at("game"));
+  }
+  for (table_host& host : nodes.hosts) host.outboxes.clear();
+  nodes.stalls.clear();
+  nodes.join_all();
+  nodes.run();
+  EXPECT_EQ(nodes.holders("game"), node_numbers{1});
+}
+
 // A node whose name is taken forgets all members.
 TEST(KeyTable, WinsNoClaimWhileItHasNotJoined) {
   table_network nodes(3);
