@@ -41,6 +41,8 @@ const childRestart = all(crash, readyAgain(14_000, { worker: 'n0.1' }));
 const blocked = (worker) => add('blocks', { worker, from: 5000, to: 15_000 });
 const quorum = (history) => { history.quorum = 3; };
 const takesKey = (worker, at) => notes(worker, 'created', 'other', at, 'b');
+const goesOnToOtherKey = (fields) => all(cut, conflict, takesKey('n2.1', 13_000),
+  rivalWatcher({ id: 0, key: 'b', game: 'other', ...fields }));
 const unplugged = all(crash, change('boots', 0, { unplugged: true }));
 
 declareCases(flawless, {
@@ -52,6 +54,7 @@ declareCases(flawless, {
   'a game that waits for its next child': [childRestart, fails(15_500)],
   'a key that waits until its host is down': [unplugged, fails(20_000)],
   'a conflict whose loser is told': [cut, conflict, watcher(), rivalWatcher({ to: 21_000 })],
+  'a client that is closed with its earlier key': [goesOnToOtherKey({ to: 21_000 })],
   'an unanswered line that was applied': [blocked('n0.1'), fails(6000), linesAre(0, 1, 2)],
   'a failure at a blocked front': [blocked('n1.1'), fails(6000)],
   'a client that ends with its front': [ends(1, 13_000, true), watcher({ to: 13_010 })],
@@ -118,6 +121,7 @@ declareCases(flawless, {
   },
   closedPlayers: {
     'a client that another worker takes with it': [ends(3, 13_000, false), watcher({ to: 13_050 })],
+    'a client that is closed with a key that it has not used': [goesOnToOtherKey({ id: 1, to: 21_000 })],
     'a client that is closed without a fault': [watcher({ to: 6000 })],
   },
 });

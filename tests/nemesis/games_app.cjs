@@ -60,6 +60,9 @@ function append(key, line) {
 
 // No rule matches the event `append`, so it relies on the socket being at the holder.
 io.on('connection', (socket) => {
+  // An admitted socket has used its key, so it must have a game even if its client leaves before the first play.
+  const { query, auth } = socket.handshake;
+  if (query.key ?? auth.key) gameOf(query.key ?? auth.key);
   for (const event of ['append', 'append at']) socket.on(event, (key, line, ack) => ack(append(key, line)));
 });
 

@@ -136,7 +136,12 @@ export function* closedPlayers(timeline) {
     const { frontAway, holderEnded, holderCutOff } = disturbances(timeline, tenures, seat, seat.to, seat.to);
     // A forwarded poll may wait for its dead holder for longer than the key does.
     const isOrphan = timeline.boots.some(({ worker, endingAt }) => worker === seat.worker && overlaps(seat, endingAt));
-    yield unless({ frontAway, holderEnded: holderEnded || isOrphan, holderCutOff },
+    // A socket stays a client of each key that it has used at its worker.
+    const hasUsed = ({ key, worker }) => key !== seat.key && worker === seat.worker &&
+      timeline.plays.some((play) => play.seat === seat.id && play.key === key && play.worker === worker);
+    const earlierKeyLost = timeline.gameChanges
+      .some((note) => note.change === 'lost' && Math.abs(note.at - seat.to) < timeline.flight_ms && hasUsed(note));
+    yield unless({ frontAway, holderEnded: holderEnded || isOrphan, holderCutOff, earlierKeyLost },
       `a client of ${seat.key} at ${seat.boot} was closed at ${seconds(seat.to)}: ${seat.reason}`);
   }
 }

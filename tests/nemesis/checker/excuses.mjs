@@ -32,7 +32,7 @@ export const excusesOfAffinity = {
   wrongLosers: ['uncommitted', 'olderRival'],
   lostLines: ['holderKilled', 'conflict', 'stopInFault'],
   failedPlays: ['frontAway', 'holderEnded', 'holderBlocked', 'holderCutOff', 'undecided', 'offerLost'],
-  closedPlayers: ['frontAway', 'holderEnded', 'holderCutOff'],
+  closedPlayers: ['frontAway', 'holderEnded', 'holderCutOff', 'earlierKeyLost'],
 };
 
 export const allExcuses = { ...excusesOfRules, ...excusesOfAffinity };

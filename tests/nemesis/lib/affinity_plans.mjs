@@ -111,6 +111,7 @@ export const affinityPlans = {
     await trial.begin(allSlots, { quorum: majority });
     await conflict(trial, 'cut', ['n0', 'n4']);
     await conflict(trial, 'reject', ['n3']);
+    await conflict(trial, 'reject', ['n1', 'n2']);
   },
 };
 

@@ -82,6 +82,20 @@ export class AffinityTrial extends Trial {
     });
   }
 
+  /** A polling session lives at its holder, which learns of the end of its front only from the ping timeout. */
+  async finish() {
+    for (const { pollingId } of this.history.seats.filter((seat) => seat.pollingId && this.#mayHaveLostFront(seat))) {
+      const route = `/socket.io/?EIO=4&transport=polling&sid=${pollingId}`;
+      await request(this.living[0].backend.port, route, { method: 'POST', body: '1' });
+    }
+    await super.finish();
+  }
+
+  #mayHaveLostFront({ boot, from, to, closedByClient }) {
+    const { endingAt } = this.history.boots.find(({ id }) => id === boot);
+    return !closedByClient || endingAt !== undefined || this.history.faults.some((fault) => fault.from < to && from < fault.to);
+  }
+
   /** Runs `faults` under load, waits until each slot can play each shared game again, and then reads all games. */
   async round(faults) {
     const { workload, history } = this;

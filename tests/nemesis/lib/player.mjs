@@ -35,6 +35,8 @@ export class Player {
       transports: [this.#transport], forceNew: true, reconnection: false,
       ...this.#entrance !== 'event' && { [this.#entrance]: { key } },
     });
+    const { io: manager } = this.#socket;
+    if (this.#transport === 'polling') manager.once('open', () => { seat.pollingId = manager.engine.id; });
     const onEnd = (reason) => seat.to ?? Object.assign(seat, { to: performance.now(), reason });
     this.#socket.on('disconnect', onEnd).on('connect_error', ({ message }) => onEnd(message));
   }
