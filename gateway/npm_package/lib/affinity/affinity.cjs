@@ -29,7 +29,8 @@ const affinities = new WeakMap();
 /** @type {import('../internals.cjs').AffinityHooks} */
 const classHooks = {
   sent(socket, event) {
-    socket.conn.router?.affinity.onSent(event, () => [socket.conn.routeOf(socket)]);
+    const affinity = socket.conn.router?.affinity;
+    if (affinity?.rules.sent) affinity.onSent(event, () => [socket.conn.routeOf(socket)]);
   },
   broadcast({ adapter, rooms, exceptRooms: except }, event) {
     affinities.get(adapter.nsp?.server)?.onSent(event, () => {

@@ -137,8 +137,9 @@ const socketReaders = new WeakMap();
 /** @type {(rule: Function | undefined) => boolean} true if the rule may use `this`, which is the socket */
 function readsSocket(rule) {
   if (!rule) return false;
-  if (!socketReaders.has(rule)) socketReaders.set(rule, /\bthis\b/.test(String(rule)));
-  return Boolean(socketReaders.get(rule));
+  let isReader = socketReaders.get(rule);
+  if (isReader === undefined) socketReaders.set(rule, (isReader = /\bthis\b/.test(String(rule))));
+  return isReader;
 }
 
 module.exports = { Refusal, asKey, keyOf, readRules, readsSocket };

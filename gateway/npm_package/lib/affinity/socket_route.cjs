@@ -118,7 +118,7 @@ class SocketRoute {
   /** @type {(packet: Packet) => string | Promise<string>} */
   #keyOf(packet) {
     const { affinity, conn, entrance } = this.router;
-    if (this.socket) return isEvent(packet) ? keyOf(affinity.rules.event, packet.data, this.socket) : '';
+    if (this.socket) return affinity.rules.event && isEvent(packet) ? keyOf(affinity.rules.event, packet.data, this.socket) : '';
     if (packet.type !== packetTypes.connect) return '';
     const auth = conn.protocol === 3 ? Object.fromEntries(new URLSearchParams(packet.nsp.split('?')[1])) : packet.data ?? {};
     const byHandshake = () => entrance.keyOfHandshake(conn.request);
