@@ -221,6 +221,22 @@ describe('stops', () => {
     assert.deepEqual([(await answer).status, (await answer).pid, await arena.exitOf(holder)], [200, holder.pid, 3]);
   }));
 
+  it('a worker takes keys again when it serves again after io.close()', alone({ count: 2 }, async (arena, front, holder) => {
+    const key = await keyAt(holder);
+    for (const listensFirst of [false, true]) {
+      await holder.run(async ({ io, server }, port, listensFirst) => {
+        await new Promise((resolve) => io.close(resolve));
+        const listening = new Promise((resolve) => server.listen(port, '127.0.0.1', resolve));
+        if (listensFirst) await listening;
+        io.attach(server);
+        await listening;
+      }, holder.app.port, listensFirst);
+      await arena.ready();
+      assert.equal(await claim(holder, newKey()), true);
+      await waitFor(async () => await claim(front, key) === false, 'the old key');
+    }
+  }));
+
   it('keys go to the worker that has the fewest', alone(pair, async (arena, stayer, leaver) => {
     await each(range(16), (number) => keyAt(number < 6 ? stayer : leaver, [number]));
     const [newcomer] = await arena.grow();

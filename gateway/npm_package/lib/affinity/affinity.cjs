@@ -98,6 +98,7 @@ class Affinity {
     const entrance = new Entrance(this, this.#entrances.length, engine, server);
     this.#entrances.push(entrance);
     engine.prependListener('connection', (/** @type {Connection} */ conn) => conn.router ?? this.addRouter(entrance, conn));
+    if (this.keys.isStopping && (!server || server.listening)) this.keys.resume(); // No event `listening` will follow.
     if (!server) return;
     wrap(server, 'close', (_, close, args) => {
       const isLast = [...engines.values()].every((other) => other === server || (other && !other.listening));
