@@ -6,7 +6,7 @@
 namespace gossamer::affinity {
 namespace {
 
-class KeyQuota : public ::testing::Test {
+class KeyQuota : public ::testing::Test {  // NOLINT(readability-identifier-naming)
  protected:
   static constexpr std::size_t keys_max = 2000;
 

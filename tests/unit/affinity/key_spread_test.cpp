@@ -6,7 +6,7 @@
 namespace gossamer::affinity {
 namespace {
 
-class KeySpread : public ::testing::Test {
+class KeySpread : public ::testing::Test {  // NOLINT(readability-identifier-naming)
  protected:
   KeySpread() {
     for (const node_id& node : {self_, second_, third_}) spread_.set_available(node, true);

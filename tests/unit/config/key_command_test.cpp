@@ -30,7 +30,7 @@ class worker_server final : public server {
   using server::server;
 };
 
-class KeyCommand : public ::testing::Test {
+class KeyCommand : public ::testing::Test {  // NOLINT(readability-identifier-naming)
  protected:
   void SetUp() override { ASSERT_NE(::mkdtemp(folder_.data()), nullptr); }
   void TearDown() override {
