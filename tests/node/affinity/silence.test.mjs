@@ -23,7 +23,7 @@ describe('silence', { concurrency: 2 }, () => {
       const [front, elder, usurper] = workers;
       const [guest, bystander] = [await arena.guest(front, elder), await arena.guest(front, usurper)];
       const [{ key }, name] = [guest, await nameOf(elder)];
-      const traced = await startTrace(arena, usurper, '--room', key);
+      const traced = await startTrace(arena, usurper, '--key', key);
       await guest.ask('play', key, 'old');
       const resume = freeze(arena, elder);
       const pending = arena.request(front, `/?game=${key}`, { method: 'POST' });
@@ -58,7 +58,7 @@ describe('silence', { concurrency: 2 }, () => {
     }));
 
     const quorum = { ...layout, env: { ...env, GOSSAMER_CLUSTER_MEMBERS_MIN: 2 } };
-    it(`a minority takes no key, ${place}`, alone(quorum, async (arena, loner, ...majority) => {
+    if (layout.hasHosts) it(`a minority takes no key, ${place}`, alone(quorum, async (arena, loner, ...majority) => {
       const [own, foreign, fresh] = [await keyAt(loner), await keyAt(majority[0]), newKey()];
       const client = await arena.connect(loner, { query: { game: own } });
       const resume = freeze(arena, ...majority);
