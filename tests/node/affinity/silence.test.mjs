@@ -23,7 +23,7 @@ describe('silence', { concurrency: 2 }, () => {
       const [front, elder, usurper] = workers;
       const [guest, bystander] = [await arena.guest(front, elder), await arena.guest(front, usurper)];
       const [{ key }, name] = [guest, await nameOf(elder)];
-      const traced = await startTrace(arena, usurper, '--key', key);
+      const traced = await startTrace(arena, usurper, '--key', key, '--node', await nameOf(usurper));
       await guest.ask('play', key, 'old');
       const resume = freeze(arena, elder);
       const pending = arena.request(front, `/?game=${key}`, { method: 'POST' });
