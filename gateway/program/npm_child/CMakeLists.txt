@@ -4,7 +4,7 @@ gossamer_library(gossamer_npm_child_formats SEPARATE)
 target_link_libraries(gossamer_npm_child_formats PUBLIC gossamer_socketio)
 
 add_library(gossamer_npm_child STATIC app_cluster.cpp app_driver.cpp app_link.cpp app_sessions.cpp app_sockets.cpp child.cpp
-  app_affinity.cpp front_sessions.cpp guest_sessions.cpp worker_channel.cpp
+  app_affinity.cpp front_sessions.cpp guest_sessions.cpp worker_channel.cpp worker_socket.cpp
   host_ops.cpp operator_events.cpp redis_messages.cpp
   passed_websockets.cpp relayed_requests.cpp room_reports.cpp session_gate.cpp worker_group.cpp)
 target_compile_options(gossamer_npm_child PRIVATE -Wall -Wextra -Wpedantic)

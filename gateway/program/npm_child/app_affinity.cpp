@@ -32,7 +32,8 @@ node_id worker_id_of(std::string_view text) {
 }  // namespace
 
 app_affinity::app_affinity(server& io, const detail::server_inside& inside,
-                           const child_arguments& arguments, app_link& link, app_sessions& sessions)
+                           const child_arguments& arguments, app_link& link, app_sessions& sessions,
+                           passed_websockets& descriptors)
     : io_(io),
       core_(io.sockets().ref().core->server()),
       membership_(*inside.cluster),
@@ -40,7 +41,8 @@ app_affinity::app_affinity(server& io, const detail::server_inside& inside,
       link_(link),
       traces_(*inside.traces),
       proxies_(inside.connections->options().proxies),
-      channel_(home_, arguments.folder.empty() ? nullptr : core_.services, arguments.server, *this),
+      channel_(home_, arguments.folder.empty() ? nullptr : core_.services, descriptors,
+               arguments.server, *this),
       fronts_(link, sessions, channel_, arguments.has_default_parser),
       guests_(home_, link, sessions, channel_) {
   sessions.set_router(fronts_);
@@ -145,6 +147,7 @@ void app_affinity::end() {
   table_.release_all(home_.now());
   before_flush();  // A peer must know that the keys are free before it tries a request again.
   while (!correspondents_.empty()) refuse_notes(node_id(*correspondents_.begin()));
+  channel_.flush_before_leaving(seconds(1));
 }
 
 // -- other workers --------------------------------------------------------------------------------

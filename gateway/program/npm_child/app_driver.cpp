@@ -53,7 +53,8 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
       redis_(link_, core_, inside.redis_adapter),
       operator_events_(link_, core_, sockets_) {
   *inside.application = {arguments.identity, operator_events_.emit_function()};
-  if (arguments.has_affinity) affinity_.emplace(io, inside, arguments, link_, sockets_.sessions());
+  if (arguments.has_affinity)
+    affinity_.emplace(io, inside, arguments, link_, sockets_.sessions(), websockets_);
   if (forwarder_ != nullptr) forwarder_->set_entrance(arguments.server);
   if (!serves_) cluster_.end_all();
   io.mount_engine("/node", sockets_.sessions());

@@ -76,9 +76,12 @@ struct passed_upgrade {
   /// The Socket.IO server that has accepted the WebSocket. Empty if the sender runs release 0.5.
   std::string_view server{};
   std::string_view session_id{};  // The id of the existing session that the WebSocket joins.
+  /// If this is set, the descriptor is no WebSocket, but another child's; see worker_channel.hpp.
+  std::string_view socket_offer{};
   friend void fields(auto& io, passed_upgrade& self) {
     io(self.session, self.address, self.request);
     wire::later_fields(io, self.server, self.session_id);
+    wire::later_fields(io, self.socket_offer);
   }
 };
 

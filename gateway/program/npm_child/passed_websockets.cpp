@@ -27,6 +27,23 @@ void set_option(int fd, int level, int name, int value) {
   (void)::setsockopt(fd, level, name, &value, sizeof value);
 }
 
+/// The argument of `sendmsg` and `recvmsg` for some bytes and one descriptor.
+struct descriptor_message {
+  explicit descriptor_message(std::span<char> buffer) : data{buffer.data(), buffer.size()} {
+    header.msg_iov = &data;
+    header.msg_iovlen = 1;
+    header.msg_control = control.data();
+    header.msg_controllen = control.size();
+  }
+  descriptor_message(const descriptor_message&) = delete;
+  descriptor_message& operator=(const descriptor_message&) = delete;
+  ~descriptor_message() = default;
+
+  iovec data;
+  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control{};
+  msghdr header{};
+};
+
 }  // namespace
 
 void passed_websockets::add_source(unique_fd fd) {
@@ -75,14 +92,8 @@ void passed_websockets::receive(source& origin) {
   constexpr int upgrades_per_turn = 64;
   const std::span<char> buffer = server_.home().read_buffer();
   for (int i = 0; i < upgrades_per_turn; ++i) {
-    iovec data{buffer.data(), buffer.size()};
-    alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof(int))> control{};
-    msghdr header{};
-    header.msg_iov = &data;
-    header.msg_iovlen = 1;
-    header.msg_control = control.data();
-    header.msg_controllen = control.size();
-    const auto size = ::recvmsg(origin.fd.get(), &header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
+    descriptor_message message(buffer);
+    const auto size = ::recvmsg(origin.fd.get(), &message.header, MSG_DONTWAIT | MSG_CMSG_CLOEXEC);
     if (size < 0 && (errno == EAGAIN || errno == EINTR)) return;
     if (size <= 0) {
       server_.home().forget(origin.fd.get(), origin);
@@ -90,13 +101,34 @@ void passed_websockets::receive(source& origin) {
       return;
     }
     int number = -1;  // The kernel drops the descriptor if this process has too many.
-    if (const cmsghdr* const rights = CMSG_FIRSTHDR(&header))
+    if (const cmsghdr* const rights = CMSG_FIRSTHDR(&message.header))
       std::memcpy(&number, CMSG_DATA(rights), sizeof number);
     unique_fd passed_fd(number);
     const auto upgrade =
         wire::read_fields<passed_upgrade>({buffer.data(), static_cast<std::size_t>(size)});
-    if (upgrade) adopt(*upgrade, std::move(passed_fd));
+    if (!upgrade) continue;
+    if (upgrade->socket_offer.empty()) {
+      adopt(*upgrade, std::move(passed_fd));
+    } else if (passed_fd && on_socket_offer) {
+      on_socket_offer(upgrade->socket_offer, std::move(passed_fd));
+    }
   }
+}
+
+bool passed_websockets::offer_socket(node_tag tag, std::string_view offer, int fd) const {
+  const auto address =
+      http::parse_address("unix:" + folder_ + "/" + socket_name_of(server_.home(), tag), 0);
+  const unique_fd socket(::socket(AF_UNIX, SOCK_SEQPACKET | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+  if (!address || ::connect(socket.get(), address->get(), address->size) != 0) return false;
+  wire::field_writer writer;
+  writer(passed_upgrade{.socket_offer = offer});
+  descriptor_message message(writer.text);
+  cmsghdr* const rights = CMSG_FIRSTHDR(&message.header);
+  rights->cmsg_level = SOL_SOCKET;
+  rights->cmsg_type = SCM_RIGHTS;
+  rights->cmsg_len = CMSG_LEN(sizeof fd);
+  std::memcpy(CMSG_DATA(rights), &fd, sizeof fd);
+  return ::sendmsg(socket.get(), &message.header, MSG_NOSIGNAL) > 0;
 }
 
 void passed_websockets::adopt(const passed_upgrade& upgrade, unique_fd fd) {

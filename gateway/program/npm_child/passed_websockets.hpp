@@ -4,7 +4,8 @@
 // The application is the Node process that has started this program as its child; see child.hpp.
 //
 // The other workers reach this node at a Unix socket in their shared folder (worker_group.hpp). The
-// socket's name is the suffix that all session ids of this node share.
+// socket's name is the suffix that all session ids of this node share. Children with rules of
+// affinity also pass each other the sockets of worker_channel.hpp there.
 //
 // Runs on: the child's only lane (event-loop thread).
 #pragma once
@@ -13,6 +14,7 @@
 #include "gateway/program/npm_child/app_link.hpp"
 #include "runtime/base/unique_fd.hpp"
 
+#include <functional>
 #include <list>
 #include <string>
 #include <unordered_map>
@@ -37,6 +39,11 @@ class passed_websockets final : private pollable {
   void listen(node_tag tag);
   void stop_listening();
   void execute(const from_app::set_tcp_option& message) const;
+
+  /// Passes a socket to the node with this tag. Returns false unless that node is on this host.
+  [[nodiscard]] bool offer_socket(node_tag tag, std::string_view offer, int fd) const;
+  /// Gets the sockets that other nodes offer.
+  std::function<void(std::string_view offer, unique_fd fd)> on_socket_offer;
 
  private:
   struct source final : pollable {

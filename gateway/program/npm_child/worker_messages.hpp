@@ -95,8 +95,22 @@ struct input_confirmed {
   friend void fields(auto& /*io*/, input_confirmed& /*self*/) {}
 };
 
+/// The sender's further messages come on the Unix socket of the `socket_offer` with this number.
+struct socket_begins {
+  std::uint64_t number = 0;
+  friend void fields(auto& io, socket_begins& self) { io(self.number); }
+};
+
 using message =
     std::variant<input, output, note, affinity::key_update, consumed, route, guest_closed,
-                 session_news, input_probe, input_confirmed, notes_refused, reset>;
+                 session_news, input_probe, input_confirmed, notes_refused, reset, socket_begins>;
+
+/// Describes a Unix socket that one child passes to another; see `passed_upgrade::socket_offer`.
+struct socket_offer {
+  node_id sender;
+  node_id target;
+  std::uint64_t number = 0;
+  friend void fields(auto& io, socket_offer& self) { io(self.sender, self.target, self.number); }
+};
 
 }  // namespace gossamer::npm_child::to_worker

@@ -1,5 +1,6 @@
 // An event whose key is held elsewhere moves its socket, and the client notices nothing.
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { describe, it } from 'node:test';
 import { oldReleases } from '../../clients/lib/deps.mjs';
@@ -14,6 +15,10 @@ const ask = (socket, ...event) =>
   within(patience_ms, new Promise((resolve) => { socket.emit(...event, resolve); }), `the ack of ${event[0]}`);
 const arrival = ({ pid }) => [[pid, 'middleware'], [pid, 'connection']];
 const departure = ({ pid }) => [pid, 'disconnect', 'moved'];
+
+/** The bytes that a process has sent on its open TCP connections. */
+const tcpBytesOf = (pid) => execFileSync('ss', ['-tinpOH'], { encoding: 'utf8', maxBuffer: Infinity }).split('\n')
+  .filter((line) => line.includes(`pid=${pid},`)).reduce((sum, line) => sum + Number(/bytes_sent:(\d+)/.exec(line)?.[1] ?? 0), 0);
 
 /** Sends a burst that visits each key twice, and checks the order of the events, of the answers and of the acks. */
 async function assertBurst(client, keys) {
@@ -104,6 +109,15 @@ for (const [place, layout] of layouts) {
   describe(`moves ${place}`, () => {
     const shared = sharing({ ...layout, options: { allowEIO3: true } });
     addCommonCases(shared);
+
+    it("a guest's packets use the cluster's link only between hosts", shared(async (arena, front, holder) => {
+      const [guest, value] = [await arena.guest(front, holder), randomBytes(900_000)];
+      await waitFor(async () => {
+        const oldBytes = tcpBytesOf(holder.child());
+        for (const answer of await each(range(4), () => guest.ask('echo', value))) assert.ok(value.equals(answer));
+        return tcpBytesOf(holder.child()) - oldBytes > value.length === Boolean(layout.hasHosts);
+      }, 'the expected way of the packets');
+    }));
 
     it('a socket moves before and during its upgrade', shared(async (arena, front, ...others) => {
       for (const moment of ['open', 'upgrading']) {
