@@ -17,7 +17,8 @@ for (const [name, settings] of Object.entries({
     const timeouts = { listen_timeout: 30_000 * slowness, kill_timeout: 12_000 * slowness };
     const app = await pm2.start('game', script, { ...settings, saves: true }, timeouts);
     await linked(app.workers);
-    const { loops, finish } = await startPlayers(new Arena(stage), app, reconnecting);
+    // With a keep-alive agent, xmlhttprequest-ssl 2.1.3 hangs when any server closes a reused connection.
+    const { loops, finish } = await startPlayers(new Arena(stage), app, { ...reconnecting, agent: false });
     for (let round = 0; round < 2; round++) {
       const pids = app.workers.map(({ pid }) => pid);
       await pm2.command('reload', 'game');
