@@ -102,7 +102,7 @@ class Gossamer extends EventEmitter {
   /** @param {unknown} key */
   release(key) {
     this.#plainKeys.delete(asKey(key));
-    this.#integration?.affinity?.keys.releaseUnlessPending(asKey(key));
+    this.#integration?.affinity?.keys.releaseUnlessNeeded(asKey(key));
   }
 
   /** @param {unknown} key */

@@ -66,8 +66,8 @@ export interface Gossamer {
    */
   claim(key: Key, socket?: { readonly nsp: object }): Promise<boolean>;
   /**
-   * Frees a key of this worker whose state has ended. Its sockets stay connected. If a connect, an event or a request of the key
-   * is under way and succeeds, the key stays.
+   * Frees a key of this worker whose state has ended. Its sockets stay connected, and the key stays with this worker until they
+   * have left or used another key. A connect, an event or a request that names the key meanwhile cancels the release.
    */
   release(key: Key): void;
   /** True if this worker holds the key. In a handover, it is false from the call of `save` on. */

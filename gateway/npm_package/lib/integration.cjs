@@ -95,9 +95,7 @@ class Integration {
   addRules(rules, onLoss) {
     if (!this.affinity && this.servingChild) throw new Error('socket.io-gossamer: set affinity before the server listens');
     this.affinity ??= new (require('./affinity/affinity.cjs').Affinity)(this, this.#release, onLoss);
-    const { keys } = this.affinity;
-    Object.assign(this.affinity.rules, rules);
-    keys.setStopping(keys.isStopping); // This tells a running child the new limit.
+    this.affinity.addRules(rules);
   }
 
   /** The existing adapters stay the same objects, because the application may listen to their events. */

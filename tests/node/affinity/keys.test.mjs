@@ -118,6 +118,28 @@ describe('keys', () => {
     await waitFor(async () => !await holds(holder, key), 'the release by the only request');
   }));
 
+  it('a released key stays while a socket may create its game anew', shared(async (arena, front, holder) => {
+    const player = await arena.guest(front, holder);
+    await release(holder, player.key);
+    assert.equal(await player.ask('worker'), holder.pid);
+    assert.equal(await claim(front, player.key), false);
+    const friend = await arena.connect(front, { query: { game: player.key } });
+    assert.equal(friend.worker, holder);
+    await release(holder, player.key);
+    player.socket.close();
+    await friend.ask('join', await keyAt(holder));
+    await waitFor(() => claim(front, player.key), 'the end of the key');
+  }));
+
+  it('an event that middleware has dropped does not keep a released key', shared(async (arena, front, holder) => {
+    const { id, key, socket } = await arena.guest(front, holder);
+    await holder.run(({ socketOf }, id) => void socketOf(id).use(([name], pass) => name !== 'note' && pass()), id);
+    await socket.emit('note').emitWithAck('join', await keyAt(holder));
+    await release(holder, key);
+    await waitFor(() => claim(front, key), 'the end of the key');
+    assert.equal(socket.connected, true);
+  }));
+
   it('new keys spread evenly from one front, and stay when a worker is added', alone({ count: 2 }, async (arena, front) => {
     async function place(keys, entrance) {
       const pids = [];

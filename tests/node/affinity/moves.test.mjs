@@ -313,7 +313,7 @@ for (const [place, layout] of costlyLayouts) {
       await interrupt(early, early.key, holder, front);
       await interrupt(late, late.key, holder, front, () => release(holder, late.key));
       assert.deepEqual([early.socket.recovered, late.socket.recovered], [true, false]);
-      for (const { key } of [early, late]) assert.deepEqual(await arena.holdersOf(key), []);
+      for (const { key } of [early, late]) await waitFor(async () => (await arena.holdersOf(key)).length === 0, 'the free key');
     }));
 
     it('a recovered socket still has the events to repeat', shared(async (arena, front, first, second) => {

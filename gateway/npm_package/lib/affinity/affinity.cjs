@@ -10,7 +10,7 @@ const { Entrance } = require('./entrance.cjs');
 const { Handover } = require('./handover.cjs');
 const { Keys, callApplication, claimantOf } = require('./keys.cjs');
 const { assumeIdentity, receiveMove } = require('./moves.cjs');
-const { keyOf } = require('./rules.cjs');
+const { keyOf, readsSocket } = require('./rules.cjs');
 const { SessionRouter } = require('./session_router.cjs');
 const { Tunnels } = require('./tunnels.cjs');
 const { waitUntil } = require('./waits.cjs');
@@ -46,6 +46,7 @@ const classHooks = {
 class Affinity {
   /** @type {import('./rules.cjs').Rules} */
   rules = {};
+  eventRuleReadsSocket = false;
   workers = new Workers();
   keys = new Keys(this);
   handover = new Handover(this);
@@ -77,6 +78,13 @@ class Affinity {
     for (const [engine, server] of lifetime.engines) this.serve(engine, server);
     wrap(io, 'close', (_, close, args) => this.handover.beforeStop()?.then(() => close.apply(io, args)) ?? close.apply(io, args));
     delayStops();
+  }
+
+  /** @param {import('./rules.cjs').Rules} rules */
+  addRules(rules) {
+    Object.assign(this.rules, rules);
+    this.eventRuleReadsSocket = readsSocket(this.rules.event);
+    this.keys.setStopping(this.keys.isStopping); // This tells a running child the new limit.
   }
 
   /** True if the child can tell the namespace of a client's packet. */

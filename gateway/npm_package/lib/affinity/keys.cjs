@@ -21,6 +21,7 @@ const { waitUntil, within } = require('./waits.cjs');
  * @property {() => void} close
  * @property {() => boolean} isPending is true if the application may be about to handle it
  * @property {boolean} [isRequest]
+ * @property {HeldKey} [lastEntry] is the key that a socket has used last
  */
 
 const lapseSeconds = 10;
@@ -65,6 +66,11 @@ class HeldKey {
   get hasPendingMember() {
     return [...this.members].some((member) => member.isPending());
   }
+
+  /** True while a member could create or change the key's state without running a rule first. */
+  get isNeeded() {
+    return [...this.members].some((member) => !this.isReleased || member.isPending() || member.lastEntry === this);
+  }
 }
 
 class Keys {
@@ -105,7 +111,12 @@ class Keys {
   /** Frees the keys for other workers, but remembers them, because the server may listen again. */
   suspend() {
     this.#isSuspended = true;
-    for (const key of this.held.keys()) this.#workers.child?.link.begin(toChild.releaseKey).text(key);
+    for (const key of this.held.keys()) this.#free(key);
+  }
+
+  /** @param {string} key */
+  #free(key) {
+    this.#workers.child?.link.begin(toChild.releaseKey).text(key);
   }
 
   /** Takes keys again after a stop. */
@@ -233,24 +244,25 @@ class Keys {
   /** @param {string} key */
   release(key) {
     this.forget(key);
-    this.#workers.child?.link.begin(toChild.releaseKey).text(key);
+    this.#free(key);
   }
 
   /**
-   * Releases a key whose state the application has deleted. A pending connect, event or request may create that state anew, so
-   * the key then stays, and lapses unless it is used. The request that deletes the state usually ends within the same turn.
+   * Releases a key whose state the application has deleted. Its members may create that state anew, so the key stays while it
+   * `isNeeded`, and then lapses unless it is used. The request that deletes the state usually ends within the same turn.
    * @param {string} key
    */
-  releaseUnlessPending(key) {
+  releaseUnlessNeeded(key) {
     const entry = this.held.get(key);
     if (!entry || entry.isGiven) return;
     entry.isReleased = true;
-    if (!entry.hasPendingMember) return this.release(key);
+    if (!entry.isNeeded) return this.release(key);
     entry.isBeingReleased = true;
+    entry.idleSeconds = lapseSeconds;
     this.#unused.add(entry);
     setImmediate(() => {
       entry.isBeingReleased = false;
-      if (this.#unused.has(entry) && !entry.hasPendingMember) this.release(key);
+      if (this.#unused.has(entry) && !entry.isNeeded) this.release(key);
     });
   }
 
@@ -268,7 +280,7 @@ class Keys {
   onSecond() {
     this.#lossWarningCount = 0;
     for (const entry of this.#unused) {
-      if (++entry.idleSeconds > lapseSeconds && entry.members.size === 0 && !entry.pause) this.release(entry.key);
+      if (!entry.isNeeded && !entry.pause && ++entry.idleSeconds > lapseSeconds) this.release(entry.key);
     }
   }
 

@@ -131,15 +131,7 @@ function keyOf(rule, args, socket) {
   }
 }
 
-/** @type {WeakMap<Function, boolean>} */
-const socketReaders = new WeakMap();
-
 /** @type {(rule: Function | undefined) => boolean} true if the rule may use `this`, which is the socket */
-function readsSocket(rule) {
-  if (!rule) return false;
-  let isReader = socketReaders.get(rule);
-  if (isReader === undefined) socketReaders.set(rule, (isReader = /\bthis\b/.test(String(rule))));
-  return isReader;
-}
+const readsSocket = (rule) => /\bthis\b/.test(String(rule));
 
 module.exports = { Refusal, asKey, keyOf, readRules, readsSocket };

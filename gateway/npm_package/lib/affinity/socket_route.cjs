@@ -1,6 +1,7 @@
 // Applies the rules to the packets of one namespace of one session, in their order. A packet whose key this worker holds goes
 // to Socket.IO at once. Otherwise it waits, with all later packets, until the key is here or the socket has moved (moves.cjs).
 'use strict';
+const { performance } = require('node:perf_hooks');
 const { setImmediate } = require('node:timers');
 const { setImmediate: nextTurn } = require('node:timers/promises');
 const { deliverPacket, reportError, sendPacket } = require('../internals.cjs');
@@ -8,7 +9,7 @@ const { routeActions } = require('../messages.cjs');
 const { closeGuestLater } = require('./guests.cjs');
 const { callApplication, claimantOf } = require('./keys.cjs');
 const { moveAway } = require('./moves.cjs');
-const { keyOf, readsSocket } = require('./rules.cjs');
+const { keyOf } = require('./rules.cjs');
 const { waitUntil, within } = require('./waits.cjs');
 
 /**
@@ -61,8 +62,8 @@ class SocketRoute {
   #connecting;
   /** @type {(value?: unknown) => void} */
   #resolveConnecting = () => {};
-  /** The number of events that are in the middleware of `socket.use`. */
-  #middlewareCount = 0;
+  /** @type {Set<{ deadline: number }> | undefined} the events that are in the middleware of `socket.use`, oldest first */
+  #middlewareEvents;
   /** True until Socket.IO has run the handlers of the last event, if the rule `event` may depend on them. */
   #isDispatching = false;
   #hasLeft = false;
@@ -93,8 +94,7 @@ class SocketRoute {
 
   /** @type {(input: Input) => boolean} true if the rule may read what the handlers of earlier events have yet to set */
   #awaitsHandlers({ packet }) {
-    const isBehind = this.#isDispatching || this.#middlewareCount > 0;
-    return isBehind && isEvent(packet) && readsSocket(this.router.affinity.rules.event);
+    return this.router.affinity.eventRuleReadsSocket && isEvent(packet) && (this.#isDispatching || this.#isInMiddleware());
   }
 
   /** @param {Input} input */
@@ -144,35 +144,51 @@ class SocketRoute {
       router.close(); // Socket.IO does the same if a packet makes it throw.
     }
     router.isDelivering = false;
-    if (!readsSocket(router.affinity.rules.event)) return;
+    if (!router.affinity.eventRuleReadsSocket) return;
     this.#isDispatching = true;
     afterTicks().then(() => { this.#isDispatching = false; });
   }
 
   /** Notes that an event enters the middleware of `socket.use`. Returns the function that notes its end. */
   beginMiddleware() {
-    this.#middlewareCount++;
+    const event = { deadline: performance.now() + middlewareWaitMs };
+    const wasReleased = this.lastEntry?.isReleased;
+    this.#forgetDroppedEvents();
+    (this.#middlewareEvents ??= new Set()).add(event);
     return () => {
-      this.#middlewareCount = Math.max(0, this.#middlewareCount - 1);
-      if (this.lastEntry?.isReleased) this.#keys.use(this.lastEntry);
+      this.#middlewareEvents?.delete(event);
+      if (this.lastEntry?.isReleased && !wasReleased) this.#keys.use(this.lastEntry);
     };
   }
 
-  /** Resolves when the earlier events have reached their handlers. Middleware may drop an event, so the wait is bounded. */
+  /** Middleware may drop an event without any notice, so an event counts only until its deadline. */
+  #forgetDroppedEvents() {
+    for (const event of this.#middlewareEvents ?? []) {
+      if (event.deadline > performance.now()) return;
+      this.#middlewareEvents?.delete(event);
+    }
+  }
+
+  #isInMiddleware() {
+    this.#forgetDroppedEvents();
+    return Boolean(this.#middlewareEvents?.size);
+  }
+
+  /** Resolves when the earlier events have reached their handlers. */
   async awaitHandlers() {
     await afterTicks();
-    if (this.#middlewareCount > 0) await waitUntil(() => this.#middlewareCount === 0, middlewareWaitMs);
-    this.#middlewareCount = 0;
+    if (this.#isInMiddleware()) await waitUntil(() => !this.#isInMiddleware(), middlewareWaitMs);
   }
 
   isPending() {
-    return !this.socket || this.#middlewareCount > 0;
+    return !this.socket || this.#isInMiddleware();
   }
 
   /** @type {(packet: Packet, frames: Frame[]) => void} */
   #noteEvent({ id, data }, frames) {
     const { repeat, sent } = this.router.affinity.rules;
     const name = data[0];
+    if (this.lastEntry) this.lastEntry.idleSeconds = 0; // If the key is released, the event may create its state anew.
     if (repeat?.includes(name)) {
       this.repeats.delete(name);
       this.repeats.set(name, frames);
