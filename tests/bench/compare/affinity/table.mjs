@@ -1,6 +1,6 @@
 // Turns runs into a Markdown table.
 import { median } from '../../median.mjs';
-import { cellOf } from '../express/table.mjs';
+import { cellOf, ratioOf } from '../express/table.mjs';
 import { sum } from '../express/trial.mjs';
 
 const head = ['Workload', 'Variant', 'CPU time, us', 'A second', 'Ratio', 'Target', 'Sockets', 'Generator busy'];
@@ -26,7 +26,7 @@ function linesOf(row, runs) {
   const runsOf = (variant) => runs.filter((run) => run.row === row.key && run.variant === variant.name);
   const cell = (variant, figure) => cellOf(variant, runsOf(variant), figure);
   return row.variants.map((variant, i) => {
-    const ratio = cell(variant, row.figure).value / cell(row.variants[0], row.figure).value;
+    const ratio = ratioOf(cell(variant, row.figure), cell(row.variants[0], row.figure));
     return [
       i === 0 ? row.label : '', variant.name, cell(variant, 'cost').text, cell(variant, 'rate').text,
       i > 0 && ratio ? ratio.toFixed(2) : '', targetText(row.figure, variant.target, ratio), ...evidenceOf(runsOf(variant)),

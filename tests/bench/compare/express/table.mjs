@@ -2,7 +2,7 @@
 import { median } from '../../median.mjs';
 import { threeDigits } from '../tables.mjs';
 
-/** A cell with a failed run has no value, so that no ratio rests on it. */
+/** A cell with a failed run has no values, so that no ratio rests on it. */
 export function cellOf(server, runs, figure) {
   if (server.obstacle) return { text: 'not run' };
   if (runs.length === 0) return { text: '-' };
@@ -10,10 +10,14 @@ export function cellOf(server, runs, figure) {
   const values = runs.map((run) => run.figures[figure]);
   const value = median(values);
   const range = values.length > 1 ? ` (${threeDigits(Math.min(...values))}–${threeDigits(Math.max(...values))})` : '';
-  return { value, text: threeDigits(value) + range + (runs.some((run) => run.result.generator.is_bottleneck) ? ' †' : '') };
+  return { values, text: threeDigits(value) + range + (runs.some((run) => run.result.generator.is_bottleneck) ? ' †' : '') };
 }
 
-const ratioOf = (ours, other) => (ours?.value > 0 && other?.value > 0 ? ours.value / other.value : undefined);
+/** The median of the repetitions' ratios. The machine's speed varies less within a repetition than between two of them. */
+export function ratioOf(ours, other) {
+  const ratio = ours?.values && other?.values && median(ours.values.map((value, i) => value / other.values[i]));
+  return ratio > 0 && ratio < Infinity ? ratio : undefined;
+}
 
 function ratioText(ratio) {
   if (ratio === undefined) return '-';
