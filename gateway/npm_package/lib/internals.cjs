@@ -193,21 +193,25 @@ function patchForAffinity({ prototypes: { BroadcastOperator, Client, Socket } },
     if (router && !router.isDelivering && protocol === 3) router.onImplicitConnect();
     else connect.apply(client, args);
   });
-  wrap(Socket, 'run', (socket, run, [event, done]) => {
-    const route = socket.fns.length > 0 && socket.conn.routeOf?.(socket);
-    if (!route) return run.call(socket, event, done);
+  // These methods run for each event, so they do without `wrap`, whose shared code V8 cannot inline.
+  const [{ run, emit }, { emit: broadcast }] = [Socket, BroadcastOperator];
+  Socket.run = function (/** @type {unknown[]} */ event, /** @type {(failure?: unknown) => void} */ done) {
+    const route = this.fns.length > 0 && this.conn.routeOf?.(this);
+    if (!route) return run.call(this, event, done);
     const endMiddleware = route.beginMiddleware();
-    return run.call(socket, event, (/** @type {unknown} */ failure) => {
+    return run.call(this, event, (/** @type {unknown} */ failure) => {
       endMiddleware();
       done(failure);
     });
-  });
-  for (const [prototype, hook] of [[Socket, hooks.sent], [BroadcastOperator, hooks.broadcast]]) {
-    wrap(prototype, 'emit', (sender, emit, event) => {
-      hook(sender, event);
-      return emit.apply(sender, event);
-    });
-  }
+  };
+  Socket.emit = function (/** @type {unknown[]} */ ...event) {
+    hooks.sent(this, event);
+    return emit.apply(this, event);
+  };
+  BroadcastOperator.emit = function (/** @type {unknown[]} */ ...event) {
+    hooks.broadcast(this, event);
+    return broadcast.apply(this, event);
+  };
 }
 
 /**

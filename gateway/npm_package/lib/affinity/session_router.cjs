@@ -23,6 +23,8 @@ const smallBytesMax = 64 << 10;
 const totalBytesMax = 256 << 20;
 const returnWaitMs = 10_000;
 const returnCheckMs = 250;
+/** @type {Frame[]} */
+const noFrames = [];
 let totalBytes = 0;
 
 class SessionRouter {
@@ -33,7 +35,7 @@ class SessionRouter {
   /** True while Socket.IO gets a packet that has passed its route. */
   isDelivering = false;
   /** @type {Frame[]} the frames of the packet that is being decoded */
-  #frames = [];
+  #frames = noFrames;
   /** @type {(() => void)[]} */
   #decodeListeners = [];
   /** @type {(() => void) | undefined} */
@@ -52,7 +54,11 @@ class SessionRouter {
     this.entrance = entrance;
     this.conn = conn;
     this.#remoteFront = front;
-    conn.on('data', (frame) => this.#frames.push(frame ?? ''));
+    conn.on('data', (frame) => {
+      // Most packets have one frame, and `push` would reserve space for 17.
+      if (this.#frames === noFrames) this.#frames = [frame ?? ''];
+      else this.#frames.push(frame ?? '');
+    });
     conn.on('close', () => {
       this.#takeFrames();
       for (const route of this.routes.values()) route.onSessionClose();
@@ -81,7 +87,7 @@ class SessionRouter {
 
   #takeFrames() {
     const frames = this.#frames;
-    this.#frames = [];
+    this.#frames = noFrames;
     while (this.#decodeListeners.length > 0) this.#decodeListeners.pop()?.();
     return frames;
   }
