@@ -2,7 +2,8 @@
 #include "gateway/program/backend/whisper.hpp"
 
 #include "gateway/program/backend/grant.hpp"
-#include "gateway/program/backend/json_fields.hpp"
+#include "gossamer/json_codec.hpp"
+#include "gossamer/json_string.hpp"
 #include "runtime/base/room_pattern.hpp"
 
 #include <bit>
@@ -28,6 +29,25 @@ bool is_readable(json_reader& reader, int depth, bool is_binary) {
   });
 }
 
+bool are_readable(const args_view& items) {
+  const bool is_binary = !items.attachments().empty();
+  constexpr auto none = std::string_view::npos;
+  if (items.items().find('{') == none && items.items().find('[') == none) return true;
+  const std::string array = fmt::format("[{}]", items.items());
+  json_reader reader(array);
+  return is_readable(reader, 0, is_binary);
+}
+
+/// Returns the text of the first item if that is a string. `decoded` holds a text that had escapes.
+std::optional<std::string_view> first_string_of(const args_view& items, std::string& decoded) {
+  const std::string_view json = items.raw(0);
+  if (json.starts_with('"') && json.find('\\') == std::string_view::npos)
+    return json.substr(1, json.size() - 2);
+  auto text = items.get<std::string>(0);
+  if (!text) return std::nullopt;
+  return decoded = std::move(*text);
+}
+
 }  // namespace
 
 outcome<whisper> read_whisper(const args& arguments, const std::optional<std::string>& user,
@@ -38,27 +58,35 @@ outcome<whisper> read_whisper(const args& arguments, const std::optional<std::st
     return failure{"too_large",
                    "a whisper has at most " + std::to_string(rules.whisper_bytes_max) + " bytes"};
   }
-  auto room = arguments.get<std::string>(0);
-  const auto event = arguments.get<std::string>(1);
+  const args_view after_room = arguments.view().from(1);
+  std::string decoded_room;
+  std::string decoded_event;
+  const auto room = first_string_of(arguments.view(), decoded_room);
+  const auto event = first_string_of(after_room, decoded_event);
   if (!room || !is_room_name(*room) || !event || event->empty()) {
     return failure{"bad_arguments", "the first arguments must be a room and the name of an event"};
   }
   if (!matches_room(rules.whisper_rooms, *room))
     return failure{"forbidden", "this room is not among whisper_rooms"};
-  const std::string rest = array_of(arguments.from(2));
-  json_reader reader(rest);
-  if (!is_readable(reader, 0, !arguments.attachments().empty())) {
+  const args_view rest = after_room.from(1);
+  if (!are_readable(rest)) {
     return failure{
         "bad_arguments",
         "the arguments are nested over 64 deep, or have binary data and the key hasOwnProperty"};
   }
-  const std::string json = object_writer()
-                               .add("room", *room)
-                               .add("user", user)
-                               .add("event", *event)
-                               .add("args", raw_json{rest})
-                               .finish();
-  return whisper{std::move(*room), args(json, 1, arguments.attachments())};
+  constexpr std::size_t frame_bytes = 64;  // The names of the members, and the punctuation.
+  std::string json;
+  json.reserve(frame_bytes + arguments.items().size() + (user ? user->size() : 0));
+  append_json_string(json += R"({"room":)", *room);
+  json += R"(,"user":)";
+  if (user) {
+    append_json_string(json, *user);
+  } else {
+    json += "null";
+  }
+  append_json_string(json += R"(,"event":)", *event);
+  json.append(R"(,"args":[)").append(rest.items()).append("]}");
+  return whisper{std::string(*room), args(json, 1, arguments.attachments())};
 }
 
 args in_ascii(const args& arguments) {
