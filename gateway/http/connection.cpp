@@ -351,6 +351,8 @@ bool connection::write_tls() {
         finish(errc::tls_failed);
         return false;
       }
+      // A filter that leaves no backlog has passed the bytes on by itself.
+      if (tls_->backlog().empty()) note_progress(plaintext.size());
       encrypted_bytes += plaintext.size();
       queue_.consume(plaintext.size(), owner_->chunks_);
     }

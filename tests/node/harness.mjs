@@ -74,7 +74,7 @@ export async function serve(t, options = {}, { Release = Server, server = http.c
     await until(async () => await handshakes() >= expected, 'the handshake in the metrics of the child');
     return socket;
   }
-  return { io, server, gossamer, child, port, url, connect, handshakes };
+  return { io, server, gossamer, child, port, url, connect, handshakes, gaps };
 }
 
 export const socketsOf = (pid) => fs.readdirSync(`/proc/${pid}/fd`).map((fd) => readProc(fs.readlinkSync, `${pid}/fd/${fd}`))

@@ -129,13 +129,23 @@ function replaceHandle(socket) {
 }
 
 /**
+ * All sockets share these accessors. With functions of its own, each socket would become a slow dictionary in V8.
+ * @type {PropertyDescriptor}
+ */
+const answeredBytes = {
+  get() {
+    return Reflect.get(Object.getPrototypeOf(this), 'bytesWritten', this) || responseBytes;
+  },
+  set() {},
+  configurable: true,
+};
+
+/**
  * Until the child has answered an upgrade, other listeners of `upgrade` must not take the socket for abandoned.
  * @param {Socket} socket
  */
 function markAnswered(socket) {
-  const prototype = Object.getPrototypeOf(socket);
-  const get = () => Reflect.get(prototype, 'bytesWritten', socket) || responseBytes;
-  Object.defineProperty(socket, 'bytesWritten', { get, set() {}, configurable: true });
+  Object.defineProperty(socket, 'bytesWritten', answeredBytes);
 }
 
 /**

@@ -13,6 +13,7 @@ const { applicationName } = require('./groups.cjs');
 const { Inbox } = require('./inbox.cjs');
 const { Link, blockUntil } = require('./link.cjs');
 const { linkVersion, queryKinds, toChild } = require('./messages.cjs');
+const { LinkedPipes } = require('./piped.cjs');
 const { isAlive, programEnvironment, socketPair, warnOnce } = require('./program.cjs');
 const { isEnding } = require('./shutdown.cjs');
 const { Upgrades } = require('./upgrades.cjs');
@@ -106,9 +107,10 @@ class Child {
     this.hasRecovery = plan.hasRecovery;
     const [link, upgrades] = [socketPair(addon, 'stream'), socketPair(addon, 'packet')];
     this.#descriptors = [link[1], upgrades[1]];
-    this.upgrades = new Upgrades(addon, upgrades[0], plan.group.folder, plan.serverName);
     this.link = new Link(link[0],
       { receive: this.#inbox.receive, beforeBlocking: () => this.#spawn(), ended: (failure) => this.#onLinkEnd(failure) });
+    this.pipes = new LinkedPipes(this.link);
+    this.upgrades = new Upgrades(addon, upgrades[0], plan.group.folder, plan.serverName, this.pipes);
     classFilterListeners.add(this.#tapAll);
     adapterListeners.add(listener.checkAdapters);
     this.#predecessor = predecessor;
@@ -156,6 +158,7 @@ class Child {
 
   /** @param {Error} [failure] */
   async #onLinkEnd(failure) {
+    this.pipes.onLinkEnd();
     this.#process?.ref();
     if (failure) this.#process?.kill('SIGKILL');
     const status = await this.exited;

@@ -54,6 +54,10 @@ class Inbox {
       const kind = batch.number();
       if (kind <= fromChild.binary) {
         this.#addPacket(batch.number(), kind === fromChild.text ? batch.text() : batch.bytes());
+      } else if (kind === fromChild.pipeOutput) {
+        this.#child.pipes.onOutput(batch.number(), batch);
+      } else if (kind === fromChild.pipeResumes) {
+        this.#child.pipes.onResume(batch.number());
       } else if (kind === fromChild.translate) {
         this.#child.listener.translate(batch);
       } else {

@@ -1,72 +1,191 @@
 // Pipes a WebSocket whose descriptor cannot be passed on, as with TLS in Node, through a socket pair to the child.
+//
+// While the client keeps up, this worker's own child sends the output over the link instead; see piped_websockets.hpp.
 'use strict';
 const { Socket } = require('node:net');
+const { performance } = require('node:perf_hooks');
 const { clearTimeout, setTimeout } = require('node:timers');
+const { toChild } = require('./messages.cjs');
 
 /** A client has this much time to read the rest and to close its side, as in the package ws. */
 const closeWaitMs = 30_000;
 const stallMs = 60_000;
+const offerIntervalMs = 100;
 const asBuffer = /** @type {BufferEncoding} */ ('buffer');
 
-/**
- * @param {import('./accepted.cjs').Accepted} clientSide
- * @param {number} fd
- * @param {() => import('./connection.cjs').Connection | false} sessionOf finds the WebSocket's session, if this process has it
- * @returns {Socket} this process's end of the pair
- */
-function pipe(clientSide, fd, sessionOf) {
-  const childSide = new Socket({ fd, readable: true, writable: true });
+class Pipe {
+  /** This process's end of the pair. */
+  childSide;
+  /** @type {import('./link.cjs').Link | undefined} is missing if another worker's child has the other end */
+  link;
+  #clientSide;
+  #number;
   /** @type {Buffer[]} what the child has sent since the application has ended the socket */
-  const rest = [];
+  #rest = [];
   /** @type {NodeJS.Timeout | undefined} */
-  let timer;
-  const destroyAfter = (/** @type {number} */ delayMs) => {
-    clearTimeout(timer);
-    timer = setTimeout(() => clientSide.destroy(), delayMs).unref();
-  };
-  clientSide.setNoDelay?.(true);
-  clientSide.pipe(childSide);
-  childSide.on('data', (chunk) => {
-    if (clientSide.writableEnded) {
-      rest.push(chunk);
-      return;
-    }
-    if (clientSide.write(chunk)) return;
-    // The child may close a client that does not read, which the paused pipe would never notice.
-    childSide.pause();
-    destroyAfter(stallMs);
-  });
-  clientSide.on('drain', () => {
-    clearTimeout(timer);
-    childSide.resume();
-  });
-  childSide.on('error', () => {}).on('close', () => clientSide.end().resume());
-  clientSide.on('close', () => {
-    clearTimeout(timer);
-    childSide.resume().destroySoon();
-  });
+  #timer;
+  /** @type {(() => void)[]} */
+  #endListeners = [];
+  #readBytes = 0;
+  #nextOfferAt = 0;
+  /** True from the offer of the link until the child returns to the pair. */
+  #usesLink = false;
+  #isStalled = false;
+  #isPairClosed = false;
 
-  // What the application has emitted before it ends the socket is still on its way through the child.
-  const { _final: final } = clientSide;
-  clientSide._final = (done) => {
-    const finish = () => {
-      if (final) final.call(clientSide, done);
-      else done();
+  /**
+   * @param {import('./accepted.cjs').Accepted} clientSide
+   * @param {number} fd
+   * @param {number} number
+   * @param {() => import('./connection.cjs').Connection | false} sessionOf finds the WebSocket's session, if this process has it
+   */
+  constructor(clientSide, fd, number, sessionOf) {
+    const childSide = (this.childSide = new Socket({ fd, readable: true, writable: true }));
+    this.#clientSide = clientSide;
+    this.#number = number;
+    clientSide.setNoDelay?.(true);
+    clientSide.pipe(childSide);
+    childSide.on('data', (/** @type {Buffer} */ chunk) => {
+      this.#readBytes += chunk.length;
+      this.write(chunk);
+      this.#offerLink();
+    });
+    clientSide.on('drain', () => {
+      clearTimeout(this.#timer);
+      this.#isStalled = false;
+      this.#updateReading();
+    });
+    childSide.on('error', () => {}).on('close', () => {
+      this.#isPairClosed = true;
+      this.#reportEnd();
+    });
+    this.whenEnded(() => clientSide.end().resume());
+    clientSide.on('close', () => {
+      clearTimeout(this.#timer);
+      this.link = undefined;
+      childSide.resume().destroySoon();
+    });
+    this.#delayFinal(sessionOf);
+  }
+
+  /** @param {Buffer} chunk is output of the child */
+  write(chunk) {
+    const clientSide = this.#clientSide;
+    if (clientSide.writableEnded) this.#rest.push(chunk);
+    if (!clientSide.writable || clientSide.write(chunk) || this.#isStalled) return;
+    this.#isStalled = true;
+    this.#updateReading();
+    if (this.#usesLink) this.#sendFlow(false);
+    // The child may close a client that does not read, which the paused pipe would never notice.
+    this.#destroyAfter(stallMs);
+  }
+
+  /** The child has sent its last bytes over the link, or has ended. */
+  resume() {
+    this.#usesLink = false;
+    this.#updateReading();
+    this.#reportEnd();
+  }
+
+  /** @param {() => void} listener runs when all output has come, through the pair and over the link */
+  whenEnded(listener) {
+    this.#endListeners.push(listener);
+    this.#reportEnd();
+  }
+
+  #reportEnd() {
+    if (this.#isPairClosed && !this.#usesLink) for (const listener of this.#endListeners.splice(0)) listener();
+  }
+
+  #updateReading() {
+    if (this.#clientSide.destroyed) return;
+    if (this.#usesLink || (this.#isStalled && !this.#clientSide.writableEnded)) this.childSide.pause();
+    else this.childSide.resume();
+  }
+
+  #offerLink() {
+    if (!this.link || this.#isStalled || !this.#clientSide.writable || performance.now() < this.#nextOfferAt) return;
+    this.#nextOfferAt = performance.now() + offerIntervalMs;
+    this.#usesLink = true;
+    this.#updateReading();
+    this.#sendFlow(true);
+  }
+
+  /** @param {boolean} offersLink */
+  #sendFlow(offersLink) {
+    this.link?.begin(toChild.pipeFlow).number(this.#number).flag(offersLink).number(this.#readBytes);
+  }
+
+  /** @param {number} delayMs */
+  #destroyAfter(delayMs) {
+    clearTimeout(this.#timer);
+    this.#timer = setTimeout(() => this.#clientSide.destroy(), delayMs).unref();
+  }
+
+  /**
+   * What the application has emitted before it ends the socket is still on its way through the child.
+   * @param {() => import('./connection.cjs').Connection | false} sessionOf
+   */
+  #delayFinal(sessionOf) {
+    const clientSide = this.#clientSide;
+    const { _final: final } = clientSide;
+    clientSide._final = (done) => {
+      const finish = () => {
+        if (final) final.call(clientSide, done);
+        else done();
+      };
+      this.#destroyAfter(closeWaitMs);
+      this.whenEnded(() => {
+        if (clientSide.destroyed) return;
+        if (this.#rest.length > 0) clientSide._write(Buffer.concat(this.#rest.splice(0)), asBuffer, finish);
+        else finish();
+      });
+      if (this.childSide.destroyed) return;
+      this.#updateReading();
+      const conn = sessionOf();
+      if (conn) conn.end('transport close');
+      else this.childSide.end();
     };
-    const writeRest = () => {
-      if (rest.length > 0) clientSide._write(Buffer.concat(rest.splice(0)), asBuffer, finish);
-      else finish();
-    };
-    destroyAfter(closeWaitMs);
-    if (childSide.destroyed) return writeRest();
-    childSide.once('close', () => {
-      if (!clientSide.destroyed) writeRest();
-    }).resume();
-    const conn = sessionOf();
-    if (conn) conn.end('transport close');
-    else childSide.end();
-  };
-  return childSide;
+  }
 }
 
-module.exports = { pipe };
+/** The pipes whose other end one child has, and which therefore can use its link. */
+class LinkedPipes {
+  /** @type {Map<number, Pipe>} */
+  #pipes = new Map();
+  /** @type {Buffer} */
+  #lastOutput = Buffer.alloc(0);
+  #link;
+
+  /** @param {import('./link.cjs').Link} link */
+  constructor(link) {
+    this.#link = link;
+  }
+
+  /** @type {(number: number, pipe: Pipe) => void} */
+  add(number, pipe) {
+    pipe.link = this.#link;
+    this.#pipes.set(number, pipe);
+    pipe.whenEnded(() => this.#pipes.delete(number));
+  }
+
+  /** @type {(number: number, fields: import('./messages.cjs').Reader) => void} */
+  onOutput(number, fields) {
+    if (!fields.skipEmptyText()) this.#lastOutput = fields.bytes();
+    this.#pipes.get(number)?.write(this.#lastOutput);
+  }
+
+  /** @param {number} number */
+  onResume(number) {
+    this.#pipes.get(number)?.resume();
+  }
+
+  onLinkEnd() {
+    for (const pipe of this.#pipes.values()) {
+      pipe.link = undefined;
+      pipe.resume();
+    }
+  }
+}
+
+module.exports = { LinkedPipes, Pipe };

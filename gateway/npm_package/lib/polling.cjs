@@ -164,8 +164,10 @@ class RelayedRequest {
     if (code) return this.#refuse(Number(code[1]), { sid: request._query.sid });
     /** @type {import('node:http').OutgoingHttpHeaders} */
     const headers = { 'Content-Length': answer.body.length };
-    for (let i = 0; i < answer.headers.length; i += 2) headers[answer.headers[i]] = answer.headers[i + 1];
-    delete headers.Vary; // This header would replace the Vary of CORS, and no cache stores these responses.
+    for (let i = 0; i < answer.headers.length; i += 2) {
+      // Vary would replace that of CORS, and no cache stores these responses.
+      if (answer.headers[i] !== 'Vary') headers[answer.headers[i]] = answer.headers[i + 1];
+    }
     if (id && engine.opts.cookie) headers['Set-Cookie'] = [cookieOf(engine.opts.cookie, id)];
     if (id) engine.emit('initial_headers', headers, request);
     if (answer.status === 200) engine.emit('headers', headers, request);

@@ -10,7 +10,7 @@ const { setTimeout } = require('node:timers');
 const { markAnswered, replaceHandle, tie, uncount } = require('./accepted.cjs');
 const { sessionOf } = require('./internals.cjs');
 const { Writer, lengthBytes } = require('./messages.cjs');
-const { pipe } = require('./piped.cjs');
+const { Pipe } = require('./piped.cjs');
 const { socketPair, warn } = require('./program.cjs');
 const { headersOf, targetOf, upgradeHeaders } = require('./request_head.cjs');
 
@@ -23,6 +23,7 @@ const retryMs = 100;
 const retriesMax = 200;
 const siblingKeptMs = 60_000;
 const sentToSibling = 1;
+let lastPipeNumber = 0;
 
 /** @type {(socket: Accepted) => boolean} */
 const hasDescriptor = (socket) => socket instanceof Socket && !socket.encrypted && socket._handle?.fd >= 0;
@@ -49,6 +50,7 @@ class Upgrades {
   #childFd;
   #folder;
   #serverName;
+  #linkedPipes;
   /** @type {Socket | undefined} stands for all WebSockets that the child relays to other hosts */
   #relayStandIn;
   #isRelayedNew = false;
@@ -62,8 +64,10 @@ class Upgrades {
    * @param {number} fd leads to this worker's child
    * @param {string} folder
    * @param {string} serverName
+   * @param {import('./piped.cjs').LinkedPipes} linkedPipes
    */
-  constructor(addon, fd, folder, serverName) {
+  constructor(addon, fd, folder, serverName, linkedPipes) {
+    this.#linkedPipes = linkedPipes;
     this.#addon = addon;
     this.#childFd = fd;
     this.#folder = folder;
@@ -118,12 +122,15 @@ class Upgrades {
     }, () => {
       if (isPlain) socket.destroy();
     });
-    const usePair = (/** @type {number} */ fd) => {
-      const childSide = pipe(socket, fd, () => conn?.accepted === socket && conn.transport.name === 'websocket' && conn);
-      if (!session && !existingConn) this.notePiped(socket, childSide);
+    /** @type {(fd: number, pipeNumber: number) => Pipe} */
+    const usePair = (fd, pipeNumber) => {
+      const pipe = new Pipe(socket, fd, pipeNumber, () => conn?.accepted === socket && conn.transport.name === 'websocket' && conn);
+      if (!session && !existingConn) this.notePiped(socket, pipe.childSide);
+      return pipe;
     };
-    const packetOf = (/** @type {Buffer[]} */ earlyData) =>
-      this.#packetOf(handshake, session, requestOf(handshake, session, responseLines, earlyData));
+    /** @type {(earlyData: Buffer[], pipeNumber: number) => Buffer} */
+    const packetOf = (earlyData, pipeNumber) =>
+      this.#packetOf(handshake, session, requestOf(handshake, session, responseLines, earlyData), pipeNumber);
     const send = (/** @type {number} */ fd, /** @type {Buffer} */ packet) => this.#send(existingConn ? '' : sid, fd, packet);
     this.#transmit(socket, [head], { packetOf, send, usePair }, (result) => {
       if (result < 0) child.settle(session);
@@ -152,10 +159,17 @@ class Upgrades {
    */
   passForHolder(handshake, socket, earlyData, responseLines, session, socketName) {
     const isFront = socketName === undefined;
-    const packetOf = () => this.#packetOf(handshake, session, requestOf(handshake, session, responseLines, earlyData, isFront));
+    /** @type {(earlyData: Buffer[], pipeNumber: number) => Buffer} */
+    const packetOf = (_, pipeNumber) =>
+      this.#packetOf(handshake, session, requestOf(handshake, session, responseLines, earlyData, isFront), pipeNumber);
     const send = (/** @type {number} */ fd, /** @type {Buffer} */ packet) =>
       (isFront ? this.#send('', fd, packet) : this.#sendToSibling(socketName, fd, packet) ?? -1);
-    const usePair = (/** @type {number} */ fd) => this.notePiped(socket, pipe(socket, fd, () => false));
+    /** @type {(fd: number, pipeNumber: number) => Pipe} */
+    const usePair = (fd, pipeNumber) => {
+      const pipe = new Pipe(socket, fd, pipeNumber, () => false);
+      this.notePiped(socket, pipe.childSide);
+      return pipe;
+    };
     return new Promise((resolve) => this.#transmit(socket, earlyData, { packetOf, send, usePair }, (result) => {
       if (result >= 0 && hasDescriptor(socket)) socket.destroy();
       resolve(result >= 0);
@@ -167,23 +181,29 @@ class Upgrades {
    * @param {Accepted} socket
    * @param {Buffer[]} earlyData grows by what the client sends meanwhile
    * @param {object} receiver
-   * @param {(earlyData: Buffer[]) => Buffer} receiver.packetOf
+   * @param {(earlyData: Buffer[], pipeNumber: number) => Buffer} receiver.packetOf
    * @param {(fd: number, packet: Buffer) => number} receiver.send
-   * @param {(fd: number) => void} receiver.usePair
+   * @param {(fd: number, pipeNumber: number) => Pipe} receiver.usePair
    * @param {(result: number) => void} done runs in the turn of the last try, before Node can read the client's first frames
    */
   async #transmit(socket, earlyData, { packetOf, send, usePair }, done) {
     const isPlain = hasDescriptor(socket);
     socket.setTimeout?.(0);
     if (!isPlain) markAnswered(socket);
+    const pipeNumber = isPlain ? 0 : ++lastPipeNumber;
+    /** @type {(fd: number, isForSibling: boolean) => void} */
+    const openPipe = (fd, isForSibling) => {
+      const pipe = usePair(fd, pipeNumber);
+      if (!isForSibling) this.#linkedPipes.add(pipeNumber, pipe);
+    };
     let result = -EAGAIN;
     for (let tries = 0; tries < retriesMax && (result === -EAGAIN || result === -ETOOMANYREFS); tries++) {
       if (tries === 1) markAnswered(socket);
       if (tries > 0) await new Promise((resolve) => setTimeout(resolve, Math.min(2 ** tries, retryMs)));
       if (socket.readableLength > 0) earlyData.push(socket.read());
-      const packet = packetOf(earlyData);
+      const packet = packetOf(earlyData, pipeNumber);
       if (socket.destroyed || packet.length > packetBytesMax) break;
-      result = isPlain ? send(socket._handle.fd, packet) : this.#sendPair((fd) => send(fd, packet), usePair);
+      result = isPlain ? send(socket._handle.fd, packet) : this.#sendPair((fd) => send(fd, packet), openPipe);
     }
     done(result);
   }
@@ -195,22 +215,23 @@ class Upgrades {
    * @returns {Socket | undefined} nothing if the child takes no connection now
    */
   connect(handshake, session) {
-    const packet = this.#packetOf(handshake, session, Buffer.alloc(0));
+    const packet = this.#packetOf(handshake, session, Buffer.alloc(0), 0);
     let socket;
     this.#sendPair((fd) => this.#send(handshake.request._query.sid, fd, packet),
       (fd) => { socket = new Socket({ fd, readable: true, writable: true }); });
     return socket;
   }
 
-  /** @type {(handshake: import('./connection.cjs').Handshake, session: number, request: Buffer) => Buffer} */
-  #packetOf({ address, request: { _query: { sid = '' } } }, session, request) {
+  /** @type {(handshake: import('./connection.cjs').Handshake, session: number, request: Buffer, pipeNumber: number) => Buffer} */
+  #packetOf({ address, request: { _query: { sid = '' } } }, session, request, pipeNumber) {
     const writer = new Writer(request.length + 200);
-    return writer.number(session).text(address).text(request).text(this.#serverName).text(sid).take().subarray(lengthBytes);
+    return writer.number(session).text(address).text(request).text(this.#serverName).text(sid).number(pipeNumber).text('')
+      .take().subarray(lengthBytes);
   }
 
   /**
    * @param {(fd: number) => number} send
-   * @param {(fd: number) => void} use gets the other end, unless the result is a negative errno
+   * @param {(fd: number, isForSibling: boolean) => void} use gets the other end, unless the result is a negative errno
    */
   #sendPair(send, use) {
     let pair;
@@ -222,7 +243,7 @@ class Upgrades {
     }
     const result = send(pair[1]);
     closeSync(pair[1]);
-    if (result >= 0) use(pair[0]);
+    if (result >= 0) use(pair[0], result === sentToSibling);
     else closeSync(pair[0]);
     return result;
   }

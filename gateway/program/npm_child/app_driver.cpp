@@ -69,7 +69,7 @@ std::future<void> app_driver::start(bool is_first_worker) {
   auto ended = ended_.get_future();
   (void)home_.post([this, is_first_worker] {
     if (serves_) websockets_.listen(core_.lanes().tag());
-    websockets_.add_source(unique_fd(upgrades_fd));
+    websockets_.add_source(unique_fd(upgrades_fd), /*is_application=*/true);
     link_.send(to_app::ready{is_first_worker, redis_.is_used()});
     link_.start_reading();
   });

@@ -60,7 +60,8 @@ class app_link final : private pollable, private flushable, private timer {
   void request_turn() { home_.mark_dirty(*this); }
   /// Returns true if the kernel has not taken all messages of earlier turns.
   [[nodiscard]] bool is_blocked() const { return is_blocked_; }
-  [[nodiscard]] bool is_full() const { return writer_.size_bytes() > queue_bytes_max; }
+  [[nodiscard]] std::size_t queued_bytes() const { return writer_.size_bytes(); }
+  [[nodiscard]] bool is_full() const { return queued_bytes() > queue_bytes_max; }
   [[nodiscard]] bool is_reading() const { return is_reading_; }
   /// Returns true while the application's own messages are being executed.
   [[nodiscard]] bool is_executing() const { return is_executing_; }

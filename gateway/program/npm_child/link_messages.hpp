@@ -76,12 +76,13 @@ struct passed_upgrade {
   /// The Socket.IO server that has accepted the WebSocket. Empty if the sender runs release 0.5.
   std::string_view server{};
   std::string_view session_id{};  // The id of the existing session that the WebSocket joins.
+  std::uint64_t pipe = 0;  // The number of the pipe if the descriptor is a socket pair's, or 0.
   /// If this is set, the descriptor is no WebSocket, but another child's; see worker_channel.hpp.
   std::string_view socket_offer{};
   friend void fields(auto& io, passed_upgrade& self) {
     io(self.session, self.address, self.request);
     wire::later_fields(io, self.server, self.session_id);
-    wire::later_fields(io, self.socket_offer);
+    wire::later_fields(io, self.pipe, self.socket_offer);
   }
 };
 
@@ -487,13 +488,24 @@ struct key_report {
   }
 };
 
+/// Chooses the way of a pipe's output; see piped_websockets.hpp. With `offers_link`, the
+/// application does not read the socket pair until `pipe_resumes`. Without it, the client is slow.
+struct pipe_flow {
+  std::uint64_t pipe = 0;
+  bool offers_link = false;
+  std::uint64_t read_bytes = 0;  // All that the application has read from the pair.
+  friend void fields(auto& io, pipe_flow& self) {
+    io(self.pipe, self.offers_link, self.read_bytes);
+  }
+};
+
 using message =
     std::variant<send, close, attach, claim, save, detach, change_room, divert, await_drain,
                  client_ack, declare, broadcast, deliver, command, ask_clients, tell_peers,
                  answer_peer, query, request, request_body, request_aborted, alive, retire,
                  credentials, count_bytes, set_tcp_option, translation, operator_result, name_user,
                  received, refusal, serve_keys, locate_key, hold_key, release_key, tell_worker,
-                 open_guest, route_socket, route_input, key_report>;
+                 open_guest, route_socket, route_input, key_report, pipe_flow>;
 
 }  // namespace from_app
 
@@ -729,11 +741,24 @@ struct workers {
   friend void fields(auto& io, workers& self) { io(self.own_id, self.peers, self.other_count); }
 };
 
+/// Bytes for the client of a pipe. Without data, it repeats those of the last `pipe_output`.
+struct pipe_output {
+  std::uint64_t pipe = 0;
+  std::string_view data{};
+  friend void fields(auto& io, pipe_output& self) { io(self.pipe, self.data); }
+};
+
+/// The further output of a pipe, and its end, come through its socket pair.
+struct pipe_resumes {
+  std::uint64_t pipe = 0;
+  friend void fields(auto& io, pipe_resumes& self) { io(self.pipe); }
+};
+
 using message =
     std::variant<text, binary, opened, settled, upgraded, heartbeat, closed, response, command,
                  socket_rooms, outgoing, drained, claimed, peer_message, outcome, gap_found, ready,
                  alive, bytes_sent, translate, operator_event, traced, key_located, key_taken,
-                 key_lost, worker_note, worker_lost, workers>;
+                 key_lost, worker_note, worker_lost, workers, pipe_output, pipe_resumes>;
 
 }  // namespace to_app
 

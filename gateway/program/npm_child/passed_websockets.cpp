@@ -46,8 +46,9 @@ struct descriptor_message {
 
 }  // namespace
 
-void passed_websockets::add_source(unique_fd fd) {
+void passed_websockets::add_source(unique_fd fd, bool is_application) {
   source& new_source = sources_.emplace_back(*this, std::move(fd));
+  new_source.is_application = is_application;
   if (!server_.home().watch(new_source.fd.get(), new_source, EPOLLIN)) sources_.pop_back();
 }
 
@@ -84,7 +85,7 @@ void passed_websockets::stop_listening() {
 // `listen`.
 void passed_websockets::on_ready(std::uint32_t) {
   unique_fd accepted(::accept4(listener_.get(), nullptr, nullptr, SOCK_CLOEXEC));
-  if (accepted) return add_source(std::move(accepted));
+  if (accepted) return add_source(std::move(accepted), /*is_application=*/false);
   if (errno != EAGAIN && errno != ECONNABORTED) stop_listening();
 }
 
@@ -104,9 +105,10 @@ void passed_websockets::receive(source& origin) {
     if (const cmsghdr* const rights = CMSG_FIRSTHDR(&message.header))
       std::memcpy(&number, CMSG_DATA(rights), sizeof number);
     unique_fd passed_fd(number);
-    const auto upgrade =
+    auto upgrade =
         wire::read_fields<passed_upgrade>({buffer.data(), static_cast<std::size_t>(size)});
     if (!upgrade) continue;
+    if (!origin.is_application) upgrade->pipe = 0;
     if (upgrade->socket_offer.empty()) {
       adopt(*upgrade, std::move(passed_fd));
     } else if (passed_fd && on_socket_offer) {
@@ -158,7 +160,8 @@ void passed_websockets::adopt(const passed_upgrade& upgrade, unique_fd fd) {
   const std::size_t count_max = server_.options().connections_max;
   if (count_max != 0 && server_.connections().count() >= count_max)
     return server_.turn_away(std::move(connection));
-  server_.begin(std::move(connection), nullptr);
+  server_.begin(std::move(connection),
+                upgrade.pipe == 0 ? nullptr : pipes_.make_filter(upgrade.pipe));
 }
 
 // Notes the descriptor of a session's WebSocket, for the application's later `set_tcp_option`.

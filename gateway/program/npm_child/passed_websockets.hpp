@@ -12,6 +12,7 @@
 
 #include "gateway/http/lane_server.hpp"
 #include "gateway/program/npm_child/app_link.hpp"
+#include "gateway/program/npm_child/piped_websockets.hpp"
 #include "runtime/base/unique_fd.hpp"
 
 #include <functional>
@@ -30,15 +31,17 @@ class passed_websockets final : private pollable {
       : link_(link),
         server_(server),
         folder_(std::move(folder)),
-        server_name_(std::move(server_name)) {}
+        server_name_(std::move(server_name)),
+        pipes_(server.home(), link) {}
 
   /// Receives descriptors from a SOCK_SEQPACKET socket until that socket closes.
-  void add_source(unique_fd fd);
+  void add_source(unique_fd fd, bool is_application);
   /// Listens for the WebSockets of the sessions whose ids have this tag, the number that marks the
   /// ids of this node. Does nothing if the socket for this tag is still in the folder.
   void listen(node_tag tag);
   void stop_listening();
   void execute(const from_app::set_tcp_option& message) const;
+  void execute(const from_app::pipe_flow& message) { pipes_.execute(message); }
 
   /// Passes a socket to the node with this tag. Returns false unless that node is on this host.
   [[nodiscard]] bool offer_socket(node_tag tag, std::string_view offer, int fd) const;
@@ -52,6 +55,7 @@ class passed_websockets final : private pollable {
     void on_ready(std::uint32_t /*events*/) override { owner.receive(*this); }
     passed_websockets& owner;
     unique_fd fd;
+    bool is_application = false;  // False for another worker, to which this child has no link.
   };
 
   /// A connection that was taken over. The inode tells it from a later file with the same
@@ -70,6 +74,7 @@ class passed_websockets final : private pollable {
   http::lane_server& server_;
   const std::string folder_;
   const std::string server_name_;
+  piped_websockets pipes_;
   std::list<source> sources_;
   unique_fd listener_;
   std::optional<node_tag> tag_;
