@@ -6,7 +6,8 @@ import https from 'node:https';
 import { it } from 'node:test';
 import { event, patience_ms, until } from '../clients/lib/server.mjs';
 import { each, range } from './cluster/lib.mjs';
-import { ask, itOnGossamer, serve } from './harness.mjs';
+import { ask, connected, itOnGossamer, serve } from './harness.mjs';
+import { makeProject, preload, runNode } from './project.mjs';
 
 const pem = execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
   '-subj', '/CN=localhost', '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', '-'], { stdio: 'pipe', timeout: patience_ms });
@@ -17,13 +18,13 @@ const textOf = (number, size) => String(number).padEnd(size, 'x');
 /** Connects clients. Each has the texts of its events in `news`, and its side of the TLS connection in `peer`. */
 async function open(t, count) {
   const server = https.createServer({ key: pem, cert: pem });
-  const { io, child, connect, gaps } = await serve(t, {}, { server, scheme: 'https' });
+  const { io, gossamer, child, connect, gaps } = await serve(t, {}, { server, scheme: 'https' });
   const clients = await each(range(count), async () => {
     const client = await connect({ transports: ['websocket'], ca: pem });
     const news = [];
     return Object.assign(client.on('news', (text) => news.push(text)), { news, peer: client.io.engine.transport.ws._socket });
   });
-  return { io, child, clients, gaps };
+  return { io, gossamer, child, clients, gaps };
 }
 
 /** Broadcasts until no client's bytes cross its pair. The clients run in this process, so each of them causes one read anyway. */
@@ -88,6 +89,37 @@ itOnGossamer('a client that does not read small events is closed, and Node buffe
     assert.ok(socket.request.socket.writableLength < 2 << 20);
   }
   socket.request.socket.destroy();
+});
+
+itOnGossamer('a blocked application gets only a bounded part of its own repeated events', async (t) => {
+  const { io, gossamer, clients } = await open(t, 40);
+  await awaitLink(io, clients);
+  const text = textOf(0, 15_000);
+  for (let i = 0; i < 300; i++) {
+    io.to(clients[0].id).volatile.emit('news', text);
+    Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 2);
+  }
+  await gossamer.synced();
+  await ask(clients[0], 'echo', 0);
+  assert.ok(clients[0].news.length < 100, `${clients[0].news.length} events have waited for the application`);
+});
+
+it('an event that is emitted just before the process exits arrives', async (t) => {
+  const folder = makeProject({
+    'app.cjs': `const server = require('node:https').createServer({ key: process.env.PEM, cert: process.env.PEM });
+      new (require('socket.io').Server)(server).on('connection', (socket) => {
+        socket.on('exit', () => {
+          socket.emit('news', 'last');
+          process.exit();
+        });
+      });
+      server.listen(0, '127.0.0.1', () => console.log('port ' + server.address().port));`,
+  });
+  const app = runNode(t, folder, [...preload, 'app.cjs'], { PEM: String(pem) });
+  const [, port] = await app.says(/^port (\d+)$/m);
+  const client = await connected(t, `https://127.0.0.1:${port}`, { transports: ['websocket'], ca: pem });
+  await event(client.emit('exit'), 'disconnect');
+  assert.deepEqual(client.heard, [['news', 'last']]);
 });
 
 itOnGossamer('the clients are closed when the child crashes', async (t) => {

@@ -50,6 +50,7 @@ const { adapterListeners } = require('./wrapped_adapter.cjs');
 
 const exitWaitMs = 10_000;
 const deliveryWaitMs = 2000;
+const pipedOutputWaitMs = 500;
 /** A job may emit to the workers of a pm2 application to which it does not belong. */
 const anyApplication = '*';
 let lastNumber = 0;
@@ -201,11 +202,18 @@ class Child {
   /** Blocks until the child needs this process no more, and closes the link. */
   closeAtExit() {
     this.listener.exiting();
+    if (this.pipes.count > 0) this.#awaitPipedOutput();
     if (this.#needsTranslations) {
       this.retire();
       this.awaitAtExit(Number(this.#retireNumber), exitWaitMs);
     }
     this.link.close();
+  }
+
+  /** The last events for clients whose TLS ends here come back at the end of the child's turn, behind the first round trip. */
+  #awaitPipedOutput() {
+    for (let round = 0; round < 2; round++) this.awaitAtExit(this.afterRoundTrip(() => {}), pipedOutputWaitMs);
+    this.pipes.readAtExit();
   }
 
   /**
@@ -364,11 +372,15 @@ class Child {
     return number;
   }
 
-  /** @param {() => void} action runs behind all that the child sends because of the messages so far */
+  /**
+   * @param {() => void} action runs behind all that the child sends because of the messages so far
+   * @returns {number} the number of the request
+   */
   afterRoundTrip(action) {
     const context = captureContext();
     const number = this.expect(() => context.runInAsyncScope(action));
     this.link.begin(toChild.query).number(number).number(queryKinds.roundTrip);
+    return number;
   }
 
   /**

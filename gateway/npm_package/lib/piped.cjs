@@ -2,6 +2,7 @@
 //
 // While the client keeps up, this worker's own child sends the output over the link instead; see piped_websockets.hpp.
 'use strict';
+const { readSync } = require('node:fs');
 const { Socket } = require('node:net');
 const { performance } = require('node:perf_hooks');
 const { clearTimeout, setTimeout } = require('node:timers');
@@ -11,6 +12,7 @@ const { toChild } = require('./messages.cjs');
 const closeWaitMs = 30_000;
 const stallMs = 60_000;
 const offerIntervalMs = 100;
+const lastReadBytes = 64 << 10;
 const asBuffer = /** @type {BufferEncoding} */ ('buffer');
 
 class Pipe {
@@ -19,7 +21,9 @@ class Pipe {
   /** @type {import('./link.cjs').Link | undefined} is missing if another worker's child has the other end */
   link;
   #clientSide;
+  #fd;
   #number;
+  #sessionOf;
   /** @type {Buffer[]} what the child has sent since the application has ended the socket */
   #rest = [];
   /** @type {NodeJS.Timeout | undefined} */
@@ -32,6 +36,7 @@ class Pipe {
   #usesLink = false;
   #isStalled = false;
   #isPairClosed = false;
+  #watchesSession = false;
 
   /**
    * @param {import('./accepted.cjs').Accepted} clientSide
@@ -42,7 +47,9 @@ class Pipe {
   constructor(clientSide, fd, number, sessionOf) {
     const childSide = (this.childSide = new Socket({ fd, readable: true, writable: true }));
     this.#clientSide = clientSide;
+    this.#fd = fd;
     this.#number = number;
+    this.#sessionOf = sessionOf;
     clientSide.setNoDelay?.(true);
     clientSide.pipe(childSide);
     childSide.on('data', (/** @type {Buffer} */ chunk) => {
@@ -65,7 +72,7 @@ class Pipe {
       this.link = undefined;
       childSide.resume().destroySoon();
     });
-    this.#delayFinal(sessionOf);
+    this.#delayFinal();
   }
 
   /** @param {Buffer} chunk is output of the child */
@@ -76,8 +83,16 @@ class Pipe {
     this.#isStalled = true;
     this.#updateReading();
     if (this.#usesLink) this.#sendFlow(false);
-    // The child may close a client that does not read, which the paused pipe would never notice.
-    this.#destroyAfter(stallMs);
+    this.#limitStall();
+  }
+
+  /** The child may close a client that does not read, which the paused pair would never notice. */
+  #limitStall() {
+    const conn = this.#sessionOf();
+    this.#destroyAfter(conn && conn.readyState === 'closed' ? closeWaitMs : stallMs);
+    if (!conn || this.#watchesSession) return;
+    this.#watchesSession = true;
+    conn.once('close', () => this.#isStalled && !this.#clientSide.destroyed && this.#destroyAfter(closeWaitMs));
   }
 
   /** The child has sent its last bytes over the link, or has ended. */
@@ -85,6 +100,17 @@ class Pipe {
     this.#usesLink = false;
     this.#updateReading();
     this.#reportEnd();
+  }
+
+  /** Passes on what waits in the pair, because the event loop will not run again. */
+  readAtExit() {
+    if (this.#usesLink || this.#isStalled || this.childSide.destroyed || this.childSide.readableLength > 0) return;
+    const buffer = Buffer.allocUnsafe(lastReadBytes);
+    try {
+      this.write(buffer.subarray(0, readSync(this.#fd, buffer)));
+    } catch {
+      // Nothing waits.
+    }
   }
 
   /** @param {() => void} listener runs when all output has come, through the pair and over the link */
@@ -122,11 +148,8 @@ class Pipe {
     this.#timer = setTimeout(() => this.#clientSide.destroy(), delayMs).unref();
   }
 
-  /**
-   * What the application has emitted before it ends the socket is still on its way through the child.
-   * @param {() => import('./connection.cjs').Connection | false} sessionOf
-   */
-  #delayFinal(sessionOf) {
+  /** What the application has emitted before it ends the socket is still on its way through the child. */
+  #delayFinal() {
     const clientSide = this.#clientSide;
     const { _final: final } = clientSide;
     clientSide._final = (done) => {
@@ -142,7 +165,7 @@ class Pipe {
       });
       if (this.childSide.destroyed) return;
       this.#updateReading();
-      const conn = sessionOf();
+      const conn = this.#sessionOf();
       if (conn) conn.end('transport close');
       else this.childSide.end();
     };
@@ -162,6 +185,10 @@ class LinkedPipes {
     this.#link = link;
   }
 
+  get count() {
+    return this.#pipes.size;
+  }
+
   /** @type {(number: number, pipe: Pipe) => void} */
   add(number, pipe) {
     pipe.link = this.#link;
@@ -178,6 +205,10 @@ class LinkedPipes {
   /** @param {number} number */
   onResume(number) {
     this.#pipes.get(number)?.resume();
+  }
+
+  readAtExit() {
+    for (const pipe of this.#pipes.values()) pipe.readAtExit();
   }
 
   onLinkEnd() {

@@ -21,7 +21,9 @@ class piped_websockets::filter final : public http::tls_filter {
 
   /// Accepts the offer if the application has read all that went through the pair.
   void on_offer(std::uint64_t read_bytes) {
+    constexpr std::size_t offered_bytes = 128U << 10U;
     uses_link_ = true;
+    credit_bytes_ = offered_bytes;
     if (read_bytes != pair_bytes_ || has_ended_) use_pair();
   }
 
@@ -39,7 +41,10 @@ class piped_websockets::filter final : public http::tls_filter {
   }
 
   bool write(std::string_view data) override {
-    if (uses_link_ && owner_.send(number_, data)) return true;
+    if (uses_link_ && data.size() <= credit_bytes_ && owner_.send(number_, data)) {
+      credit_bytes_ -= data.size();
+      return true;
+    }
     use_pair();
     backlog_ += data;
     pair_bytes_ += data.size();
@@ -65,6 +70,7 @@ class piped_websockets::filter final : public http::tls_filter {
   std::span<const char> input_;
   std::string backlog_;
   std::uint64_t pair_bytes_ = 0;  // All output for the pair so far, including the backlog.
+  std::size_t credit_bytes_ = 0;  // What may still use the link before the next offer.
   bool uses_link_ = false;
   bool has_ended_ = false;
 };

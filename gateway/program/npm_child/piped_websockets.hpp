@@ -10,6 +10,8 @@
 // a frame is large, and at the end. Input always uses the pair.
 //
 // Runs on: the child's only lane (event-loop thread).
+// Limits: each offer is good for 128 KiB. The link's queue would be no limit for a blocked
+// application, because repeated bytes take almost no space there.
 #pragma once
 
 #include "gateway/http/tls_filter.hpp"
