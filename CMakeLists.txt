@@ -66,6 +66,7 @@ include(GNUInstallDirs)
 include(cmake/gossamer_dependencies.cmake)
 include(cmake/gossamer_library.cmake)
 include(cmake/gossamer_allocator.cmake)
+include(cmake/gossamer_profile.cmake)
 
 # A folder joins the build as soon as it has a CMakeLists.txt of its own.
 foreach(folder

@@ -86,7 +86,12 @@ endforeach()
 
 # The server program, when this build has it.
 if(TARGET gossamer)
-  install(TARGETS gossamer RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT program)
+  set(GOSSAMER_OPTIMIZED_PROGRAM "" CACHE FILEPATH "A program from deploy/optimize.sh, to install in the place of this build's")
+  if(GOSSAMER_OPTIMIZED_PROGRAM)
+    install(PROGRAMS ${GOSSAMER_OPTIMIZED_PROGRAM} DESTINATION ${CMAKE_INSTALL_BINDIR} RENAME gossamer COMPONENT program)
+  else()
+    install(TARGETS gossamer RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT program)
+  endif()
   # deploy/make-archive.sh takes the addon for Node from this folder, which is the same on every architecture.
   install(TARGETS gossamer_descriptors LIBRARY DESTINATION lib/gossamer COMPONENT program)
   get_target_property(man_page gossamer GOSSAMER_MAN_PAGE)

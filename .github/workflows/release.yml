@@ -21,7 +21,7 @@ jobs:
           - {architecture: amd64, runner: ubuntu-24.04}
           - {architecture: arm64, runner: ubuntu-24.04-arm}
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 60
+    timeout-minutes: 120
     container:
       # The archive runs on the most systems if it is built on the oldest supported one.
       image: debian:12
@@ -52,7 +52,7 @@ jobs:
 
       - name: Build the packages and the archive
         run: |
-          deploy/package.sh --npm
+          deploy/package.sh --npm --optimized
           archive=$(realpath build/package/gossamer-*.tar.gz)
           echo "GOSSAMER_ARCHIVE=$archive" >> "$GITHUB_ENV"
           mkdir build/files

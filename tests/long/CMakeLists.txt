@@ -18,4 +18,5 @@ gossamer_long(debian_13 PART debian_13 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/debia
 gossamer_long(debian_13_chat PART debian_13 COMMAND ./debian.sh trixie --chat)
 gossamer_long(packages PART packaging COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/packages.sh)
 gossamer_long(systemd PART packaging COMMAND ${python} units.py)
+gossamer_long(optimized PART optimized COMMAND ./optimized.sh)
 gossamer_long(arm64 PART arm64 COMMAND ./arm64.sh)
