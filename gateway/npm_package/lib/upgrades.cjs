@@ -124,7 +124,8 @@ class Upgrades {
     });
     /** @type {(fd: number, pipeNumber: number) => Pipe} */
     const usePair = (fd, pipeNumber) => {
-      const pipe = new Pipe(socket, fd, pipeNumber, () => conn?.accepted === socket && conn.transport.name === 'websocket' && conn);
+      const findSession = () => conn?.accepted === socket && conn.transport.name === 'websocket' && conn;
+      const pipe = new Pipe(socket, fd, pipeNumber, findSession);
       if (!session && !existingConn) this.notePiped(socket, pipe.childSide);
       return pipe;
     };

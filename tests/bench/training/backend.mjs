@@ -4,7 +4,7 @@ import { api, comeBack, goAway, heard, outcome } from '../../clients/backend/lib
 import { inParallel } from '../cluster/measure.mjs';
 import { User, flow_options, flows } from '../hops/clients.mjs';
 
-const options = { ...flow_options, history_rooms: 'chat:*', presence_rooms: 'chat:*', join_rooms: 'chat:*', user_joins_max: 10_000 };
+const options = { ...flow_options, history_rooms: 'chat:*', presence_rooms: 'chat:*', join_rooms: 'chat:*' };
 const burstSize = 100;
 
 async function repeat(count, operation) {
@@ -54,7 +54,8 @@ async function publish(stage, nodes, hasRecovery) {
 const sceneOf = (nodeCount, changesOf) => async (stage) => {
   const backend = await stage.backend('event', ({ args }) => ({ ack: args }));
   const settings = { ...options, ...backend.options, ...changesOf(stage) };
-  const nodes = nodeCount === 1 ? [await stage.start({ ...settings, cluster_listen: '' })] : await stage.nodesOf(nodeCount, settings);
+  const nodes = nodeCount > 1 ? await stage.nodesOf(nodeCount, settings)
+    : [await stage.start({ ...settings, cluster_listen: '' })];
   await publish(stage, nodes, settings.connection_state_recovery);
   await connectAndAsk(stage, nodes);
   await sendEvents(stage, nodes);

@@ -34,7 +34,9 @@ async function generate(generator, loads, ports, pem) {
 
 const chatScene = (generator, nodeCount, hasTls) => async (stage) => {
   const pem = hasTls ? makePem(stage) : '';
-  const env = { GOSSAMER_HOST: '127.0.0.1', GOSSAMER_CONNECTION_STATE_RECOVERY: true, GOSSAMER_TLS_CERT: pem, GOSSAMER_TLS_KEY: pem };
+  const env = {
+    GOSSAMER_HOST: '127.0.0.1', GOSSAMER_CONNECTION_STATE_RECOVERY: true, GOSSAMER_TLS_CERT: pem, GOSSAMER_TLS_KEY: pem,
+  };
   const nodes = await stage.cluster(nodeCount, env);
   await generate(generator, chatLoads, nodes.map(({ port }) => port), pem);
 };
