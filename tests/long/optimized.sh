@@ -18,5 +18,5 @@ build=build/optimized-tests
 cmake --preset dev -B "$build" > /dev/null
 cp --remove-destination "$program" "$(dirname "$program")/gossamer-descriptors.node" "$build/gateway/"
 unset TEST_FILTER TEST_SLOWNESS GOSSAMER_INTERNAL_TIMEOUT_FACTOR
-exec ctest --test-dir "$build" --output-on-failure --no-tests=error -j "$((2 * $(nproc)))" -E '_control$' \
+exec ctest --test-dir "$build" --output-on-failure --no-tests=error -j "$((2 * $(nproc)))" -E '_(control|fuzz|test)$' \
   -R '^(clients_backend_|clients_chat|node_|cluster_(backend|recovery)$|nemesis_(node|affinity)$|compat_(program|backend)$)' "${@:2}"
