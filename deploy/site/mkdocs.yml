@@ -122,7 +122,6 @@ nav:
       - Details of applications:
           - Node applications: reference/node.md
           - Parity with Node: reference/parity.md
-          - Redis: reference/redis.md
           - Entities: reference/entities.md
       - Details of operation:
           - Supervisor and cluster: reference/cluster.md
