@@ -1,4 +1,4 @@
-"""Who may include whom: the folder table of docs/internals/architecture.md, read off the #include lines."""
+"""Who may include whom: the table below, checked against the #include lines."""
 
 import re
 
@@ -163,7 +163,7 @@ def heavy(tree, name):
 def check_file(tree, name):
     folder = folder_of(name)
     if folder is None:
-        return [f"{name}: its folder is not in the table of docs/internals/architecture.md"]
+        return [f"{name}: its folder is not in the table of tests/tidy/checks/layers.py"]
     ours, others = allowed(folder)
     problems = []
     for line, _, what in tree.includes(name):

@@ -1,4 +1,4 @@
-// docs/embedding.md: handlers that ask an actor.
+// docs/api/actors.md: handlers that ask an actor.
 #include <caf/event_based_actor.hpp>
 #include <caf/sec.hpp>
 #include <caf/send.hpp>
@@ -13,7 +13,6 @@ namespace {
 using namespace std::chrono_literals;
 
 void install(gossamer::server& io, const caf::actor& desk) {
-  // begin: requests
   // The answer is the ack; what goes wrong is a failure, as if the handler had returned it.
   io.on("price", [desk](gossamer::socket s, std::string symbol, gossamer::ack reply) {
     gossamer::request(s, desk, 2s, symbol).answer<double>(reply);
@@ -37,7 +36,6 @@ void install(gossamer::server& io, const caf::actor& desk) {
           if (!price) co_return price.error();
           co_return *price * 2;
         });
-  // end
 }
 
 TEST(EmbeddingPage, AsksAnActor) {
