@@ -69,7 +69,10 @@ class HeldKey {
 
   /** True while a member could create or change the key's state without running a rule first. */
   get isNeeded() {
-    return [...this.members].some((member) => !this.isReleased || member.isPending() || member.lastEntry === this);
+    for (const member of this.members) {
+      if (!this.isReleased || member.isPending() || member.lastEntry === this) return true;
+    }
+    return false;
   }
 }
 
