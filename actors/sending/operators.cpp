@@ -100,7 +100,12 @@ broadcast_operator broadcast_operator::to(room_names rooms) const& {
 }
 
 broadcast_operator broadcast_operator::to(room_names rooms) && {
-  for (auto& name : rooms.names) receivers_.sockets.rooms.push_back(std::move(name));
+  auto& selected_rooms = receivers_.sockets.rooms;
+  if (selected_rooms.empty()) {
+    selected_rooms = std::move(rooms.names);
+  } else {
+    for (auto& name : rooms.names) selected_rooms.push_back(std::move(name));
+  }
   return std::move(*this);
 }
 

@@ -7,18 +7,20 @@
 #include "actors/socketio/json_scan.hpp"
 
 #include <algorithm>
-#include <cstring>
 #include <memory>
 #include <new>
 
 namespace gossamer {
 namespace socketio {
 
-args_block* args_block::make(std::string_view text, std::size_t attachment_count) {
-  const std::size_t size = sizeof(args_block) + attachment_count * sizeof(bytes) + text.size();
-  auto* block = new (::operator new(size)) args_block(text.size(), attachment_count);
+args_block* args_block::make(std::string_view text, std::size_t attachment_count,
+                             std::string_view prefix) {
+  const std::size_t text_size = prefix.size() + text.size();
+  const std::size_t size = sizeof(args_block) + attachment_count * sizeof(bytes) + text_size;
+  auto* block = new (::operator new(size)) args_block(text_size, attachment_count);
   std::uninitialized_value_construct_n(reinterpret_cast<bytes*>(block + 1), attachment_count);
-  if (!text.empty()) std::memcpy(const_cast<char*>(block->text_begin()), text.data(), text.size());
+  char* const begin = const_cast<char*>(block->text_begin());
+  text.copy(begin + prefix.copy(begin, prefix.size()), text.size());
   return block;
 }
 

@@ -19,8 +19,10 @@ namespace gossamer::socketio {
 
 class args_block {
  public:
-  /// Allocates a block with a copy of `text`, and with this number of empty attachments.
-  [[nodiscard]] static args_block* make(std::string_view text, std::size_t attachment_count);
+  /// Allocates a block with a copy of `prefix` and `text`, and with this number of empty
+  /// attachments.
+  [[nodiscard]] static args_block* make(std::string_view text, std::size_t attachment_count,
+                                        std::string_view prefix = {});
 
   [[nodiscard]] std::string_view text() const { return {text_begin(), text_size_}; }
   [[nodiscard]] std::span<const bytes> attachments() const {

@@ -59,15 +59,14 @@ cluster::event_image image_of(std::string_view nsp, std::string_view event,
 }
 
 result<packet> event_in(const cluster::event_image& image) {
-  auto decoded = checked(
-      {packet_type::event, image.nsp, {}, std::string(image.json.view()), image.attachments});
+  auto decoded =
+      checked_copy({packet_type::event, image.nsp, {}, image.json.view(), image.attachments});
   if (decoded && !decoded->has_name) return errc::invalid_payload;
   return decoded;
 }
 
 args args_in(const bytes& json, const std::vector<bytes>& attachments) {
-  const auto decoded =
-      checked({packet_type::ack, "/", ack_id(0), std::string(json.view()), attachments});
+  const auto decoded = checked_copy({packet_type::ack, "/", ack_id(0), json.view(), attachments});
   return decoded ? decoded->args.keep() : args();
 }
 

@@ -59,6 +59,8 @@ struct packet {
                                                           parser_memory_ptr& memory);
 /// Checks the output of a parser, and converts it to a packet that owns its text.
 /// Errors: errc::invalid_payload, illegal_attachments, namespace_too_long, event_name_too_long.
-[[nodiscard]] result<packet> checked(incoming_packet incoming);
+[[nodiscard]] result<packet> checked(const incoming_packet& incoming);
+/// Does the same for parts that the caller only views.
+[[nodiscard]] result<packet> checked_copy(const outgoing_packet& parts);
 
 }  // namespace gossamer::socketio

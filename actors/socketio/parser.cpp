@@ -62,27 +62,33 @@ error_code set_payload(std::span<const bytes> attachments, packet& decoded) {
   return errc::invalid_payload;
 }
 
-result<std::optional<packet>> checked_if_any(result<std::optional<incoming_packet>> incoming) {
+result<std::optional<packet>> checked_if_any(
+    const result<std::optional<incoming_packet>>& incoming) {
   if (!incoming) return incoming.error();
   if (!*incoming) return std::optional<packet>();
-  auto decoded = checked(std::move(**incoming));
+  auto decoded = checked(**incoming);
   if (!decoded) return decoded.error();
   return std::optional<packet>(std::move(*decoded));
 }
 
 }  // namespace
 
-result<packet> checked(incoming_packet incoming) {
-  if (incoming.type > packet_type::connect_error) return errc::unknown_packet_type;
-  if (incoming.nsp.size() > limits::namespace_bytes_max) return errc::namespace_too_long;
-  const std::size_t nsp_size = incoming.nsp.size();
-  auto* block = args_block::make(incoming.nsp.append(incoming.json), incoming.attachments.size());
+result<packet> checked(const incoming_packet& incoming) {
+  return checked_copy(
+      {incoming.type, incoming.nsp, incoming.id, incoming.json, incoming.attachments});
+}
+
+result<packet> checked_copy(const outgoing_packet& parts) {
+  if (parts.type > packet_type::connect_error) return errc::unknown_packet_type;
+  if (parts.nsp.size() > limits::namespace_bytes_max) return errc::namespace_too_long;
+  const std::size_t nsp_size = parts.nsp.size();
+  auto* block = args_block::make(parts.json, parts.attachments.size(), parts.nsp);
   packet decoded;
   decoded.storage = args_block_ptr(block);
   const std::span<bytes> attachments = block->attachments();
-  std::move(incoming.attachments.begin(), incoming.attachments.end(), attachments.begin());
-  decoded.type = incoming.type;
-  decoded.id = incoming.id;
+  std::ranges::copy(parts.attachments, attachments.begin());
+  decoded.type = parts.type;
+  decoded.id = parts.id;
   decoded.nsp = block->text().substr(0, nsp_size);
   decoded.payload = block->text().substr(nsp_size);
   if (const auto error = set_payload(attachments, decoded)) return error;

@@ -24,6 +24,15 @@ std::vector<std::string> rooms_of(const socket_ref& socket_handle) {
   return names;
 }
 
+bool is_in_room(const socket_ref& socket_handle, std::string_view room) {
+  const auto* socket = on_lane(socket_handle);
+  if (socket == nullptr) return false;
+  for (const auto& membership : socket->memberships()) {
+    if (membership.joined_room->name() == room) return true;
+  }
+  return socket->state != socket_state::closed && room == id_of(socket_handle);
+}
+
 handshake handshake_of(const socket_ref& socket_handle) {
   const auto* socket = on_lane(socket_handle);
   if (socket == nullptr || socket->session == nullptr) return {};

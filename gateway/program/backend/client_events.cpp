@@ -235,8 +235,8 @@ void run_event_hook(context& app, std::string_view socket_text, std::uint64_t po
 
 // -- arrival --------------------------------------------------------------------------------------
 
-bool is_within_rate(rate_table& rates, const socket& client) {
-  const auto& user = state_of(client).allowed.user;
+bool is_within_rate(rate_table& rates, const socket& client, const client_state& state) {
+  const auto& user = state.allowed.user;
   return rates.allows(
       user ? static_cast<std::uint64_t>(user_account(*user)) : connection_key(client),
       clock::now());
@@ -257,18 +257,18 @@ void refuse_on_arrival(const context& app, const socket& client, std::string_vie
 /// Sends a whisper to the other members of its room. It overtakes the socket's waiting events, so a
 /// waiting leave of that room already forbids it.
 std::optional<failure> pass_whisper(context& app, const socket& client, const args& arguments) {
-  if (!is_within_rate(app.whisper_rates, client))
-    return failure{"too_fast", "too many whispers, wait a moment"};
   const client_state& state = state_of(client);
-  const auto parsed = read_whisper(arguments, state.allowed.user, app.config);
+  if (!is_within_rate(app.whisper_rates, client, state))
+    return failure{"too_fast", "too many whispers, wait a moment"};
+  auto parsed = read_whisper(arguments, state.allowed.user, app.config);
   if (!parsed) return parsed.error();
   if (!is_in(client, parsed->room) ||
       (state.events != nullptr && state.events->rooms_to_leave().contains(parsed->room))) {
     return failure{"forbidden", "this socket is not in the room"};
   }
-  const args delivered = app.facts.allows_eio3 ? in_ascii(parsed->delivered) : parsed->delivered;
-  if (client.to(parsed->room).volatile_().emit("gossamer:whisper", delivered) ==
-      errc::bad_arguments)
+  if (app.facts.allows_eio3) parsed->delivered = in_ascii(parsed->delivered);
+  const auto receivers = client.volatile_().broadcast().to(std::move(parsed->room));
+  if (receivers.emit("gossamer:whisper", parsed->delivered) == errc::bad_arguments)
     return failure{"bad_arguments", "the arguments have binary data and the key _placeholder"};
   return std::nullopt;
 }
@@ -292,7 +292,7 @@ bool reserve_place(context& app, const socket& client, client_event& event) {
 std::optional<failure> check_arrival(context& app, const socket& client, client_event& event) {
   const bool changes_rooms = event.kind == event_kind::join || event.kind == event_kind::leave;
   rate_table& other_rates = event.kind == event_kind::history ? app.history_rates : app.event_rates;
-  if (!is_within_rate(changes_rooms ? app.join_rates : other_rates, client)) {
+  if (!is_within_rate(changes_rooms ? app.join_rates : other_rates, client, state_of(client))) {
     return failure{"too_fast", "too many events, wait a moment"};
   }
   if (!event.arguments.attachments().empty()) {

@@ -36,8 +36,7 @@ names counted_rooms(const socket& client) {
 }
 
 bool is_in(const socket& client, std::string_view room) {
-  const names rooms = client.rooms();
-  return std::ranges::find(rooms, room) != rooms.end();
+  return detail::is_in_room(client.ref(), room);
 }
 
 void send_initial_events(const socket& client, const initial_events& events) {

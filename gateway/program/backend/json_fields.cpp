@@ -33,7 +33,7 @@ bool read_arguments(json_reader& reader, args& arguments) {
   return is_array;
 }
 
-std::string array_of(const args& items) {
+std::string array_of(const args_view& items) {
   std::string text = "[";
   text += items.items();
   return text += ']';

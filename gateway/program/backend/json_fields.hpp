@@ -29,7 +29,7 @@ using tokens::take_null;
 [[nodiscard]] bool read_event(json_reader& reader, std::string& name);
 /// Reads an array as the arguments of an event.
 [[nodiscard]] bool read_arguments(json_reader& reader, args& arguments);
-[[nodiscard]] std::string array_of(const args& items);
+[[nodiscard]] std::string array_of(const args_view& items);
 
 /// Returns `{"code":…,"message":…}`.
 [[nodiscard]] std::string json_of(const failure& error);

@@ -2,6 +2,7 @@
 #include "gateway/program/backend/whisper.hpp"
 
 #include "gateway/program/backend/grant.hpp"
+#include "gateway/program/backend/json_fields.hpp"
 #include "gossamer/json_codec.hpp"
 #include "gossamer/json_string.hpp"
 #include "runtime/base/room_pattern.hpp"
@@ -33,7 +34,7 @@ bool are_readable(const args_view& items) {
   const bool is_binary = !items.attachments().empty();
   constexpr auto none = std::string_view::npos;
   if (items.items().find('{') == none && items.items().find('[') == none) return true;
-  const std::string array = fmt::format("[{}]", items.items());
+  const std::string array = array_of(items);
   json_reader reader(array);
   return is_readable(reader, 0, is_binary);
 }
@@ -74,9 +75,8 @@ outcome<whisper> read_whisper(const args& arguments, const std::optional<std::st
         "bad_arguments",
         "the arguments are nested over 64 deep, or have binary data and the key hasOwnProperty"};
   }
-  constexpr std::size_t frame_bytes = 64;  // The names of the members, and the punctuation.
-  std::string json;
-  json.reserve(frame_bytes + arguments.items().size() + (user ? user->size() : 0));
+  socketio::scratch_text scratch;
+  std::string& json = *scratch;
   append_json_string(json += R"({"room":)", *room);
   json += R"(,"user":)";
   if (user) {

@@ -207,6 +207,8 @@ void nsp_single_lane(const nsp_ref& nsp);
 // The other functions of this section must be called on the socket's lane.
 [[nodiscard]] bool connected(const socket_ref& socket_handle);
 [[nodiscard]] std::vector<std::string> rooms_of(const socket_ref& socket_handle);
+/// Returns true if `rooms_of` has this room, without copying the names.
+[[nodiscard]] bool is_in_room(const socket_ref& socket_handle, std::string_view room);
 [[nodiscard]] handshake handshake_of(const socket_ref& socket_handle);
 [[nodiscard]] boost::json::object& data_of(const socket_ref& socket_handle);
 [[nodiscard]] std::shared_ptr<void> typed_data_of(const socket_ref& socket_handle,
