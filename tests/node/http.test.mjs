@@ -1,6 +1,5 @@
 // The application's port: the hooks of Engine.IO, other WebSockets, HTTPS, and upgrades that fail.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import https from 'node:https';
 import net from 'node:net';
 import { it } from 'node:test';
@@ -8,6 +7,7 @@ import { promisify } from 'node:util';
 import { WebSocket, WebSocketServer } from 'ws';
 import { event, patience_ms, until } from '../clients/lib/server.mjs';
 import { Polling, Wire, exchange, refusal } from '../clients/lib/wire.mjs';
+import { pem } from './certificate.mjs';
 import { ask, connected, heardBy, isControl, itOnGossamer, serve, socketsOf, transports } from './harness.mjs';
 
 const target = (transport) => `/socket.io/?EIO=4&transport=${transport}`;
@@ -126,8 +126,6 @@ it('another WebSocket server shares the port', async (t) => {
 });
 
 it('HTTPS in Node carries polling, WebSockets and upgrades', async (t) => {
-  const pem = execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
-    '-subj', '/CN=localhost', '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', '-'], { stdio: 'pipe', timeout: patience_ms });
   const { io, connect } = await serve(t, {}, { server: https.createServer({ key: pem, cert: pem }), scheme: 'https' });
   const large = Buffer.alloc(500_000, 'abcdefg');
   for (const options of [{}, ...transports.map((transport) => ({ transports: [transport] }))]) {

@@ -1,16 +1,13 @@
 // With HTTPS in Node, a WebSocket's output switches between its socket pair and the child's link, and the client notices nothing.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import https from 'node:https';
 import { it } from 'node:test';
-import { event, patience_ms, until } from '../clients/lib/server.mjs';
+import { event, until } from '../clients/lib/server.mjs';
+import { pem } from './certificate.mjs';
 import { each, range } from './cluster/lib.mjs';
 import { ask, connected, itOnGossamer, serve } from './harness.mjs';
 import { makeProject, preload, runNode } from './project.mjs';
-
-const pem = execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
-  '-subj', '/CN=localhost', '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', '-'], { stdio: 'pipe', timeout: patience_ms });
 
 const readCalls = () => Number(/^syscr: (\d+)/m.exec(fs.readFileSync('/proc/self/io', 'utf8'))[1]);
 const textOf = (number, size) => String(number).padEnd(size, 'x');
@@ -115,7 +112,7 @@ it('an event that is emitted just before the process exits arrives', async (t) =
       });
       server.listen(0, '127.0.0.1', () => console.log('port ' + server.address().port));`,
   });
-  const app = runNode(t, folder, [...preload, 'app.cjs'], { PEM: String(pem) });
+  const app = runNode(t, folder, [...preload, 'app.cjs'], { PEM: pem });
   const [, port] = await app.says(/^port (\d+)$/m);
   const client = await connected(t, `https://127.0.0.1:${port}`, { transports: ['websocket'], ca: pem });
   await event(client.emit('exit'), 'disconnect');

@@ -1,6 +1,5 @@
 // The socket of a WebSocket keeps what net.Socket and http.Server promise about a connection, apart from reading and writing.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import fs from 'node:fs';
 import http from 'node:http';
 import https from 'node:https';
@@ -12,12 +11,11 @@ import stoppable from 'stoppable';
 import { attach } from '../../gateway/npm_package/index.cjs';
 import { event, patience_ms, until, within } from '../clients/lib/server.mjs';
 import { exchange } from '../clients/lib/wire.mjs';
+import { pem } from './certificate.mjs';
 import { each, staged } from './cluster/lib.mjs';
 import { Server, answerEcho, ask, connected, heardBy, isControl, itOnGossamer, serve } from './harness.mjs';
 import { makeProject, preload, runNode, urlOf } from './project.mjs';
 
-const pem = execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
-  '-subj', '/CN=localhost', '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', '-'], { stdio: 'pipe', timeout: patience_ms });
 const websocket = { transports: ['websocket'] };
 const plainWays = { 'a WebSocket': { options: websocket }, 'an upgraded session': { options: {} } };
 const ways = { ...plainWays, 'a WebSocket over HTTPS': { options: { ...websocket, ca: pem }, isSecure: true } };

@@ -1,6 +1,5 @@
 // HTTP requests, handshakes and other upgrades reach the holder as the client has sent them.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { createHash, randomBytes } from 'node:crypto';
 import { once } from 'node:events';
 import http from 'node:http';
@@ -11,12 +10,10 @@ import zlib from 'node:zlib';
 import { WebSocket } from 'ws';
 import { within } from '../../clients/lib/poll.mjs';
 import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { pem } from '../certificate.mjs';
 import { each, range } from '../cluster/lib.mjs';
 import { answerTo, claim, costlyLayouts, keyAt, layouts, newKey, next, recorded, sharing, stalled, transports } from './lib.mjs';
 
-const pem = execFileSync('openssl', ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes',
-  '-subj', '/CN=localhost', '-addext', 'subjectAltName=IP:127.0.0.1', '-keyout', '-'],
-{ encoding: 'utf8', stdio: 'pipe', timeout: patience_ms });
 const address = '127.0.0.77';
 const post = { method: 'POST' };
 const mebibyte = randomBytes(1 << 20);

@@ -1,10 +1,10 @@
 // Workers with other settings, several servers, and the application's own adapter.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { test } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { secret } from '../../cluster/lib/stage.mjs';
 import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
+import { pem } from '../certificate.mjs';
 import { assertBroadcasts, assertRequests, barrier, each, idsOf, itOnGossamer, linked, staged } from './lib.mjs';
 
 itOnGossamer('with GOSSAMER_BROADCASTS=local, a feed that each worker relays arrives once', staged(async (stage) => {
@@ -42,12 +42,7 @@ itOnGossamer('fetchSockets returns more than one message between nodes can hold'
   assert.ok(await app.workers.find((one) => one !== worker).run(isWhole, id));
 }));
 
-test('HTTPS workers are one server', staged((stage) => {
-  const request = ['req', '-x509', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-nodes', '-days', '2', '-keyout', '-',
-    '-subj', '/CN=workers', '-addext', 'subjectAltName=IP:127.0.0.1'];
-  const pem = execFileSync('openssl', request, { encoding: 'utf8', stdio: 'pipe', timeout: patience_ms });
-  return assertOneServer(stage, { pem });
-}));
+test('HTTPS workers are one server', staged((stage) => assertOneServer(stage, { pem })));
 
 test('dynamic namespaces span the workers and stay apart, also after their cleanup', staged(async (stage) => {
   const app = await stage.app({ workers: 2, options: { cleanupEmptyChildNamespaces: true } });
