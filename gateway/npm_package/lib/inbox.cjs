@@ -55,9 +55,9 @@ class Inbox {
       if (kind <= fromChild.binary) {
         this.#addPacket(batch.number(), kind === fromChild.text ? batch.text() : batch.bytes());
       } else if (kind === fromChild.pipeOutput) {
-        this.#child.pipes.onOutput(batch.number(), batch);
+        this.#child.pipes.onOutput(batch);
       } else if (kind === fromChild.pipeResumes) {
-        this.#child.pipes.onResume(batch.number());
+        this.#child.pipes.onResume(batch);
       } else if (kind === fromChild.translate) {
         this.#child.listener.translate(batch);
       } else {

@@ -68,8 +68,9 @@ class Link {
    * @param {(batch: import('./messages.cjs').Reader) => void} listener.receive
    * @param {() => void} listener.beforeBlocking must make sure that the child runs
    * @param {(failure?: Error) => void} listener.ended
+   * @param {boolean} [mayBeSilent] is true for another worker's child, which sends no signs of life
    */
-  constructor(fd, listener) {
+  constructor(fd, listener, mayBeSilent) {
     this.#fd = fd;
     this.#listener = listener;
     const callback = (/** @type {number} */ size) => {
@@ -79,7 +80,7 @@ class Link {
     const options = { fd, readable: true, writable: true, onread: { buffer: this.#buffer, callback } };
     const socket = (this.#socket = new Socket(options).unref().resume());
     // The watchdog counts its calls and not the time, so that a blocked event loop does not count against the child.
-    const watchdog = setInterval(() => {
+    const watchdog = mayBeSilent ? undefined : setInterval(() => {
       if (++this.#silentSeconds > silentSecondsMax) this.#giveUp();
     }, 1000).unref();
     /** @type {Error | undefined} */
@@ -296,6 +297,10 @@ class Link {
   /** Blocks until all messages are written, and closes the link. This is for a process that is about to end. */
   close() {
     this.drain();
+    this.abort();
+  }
+
+  abort() {
     this.#socket.destroy();
   }
 }

@@ -22,7 +22,7 @@ const fromChild = Object.freeze({
   text: 0, binary: 1, opened: 2, settled: 3, upgraded: 4, heartbeat: 5, closed: 6, response: 7, command: 8, socketRooms: 9,
   outgoing: 10, drained: 11, claimed: 12, peerMessage: 13, outcome: 14, gapFound: 15, ready: 16, alive: 17, bytesSent: 18,
   translate: 19, operatorEvent: 20, traced: 21, keyLocated: 22, keyTaken: 23, keyLost: 24, workerNote: 25, workerLost: 26,
-  workers: 27, pipeOutput: 28, pipeResumes: 29,
+  workers: 27, pipeOutput: 28, pipeResumes: 29, pipeLinkReady: 30,
 });
 const commandKinds = Object.freeze({ join: 0, leave: 1, disconnect: 2, disconnectAndClose: 3 });
 const tcpOptions = Object.freeze({ keepAliveSeconds: 0, noDelay: 1, reset: 2 });
@@ -157,6 +157,18 @@ class Writer {
   }
 }
 
+/**
+ * @typedef {{ session: number, address: string, request: Frame, serverName: string, sid: string, pipeNumber: number,
+ *   isPipeLink: boolean }} PassedUpgrade
+ */
+
+/** @type {(fields: Partial<PassedUpgrade>) => Buffer} returns the packet that goes with a descriptor */
+function encodeUpgrade({ session = 0, address = '', request = '', serverName = '', sid = '', pipeNumber = 0, isPipeLink }) {
+  const socketOffer = '';
+  return new Writer(request.length + 200).number(session).text(address).text(request).text(serverName).text(sid)
+    .number(pipeNumber).text(socketOffer).flag(isPipeLink).take().subarray(lengthBytes);
+}
+
 /** Reads the fields of one batch. Its results do not refer to the batch. */
 class Reader {
   /**
@@ -251,6 +263,6 @@ class BatchSplitter {
 }
 
 module.exports = {
-  BatchSplitter, Reader, Writer, asFrame, asList, commandKinds, emitterKinds, fromChild, keyEvents, lengthBytes, linkVersion,
-  lookupModes, lookupResults, queryKinds, reasons, routeActions, tcpOptions, toChild,
+  BatchSplitter, Reader, Writer, asFrame, asList, commandKinds, emitterKinds, encodeUpgrade, fromChild, keyEvents, lengthBytes,
+  linkVersion, lookupModes, lookupResults, queryKinds, reasons, routeActions, tcpOptions, toChild,
 };

@@ -1,6 +1,6 @@
 // Pipes a WebSocket whose descriptor cannot be passed on, as with TLS in Node, through a socket pair to the child.
 //
-// While the client keeps up, this worker's own child sends the output over the link instead; see piped_websockets.hpp.
+// While the client keeps up, the child sends the output over a link instead; see piped_websockets.hpp.
 'use strict';
 const { readSync } = require('node:fs');
 const { Socket } = require('node:net');
@@ -15,10 +15,12 @@ const offerIntervalMs = 100;
 const lastReadBytes = 64 << 10;
 const asBuffer = /** @type {BufferEncoding} */ ('buffer');
 
+/** @typedef {import('./link.cjs').Link} Link */
+
 class Pipe {
   /** This process's end of the pair. */
   childSide;
-  /** @type {import('./link.cjs').Link | undefined} is missing if another worker's child has the other end */
+  /** @type {Link | undefined} is set while the pipe may offer a link */
   link;
   #clientSide;
   #fd;
@@ -95,19 +97,31 @@ class Pipe {
     conn.once('close', () => this.#isStalled && !this.#clientSide.destroyed && this.#destroyAfter(closeWaitMs));
   }
 
-  /** The child has sent its last bytes over the link, or has ended. */
-  resume() {
+  /** Output may have been lost with the link, so the client must not get the later bytes in the pair. */
+  onLinkEnd() {
+    if (this.#usesLink) this.childSide.removeAllListeners('data').destroy();
+    this.resume(true);
+  }
+
+  /**
+   * The child has sent its last bytes over the link.
+   * @param {boolean} isFinal is true if the child takes no further offer
+   */
+  resume(isFinal) {
+    if (isFinal) this.link = undefined;
     this.#usesLink = false;
     this.#updateReading();
     this.#reportEnd();
   }
 
-  /** Passes on what waits in the pair, because the event loop will not run again. */
-  readAtExit() {
+  /**
+   * Passes on what waits in the pair, because the event loop will not run again.
+   * @param {Buffer} buffer is not used after the call
+   */
+  readAtExit(buffer) {
     if (this.#usesLink || this.#isStalled || this.childSide.destroyed || this.childSide.readableLength > 0) return;
-    const buffer = Buffer.allocUnsafe(lastReadBytes);
     try {
-      this.write(buffer.subarray(0, readSync(this.#fd, buffer)));
+      this.write(Buffer.from(buffer.subarray(0, readSync(this.#fd, buffer))));
     } catch {
       // Nothing waits.
     }
@@ -180,9 +194,15 @@ class LinkedPipes {
   #lastOutput = Buffer.alloc(0);
   #link;
 
-  /** @param {import('./link.cjs').Link} link */
+  /** @param {Link} [link] */
   constructor(link) {
     this.#link = link;
+  }
+
+  /** @param {Link} link */
+  setLink(link) {
+    this.#link = link;
+    for (const pipe of this.#pipes.values()) pipe.link = link;
   }
 
   get count() {
@@ -196,26 +216,27 @@ class LinkedPipes {
     pipe.whenEnded(() => this.#pipes.delete(number));
   }
 
-  /** @type {(number: number, fields: import('./messages.cjs').Reader) => void} */
-  onOutput(number, fields) {
+  /** @param {import('./messages.cjs').Reader} fields */
+  onOutput(fields) {
+    const pipe = this.#pipes.get(fields.number());
     if (!fields.skipEmptyText()) this.#lastOutput = fields.bytes();
-    this.#pipes.get(number)?.write(this.#lastOutput);
+    pipe?.write(this.#lastOutput);
   }
 
-  /** @param {number} number */
-  onResume(number) {
-    this.#pipes.get(number)?.resume();
+  /** @param {import('./messages.cjs').Reader} fields */
+  onResume(fields) {
+    const [number, isFinal] = [fields.number(), fields.flag()];
+    this.#pipes.get(number)?.resume(isFinal);
   }
 
   readAtExit() {
-    for (const pipe of this.#pipes.values()) pipe.readAtExit();
+    const buffer = Buffer.allocUnsafe(lastReadBytes);
+    for (const pipe of this.#pipes.values()) pipe.readAtExit(buffer);
   }
 
   onLinkEnd() {
-    for (const pipe of this.#pipes.values()) {
-      pipe.link = undefined;
-      pipe.resume();
-    }
+    this.#link = undefined;
+    for (const pipe of this.#pipes.values()) pipe.onLinkEnd();
   }
 }
 

@@ -1,6 +1,6 @@
 // Finds the gossamer program, and loads the addon beside it.
 'use strict';
-const { readFileSync, realpathSync } = require('node:fs');
+const { closeSync, readFileSync, realpathSync } = require('node:fs');
 const path = require('node:path');
 const { getSystemErrorName } = require('node:util');
 
@@ -84,6 +84,27 @@ function socketPair(addon, type) {
   return fds;
 }
 
+/**
+ * Sends one end of a new stream pair for a WebSocket.
+ * @param {Addon} addon
+ * @param {(fd: number) => number} send returns 0 or a negative errno
+ * @param {(fd: number) => void} use gets the other end, unless the result is negative
+ */
+function sendPair(addon, send, use) {
+  let pair;
+  try {
+    pair = socketPair(addon, 'stream');
+  } catch (failure) {
+    warn(`a WebSocket is refused: ${/** @type {Error} */ (failure).message}`);
+    return -1;
+  }
+  const result = send(pair[1]);
+  closeSync(pair[1]);
+  if (result === 0) use(pair[0]);
+  else closeSync(pair[0]);
+  return result;
+}
+
 /** @param {number} pid */
 function isAlive(pid) {
   try {
@@ -107,4 +128,4 @@ function warnOnce(text) {
   warnings.add(text);
 }
 
-module.exports = { findProgram, isAlive, programEnvironment, socketPair, warn, warnOnce };
+module.exports = { findProgram, isAlive, programEnvironment, sendPair, socketPair, warn, warnOnce };

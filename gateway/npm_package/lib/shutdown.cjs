@@ -11,6 +11,7 @@ const { isMainThread } = require('node:worker_threads');
 const { isWorker } = require('./groups.cjs');
 const { wrap } = require('./internals.cjs');
 const { findProgram } = require('./program.cjs');
+const { abortSiblingLinks } = require('./siblings.cjs');
 
 /**
  * Each running child, with its integration while it serves clients.
@@ -60,6 +61,7 @@ async function closeWorker(io, close, [done]) {
 // or if its primary is that first process.
 function finish() {
   hasFinished = true;
+  abortSiblingLinks();
   for (const [child, integration] of runningChildren) {
     if (isWorker) integration?.lifetime.stopAccepting();
     for (const { socket } of child.sockets.values()) integration?.recovery?.save(socket);

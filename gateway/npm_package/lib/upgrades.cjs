@@ -9,20 +9,30 @@ const { constants } = require('node:os');
 const { setTimeout } = require('node:timers');
 const { markAnswered, replaceHandle, tie, uncount } = require('./accepted.cjs');
 const { sessionOf } = require('./internals.cjs');
-const { Writer, lengthBytes } = require('./messages.cjs');
+const { encodeUpgrade } = require('./messages.cjs');
 const { Pipe } = require('./piped.cjs');
-const { socketPair, warn } = require('./program.cjs');
+const { sendPair } = require('./program.cjs');
 const { headersOf, targetOf, upgradeHeaders } = require('./request_head.cjs');
+const { Siblings } = require('./siblings.cjs');
 
-/** @typedef {import('./accepted.cjs').Accepted} Accepted */
+/**
+ * @typedef {import('./accepted.cjs').Accepted} Accepted
+ * @typedef {import('./siblings.cjs').Sibling} Sibling
+ * @typedef {object} Upgrade
+ * @property {import('./connection.cjs').Handshake} handshake
+ * @property {number} session the number of a new session, or 0
+ * @property {string[]} responseLines
+ * @property {Buffer[]} earlyData what the client has sent after its request
+ * @property {boolean} [isForGuest] true if the session's packets are for another worker
+ * @property {string} [socketName] names the only child that may get the WebSocket
+ * @property {() => import('./connection.cjs').Connection | false} [findSession] is missing if another process has the session
+ */
 
 const { EAGAIN } = constants.errno;
 const ETOOMANYREFS = 109; // Too many descriptors are on their way.
 const packetBytesMax = 64 << 10;
 const retryMs = 100;
 const retriesMax = 200;
-const siblingKeptMs = 60_000;
-const sentToSibling = 1;
 let lastPipeNumber = 0;
 
 /** @type {(socket: Accepted) => boolean} */
@@ -30,13 +40,9 @@ const hasDescriptor = (socket) => socket instanceof Socket && !socket.encrypted 
 
 /**
  * With `Connection: close`, a client whose upgrade fails cannot go on to send the child requests of its own.
- * @param {import('./connection.cjs').Handshake} handshake
- * @param {number} session
- * @param {string[]} responseLines
- * @param {Buffer[]} earlyData what the client has sent after its request
- * @param {boolean} [isForGuest] true if the session's packets are for another worker
+ * @param {Upgrade} upgrade
  */
-function requestOf({ request }, session, responseLines, earlyData, isForGuest) {
+function requestOf({ handshake: { request }, session, responseLines, earlyData, isForGuest }) {
   const headers = headersOf(request, upgradeHeaders, session);
   if (isForGuest) headers.push('x-gossamer-guest', '1');
   for (const line of responseLines) headers.push('x-gossamer-header', line);
@@ -48,7 +54,6 @@ function requestOf({ request }, session, responseLines, earlyData, isForGuest) {
 class Upgrades {
   #addon;
   #childFd;
-  #folder;
   #serverName;
   #linkedPipes;
   /** @type {Socket | undefined} stands for all WebSockets that the child relays to other hosts */
@@ -56,8 +61,7 @@ class Upgrades {
   #isRelayedNew = false;
   /** @type {Map<Accepted, Socket>} */
   #pipes = new Map();
-  /** @type {Map<string, { fd: number }>} the connections to other workers' children, by the end of their session ids */
-  #siblings = new Map();
+  #siblings;
 
   /**
    * @param {import('./program.cjs').Addon} addon
@@ -70,7 +74,7 @@ class Upgrades {
     this.#linkedPipes = linkedPipes;
     this.#addon = addon;
     this.#childFd = fd;
-    this.#folder = folder;
+    this.#siblings = new Siblings(addon, folder);
     this.#serverName = serverName;
   }
 
@@ -122,20 +126,11 @@ class Upgrades {
     }, () => {
       if (isPlain) socket.destroy();
     });
-    /** @type {(fd: number, pipeNumber: number) => Pipe} */
-    const usePair = (fd, pipeNumber) => {
-      const findSession = () => conn?.accepted === socket && conn.transport.name === 'websocket' && conn;
-      const pipe = new Pipe(socket, fd, pipeNumber, findSession);
-      if (!session && !existingConn) this.notePiped(socket, pipe.childSide);
-      return pipe;
-    };
-    /** @type {(earlyData: Buffer[], pipeNumber: number) => Buffer} */
-    const packetOf = (earlyData, pipeNumber) =>
-      this.#packetOf(handshake, session, requestOf(handshake, session, responseLines, earlyData), pipeNumber);
-    const send = (/** @type {number} */ fd, /** @type {Buffer} */ packet) => this.#send(existingConn ? '' : sid, fd, packet);
-    this.#transmit(socket, [head], { packetOf, send, usePair }, (result) => {
-      if (result < 0) child.settle(session);
-      if (result < 0 || (isPlain && result === sentToSibling)) {
+    const findSession = session || existingConn
+      ? () => conn?.accepted === socket && conn.transport.name === 'websocket' && conn : undefined;
+    this.#transmit(socket, { handshake, session, responseLines, earlyData: [head], findSession }, (isSent, sibling) => {
+      if (!isSent) child.settle(session);
+      if (!isSent || (isPlain && sibling)) {
         socket.destroy();
         return;
       }
@@ -159,54 +154,51 @@ class Upgrades {
    * @returns {Promise<boolean>} false if that child has not got the connection
    */
   passForHolder(handshake, socket, earlyData, responseLines, session, socketName) {
-    const isFront = socketName === undefined;
-    /** @type {(earlyData: Buffer[], pipeNumber: number) => Buffer} */
-    const packetOf = (_, pipeNumber) =>
-      this.#packetOf(handshake, session, requestOf(handshake, session, responseLines, earlyData, isFront), pipeNumber);
-    const send = (/** @type {number} */ fd, /** @type {Buffer} */ packet) =>
-      (isFront ? this.#send('', fd, packet) : this.#sendToSibling(socketName, fd, packet) ?? -1);
-    /** @type {(fd: number, pipeNumber: number) => Pipe} */
-    const usePair = (fd, pipeNumber) => {
-      const pipe = new Pipe(socket, fd, pipeNumber, () => false);
-      this.notePiped(socket, pipe.childSide);
-      return pipe;
-    };
-    return new Promise((resolve) => this.#transmit(socket, earlyData, { packetOf, send, usePair }, (result) => {
-      if (result >= 0 && hasDescriptor(socket)) socket.destroy();
-      resolve(result >= 0);
+    const upgrade = { handshake, session, responseLines, earlyData, socketName, isForGuest: socketName === undefined };
+    return new Promise((resolve) => this.#transmit(socket, upgrade, (isSent) => {
+      if (isSent && hasDescriptor(socket)) socket.destroy();
+      resolve(isSent);
     }));
   }
 
   /**
    * Sends a socket's descriptor, or one end of a pair, and tries again while the receiver is full.
    * @param {Accepted} socket
-   * @param {Buffer[]} earlyData grows by what the client sends meanwhile
-   * @param {object} receiver
-   * @param {(earlyData: Buffer[], pipeNumber: number) => Buffer} receiver.packetOf
-   * @param {(fd: number, packet: Buffer) => number} receiver.send
-   * @param {(fd: number, pipeNumber: number) => Pipe} receiver.usePair
-   * @param {(result: number) => void} done runs in the turn of the last try, before Node can read the client's first frames
+   * @param {Upgrade} upgrade
+   * @param {(isSent: boolean, sibling?: Sibling) => void} done runs in the turn of the last try, before Node can read the
+   *   client's first frames
    */
-  async #transmit(socket, earlyData, { packetOf, send, usePair }, done) {
+  async #transmit(socket, upgrade, done) {
+    const { handshake, session, earlyData, socketName, findSession } = upgrade;
     const isPlain = hasDescriptor(socket);
     socket.setTimeout?.(0);
     if (!isPlain) markAnswered(socket);
     const pipeNumber = isPlain ? 0 : ++lastPipeNumber;
-    /** @type {(fd: number, isForSibling: boolean) => void} */
-    const openPipe = (fd, isForSibling) => {
-      const pipe = usePair(fd, pipeNumber);
-      if (!isForSibling) this.#linkedPipes.add(pipeNumber, pipe);
+    /** @type {Sibling | undefined} */
+    let sibling;
+    /** @type {(fd: number, packet: Buffer) => number} This worker's child relays a WebSocket whose session is on another host. */
+    const send = (fd, packet) => {
+      if (!findSession) sibling = this.#siblings.named(socketName) ?? this.#siblings.ofSession(handshake.request._query.sid);
+      const result = sibling?.send(fd, packet, !isPlain);
+      if (result !== undefined) return result;
+      sibling = undefined;
+      return socketName === undefined ? this.#addon.send(this.#childFd, fd, packet) : -1;
+    };
+    const openPipe = (/** @type {number} */ fd) => {
+      const pipe = new Pipe(socket, fd, pipeNumber, findSession ?? (() => false));
+      if (!findSession) this.notePiped(socket, pipe.childSide);
+      (sibling?.pipes ?? this.#linkedPipes).add(pipeNumber, pipe);
     };
     let result = -EAGAIN;
     for (let tries = 0; tries < retriesMax && (result === -EAGAIN || result === -ETOOMANYREFS); tries++) {
       if (tries === 1) markAnswered(socket);
       if (tries > 0) await new Promise((resolve) => setTimeout(resolve, Math.min(2 ** tries, retryMs)));
       if (socket.readableLength > 0) earlyData.push(socket.read());
-      const packet = packetOf(earlyData, pipeNumber);
+      const packet = this.#packetOf(handshake, session, requestOf(upgrade), pipeNumber);
       if (socket.destroyed || packet.length > packetBytesMax) break;
-      result = isPlain ? send(socket._handle.fd, packet) : this.#sendPair((fd) => send(fd, packet), openPipe);
+      result = isPlain ? send(socket._handle.fd, packet) : sendPair(this.#addon, (fd) => send(fd, packet), openPipe);
     }
-    done(result);
+    done(result === 0, sibling);
   }
 
   /**
@@ -217,79 +209,16 @@ class Upgrades {
    */
   connect(handshake, session) {
     const packet = this.#packetOf(handshake, session, Buffer.alloc(0), 0);
+    const sibling = this.#siblings.ofSession(handshake.request._query.sid);
     let socket;
-    this.#sendPair((fd) => this.#send(handshake.request._query.sid, fd, packet),
+    sendPair(this.#addon, (fd) => sibling?.send(fd, packet) ?? this.#addon.send(this.#childFd, fd, packet),
       (fd) => { socket = new Socket({ fd, readable: true, writable: true }); });
     return socket;
   }
 
   /** @type {(handshake: import('./connection.cjs').Handshake, session: number, request: Buffer, pipeNumber: number) => Buffer} */
-  #packetOf({ address, request: { _query: { sid = '' } } }, session, request, pipeNumber) {
-    const writer = new Writer(request.length + 200);
-    return writer.number(session).text(address).text(request).text(this.#serverName).text(sid).number(pipeNumber).text('')
-      .take().subarray(lengthBytes);
-  }
-
-  /**
-   * @param {(fd: number) => number} send
-   * @param {(fd: number, isForSibling: boolean) => void} use gets the other end, unless the result is a negative errno
-   */
-  #sendPair(send, use) {
-    let pair;
-    try {
-      pair = socketPair(this.#addon, 'stream');
-    } catch (failure) {
-      warn(`a WebSocket is refused: ${/** @type {Error} */ (failure).message}`);
-      return -1;
-    }
-    const result = send(pair[1]);
-    closeSync(pair[1]);
-    if (result >= 0) use(pair[0], result === sentToSibling);
-    else closeSync(pair[0]);
-    return result;
-  }
-
-  /**
-   * Sends a descriptor to the child that has the session. This worker's child relays a WebSocket whose session is on another
-   * host.
-   * @param {string | undefined} sid
-   * @param {number} fd
-   * @param {Buffer} packet
-   * @returns {number} 0, `sentToSibling` or a negative errno
-   */
-  #send(sid, fd, packet) {
-    const tag = this.#folder && /^[\w-]{16}([\w-]{4})$/.exec(sid ?? '')?.[1];
-    return this.#sendToSibling(tag, fd, packet) ?? this.#addon.send(this.#childFd, fd, packet);
-  }
-
-  /** @type {(tag: string | undefined, fd: number, packet: Buffer) => number | undefined} nothing without such a child */
-  #sendToSibling(tag, fd, packet) {
-    const sibling = tag && (this.#siblings.get(tag) ?? this.#connect(tag));
-    if (!sibling) return undefined;
-    const result = this.#addon.send(sibling.fd, fd, packet);
-    if (result === 0) return sentToSibling;
-    if (result === -EAGAIN) return result;
-    this.#forget(tag, sibling);
-    return undefined;
-  }
-
-  /** @param {string} tag */
-  #connect(tag) {
-    const sibling = { fd: this.#addon.connect(Buffer.from(`${this.#folder}/${tag}`)) };
-    if (sibling.fd < 0) return undefined;
-    this.#siblings.set(tag, sibling);
-    setTimeout(() => this.#forget(tag, sibling), siblingKeptMs).unref();
-    return sibling;
-  }
-
-  /**
-   * @param {string} tag
-   * @param {{ fd: number }} sibling
-   */
-  #forget(tag, sibling) {
-    if (this.#siblings.get(tag) !== sibling) return;
-    this.#siblings.delete(tag);
-    closeSync(sibling.fd);
+  #packetOf({ address, request: { _query: { sid } } }, session, request, pipeNumber) {
+    return encodeUpgrade({ session, address, request, serverName: this.#serverName, sid, pipeNumber });
   }
 }
 

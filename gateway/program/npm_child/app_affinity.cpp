@@ -6,7 +6,7 @@
 #include "gateway/cluster/cluster_side.hpp"
 #include "gateway/control/inventory.hpp"
 #include "gateway/http/server.hpp"
-#include "gateway/program/npm_child/passed_websockets.hpp"
+#include "gateway/program/npm_child/descriptor_exchange.hpp"
 #include "gateway/trace/recorder.hpp"
 #include "gateway/transport/handshake.hpp"
 #include "gossamer/cluster.hpp"
@@ -33,7 +33,7 @@ node_id worker_id_of(std::string_view text) {
 
 app_affinity::app_affinity(server& io, const detail::server_inside& inside,
                            const child_arguments& arguments, app_link& link, app_sessions& sessions,
-                           passed_websockets& descriptors)
+                           descriptor_exchange& descriptors)
     : io_(io),
       core_(io.sockets().ref().core->server()),
       membership_(*inside.cluster),

@@ -28,7 +28,7 @@ class app_affinity final : private worker_channel::receiver,
  public:
   /// Runs on: the main thread, before the node joins its cluster.
   app_affinity(server& io, const detail::server_inside& inside, const child_arguments& arguments,
-               app_link& link, app_sessions& sessions, passed_websockets& descriptors);
+               app_link& link, app_sessions& sessions, descriptor_exchange& descriptors);
 
   void execute(const from_app::serve_keys& message);
   void execute(const from_app::locate_key& message);

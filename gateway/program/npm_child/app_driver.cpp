@@ -17,6 +17,7 @@
 #include <grp.h>
 #include <sys/eventfd.h>
 #include <sysexits.h>
+#include <thread>
 
 namespace gossamer::npm_child {
 namespace {
@@ -47,14 +48,16 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
       retired_(::eventfd(0, EFD_CLOEXEC)),
       link_(home_, link_fd, *this),
       requests_(link_, inside.connections->part_of(home_)),
-      websockets_(link_, inside.connections->part_of(home_), arguments.folder, arguments.server),
+      descriptors_(home_, arguments.folder),
+      websockets_(link_, inside.connections->part_of(home_), arguments.server),
       sockets_(link_, core_, *inside.traces, arguments.has_default_parser),
       cluster_(link_, io, sockets_, parts, arguments.server),
       redis_(link_, core_, inside.redis_adapter),
       operator_events_(link_, core_, sockets_) {
   *inside.application = {arguments.identity, operator_events_.emit_function()};
+  descriptors_.on_upgrade = std::bind_front(&passed_websockets::adopt, &websockets_);
   if (arguments.has_affinity)
-    affinity_.emplace(io, inside, arguments, link_, sockets_.sessions(), websockets_);
+    affinity_.emplace(io, inside, arguments, link_, sockets_.sessions(), descriptors_);
   if (forwarder_ != nullptr) forwarder_->set_entrance(arguments.server);
   if (!serves_) cluster_.end_all();
   io.mount_engine("/node", sockets_.sessions());
@@ -68,8 +71,8 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
 std::future<void> app_driver::start(bool is_first_worker) {
   auto ended = ended_.get_future();
   (void)home_.post([this, is_first_worker] {
-    if (serves_) websockets_.listen(core_.lanes().tag());
-    websockets_.add_source(unique_fd(upgrades_fd), /*is_application=*/true);
+    if (serves_) descriptors_.listen(core_.lanes().tag());
+    descriptors_.add_source(unique_fd(upgrades_fd), source_number::application);
     link_.send(to_app::ready{is_first_worker, redis_.is_used()});
     link_.start_reading();
   });
@@ -80,6 +83,16 @@ void app_driver::confirm_retirement() {
   (void)home_.post([this] {
     if (retire_number_ != 0) link_.send(to_app::outcome{retire_number_, /*is_complete=*/true});
   });
+}
+
+bool app_driver::await_piped_output() {
+  constexpr seconds timeout{30};
+  constexpr milliseconds retry_interval{5};
+  for (const time_point deadline = clock::now() + timeout; !websockets_.write_rest();) {
+    if (clock::now() >= deadline) return false;
+    std::this_thread::sleep_for(retry_interval);
+  }
+  return true;
 }
 
 std::string app_driver::obstacle() const {
@@ -154,7 +167,7 @@ void app_driver::take_credentials(const from_app::credentials& message) const {
 
 void app_driver::stop_serving() {
   serves_ = false;
-  websockets_.stop_listening();
+  descriptors_.stop_listening();
   if (affinity_) affinity_->end();
   sockets_.end_all();
   cluster_.end_all();
@@ -178,7 +191,7 @@ void app_driver::on_timer(time_point) {
   parts_.expire(home_.now());
   if (affinity_) affinity_->on_second();
   if (!link_.is_reading() || !serves_) return;
-  websockets_.listen(core_.lanes().tag());
+  descriptors_.listen(core_.lanes().tag());
   silence_ = silence_.load() + seconds(1);
   if (silence_.load() != silence_max_) return;
   home_.log().warn(

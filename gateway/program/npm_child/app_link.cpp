@@ -12,6 +12,11 @@
 
 namespace gossamer::npm_child {
 
+// On any other thread, the lane has already ended.
+app_link::~app_link() {
+  if (interest_ != 0 && lane::current() == &home_) home_.forget(fd_, *this);
+}
+
 void app_link::send(const to_app::message& message) {
   writer_.add(message);
   if (!is_flushing_) request_turn();
@@ -90,6 +95,11 @@ void app_link::flush() {
     write_some();
   }
   update_interest();
+}
+
+bool app_link::write_rest() {
+  write_some();
+  return queued_bytes() == 0;
 }
 
 // Writes until the socket is full. If the application has closed its end, the output is dropped.

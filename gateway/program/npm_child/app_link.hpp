@@ -48,6 +48,10 @@ class app_link final : private pollable, private flushable, private timer {
 
   /// `fd` is a connected stream socket that stays open.
   app_link(lane& home, int fd, receiver& owner) : home_(home), fd_(fd), receiver_(owner) {}
+  app_link(const app_link&) = delete;
+  app_link& operator=(const app_link&) = delete;
+  ~app_link() override;
+
   void start_reading() { on_timer({}); }
 
   void send(const to_app::message& message);
@@ -56,6 +60,9 @@ class app_link final : private pollable, private flushable, private timer {
   /// Lets paused clients send again. It is called when the application answers an `alive`, which
   /// shows that it has dispatched all earlier input.
   void confirm_input();
+  /// Writes what the kernel takes now, and returns true if nothing is left.
+  /// Runs on: any one thread, after the lane has ended.
+  [[nodiscard]] bool write_rest();
   /// Causes a call of `on_writable`.
   void request_turn() { home_.mark_dirty(*this); }
   /// Returns true if the kernel has not taken all messages of earlier turns.

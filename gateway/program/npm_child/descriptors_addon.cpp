@@ -13,6 +13,8 @@
 //
 // The addon runs on Node's C library, which may be musl or an old glibc. So it avoids the functions
 // that got new symbol versions in later glibc releases, such as timer_create and pthread_sigmask.
+#include "gateway/program/npm_child/descriptor_message.hpp"
+
 #include <array>
 #include <cerrno>
 #include <csignal>
@@ -85,20 +87,8 @@ int connect_to(const arguments& input) {
 }
 
 int send_descriptor(const arguments& input) {
-  const int fd = input.integer(1);
-  iovec data = input.buffer(2);
-  alignas(cmsghdr) std::array<char, CMSG_SPACE(sizeof fd)> control{};
-  msghdr header{};
-  header.msg_iov = &data;
-  header.msg_iovlen = 1;
-  header.msg_control = control.data();
-  header.msg_controllen = control.size();
-  cmsghdr* const rights = CMSG_FIRSTHDR(&header);
-  rights->cmsg_level = SOL_SOCKET;
-  rights->cmsg_type = SCM_RIGHTS;
-  rights->cmsg_len = CMSG_LEN(sizeof fd);
-  std::memcpy(CMSG_DATA(rights), &fd, sizeof fd);
-  return ::sendmsg(input.integer(0), &header, MSG_DONTWAIT | MSG_NOSIGNAL) < 0 ? -errno : 0;
+  gossamer::npm_child::descriptor_message message(input.buffer(2));
+  return message.send(input.integer(0), input.integer(1)) < 0 ? -errno : 0;
 }
 
 int count_unread(const arguments& input) {

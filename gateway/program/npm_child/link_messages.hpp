@@ -79,10 +79,13 @@ struct passed_upgrade {
   std::uint64_t pipe = 0;  // The number of the pipe if the descriptor is a socket pair's, or 0.
   /// If this is set, the descriptor is no WebSocket, but another child's; see worker_channel.hpp.
   std::string_view socket_offer{};
+  /// If this is set, the descriptor is no WebSocket, but a link for pipes; see pipe_links.hpp.
+  bool is_pipe_link = false;
   friend void fields(auto& io, passed_upgrade& self) {
     io(self.session, self.address, self.request);
     wire::later_fields(io, self.server, self.session_id);
     wire::later_fields(io, self.pipe, self.socket_offer);
+    wire::later_fields(io, self.is_pipe_link);
   }
 };
 
@@ -724,7 +727,7 @@ struct worker_lost {
 
 struct worker_entry {
   std::string id{};
-  /// Where the worker takes descriptors if it is on this host (passed_websockets.hpp), or empty.
+  /// Where the worker takes descriptors if it is on this host (descriptor_exchange.hpp), or empty.
   std::string socket_name{};
   bool is_starting = false;  // True until the worker has named the keys that it already holds.
   bool is_stopping = false;
@@ -751,14 +754,20 @@ struct pipe_output {
 /// The further output of a pipe, and its end, come through its socket pair.
 struct pipe_resumes {
   std::uint64_t pipe = 0;
-  friend void fields(auto& io, pipe_resumes& self) { io(self.pipe); }
+  bool is_final = false;  // The pipe will not use the link again, whatever is offered.
+  friend void fields(auto& io, pipe_resumes& self) { io(self.pipe, self.is_final); }
 };
 
-using message =
-    std::variant<text, binary, opened, settled, upgraded, heartbeat, closed, response, command,
-                 socket_rooms, outgoing, drained, claimed, peer_message, outcome, gap_found, ready,
-                 alive, bytes_sent, translate, operator_event, traced, key_located, key_taken,
-                 key_lost, worker_note, worker_lost, workers, pipe_output, pipe_resumes>;
+/// The first message on another worker's link; see pipe_links.hpp.
+struct pipe_link_ready {
+  friend void fields(auto& /*io*/, pipe_link_ready& /*self*/) {}
+};
+
+using message = std::variant<text, binary, opened, settled, upgraded, heartbeat, closed, response,
+                             command, socket_rooms, outgoing, drained, claimed, peer_message,
+                             outcome, gap_found, ready, alive, bytes_sent, translate,
+                             operator_event, traced, key_located, key_taken, key_lost, worker_note,
+                             worker_lost, workers, pipe_output, pipe_resumes, pipe_link_ready>;
 
 }  // namespace to_app
 

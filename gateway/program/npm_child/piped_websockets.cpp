@@ -9,22 +9,24 @@ namespace gossamer::npm_child {
 /// Passes input through unchanged. Its backlog is the output for the pair.
 class piped_websockets::filter final : public http::tls_filter {
  public:
-  filter(piped_websockets& owner, std::uint64_t number) : owner_(owner), number_(number) {
+  filter(piped_websockets& owner, std::uint64_t number, std::shared_ptr<void> lifetime)
+      : owner_(owner), lifetime_(std::move(lifetime)), number_(number) {
     owner_.filters_[number_] = this;
   }
   filter(const filter&) = delete;
   filter& operator=(const filter&) = delete;
   ~filter() override {
     owner_.filters_.erase(number_);
-    if (lane::current() == &owner_.home_) use_pair();  // Otherwise the lane has ended.
+    if (lane::current() == &owner_.home_) shut_down();  // Otherwise the lane has ended.
   }
 
   /// Accepts the offer if the application has read all that went through the pair.
   void on_offer(std::uint64_t read_bytes) {
     constexpr std::size_t offered_bytes = 128U << 10U;
+    if (has_ended_) return;
     uses_link_ = true;
     credit_bytes_ = offered_bytes;
-    if (read_bytes != pair_bytes_ || has_ended_) use_pair();
+    if (read_bytes != pair_bytes_) use_pair();
   }
 
   void use_pair() {
@@ -52,8 +54,9 @@ class piped_websockets::filter final : public http::tls_filter {
   }
 
   void shut_down() override {
-    has_ended_ = true;
-    use_pair();
+    uses_link_ = false;
+    if (!std::exchange(has_ended_, true))
+      owner_.link_.send(to_app::pipe_resumes{number_, /*is_final=*/true});
   }
 
   [[nodiscard]] bool handshaking() const override { return false; }
@@ -66,6 +69,7 @@ class piped_websockets::filter final : public http::tls_filter {
 
  private:
   piped_websockets& owner_;
+  const std::shared_ptr<void> lifetime_;
   const std::uint64_t number_;
   std::span<const char> input_;
   std::string backlog_;
@@ -75,14 +79,15 @@ class piped_websockets::filter final : public http::tls_filter {
   bool has_ended_ = false;
 };
 
-std::unique_ptr<http::tls_filter> piped_websockets::make_filter(std::uint64_t number) {
-  return std::make_unique<filter>(*this, number);
+std::unique_ptr<http::tls_filter> piped_websockets::make_filter(std::uint64_t number,
+                                                                std::shared_ptr<void> lifetime) {
+  return std::make_unique<filter>(*this, number, std::move(lifetime));
 }
 
 void piped_websockets::execute(const from_app::pipe_flow& message) {
   const auto entry = filters_.find(message.pipe);
   if (entry == filters_.end()) {
-    if (message.offers_link) link_.send(to_app::pipe_resumes{message.pipe});
+    if (message.offers_link) link_.send(to_app::pipe_resumes{message.pipe, /*is_final=*/true});
   } else if (message.offers_link) {
     entry->second->on_offer(message.read_bytes);
   } else {

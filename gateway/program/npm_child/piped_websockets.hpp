@@ -7,7 +7,8 @@
 //
 // The pair keeps the flow control. Output uses the link only after the application has offered that
 // (`pipe_flow`), and returns to the pair (`pipe_resumes`) when the client or the link is slow, when
-// a frame is large, and at the end. Input always uses the pair.
+// a frame is large, and at the end. Input always uses the pair. If the link ends before the
+// output has returned, the application discards the pair's rest, because bytes may be missing.
 //
 // Runs on: the child's only lane (event-loop thread).
 // Limits: each offer is good for 128 KiB. The link's queue would be no limit for a blocked
@@ -27,9 +28,12 @@ class piped_websockets {
  public:
   piped_websockets(lane& home, app_link& link) : home_(home), link_(link) {}
 
-  /// Returns what takes the place of TLS in the connection of a pipe.
-  [[nodiscard]] std::unique_ptr<http::tls_filter> make_filter(std::uint64_t number);
+  /// Returns what takes the place of TLS in the connection of a pipe. The filter holds
+  /// `lifetime`, which may own this object.
+  [[nodiscard]] std::unique_ptr<http::tls_filter> make_filter(std::uint64_t number,
+                                                              std::shared_ptr<void> lifetime = {});
   void execute(const from_app::pipe_flow& message);
+  [[nodiscard]] bool has_used_link() const { return !last_data_.empty(); }
 
  private:
   class filter;

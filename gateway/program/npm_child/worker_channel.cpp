@@ -57,7 +57,7 @@ class worker_channel::service_end final : public cluster::service {
 };
 
 worker_channel::worker_channel(lane& home, std::shared_ptr<cluster::service_channel> nodes,
-                               passed_websockets& descriptors, std::string_view server_name,
+                               descriptor_exchange& descriptors, std::string_view server_name,
                                receiver& owner)
     : home_(home),
       nodes_(std::move(nodes)),

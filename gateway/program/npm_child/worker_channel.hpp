@@ -11,7 +11,7 @@
 // Limits: `send` takes every message. Senders of clients' data must check `has_room`.
 #pragma once
 
-#include "gateway/program/npm_child/passed_websockets.hpp"
+#include "gateway/program/npm_child/descriptor_exchange.hpp"
 #include "gateway/program/npm_child/worker_messages.hpp"
 #include "gateway/program/npm_child/worker_socket.hpp"
 #include "runtime/cluster/service.hpp"
@@ -42,7 +42,7 @@ class worker_channel final : private flushable {
 
   /// `nodes` is null without a cluster. Only servers with the same name reach each other.
   worker_channel(lane& home, std::shared_ptr<cluster::service_channel> nodes,
-                 passed_websockets& descriptors, std::string_view server_name, receiver& owner);
+                 descriptor_exchange& descriptors, std::string_view server_name, receiver& owner);
   /// Call it before the node joins its cluster. Runs on: any thread.
   void start();
 
@@ -91,7 +91,7 @@ class worker_channel final : private flushable {
 
   lane& home_;
   const std::shared_ptr<cluster::service_channel> nodes_;
-  passed_websockets& descriptors_;
+  descriptor_exchange& descriptors_;
   const std::string service_name_;
   receiver& receiver_;
   cluster::roster roster_;

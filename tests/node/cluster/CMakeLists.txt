@@ -6,12 +6,12 @@ endfunction()
 
 gossamer_node_cluster_test(workers TIER default)
 gossamer_node_cluster_test(faults PROCESSORS 1)
-foreach(name setups discovery recovery flow events lifetime isolation unity emitters jobs operators)
+foreach(name setups discovery recovery flow events lifetime isolation unity emitters jobs operators piped)
   gossamer_node_cluster_test(${name})
 endforeach()
 gossamer_threads(node_cluster_workers node_cluster_recovery node_cluster_emitters node_cluster_operators)
 
 # The suites faults, flow, jobs and operators test only gossamer itself, so they have no control.
-foreach(name workers setups discovery recovery events lifetime isolation unity emitters)
+foreach(name workers setups discovery recovery events lifetime isolation unity emitters piped)
   gossamer_long(node_cluster_${name}_control PART node_controls COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT CONTROL=1)
 endforeach()

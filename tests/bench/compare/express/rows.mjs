@@ -32,5 +32,9 @@ export function rowsOf({ most, warm_up, seconds }) {
     },
     { ...echo, key: 'echo-rate', label: 'echo, 2,000 a second', args: ['--rate', 2000] },
     { ...rooms, key: 'rooms-tls', label: 'delivery, rooms of 10, HTTPS', tls: true },
+    {
+      ...rooms, key: 'workers-tls', label: 'delivery, rooms of 10, HTTPS, three workers (ws: sticky, Redis)',
+      workers: 3, transport: 'upgrade', warm_up: 3 * warm_up, tls: true,
+    },
   ].map((row) => ({ transport: 'websocket', args: [], figures: cpu, targets: {}, warm_up, seconds, ...row }));
 }

@@ -1,0 +1,56 @@
+// Reads the links of other workers, which offer them for the output of their piped WebSockets.
+#include "gateway/program/npm_child/pipe_links.hpp"
+
+#include "gateway/program/npm_child/piped_websockets.hpp"
+
+#include <sys/socket.h>
+
+namespace gossamer::npm_child {
+
+struct pipe_links::worker_link final : app_link::receiver {
+  worker_link(pipe_links& links, source_number number, unique_fd socket)
+      : owner(links),
+        source(number),
+        fd(std::move(socket)),
+        link(owner.home_, fd.get(), *this),
+        pipes(owner.home_, link) {}
+
+  void on_message(from_app::message& message) override {
+    if (const auto* const flow = std::get_if<from_app::pipe_flow>(&message)) pipes.execute(*flow);
+  }
+  [[nodiscard]] bool finish_message() override { return true; }
+  [[nodiscard]] bool has_space() const override { return !link.is_full(); }
+  void on_writable() override {}
+
+  void on_end(bool /*is_malformed*/) override {
+    (void)::shutdown(fd.get(), SHUT_RDWR);
+    (void)owner.home_.post([&links = owner.links_, number = source] { links.erase(number); });
+  }
+
+  pipe_links& owner;
+  const source_number source;
+  const unique_fd fd;
+  app_link link;
+  piped_websockets pipes;
+};
+
+void pipe_links::open(source_number source, unique_fd fd) {
+  if (!fd || links_.contains(source)) return;
+  const auto& entry = links_[source] = std::make_shared<worker_link>(*this, source, std::move(fd));
+  entry->link.send(to_app::pipe_link_ready{});
+  entry->link.start_reading();
+}
+
+std::unique_ptr<http::tls_filter> pipe_links::make_filter(source_number source,
+                                                          std::uint64_t pipe) const {
+  const auto entry = links_.find(source);
+  return entry == links_.end() ? nullptr : entry->second->pipes.make_filter(pipe, entry->second);
+}
+
+bool pipe_links::write_rest() {
+  bool is_done = true;
+  for (const auto& [source, entry] : links_) is_done &= entry->link.write_rest();
+  return is_done;
+}
+
+}  // namespace gossamer::npm_child
