@@ -63,10 +63,10 @@ if(CMAKE_UNITY_BUILD AND CMAKE_CXX_COMPILER_ID STREQUAL GNU)
 endif()
 
 include(GNUInstallDirs)
+include(cmake/gossamer_profile.cmake)  # It may define the targets of CAF, which FindCAF then keeps.
 include(cmake/gossamer_dependencies.cmake)
 include(cmake/gossamer_library.cmake)
 include(cmake/gossamer_allocator.cmake)
-include(cmake/gossamer_profile.cmake)
 
 # A folder joins the build as soon as it has a CMakeLists.txt of its own.
 foreach(folder

@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
 # Builds CAF 0.17.6 from its checksummed source, for a system that has no package of it, and prints its folder.
 #
-#   deploy/build-caf.sh [--prefix FOLDER] [--source FILE] [--tsan]
+#   deploy/build-caf.sh [--prefix FOLDER] [--source FILE] [--tsan | --unpack]
 #
 #   --prefix FOLDER  where to install it (default: ~/.local/share/gossamer/caf, where gossamer's CMake files find it)
 #   --source FILE    a copy of the release's .tar.gz, instead of a download
 #   --tsan           with ThreadSanitizer, by default into ~/.cache/gossamer
+#   --unpack         only unpacks the source, by default into ~/.cache/gossamer
 #
 # Needs CMake, Ninja or make, and g++ or CXX. It builds again only if the compiler or the recipe has changed.
 set -euo pipefail
@@ -17,7 +18,7 @@ upstream=https://github.com/actor-framework/actor-framework/archive/$version.tar
 # Newer standard libraries no longer include these headers indirectly.
 missing_includes=(libcaf_io/caf/io/network/receive_buffer.hpp:limits libcaf_core/caf/detail/{atom_val,ripemd_160}.hpp:cstdint)
 
-usage() { sed -n '2,10s/^# \{0,1\}//p' "$here/build-caf.sh"; }
+usage() { sed -n '2,11s/^# \{0,1\}//p' "$here/build-caf.sh"; }
 say() { echo "build-caf: $*" >&2; }
 die() {
   say "$*"
@@ -33,6 +34,7 @@ while [[ $# -gt 0 ]]; do
     --prefix) [[ -n ${2:-} ]] || die "--prefix needs a folder"; prefix=$(realpath -m "$2"); shift ;;
     --source) [[ -f ${2:-} ]] || die "--source needs a file, got '${2:-}'"; source=$(realpath "$2"); shift ;;
     --tsan) name=caf-tsan flags="-fsanitize=thread -fno-omit-frame-pointer -O1 -g1" ;;
+    --unpack) name=caf-source ;;
     -h | --help) usage; exit 0 ;;
     *) usage >&2; die "unknown option $1" ;;
   esac
@@ -50,12 +52,13 @@ options=(
 )
 recipe=$({ echo "$checksum ${missing_includes[*]} ${options[*]}"; "$compiler" --version; } | sha256sum | cut -c1-12)
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/gossamer
-if [[ $name == caf-tsan ]]; then
-  prefix=${prefix:-$cache/caf-tsan-$version-$recipe}
+if [[ $name != caf ]]; then
+  prefix=${prefix:-$cache/$name-$version-$recipe}
 else
   prefix=${prefix:-${XDG_DATA_HOME:-$HOME/.local/share}/gossamer/caf}
 fi
 stamp=$prefix/include/caf/.recipe
+if [[ $name == caf-source ]]; then stamp=$prefix/.recipe; fi
 
 mkdir -p "$cache"
 exec 9> "$cache/$name.lock"
@@ -102,6 +105,12 @@ tar -xf "$source" -C source --strip-components=1 --no-same-owner
 for one in "${missing_includes[@]}"; do
   sed -i "1i #include <${one#*:}>" "source/${one%:*}"
 done
+if [[ $name == caf-source ]]; then
+  cp -R source/. "$prefix"
+  echo "$recipe" > "$stamp"
+  echo "$prefix"
+  exit 0
+fi
 
 if command -v ninja > /dev/null; then options+=(-G Ninja); fi
 if command -v ccache > /dev/null; then options+=(-DCMAKE_CXX_COMPILER_LAUNCHER=ccache); fi

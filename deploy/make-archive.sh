@@ -33,7 +33,7 @@ of_the_system='^lib(c|m|dl|rt|pthread|resolv|gcc_s|stdc\+\+)\.so'
 # The system's name services may load these parts of glibc, which must match the rest of it.
 for_name_services=(libanl.so.1 libdl.so.2 libnsl.so.1 libnss_{compat,hesiod}.so.2 libpthread.so.0 libresolv.so.2 librt.so.1 libutil.so.1)
 # These are compiled into the program. The licence file of Boost.JSON's package covers all of Boost.
-header_packages=(libcereal-dev libcli11-dev libmsgpack-cxx-dev)
+header_packages=(libcaf-dev libcereal-dev libcli11-dev libmsgpack-cxx-dev)
 
 version=$("$prefix/bin/gossamer" --version)
 name=gossamer-${version#gossamer }-linux-$(dpkg --print-architecture)

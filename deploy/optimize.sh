@@ -4,7 +4,7 @@
 #   deploy/optimize.sh GENERATOR
 #
 # GENERATOR is a plain build of the program, which generates the load of the training. Needs g++, Node 18 or later, npm and openssl.
-# The training uses only the loopback interface.
+# It downloads the source of CAF once. The training uses only the loopback interface.
 set -euo pipefail
 
 [[ $# -eq 1 && -x $1 ]] || { sed -n '2,7s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2; }
@@ -16,15 +16,13 @@ log=$build/log.txt
 job_count=$(deploy/build-jobs.sh)
 
 say() { echo "optimize.sh: $*" >&2; }
-failed() {
-  grep -A 5 -m 5 -i 'error' "$log" >&2 || tail -20 "$log" >&2
-  say "$1 failed, all of it is in $log"
-  exit 1
-}
+# shellcheck source=deploy/build-log.sh
+source deploy/build-log.sh
 
 # build_for STEP: the compiler cache is off, because no two profiles are the same.
 build_for() {
-  cmake --preset package -B "$build" -DGOSSAMER_INSTALL=OFF -DGOSSAMER_PROFILE="$1" >> "$log" 2>&1 || failed cmake
+  cmake --preset package -B "$build" -DGOSSAMER_INSTALL=OFF -DGOSSAMER_PROFILE="$1" -DGOSSAMER_CAF_SOURCE="$caf_source" \
+    >> "$log" 2>&1 || failed cmake
   CCACHE_DISABLE=1 deploy/watch-build.sh "$log" cmake --build "$build" --target gossamer -j "$job_count" >&2 ||
     failed "the build"
 }
@@ -37,6 +35,8 @@ mkdir -p "$build"
 if [[ ! tests/clients/node_modules/.package-lock.json -nt tests/clients/package-lock.json ]]; then
   npm ci --prefix tests/clients --ignore-scripts --no-audit --no-fund >> "$log" 2>&1 || failed "npm ci"
 fi
+
+caf_source=$(deploy/build-caf.sh --unpack)
 
 say "building a program that records its profile"
 build_for generate

@@ -23,11 +23,8 @@ for argument; do
 done
 build=build/package
 log=$build/log.txt
-failed() {
-  grep -A 5 -m 5 -i 'error' "$log" >&2 || tail -20 "$log" >&2
-  echo "package.sh: $1 failed, all of it is in $log" >&2
-  exit 1
-}
+# shellcheck source=deploy/build-log.sh
+source deploy/build-log.sh
 
 deploy/install-deps.sh --package >&2
 if ! command -v dpkg-deb > /dev/null; then

@@ -66,5 +66,6 @@ export const generatedScenes = (generator) => ({
   'a Node application': nodeScene(generator, 1, {}),
   'a Node application with HTTPS and recovery': nodeScene(generator, 1, { hasTls: true, RECOVERY: 1 }),
   'a Node application on three workers': nodeScene(generator, 3, {}),
+  'a Node application on three workers, with HTTPS': nodeScene(generator, 3, { hasTls: true }),
   'a Node application on three workers, with affinity': nodeScene(generator, 3, { AFFINITY: 1 }),
 });
