@@ -73,6 +73,7 @@ for (const [version, name] of [['4.5', 'server45'], ['2.5', 'server25']]) {
       const app = runNode(t, makeProject(), args);
       assert.equal((await app.waitFor(() => app.exit, 'the exit')).code, 1);
       assert.ok(app.log.includes(`needs socket.io 4.6 or a later 4.x, but this application has ${version}.`), app.log);
+      assert.doesNotMatch(app.log, /serves no server/);
     });
   }
 }

@@ -94,8 +94,9 @@ function watchPreload(preload) {
     if (hasSocketIo) return;
     warnIfUnserved(`It has started another Node program without the preload. If that has the server, ${optionsAdvice}`);
   }
-  process.on('exit', () => {
-    if (hasPassedItOn || process.send) return;
+  process.on('exit', (exitCode) => {
+    const hasFailedToStart = hasSocketIo && exitCode !== 0;
+    if (hasPassedItOn || process.send || hasFailedToStart) return;
     warnIfUnserved(`If a launcher starts the application, ${optionsAdvice}. If socket.io is bundled, ${attachAdvice}`);
   });
 }
