@@ -35,7 +35,7 @@ clusterSecret:
   key: secret
 
 # The store (docs/store.md): a Secret of yours, and its key with a URL such as postgresql://user:password@host/database.
-# Without existingSecret, there is no store. Nodes read the URL only when they start.
+# Without existingSecret, there is no store. Nodes read the URL for each new connection.
 storeSecret:
   existingSecret: ""
   key: url
