@@ -191,6 +191,16 @@ export const differences = [
 const code = (line) => `\`${line.replaceAll('|', '\\|').replaceAll('`', "'")}\``;
 const lines = (list) => (list.length ? list.slice(0, 4).map(code).join('<br>') + (list.length > 4 ? '<br>...' : '') : '-');
 
+/** The distinct lines of `own`, without the header fields and bodies that the same line of `other` has too. */
+function differingFields(own, other) {
+  const shortened = own.map((line, index) => {
+    const [status, ...fields] = line.split(' | ');
+    const otherFields = other[index]?.split(' | ') ?? [];
+    return [status, ...fields.filter((field) => !otherFields.includes(field))].join(' | ');
+  });
+  return [...new Set(shortened)];
+}
+
 /** The last section of docs/reference/parity.md. */
 export function section() {
   const rows = [];
@@ -205,11 +215,12 @@ export function section() {
     const names = list.flatMap(({ where }) => where);
     const { ours, node } = list[0];
     const linked = why.replace(/\(([\w/-]+\.md)\)/g, '([$1]($1))').replace('](decisions/', '](../internals/decisions/');
-    rows.push(`| ${linked} | ${names.slice(0, 3).map(code).join(', ')}${names.length > 3 ? ` and ${names.length - 3} more` : ''} | ${lines(ours)} | ${lines(node)} |`);
+    rows.push(`| ${linked} | ${names.slice(0, 3).map(code).join(', ')}${names.length > 3 ? ` and ${names.length - 3} more` : ''} | ${lines(differingFields(ours, node))} | ${lines(differingFields(node, ours))} |`);
   }
   return `## Differences on the wire
 
 Both servers normally answer the same input with the same bytes. The table below lists every known exception, with its reason.
+Of an HTTP answer, it shows the status, and the header fields and body only where they differ.
 
 \`tests/clients/oracle.test.mjs\` finds these differences. It sends the same bytes to the conformance app and to the same app on
 Socket.IO's own server (socket.io 4.8, engine.io 6.6), in some 480 conversations over every transport, revision and parser. It compares
