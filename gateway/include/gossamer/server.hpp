@@ -291,9 +291,9 @@ class server : public detail::nsp_wide<server> {
 
   // -- operations ---------------------------------------------------------------------------------
 
-  /// Serves `<prefix>/healthz` and `<prefix>/metrics` on the addresses for clients.
+  /// Serves `/healthz`, `/readyz` and `/metrics` under `prefix` on the addresses for clients.
   void mount_ops(const std::string& prefix = "");
-  /// Serves `/healthz` and `/metrics` on their own address, where no handler can delay them.
+  /// Serves the same routes on their own address, where no handler can delay them.
   /// Errors: as `listen`.
   [[nodiscard]] result<bound_address> listen_ops(const ops_options& address = {});
   /// Adds the program's own metrics to `/metrics`: a `prometheus::Registry` of prometheus-cpp.
