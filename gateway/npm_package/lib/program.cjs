@@ -95,7 +95,7 @@ function sendPair(addon, send, use) {
   try {
     pair = socketPair(addon, 'stream');
   } catch (failure) {
-    warn(`a WebSocket is refused: ${/** @type {Error} */ (failure).message}`);
+    warn(`cannot pass a WebSocket to a gossamer process: ${/** @type {Error} */ (failure).message}`);
     return -1;
   }
   const result = send(pair[1]);

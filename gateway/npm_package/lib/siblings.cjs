@@ -57,8 +57,10 @@ class Sibling {
 
   #openLink() {
     const listener = { receive: this.#receive, beforeBlocking: () => {}, ended: () => this.#onLinkEnd() };
-    return sendPair(this.#addon, (fd) => this.#addon.send(this.#fd, fd, encodeUpgrade({ isPipeLink: true })),
-      (fd) => openLinks.add(this.#link = withoutContext(() => new Link(fd, listener, true))));
+    return sendPair(this.#addon, (fd) => this.#addon.send(this.#fd, fd, encodeUpgrade({ isPipeLink: true })), (fd) => {
+      this.#link = withoutContext(() => new Link(fd, listener, true));
+      openLinks.add(this.#link);
+    });
   }
 
   /** If the child still runs, the next WebSocket opens a new connection with a new link. */

@@ -17,7 +17,6 @@
 #include <grp.h>
 #include <sys/eventfd.h>
 #include <sysexits.h>
-#include <thread>
 
 namespace gossamer::npm_child {
 namespace {
@@ -49,13 +48,15 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
       link_(home_, link_fd, *this),
       requests_(link_, inside.connections->part_of(home_)),
       descriptors_(home_, arguments.folder),
-      websockets_(link_, inside.connections->part_of(home_), arguments.server),
+      pipes_(home_, link_),
+      websockets_(link_, pipes_, inside.connections->part_of(home_), arguments.server),
       sockets_(link_, core_, *inside.traces, arguments.has_default_parser),
       cluster_(link_, io, sockets_, parts, arguments.server),
       redis_(link_, core_, inside.redis_adapter),
       operator_events_(link_, core_, sockets_) {
   *inside.application = {arguments.identity, operator_events_.emit_function()};
   descriptors_.on_upgrade = std::bind_front(&passed_websockets::adopt, &websockets_);
+  descriptors_.on_pipe_link = std::bind_front(&pipe_links::open, &pipes_);
   if (arguments.has_affinity)
     affinity_.emplace(io, inside, arguments, link_, sockets_.sessions(), descriptors_);
   if (forwarder_ != nullptr) forwarder_->set_entrance(arguments.server);
@@ -86,13 +87,7 @@ void app_driver::confirm_retirement() {
 }
 
 bool app_driver::await_piped_output() {
-  constexpr seconds timeout{30};
-  constexpr milliseconds retry_interval{5};
-  for (const time_point deadline = clock::now() + timeout; !websockets_.write_rest();) {
-    if (clock::now() >= deadline) return false;
-    std::this_thread::sleep_for(retry_interval);
-  }
-  return true;
+  return pipes_.await_written(clock::now() + silence_max_);
 }
 
 std::string app_driver::obstacle() const {
@@ -122,7 +117,7 @@ void app_driver::on_message(from_app::message& message) {
           if (affinity_) affinity_->execute(content);
         } else {
           execute_in(content, sockets_.sessions(), sockets_, cluster_, requests_, websockets_,
-                     redis_, operator_events_);
+                     pipes_, redis_, operator_events_);
         }
       },
       message);

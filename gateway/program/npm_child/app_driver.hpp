@@ -44,8 +44,9 @@ class app_driver final : private app_link::receiver, private timer {
   [[nodiscard]] int retired_fd() const { return retired_.get(); }
   /// Tells the application that its sessions have moved to other nodes. Runs on: any thread.
   void confirm_retirement();
-  /// Waits up to 30 s for Node processes to take the last events of clients whose TLS ends there.
-  /// Returns false if some are left. Runs on: the main thread, after the lane has ended.
+  /// Waits for Node processes to take the last events of clients whose TLS ends there. Returns
+  /// false after `silence_max`, when those clients have given up for lack of a ping.
+  /// Runs on: the main thread, after the lane has ended.
   [[nodiscard]] bool await_piped_output();
 
   /// Returns why new clients should go elsewhere, or an empty text if this worker is ready.
@@ -78,6 +79,7 @@ class app_driver final : private app_link::receiver, private timer {
   app_link link_;
   relayed_requests requests_;
   descriptor_exchange descriptors_;
+  pipe_links pipes_;
   passed_websockets websockets_;
   app_sockets sockets_;
   app_cluster cluster_;

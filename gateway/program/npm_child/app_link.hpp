@@ -63,6 +63,7 @@ class app_link final : private pollable, private flushable, private timer {
   /// Writes what the kernel takes now, and returns true if nothing is left.
   /// Runs on: any one thread, after the lane has ended.
   [[nodiscard]] bool write_rest();
+  [[nodiscard]] int fd() const { return fd_; }
   /// Causes a call of `on_writable`.
   void request_turn() { home_.mark_dirty(*this); }
   /// Returns true if the kernel has not taken all messages of earlier turns.

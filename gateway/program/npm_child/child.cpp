@@ -167,7 +167,7 @@ void serve(const child_arguments& arguments, options settings, const std::string
   const stop_report report = io.stop({stop_time});
   const bool has_lane_ended = report.handlers.empty();
   if (has_lane_ended && !driver.await_piped_output())
-    settings.log.warn("a worker is blocked, so its HTTPS clients miss this process's last events");
+    settings.log.warn("a worker is blocked, so its HTTPS clients have timed out");
   settings.log.info("stopped clean={}", report.clean);
   std::quick_exit(EXIT_SUCCESS);
 }

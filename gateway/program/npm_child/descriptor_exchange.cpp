@@ -71,7 +71,9 @@ void descriptor_exchange::receive(source& origin) {
     const auto upgrade =
         wire::read_fields<passed_upgrade>({buffer.data(), static_cast<std::size_t>(size)});
     if (!upgrade) continue;
-    if (upgrade->socket_offer.empty()) {
+    if (upgrade->is_pipe_link) {
+      if (passed_fd) on_pipe_link(origin.number, std::move(passed_fd));
+    } else if (upgrade->socket_offer.empty()) {
       on_upgrade(origin.number, *upgrade, std::move(passed_fd));
     } else if (passed_fd && on_socket_offer) {
       on_socket_offer(upgrade->socket_offer, std::move(passed_fd));

@@ -37,8 +37,10 @@ class descriptor_exchange final : private pollable {
   /// Passes a socket to the node with this tag. Returns false unless that node is on this host.
   [[nodiscard]] bool offer_socket(node_tag tag, std::string_view offer, int fd) const;
 
-  /// Gets what Node processes pass. `fd` is empty if this process has too many open files.
+  /// Gets the WebSockets of clients. `fd` is empty if this process has too many open files.
   std::function<void(source_number source, const passed_upgrade& upgrade, unique_fd fd)> on_upgrade;
+  /// Gets the links of pipe_links.hpp.
+  std::function<void(source_number source, unique_fd fd)> on_pipe_link;
   /// Gets the sockets that other nodes offer.
   std::function<void(std::string_view offer, unique_fd fd)> on_socket_offer;
 

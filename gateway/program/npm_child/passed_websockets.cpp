@@ -26,7 +26,6 @@ void set_option(int fd, int level, int name, int value) {
 }  // namespace
 
 void passed_websockets::adopt(source_number source, const passed_upgrade& upgrade, unique_fd fd) {
-  if (upgrade.is_pipe_link) return pipe_links_.open(source, std::move(fd));
   // The connection reads its request at the end of this turn (one pass of the event loop), so
   // `settled` is posted to follow that.
   if (upgrade.session != 0 && (!upgrade.request.empty() || !fd))
@@ -53,12 +52,8 @@ void passed_websockets::adopt(source_number source, const passed_upgrade& upgrad
   const std::size_t count_max = server_.options().connections_max;
   if (count_max != 0 && server_.connections().count() >= count_max)
     return server_.turn_away(std::move(connection));
-  std::unique_ptr<http::tls_filter> filter;
-  if (upgrade.pipe != 0) {
-    filter = source == source_number::application ? pipes_.make_filter(upgrade.pipe)
-                                                  : pipe_links_.make_filter(source, upgrade.pipe);
-  }
-  server_.begin(std::move(connection), std::move(filter));
+  server_.begin(std::move(connection),
+                upgrade.pipe == 0 ? nullptr : pipes_.make_filter(source, upgrade.pipe));
 }
 
 // Notes the descriptor of a session's WebSocket, for the application's later `set_tcp_option`.
@@ -85,11 +80,6 @@ void passed_websockets::execute(const from_app::set_tcp_option& message) const {
     const sockaddr nowhere{AF_UNSPEC, {}};  // A TCP socket that connects to this sends a reset.
     (void)::connect(fd, &nowhere, sizeof nowhere);
   }
-}
-
-bool passed_websockets::write_rest() {
-  const bool is_own_link_done = !pipes_.has_used_link() || link_.write_rest();
-  return pipe_links_.write_rest() && is_own_link_done;
 }
 
 void add_response_headers(const http::request& upgrade, http::header_fields& headers) {

@@ -9,7 +9,6 @@
 #include "gateway/http/lane_server.hpp"
 #include "gateway/program/npm_child/app_link.hpp"
 #include "gateway/program/npm_child/pipe_links.hpp"
-#include "gateway/program/npm_child/piped_websockets.hpp"
 #include "runtime/base/unique_fd.hpp"
 
 #include <string>
@@ -20,19 +19,13 @@ namespace gossamer::npm_child {
 class passed_websockets {
  public:
   /// A WebSocket is refused if a server with another name than `server_name` has accepted it.
-  passed_websockets(app_link& link, http::lane_server& server, std::string server_name)
-      : link_(link),
-        server_(server),
-        server_name_(std::move(server_name)),
-        pipes_(server.home(), link),
-        pipe_links_(server.home()) {}
+  passed_websockets(app_link& link, pipe_links& pipes, http::lane_server& server,
+                    std::string server_name)
+      : link_(link), pipes_(pipes), server_(server), server_name_(std::move(server_name)) {}
 
   /// Takes what `descriptor_exchange::on_upgrade` gets.
   void adopt(source_number source, const passed_upgrade& upgrade, unique_fd fd);
   void execute(const from_app::set_tcp_option& message) const;
-  void execute(const from_app::pipe_flow& message) { pipes_.execute(message); }
-  /// Writes the last output of pipes, as `app_link::write_rest` does.
-  [[nodiscard]] bool write_rest();
 
  private:
   /// A connection that was taken over. The inode tells it from a later file with the same
@@ -45,10 +38,9 @@ class passed_websockets {
   void remember(const passed_upgrade& upgrade, int fd);
 
   app_link& link_;
+  pipe_links& pipes_;
   http::lane_server& server_;
   const std::string server_name_;
-  piped_websockets pipes_;
-  pipe_links pipe_links_;
   /// The connections by their session, as `set_tcp_option` names it.
   std::unordered_map<std::string, adopted_socket> adopted_;
   /// Finds the old entry of `adopted_` when a descriptor is reused, which bounds that map.

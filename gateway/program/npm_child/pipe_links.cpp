@@ -1,9 +1,9 @@
 // Reads the links of other workers, which offer them for the output of their piped WebSockets.
 #include "gateway/program/npm_child/pipe_links.hpp"
 
-#include "gateway/program/npm_child/piped_websockets.hpp"
-
+#include <poll.h>
 #include <sys/socket.h>
+#include <vector>
 
 namespace gossamer::npm_child {
 
@@ -35,22 +35,32 @@ struct pipe_links::worker_link final : app_link::receiver {
 };
 
 void pipe_links::open(source_number source, unique_fd fd) {
-  if (!fd || links_.contains(source)) return;
+  if (links_.contains(source)) return;
   const auto& entry = links_[source] = std::make_shared<worker_link>(*this, source, std::move(fd));
   entry->link.send(to_app::pipe_link_ready{});
   entry->link.start_reading();
 }
 
 std::unique_ptr<http::tls_filter> pipe_links::make_filter(source_number source,
-                                                          std::uint64_t pipe) const {
+                                                          std::uint64_t pipe) {
+  if (source == source_number::application) return own_pipes_.make_filter(pipe);
   const auto entry = links_.find(source);
   return entry == links_.end() ? nullptr : entry->second->pipes.make_filter(pipe, entry->second);
 }
 
-bool pipe_links::write_rest() {
-  bool is_done = true;
-  for (const auto& [source, entry] : links_) is_done &= entry->link.write_rest();
-  return is_done;
+bool pipe_links::await_written(time_point deadline) {
+  constexpr int poll_ms = 1000;
+  while (clock::now() < deadline) {
+    std::vector<pollfd> full_sockets;
+    const auto write_rest = [&full_sockets](app_link& link) {
+      if (!link.write_rest()) full_sockets.push_back({link.fd(), POLLOUT, 0});
+    };
+    if (own_pipes_.has_used_link()) write_rest(own_link_);
+    for (const auto& [source, entry] : links_) write_rest(entry->link);
+    if (full_sockets.empty()) return true;
+    (void)::poll(full_sockets.data(), full_sockets.size(), poll_ms);
+  }
+  return false;
 }
 
 }  // namespace gossamer::npm_child

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { waitFor } from '../../cluster/lib/wait.mjs';
 import { pem } from '../certificate.mjs';
 import { readProc } from '../project.mjs';
@@ -27,11 +28,9 @@ const ownPortOf = (worker) => worker.run(({ io }) => new Promise((resolve) => {
 }));
 
 /** Connects clients whose session is at `holder`. A control has sticky sessions, and so no front. */
-async function open(stage) {
-  const app = await stage.app({ workers: 2, pem });
+async function connect(app) {
   const [holder, front] = app.workers;
-  await holder.run((scope) => void (scope.newsCount = 0));
-  await front.run(({ io, notes }) => void io.httpServer.on('upgrade', (_, socket) => notes.push(socket)));
+  await front.run(({ notes }) => void notes.splice(0));
   const [port, frontPort] = await each([holder, front], ownPortOf);
   const transportOptions = { websocket: { port: isControl ? port : frontPort } };
   const clients = await each(range(20), () => app.client({ port, transportOptions, reconnection: false }));
@@ -43,7 +42,15 @@ async function open(stage) {
       return await readCallsOf(front) - oldCalls < 8;
     }, 'a broadcast without a read for each client');
   }
-  return { holder, front, clients };
+  return clients;
+}
+
+async function open(stage) {
+  const app = await stage.app({ workers: 2, pem });
+  const [holder, front] = app.workers;
+  await holder.run((scope) => void (scope.newsCount = 0));
+  await front.run(({ io, notes }) => void io.httpServer.on('upgrade', (_, socket) => notes.push(socket)));
+  return { app, holder, front, clients: await connect(app) };
 }
 
 const awaitEnds = (clients) => waitFor(() => clients.every(({ disconnects }) => disconnects.length > 0), 'the disconnects');
@@ -113,12 +120,44 @@ for (const fate of ['stays', 'stops', 'crashes']) {
       const child = holder.child();
       process.kill(holder.pid, 'SIGTERM');
       await waitFor(() => !hasLane(child), 'the end of the lane');
+      await sleep(1000 * Number(process.env.FREEZE_SECONDS ?? 0));
     }
     resume();
     await (fate === 'stays' ? barrier([holder], clients) : awaitEnds(clients));
     for (const numbers of clients.map(numbersOf)) assert.deepEqual(numbers, range(crashes ? numbers.length : sizes.length));
   }));
 }
+
+test('io.close() ends the other clients while one does not read', staged(async (stage) => {
+  const { holder, clients: [slow, ...others] } = await open(stage);
+  tlsOf(slow).pause();
+  await emitNews(holder, Array(600).fill(10_000), slow.id);
+  await barrier([holder], others);
+  await holder.run(({ io }) => void io.close());
+  await awaitEnds(others);
+  tlsOf(slow).resume();
+  await awaitEnds([slow]);
+  assert.deepEqual(numbersOf(slow), range(numbersOf(slow).length));
+}));
+
+itOnGossamer('a link that fails ends its clients, and the next clients get a new one', staged(async (stage) => {
+  const { app, holder, front, clients } = await open(stage);
+  await front.run(() => {
+    const modules = Object.values(process.mainModule.constructor._cache);
+    const { prototype } = modules.find(({ id }) => id.endsWith('/piped.cjs')).exports.LinkedPipes;
+    const { onOutput } = prototype;
+    prototype.onOutput = () => {
+      prototype.onOutput = onOutput;
+      throw new RangeError('a planted fault');
+    };
+  });
+  await emitNews(holder, [10]);
+  await awaitEnds(clients);
+  const newClients = await connect(app);
+  await emitNews(holder, [10]);
+  await barrier([holder], newClients);
+  for (const client of newClients) assert.deepEqual(numbersOf(client), [1]);
+}));
 
 itOnGossamer('the sessions end when their front is killed', staged(async (stage) => {
   const { holder, front } = await open(stage);
