@@ -8,6 +8,7 @@ import subprocess
 from typing import Any
 
 MARK = "<!-- The rest is generated. `GOLDEN_REWRITE=1 tests/run.sh readme_generated` writes it anew. -->\n"
+SELECTION = ("to", "all", "except")
 Json = dict[str, Any]
 
 
@@ -57,14 +58,20 @@ def meaning_of(schema: Json) -> str:
     return " ".join(sentences)
 
 
-def request_table(body: Json) -> str:
+def request_of(call: Json) -> Json:
+    request: Json = call["requestBody"]["content"]["application/json"]
+    return request
+
+
+def request_table(body: Json, omitted_fields: tuple[str, ...]) -> str:
     def default(name: str, schema: Json) -> str:
         if name in body.get("required", []):
             return "required"
         return f"`{compact(schema['default'])}`" if "default" in schema else ""
 
-    return table(["Field", "Type", "Default", "Notes"],
-                 [[f"`{name}`", type_of(one), default(name, one), meaning_of(one)] for name, one in body["properties"].items()])
+    rows = [[f"`{name}`", type_of(one), default(name, one), meaning_of(one)]
+            for name, one in body["properties"].items() if name not in omitted_fields]
+    return table(["Field", "Type", "Default", "Notes"], rows) if rows else ""
 
 
 def answer(name: str, calls: Json) -> str:
@@ -79,14 +86,19 @@ def answer(name: str, calls: Json) -> str:
 
 
 def route(name: str, calls: Json) -> str:
+    """A route that selects sockets as `emit` does refers to that route."""
     call = calls[name]
-    request = call["requestBody"]["content"]["application/json"]
+    request = request_of(call)
     body = request["schema"]
     rules = [one["description"] for one in (call, body, *body.get("allOf", [])) if "description" in one]
-    return "\n".join([f"## {name}\n", " ".join([f"{call['summary']}.", *rules]) + "\n",
-                      f"```json\n{compact(request['example'])}\n```\n", request_table(body),
-                      *(f"Header `{one['name']}`: {one['description']}\n" for one in call.get("parameters", [])),
-                      answer(name, calls)])
+    emit_fields = request_of(calls["emit"])["schema"]["properties"]
+    has_selection = name != "emit" and all(body["properties"].get(field) == emit_fields[field] for field in SELECTION)
+    if has_selection:
+        rules.append("`to`, `all` and `except` are as for [`emit`](#emit).")
+    parts = [f"## {name}\n", " ".join([f"{call['summary']}.", *rules]) + "\n", f"```json\n{compact(request['example'])}\n```\n",
+             request_table(body, SELECTION if has_selection else ()),
+             *(f"Header `{one['name']}`: {one['description']}\n" for one in call.get("parameters", [])), answer(name, calls)]
+    return "\n".join(filter(None, parts))
 
 
 def routes(document: Json) -> str:
@@ -111,7 +123,7 @@ def help_of(program: str, *command: str) -> str:
 
 
 def section(program: str, *command: str) -> str:
-    text = help_of(program, *command).strip()
+    text = re.sub(r"^  -h,--help .*\n", "", help_of(program, *command), flags=re.MULTILINE).replace("Options:\n\n", "").strip()
     inner = re.findall(r"^  (\S+)", text.partition("\nSubcommands:\n")[2], re.MULTILINE)
     return "\n".join([f"{'#' * (len(command) + 1)} {' '.join(command)}\n\n```text\n{text}\n```\n",
                       *(section(program, *command, name) for name in inner)])
