@@ -43,6 +43,8 @@ const quorum = (history) => { history.quorum = 3; };
 const takesKey = (worker, at) => notes(worker, 'created', 'other', at, 'b');
 const goesOnToOtherKey = (fields) => all(cut, conflict, takesKey('n2.1', 13_000),
   rivalWatcher({ id: 0, key: 'b', game: 'other', ...fields }));
+const failsAtClose = (error) => all(goesOnToOtherKey({ to: 21_000, reason: 'transport close' }),
+  fails(20_990, { key: 'b', boot: 'n2.1', seat: 0, error }));
 const unplugged = all(crash, change('boots', 0, { unplugged: true }));
 
 declareCases(flawless, {
@@ -55,6 +57,7 @@ declareCases(flawless, {
   'a key that waits until its host is down': [unplugged, fails(20_000)],
   'a conflict whose loser is told': [cut, conflict, watcher(), rivalWatcher({ to: 21_000 })],
   'a client that is closed with its earlier key': [goesOnToOtherKey({ to: 21_000 })],
+  'a play in flight when its client is closed with its earlier key': [failsAtClose('transport close')],
   'an unanswered line that was applied': [blocked('n0.1'), fails(6000), linesAre(0, 1, 2)],
   'a failure at a blocked front': [blocked('n1.1'), fails(6000)],
   'a client that ends with its front': [ends(1, 13_000, true), watcher({ to: 13_010 })],
@@ -117,6 +120,7 @@ declareCases(flawless, {
     'a key that waits for another dead worker': [ends(3, 13_000, true), fails(13_050)],
     'a key that nobody takes soon after a crash': [crash, fails(16_000)],
     'a failure within one side of a cut': [cut, fails(12_000)],
+    'a play that times out before its client is closed': [failsAtClose('timeout')],
     'a failure after a block': [blocked('n0.1'), fails(16_000)],
   },
   closedPlayers: {

@@ -119,12 +119,21 @@ export function* minorityKeys(timeline) {
   }
 }
 
+/** A socket stays a client of each key that it has used at its worker, and so is closed when that worker loses one of them. */
+function endsWithEarlierKey({ plays, gameChanges, flight_ms }, seat) {
+  const hasUsed = ({ key, worker }) => key !== seat.key && worker === seat.worker &&
+    plays.some((play) => play.seat === seat.id && play.key === key && play.worker === worker);
+  return gameChanges.some((note) => note.change === 'lost' && Math.abs(note.at - seat.to) < flight_ms && hasUsed(note));
+}
+
 /** A play is answered in time, unless a fault has hit its own front or its own key. */
 export function* failedPlays(timeline) {
   const tenures = tenuresOf(timeline);
   for (const play of timeline.plays.filter(({ error }) => error)) {
     const { sentAt, answeredAt, error } = play;
-    yield unless(disturbances(timeline, tenures, play, sentAt, answeredAt),
+    const seat = timeline.seats[play.seat];
+    const earlierKeyLost = seat?.reason === error && endsWithEarlierKey(timeline, seat);
+    yield unless({ ...disturbances(timeline, tenures, play, sentAt, answeredAt), earlierKeyLost },
       `${describe(play)} failed after ${seconds(answeredAt - sentAt)}: ${error}`);
   }
 }
@@ -136,11 +145,7 @@ export function* closedPlayers(timeline) {
     const { frontAway, holderEnded, holderCutOff } = disturbances(timeline, tenures, seat, seat.to, seat.to);
     // A forwarded poll may wait for its dead holder for longer than the key does.
     const isOrphan = timeline.boots.some(({ worker, endingAt }) => worker === seat.worker && overlaps(seat, endingAt));
-    // A socket stays a client of each key that it has used at its worker.
-    const hasUsed = ({ key, worker }) => key !== seat.key && worker === seat.worker &&
-      timeline.plays.some((play) => play.seat === seat.id && play.key === key && play.worker === worker);
-    const earlierKeyLost = timeline.gameChanges
-      .some((note) => note.change === 'lost' && Math.abs(note.at - seat.to) < timeline.flight_ms && hasUsed(note));
+    const earlierKeyLost = endsWithEarlierKey(timeline, seat);
     yield unless({ frontAway, holderEnded: holderEnded || isOrphan, holderCutOff, earlierKeyLost },
       `a client of ${seat.key} at ${seat.boot} was closed at ${seconds(seat.to)}: ${seat.reason}`);
   }

@@ -31,7 +31,7 @@ export const excusesOfAffinity = {
   doubleHolders: ['split'],
   wrongLosers: ['uncommitted', 'olderRival'],
   lostLines: ['holderKilled', 'conflict', 'stopInFault'],
-  failedPlays: ['frontAway', 'holderEnded', 'holderBlocked', 'holderCutOff', 'undecided', 'offerLost'],
+  failedPlays: ['frontAway', 'holderEnded', 'holderBlocked', 'holderCutOff', 'undecided', 'offerLost', 'earlierKeyLost'],
   closedPlayers: ['frontAway', 'holderEnded', 'holderCutOff', 'earlierKeyLost'],
 };
 
