@@ -5,6 +5,7 @@
 #include "runtime/base/check.hpp"
 
 #include <algorithm>
+#include <limits>
 
 namespace gossamer::detail {
 namespace {
@@ -168,11 +169,17 @@ void session_pool::probe() try {
   constexpr std::size_t samples_max = 4;
   constexpr seconds check_interval{10};
   drop_lost_sessions();
-  storage::identity identity;
+  // The delay of an answer lowers its sample of the clock's lead, so the highest sample counts.
+  // After a start or an outage, there are no earlier samples.
+  const std::size_t sample_count = status().is_up ? 1 : samples_max;
+  std::int64_t lead = std::numeric_limits<std::int64_t>::min();
   run([&](storage::session& session) {
-    identity = session.identify();
-    if (identity.id != database_->id)
-      throw storage::error(storage::fault::unusable, "the database now has another store");
+    for (std::size_t i = 0; i < sample_count; ++i) {
+      const storage::identity identity = session.identify();
+      lead = std::max(lead, static_cast<std::int64_t>(identity.now - wall_microseconds()));
+      if (identity.id != database_->id)
+        throw storage::error(storage::fault::unusable, "the database now has another store");
+    }
   });
   log_new_warnings();
   const std::lock_guard lock(mutex_);
@@ -186,7 +193,7 @@ void session_pool::probe() try {
     checked_at_ = {};
   }
   if (clock_leads_.size() == samples_max) clock_leads_.pop_front();
-  clock_leads_.push_back(static_cast<std::int64_t>(identity.now - wall_microseconds()));
+  clock_leads_.push_back(lead);
   status_.clock_lead = std::ranges::max(clock_leads_);
   status_.is_up = true;
   changed_.notify_all();

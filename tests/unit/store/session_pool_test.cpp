@@ -20,10 +20,14 @@ struct limited_database final : database {
     return real->connect();
   }
   void check_server() override {}
-  [[nodiscard]] std::vector<std::string> warnings() const override { return {}; }
+  [[nodiscard]] std::vector<std::string> warnings() const override {
+    on_warnings();
+    return {};
+  }
 
   std::shared_ptr<database> real;
   std::atomic<int> free_count;
+  std::function<void()> on_warnings = [] {};
 };
 
 TEST(SessionPool, ARefusedConnectionFailsNoWork) {
@@ -54,6 +58,26 @@ TEST(SessionPool, ARefusedConnectionFailsNoWork) {
     EXPECT_TRUE(pool.status().is_up);
     EXPECT_EQ(pool.status().errors, 0U);
   }
+  std::filesystem::remove_all(folder);
+}
+
+// A lead that is too low gives a room's new member entries from before its join.
+TEST(SessionPool, ADelayAfterTheAnswerDoesNotLowerTheLeadOfTheClock) {
+  std::string folder = testing::TempDir() + "poolXXXXXX";
+  const auto slow = std::make_shared<limited_database>(
+      "sqlite:" + std::string(::mkdtemp(folder.data())) + "/db", 1);
+  session_pool pool(slow, logger());
+  const std::uint64_t start = wall_microseconds();
+  std::int64_t query_us = 0;
+  slow->on_warnings = [&] {
+    query_us = static_cast<std::int64_t>(wall_microseconds() - start);
+    std::this_thread::sleep_for(std::chrono::microseconds(2 * query_us));
+  };
+  pool.probe();
+  EXPECT_TRUE(pool.status().is_up);
+  EXPECT_GE(pool.status().clock_lead, -query_us);
+  EXPECT_LE(pool.status().clock_lead, 0);
+  pool.close();
   std::filesystem::remove_all(folder);
 }
 
