@@ -35,7 +35,7 @@ function askFetchedSocket(operator, event, ack) {
   const localSocket = adapter.nsp.sockets.get(rooms.values().next().value);
   if (localSocket) return (hasTimeout ? localSocket.timeout(flags.timeout) : localSocket).emit(...event, ack);
   askRemoteClients(operator, event, flags.timeout ?? Infinity).then(({ isComplete, items: [answer] }) => process.nextTick(() => {
-    const args = answer ? unpackArguments(answer) : [];
+    const args = answer ? unpackArguments(answer) : [undefined]; // Socket.IO passes this if the event reaches nobody.
     if (hasTimeout) ack.apply(operator, answer || isComplete ? [null, ...args] : [timedOut()]);
     else if (answer) ack.apply(operator, args);
   }));

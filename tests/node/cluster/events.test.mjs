@@ -238,6 +238,18 @@ describe('two workers', () => {
     assert.deepEqual(await acksAt([owner, sender], client, patience_ms), Array(2).fill([null, [1, 2]]));
   });
 
+  check('the ack of a fetched socket gets undefined if the event reaches nobody', async ({ owner, sender, place }) => {
+    const room = unique('room');
+    const client = await place(owner, { ...websocket, rooms: [room] });
+    await owner.run(({ socketOf }, id) => { socketOf(id).leave(id); }, client.id);
+    await owner.synced();
+    const texts = await sender.run(async ({ io }, room, ms) => {
+      const [socket] = await io.in(room).fetchSockets();
+      return new Promise((resolve) => { socket.timeout(ms).emit('asked', (...args) => resolve(args.map(String))); });
+    }, room, patience_ms);
+    assert.deepEqual(texts, ['null', 'undefined']);
+  });
+
   // The Redis adapter passes on only the first argument, and needs a timeout. So the worker that has the socket is the control.
   const answers = {
     'several arguments': ['text', { number: 2 }, Buffer.from([3]), null],
