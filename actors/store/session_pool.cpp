@@ -194,7 +194,7 @@ void session_pool::probe() try {
   }
   if (clock_leads_.size() == samples_max) clock_leads_.pop_front();
   clock_leads_.push_back(lead);
-  status_.clock_lead = std::ranges::max(clock_leads_);
+  status_.clock_lead = database_->has_local_clock() ? 0 : std::ranges::max(clock_leads_);
   status_.is_up = true;
   changed_.notify_all();
 } catch (const storage::error& error) {

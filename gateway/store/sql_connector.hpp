@@ -19,9 +19,10 @@ class sql_connector {
   [[nodiscard]] virtual std::unique_ptr<sql_connection> connect(bool may_create) = 0;
   /// Makes the checks of `connect` without changing the store, and returns the database's version.
   [[nodiscard]] virtual std::string examine() = 0;
-  /// The next two functions implement their namesakes in `detail::database`.
+  /// The next three functions implement their namesakes in `detail::database`.
   virtual void check_server() = 0;
   [[nodiscard]] virtual std::vector<std::string> warnings() const = 0;
+  [[nodiscard]] virtual bool has_local_clock() const { return false; }
 };
 
 using url_reader = std::function<std::string()>;

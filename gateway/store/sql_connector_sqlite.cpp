@@ -248,6 +248,8 @@ class sqlite_connector final : public sql_connector {
     return sqlite_paths(path_).warnings();
   }
 
+  [[nodiscard]] bool has_local_clock() const override { return true; }
+
  private:
   // Waits until a new connection would share its files with all open connections, or throws. A
   // database is corrupted by another database's write-ahead log, and by two logs at once.

@@ -36,6 +36,8 @@ class sql_database final : public detail::database {
     return connector_->warnings();
   }
 
+  [[nodiscard]] bool has_local_clock() const override { return connector_->has_local_clock(); }
+
  private:
   // An interrupted login counts as `unreachable`: the caller's own query has not been sent, so its
   // outcome is not in doubt.

@@ -159,6 +159,8 @@ class database {
   virtual void check_server() = 0;
   /// The settings that endanger the data, as the latest connections have found them.
   [[nodiscard]] virtual std::vector<std::string> warnings() const = 0;
+  /// Returns true if the database's times come from the clock of this host, as with SQLite.
+  [[nodiscard]] virtual bool has_local_clock() const { return false; }
 
   /// The store's id, or 0 before the first session.
   std::atomic<std::uint64_t> id{0};

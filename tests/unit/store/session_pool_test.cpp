@@ -81,5 +81,16 @@ TEST(SessionPool, ADelayAfterTheAnswerDoesNotLowerTheLeadOfTheClock) {
   std::filesystem::remove_all(folder);
 }
 
+TEST(SessionPool, TheClockOfSqliteHasNoLead) {
+  std::string folder = testing::TempDir() + "poolXXXXXX";
+  const limited_database file("sqlite:" + std::string(::mkdtemp(folder.data())) + "/db", 1);
+  session_pool pool(file.real, logger());
+  pool.probe();
+  EXPECT_TRUE(pool.status().is_up);
+  EXPECT_EQ(pool.status().clock_lead, 0);
+  pool.close();
+  std::filesystem::remove_all(folder);
+}
+
 }  // namespace
 }  // namespace gossamer::detail
