@@ -45,7 +45,7 @@ void away_sessions::put(session_ptr session, const void* nsp, std::span<const vo
     sessions.weight += weight;
   });
   by_pid_[added.pid] = position;
-  by_id_[added.id] = &position->second;
+  if (!added.has_left_own_room) by_id_[added.id] = &position->second;
 }
 
 recovery_session* away_sessions::find(const session_id& pid) const {

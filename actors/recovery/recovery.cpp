@@ -364,6 +364,7 @@ bool recovery::leave(const socket_core& socket, disconnect_reason reason) {
     router_.forget(session->pid, socket.id);
     return false;
   }
+  session->has_left_own_room = socket.has_left_own_room;
   session->until = lane_state.now() + options_.max_disconnection_duration;
   std::vector<rooms::room_ptr> rooms;
   for (const auto& membership : socket.memberships()) rooms.push_back(membership.joined_room);

@@ -611,6 +611,23 @@ describe('an emit sees the rooms and sockets as they are at that moment', () => 
     assert.deepEqual(await heardBy(newcomer), [['welcome', newcomer.id]]);
   });
 
+  it('a session that has left the room of its id recovers without the events for that room', async (t) => {
+    const { io, connect } = await serve(t, { connectionStateRecovery: {} });
+    const receiver = await connect(websocket);
+    const { id } = receiver;
+    socketOf(io, receiver).leave(id);
+    io.emit('before');
+    await event(receiver, 'before');
+    receiver.io.engine.close();
+    await until(() => io.sockets.sockets.size === 0 && !receiver.connected, 'the disconnect');
+    io.to(id).emit('for the room');
+    io.except(id).emit('for the others');
+    await event(receiver.connect(), 'connect');
+    io.to(id).emit('after');
+    assert.deepEqual((await heardBy(receiver)).map(([name]) => name), ['before', 'for the others', 'after']);
+    assert.ok(receiver.recovered);
+  });
+
   it('a socket that leaves the room of its id gets only the events that do not need that room', async (t) => {
     const { io, clients, sockets: [socket] } = await serveThree(t);
     socket.leave(socket.id);

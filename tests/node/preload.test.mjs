@@ -409,7 +409,6 @@ describe('what gossamer cannot do causes a warning', { concurrency: true }, () =
     'pause() of a WebSocket': [onConnection('socket.request.socket.pause();'), /pause\(\)/],
     'a close code': [onConnection('setImmediate(() => socket.conn.transport.socket.close(4401));'), /close codes/],
     'a later change of an option': [onConnection('io.engine.opts.pingInterval = 1234;'), /is ignored: ping-interval$/],
-    'recovery outside the room of the id': [onConnection(`socket.leave(socket.id); ${drop}`, recovering), /its own id/],
     'recovery with a wrapped adapter': [
       onConnection(`socket.adapter.apply = socket.adapter.apply.bind(socket.adapter); ${drop}`, recovering), /wraps the/,
     ],

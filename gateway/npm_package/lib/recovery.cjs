@@ -1,6 +1,7 @@
 // Connection state recovery. The child (the gossamer process) stores the sessions and their events, and moves them between nodes.
 //
-// Limits: a session whose data exceeds `dataBytesMax`, or cannot be copied, recovers only in this process.
+// Limits: a session recovers only in this process if its data exceeds `dataBytesMax` or cannot be copied, or if it has left the
+// room of its id.
 'use strict';
 const { clearTimeout, setTimeout } = require('node:timers');
 const { asFrame, toChild } = require('./messages.cjs');
@@ -75,7 +76,7 @@ class Recovery {
           return resolve(undefined);
         }
         // The child knows which rooms the session has now, but not their order.
-        const names = new Set([id, ...claim.rooms]);
+        const names = new Set(formerRooms.includes(id) ? [id, ...claim.rooms] : claim.rooms);
         const roomsByName = new Map(local?.rooms.map((room) => [nameOfRoom(room), room]));
         const rooms = [...new Set([...formerRooms.filter((/** @type {string} */ name) => names.has(name)), ...names])]
           .map((name) => (roomsByName.has(name) ? roomsByName.get(name) : roomOfName(name)));
@@ -110,8 +111,6 @@ class Recovery {
     const { id, pid, data } = socket;
     if (!pid) return;
     if (socket.adapter.isWrapped) return warnOnce('sessions do not recover, because the application wraps the in-memory adapter');
-    // The child would go on to store the events for the room of the id.
-    if (!socket.rooms.has(id)) return warnOnce('a socket that has left the room of its own id does not recover its session');
     const rooms = [...socket.rooms];
     const session = { id, rooms: namesOfRooms(rooms), user: mirrorOf(socket)?.user };
     const route = socket.conn.routeOf(socket);
@@ -126,7 +125,12 @@ class Recovery {
       warnOnce(`socket.data ${cause}, so such sessions recover only in their own process`);
     }
     const saved = (packed ?? pack({ ...session, stays: true })).toString('base64');
-    mirrorOf(socket)?.save(saved, packed !== undefined);
+    // Another child would store the events for the room of the id.
+    const isInOwnRoom = socket.rooms.has(id);
+    if (!isInOwnRoom && socket.conn.child.hasCluster) {
+      warnOnce('a socket has left the room of its own id, so its session recovers only in its own process');
+    }
+    mirrorOf(socket)?.save(saved, packed !== undefined && isInOwnRoom);
     this.#forget(pid);
     if (this.#localSessions.size === keptMax) this.#forget(String(this.#localSessions.keys().next().value));
     this.#localSessions.set(pid,

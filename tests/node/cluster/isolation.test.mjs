@@ -409,6 +409,16 @@ describe('the copy of socket.data', concurrently, () => {
     assert.deepEqual(await deployment.warnings(home), []);
   }));
 
+  itOnGossamer('outside the room of its id, a session recovers only in its own process', staged(async (stage) => {
+    const { deployment, home, other, client } = await startWithAdmin(stage, recovery);
+    for (const worker of [home, other]) {
+      await home.run(({ socketOf }, id) => socketOf(id).leave(id), client.id);
+      await goAway(client);
+      assert.equal(await comeBack(client, worker), worker === home);
+    }
+    assert.match((await deployment.warnings(home)).join(), /room of its own id/);
+  }));
+
   itOnGossamer('beyond the bound, sessions recover only in their own process, with one warning', staged(async (stage) => {
     const deployment = await Deployment.withWorkers(stage, 2, recovery);
     const [home, other] = deployment.workers;
