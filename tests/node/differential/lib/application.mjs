@@ -188,7 +188,7 @@ export class Application {
       )], '}));'),
       statement(`socket.on('leave', () => storage.run(undefined, () => socket.conn.close()));`),
       statement(`socket.on('note', (other, value) => see('note', socket.id, value));`),
-      statement(`socket.on('enter', (room, value, ack) => ack(void socket.join(room)));`),
+      fixed(`socket.on('enter', (room, value, ack) => ack(void socket.join(room)));`),
       statement(`socket.on('tell', (room, value) => nsp.to(room).emit('told', origin(), value));`),
     ];
   }

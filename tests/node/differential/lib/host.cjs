@@ -45,7 +45,7 @@ class Instance {
 
   #serve(options, path, redis) {
     const { Server } = require(socketIoPackage);
-    const adapter = redis && { adapter: require('@socket.io/redis-adapter').createAdapter(...redis, { key: path }) };
+    const adapter = redis && { adapter: require('./redis_adapter.cjs').adapterClass(redis, path) };
     this.#io = new Server(this.#server, { ...options, ...adapter, path, serveClient: false, pingInterval: 3_600_000 });
     this.#barrier = this.#io.of('/barrier').on('fence', (ack) => ack(worker));
     this.#io.engine.on('connection', (conn) => {
