@@ -137,7 +137,7 @@ test('io.close() ends the other clients while one does not read', staged(async (
   await awaitEnds(others);
   tlsOf(slow).resume();
   await awaitEnds([slow]);
-  assert.deepEqual(numbersOf(slow), range(numbersOf(slow).length));
+  assert.deepEqual(numbersOf(slow), range(600));
 }));
 
 itOnGossamer('a link that fails ends its clients, and the next clients get a new one', staged(async (stage) => {
