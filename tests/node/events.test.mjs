@@ -520,6 +520,47 @@ describe('filters', () => {
   }
 });
 
+describe('a session recovers', () => {
+  async function goAway(io, receiver) {
+    io.emit('before');
+    await event(receiver, 'before');
+    receiver.io.engine.close();
+    await until(() => io.sockets.sockets.size === 0 && !receiver.connected, 'the disconnect');
+  }
+
+  for (const [kind, changes] of [['generated', {}], ['custom', { id: 'user 1' }]]) {
+    it(`without the events for the room of its ${kind} id, if it has left that room`, async (t) => {
+      const { io, connect } = await serve(t, { connectionStateRecovery: {} });
+      io.use((socket, next) => next(void Object.assign(socket, changes)));
+      const receiver = await connect(websocket);
+      const { id } = receiver;
+      socketOf(io, receiver).leave(id);
+      await goAway(io, receiver);
+      io.to(id).emit('for the room');
+      io.except(id).emit('for the others');
+      await event(receiver.connect(), 'connect');
+      io.to(id).emit('after');
+      assert.deepEqual((await heardBy(receiver)).map(([name]) => name), ['before', 'for the others', 'after']);
+      assert.ok(receiver.recovered);
+    });
+  }
+
+  for (const size of [1, 2 << 20]) {
+    it(`with the same object of ${size} bytes as its data, after middleware has refused it once`, async (t) => {
+      const { io, connect } = await serve(t, { connectionStateRecovery: { skipMiddlewares: false } });
+      const receiver = await connect(websocket);
+      const data = Object.assign(socketOf(io, receiver).data, { text: 'x'.repeat(size) });
+      await goAway(io, receiver);
+      const refusals = [new Error('the database is down')];
+      io.use((socket, next) => next(refusals.pop()));
+      await event(receiver.connect(), 'connect_error');
+      await event(receiver.connect(), 'connect');
+      assert.ok(receiver.recovered);
+      assert.ok(socketOf(io, receiver).data === data);
+    });
+  }
+});
+
 describe('an emit sees the rooms and sockets as they are at that moment', () => {
   /** Three clients in the room "all". `socket.data.index` is the position of each. */
   async function serveThree(t) {
@@ -609,23 +650,6 @@ describe('an emit sees the rooms and sockets as they are at that moment', () => 
     io.sockets.adapter.on('join-room', (room) => io.to(room).emit('welcome', room));
     const newcomer = await connect(websocket);
     assert.deepEqual(await heardBy(newcomer), [['welcome', newcomer.id]]);
-  });
-
-  it('a session that has left the room of its id recovers without the events for that room', async (t) => {
-    const { io, connect } = await serve(t, { connectionStateRecovery: {} });
-    const receiver = await connect(websocket);
-    const { id } = receiver;
-    socketOf(io, receiver).leave(id);
-    io.emit('before');
-    await event(receiver, 'before');
-    receiver.io.engine.close();
-    await until(() => io.sockets.sockets.size === 0 && !receiver.connected, 'the disconnect');
-    io.to(id).emit('for the room');
-    io.except(id).emit('for the others');
-    await event(receiver.connect(), 'connect');
-    io.to(id).emit('after');
-    assert.deepEqual((await heardBy(receiver)).map(([name]) => name), ['before', 'for the others', 'after']);
-    assert.ok(receiver.recovered);
   });
 
   it('a socket that leaves the room of its id gets only the events that do not need that room', async (t) => {

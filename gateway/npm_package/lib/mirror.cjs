@@ -56,7 +56,7 @@ class Mirror {
 
   /** @param {() => void} connect sends CONNECT, which no event of another node may precede */
   attach(connect) {
-    const { nsp, adapter, pid, id } = this.socket;
+    const { nsp, adapter, pid, id, recovered } = this.socket;
     const conn = this.#conn;
     const { link, namespaces, sockets, socketCounts, hasCluster, hasOtherSenders } = conn.child;
     const name = this.#integration.nameOf(nsp);
@@ -84,7 +84,9 @@ class Mirror {
     conn.firstBatchNumber = Math.min(conn.firstBatchNumber, link.batchNumber);
     this.#namespace = name;
     this.#ticket = '';
-    this.#knownChange = this.firstId || undefined;
+    // A recovered id may come from earlier middleware, and the child must then hear of the join of its room.
+    this.#knownChange = (!recovered && this.firstId) || undefined;
+    if (recovered) this.#integration.recovery?.forget(pid);
     sockets.set(this.number, this);
     socketCounts.set(name, (socketCounts.get(name) ?? 0) + 1);
     conn.mirrors = [...conn.mirrors, this];

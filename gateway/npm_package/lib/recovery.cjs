@@ -66,7 +66,7 @@ class Recovery {
       const number = child.expect((/** @type {import('./child.cjs').Claim | undefined} */ claim) => {
         if (!claim?.id) return resolve(undefined);
         const saved = claim.data.toString();
-        const local = this.#forget(pid);
+        const local = this.#localSessions.get(pid);
         const { id, data, stays, key, keySinceUs, repeats = local?.repeats, user = '', rooms: formerRooms = [id] }
           = unpack(Buffer.from(saved, 'base64'));
         // A key that has been lost and claimed again has other state than the session has seen.
@@ -131,18 +131,19 @@ class Recovery {
       warnOnce('a socket has left the room of its own id, so its session recovers only in its own process');
     }
     mirrorOf(socket)?.save(saved, packed !== undefined && isInOwnRoom);
-    this.#forget(pid);
-    if (this.#localSessions.size === keptMax) this.#forget(String(this.#localSessions.keys().next().value));
+    this.forget(pid);
+    if (this.#localSessions.size === keptMax) this.forget(String(this.#localSessions.keys().next().value));
     this.#localSessions.set(pid,
-      { data, rooms, repeats, saved, timer: setTimeout(this.#forget.bind(this, pid), this.durationMs).unref() });
+      { data, rooms, repeats, saved, timer: setTimeout(this.forget.bind(this, pid), this.durationMs).unref() });
   }
 
-  /** @param {string} pid */
-  #forget(pid) {
-    const local = this.#localSessions.get(pid);
+  /**
+   * Drops this process's copy of a session. A claim keeps the copy, because its client may be refused and try again.
+   * @param {string} pid
+   */
+  forget(pid) {
+    clearTimeout(this.#localSessions.get(pid)?.timer);
     this.#localSessions.delete(pid);
-    clearTimeout(local?.timer);
-    return local;
   }
 }
 
