@@ -4,6 +4,7 @@
 //
 // Limits: a side is not read while more than `unsentBytesMax` wait for the other side.
 'use strict';
+const { Agent } = require('node:http');
 const { sessionOf } = require('./internals.cjs');
 const { headersOf, targetOf } = require('./request_head.cjs');
 
@@ -57,8 +58,9 @@ function relayWebSocket(child, handshake, clientSide, WebSocket) {
   else if (sid) child.upgrades.notePiped(/** @type {import('./accepted.cjs').Accepted} */ (request.socket), socket);
   const fields = headersOf(request, ['x-forwarded-for'], session);
   const headers = Object.fromEntries(fields.flatMap((name, i) => (i % 2 === 0 ? [[name, fields[i + 1]]] : [])));
-  const childSide = new WebSocket(`ws://node${targetOf(request)}`,
-    { createConnection: () => socket, headers, perMessageDeflate: false, maxPayload: 0 });
+  // The ws of socket.io 4.6 ignores the option `createConnection`.
+  const agent = Object.assign(new Agent(), { createConnection: () => socket });
+  const childSide = new WebSocket(`ws://node${targetOf(request)}`, { agent, headers, perMessageDeflate: false, maxPayload: 0 });
   // The child reports a refusal only for a request that comes with its descriptor.
   childSide.on('close', () => child.settle(session)).on('open', () => clientSide.resume());
   clientSide.pause();
