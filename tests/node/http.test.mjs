@@ -192,7 +192,8 @@ it('after io.engine.close(), polling goes on, and WebSockets get 503 until the s
     assert.equal((await refusal(url + target('websocket') + query)).status, 503);
   }
   assert.equal(await ask(poller, 'echo', 1), 1);
-  server.close().closeAllConnections();
+  server.close();
+  server.closeAllConnections();
   await event(server, 'close');
   await event(server.listen(port, '127.0.0.1'), 'listening');
   assert.equal(await ask(await connected(t, url, { transports: ['websocket'] }), 'echo', 2), 2);

@@ -2,6 +2,7 @@
 //
 // The application's other Node programs may inherit the preload. They get no warning, and must find the preload from any folder.
 'use strict';
+const { ChildProcess } = require('node:child_process');
 const channels = require('node:diagnostics_channel');
 const { createRequire } = require('node:module');
 const { Server } = require('node:net');
@@ -86,10 +87,13 @@ function watchPreload(preload) {
   });
   if (isInEnvironment || !isInArguments) return;
   let hasPassedItOn = false;
-  channels.subscribe('child_process', (/** @type {any} */ { process: child }) => process.nextTick(() => {
+  // Node 18 lacks the diagnostics channel `child_process`.
+  wrap(ChildProcess.prototype, 'spawn', (child, spawn, args) => {
+    const status = spawn.apply(child, args);
     if (child.spawnargs?.some((/** @type {string} */ argument) => argument.endsWith(preload))) hasPassedItOn = true;
     else if (/(^|\/)node[^/]*$/.test(child.spawnfile)) setTimeout(warnOfLauncher, launchWaitMs).unref();
-  }));
+    return status;
+  });
   function warnOfLauncher() {
     if (hasSocketIo) return;
     warnIfUnserved(`It has started another Node program without the preload. If that has the server, ${optionsAdvice}`);
