@@ -318,7 +318,12 @@ describe('messages', () => {
     for (let i = 0; i < 8; i++) sids.push(JSON.parse((await ask(at('EIO=4&transport=polling'))).text.slice(1)).sid);
     const ports = new Set();
     for (const sid of sids) ports.add((await ask(at(`EIO=4&transport=polling&sid=${sid}`), 'POST', `4to ${sid}`)).port);
-    for (const sid of sids) assert.match((await ask(at(`EIO=4&transport=polling&sid=${sid}`))).text, new RegExp(`4to ${sid}`));
+    for (const sid of sids) {
+      const poll = async () => (await ask(at(`EIO=4&transport=polling&sid=${sid}`))).text;
+      // On a busy machine, the session's first ping may answer a poll by itself.
+      const payload = await poll();
+      assert.match(payload === '2' ? await poll() : payload, new RegExp(`4to ${sid}`));
+    }
     assert.equal(ports.size, 1);
     agent.destroy();
   });
