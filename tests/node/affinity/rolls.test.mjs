@@ -283,7 +283,8 @@ describe('stops', () => {
       const worker = await launch(stage, settings);
       await worker.app.client({ ...websocket, query: { game: 'solo' }, reconnection: false });
       assert.deepEqual(await keysOf(worker), ['solo']);
-      await worker.run(({ io }) => void io.close(() => process.exit(3)));
+      // The worker must answer this command before it exits.
+      await worker.run(({ io }) => void setImmediate(() => io.close(() => process.exit(3))));
       assert.deepEqual([await new Arena(stage).exitOf(worker), worker.app.process.log], [3, '']);
     });
   }));

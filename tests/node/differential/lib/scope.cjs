@@ -3,6 +3,7 @@
 const { AsyncLocalStorage } = require('node:async_hooks');
 const { inspect } = require('node:util');
 const { gzipSync } = require('node:zlib');
+const { release } = require('../../variant.cjs');
 
 // An enabled storage is never freed, so all applications of a process share one.
 const storage = new AsyncLocalStorage();
@@ -56,8 +57,10 @@ class Scope {
       // A client's first argument repeats its further ones behind its name, so this adds what the adapter has dropped.
       askPeer(peer, event, ...values) {
         const droppedFrom = ([, first]) => (usesRedis && !peer.server && first ? first.slice(1) : []);
+        // socket.io 4.6 replaces the answer of every remote socket by null, so only the error is compared there.
+        const comparedCount = release === '4.6' && !peer.server ? 1 : Infinity;
         peer.timeout(never).emit(event, origin(), ...values,
-          (...answer) => seeAnswer(event, peer.id, [...answer, ...droppedFrom(answer)]));
+          (...answer) => seeAnswer(event, peer.id, [...answer, ...droppedFrom(answer)].slice(0, comparedCount)));
       },
     };
   }
