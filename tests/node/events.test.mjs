@@ -370,6 +370,14 @@ describe('backpressure', () => {
   });
 });
 
+/** Gives the client an offset by the event "before", and closes its connection. */
+async function goAway(io, receiver, ...args) {
+  io.emit('before', ...args);
+  await event(receiver, 'before');
+  receiver.io.engine.close();
+  await until(() => io.sockets.sockets.size === 0 && !receiver.connected, 'the disconnect');
+}
+
 describe('filters', () => {
   const bytes = Buffer.from([1, 2]);
   const everyKind = (word) => [['direct', word], ['all', word], ['room', word], ['binary', word, bytes], ['asked', word]];
@@ -505,10 +513,7 @@ describe('filters', () => {
     it(`${name} masks the events that a recovery replays`, async (t) => {
       const { io, connect } = await serve(t, { connectionStateRecovery: {} });
       const receiver = await connect(websocket);
-      io.emit('before', 'secret');
-      await event(receiver, 'before');
-      receiver.io.engine.close();
-      await until(() => io.sockets.sockets.size === 0 && !receiver.connected, 'the disconnect');
+      await goAway(io, receiver, 'secret');
       io.emit('missed', 'secret');
       io.engine.once('connection', (conn) => t.after(install({ conn })));
       await event(receiver.connect(), 'connect');
@@ -521,13 +526,6 @@ describe('filters', () => {
 });
 
 describe('a session recovers', () => {
-  async function goAway(io, receiver) {
-    io.emit('before');
-    await event(receiver, 'before');
-    receiver.io.engine.close();
-    await until(() => io.sockets.sockets.size === 0 && !receiver.connected, 'the disconnect');
-  }
-
   for (const [kind, changes] of [['generated', {}], ['custom', { id: 'user 1' }]]) {
     it(`without the events for the room of its ${kind} id, if it has left that room`, async (t) => {
       const { io, connect } = await serve(t, { connectionStateRecovery: {} });
