@@ -42,6 +42,12 @@ function relayResponse(answer, response) {
   if (response.req.httpVersionMajor === 1) response.statusMessage = String(answer.statusMessage);
   if (/\bclose\b/i.test(answer.headers.connection ?? '')) response.shouldKeepAlive = false;
   response.writeHead(Number(statusCode));
+  // These answers have no body, but the client of Node 18 waits for one if they have a Content-Length.
+  if (statusCode === 204 || statusCode === 304) {
+    answer.resume();
+    response.end();
+    return;
+  }
   // A head that has come with its body leaves in one write with it.
   setImmediate(() => answer.readableDidRead || answer.readableEnded || response.destroyed || response.flushHeaders());
   answer.on('end', () => response.addTrailers(/** @type {http.OutgoingHttpHeaders} */ (answer.trailers)));
