@@ -35,7 +35,7 @@ struct recovery_session {
   recovery_tail tail;  // The events that the client may still need.
   const session_id pid;
   const socket_id id;
-  /// If true, a selection by `id` does not find the session. A move does not carry this flag.
+  /// If true, a selection by `id` does not find the session.
   bool has_left_own_room = false;
   bool is_revoked = false;    // A command has ended the session, which will soon be discarded.
   time_point until{};         // The time at which the session expires, if it is away.

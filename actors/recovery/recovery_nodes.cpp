@@ -404,7 +404,8 @@ offered_session recovery::node_side::offer(recovery_session& session) {
       session.pid,
       session.id,
       {},
-      static_cast<std::uint32_t>(std::clamp<std::int64_t>(remaining_ms, 0, UINT32_MAX))};
+      static_cast<std::uint32_t>(std::clamp<std::int64_t>(remaining_ms, 0, UINT32_MAX)),
+      session.has_left_own_room};
   for (const auto& room : state.rooms) offered.rooms.emplace_back(room->name());
   return offered;
 }
@@ -560,6 +561,7 @@ fetch_result recovery::node_side::prepare(const session_batch& batch, bool) {
   if (nsp == nullptr) return fetch_result::absent;
   for (const auto& offered : batch.sessions) {
     auto session = std::make_unique<recovery_session>(part_.log(), offered.pid, offered.id);
+    session->has_left_own_room = offered.has_left_own_room;
     session->until = part_.now() + std::min<duration>(milliseconds(offered.left_ms),
                                                       owner_.options_.max_disconnection_duration);
     std::vector<rooms::room_ptr> rooms;

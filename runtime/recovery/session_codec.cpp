@@ -4,10 +4,12 @@
 
 #include "runtime/base/field_codec.hpp"
 
+#include <algorithm>
+
 namespace gossamer::session_recovery {
 namespace {
 
-/// Returns true if a message has the fields that release 0.3 lacks: if they are set when it is
+/// Returns true if a message has the fields that older releases lack: if they are set when it is
 /// written, and if bytes are left when it is read.
 bool has_later_fields(const wire::field_writer&, bool are_set) {
   return are_set;
@@ -99,6 +101,10 @@ void fields(Io& io, no_session& message) {
 template <class Io>
 void fields(Io& io, session_offer& message) {
   io(message.number, message.source_number, message.is_asked_for, message.batch);
+  auto& sessions = message.batch.sessions;
+  if (!has_later_fields(io, std::ranges::any_of(sessions, &offered_session::has_left_own_room)))
+    return;
+  for (auto& session : sessions) io(session.has_left_own_room);
 }
 
 template <class Io>

@@ -35,7 +35,8 @@ struct offered_session {
   session_id pid;
   socket_id id;
   std::vector<std::string> rooms;
-  std::uint32_t left_ms = 0;  // The time until the session expires.
+  std::uint32_t left_ms = 0;       // The time until the session expires.
+  bool has_left_own_room = false;  // Releases before 0.6 neither send nor read this.
   bool operator==(const offered_session&) const = default;
 };
 

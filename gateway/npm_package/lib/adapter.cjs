@@ -10,6 +10,7 @@ const { watchesOutgoing } = require('./outgoing.cjs');
 const { offsetMarker } = require('./recovery.cjs');
 const { watchRooms } = require('./rooms.cjs');
 const { clamp, keepsBroadcastsLocal } = require('./settings.cjs');
+const { isHandlingSignal } = require('./shutdown.cjs');
 const { namesOfRooms, pack, unpack, unpackArguments } = require('./values.cjs');
 const { askThroughPeers, messageOf, receiveBroadcast, viewOf, watchAdapterClass } = require('./wrapped_adapter.cjs');
 
@@ -198,7 +199,7 @@ function adapterClass(InMemoryAdapter, integration) {
       /** @type {(skipsOwnSockets: boolean) => void} */
       const writeBroadcast = (skipsOwnSockets) => {
         writeSelection(link.begin(toChild.broadcast), integration.nameOf(this.nsp), selection, isLocal).flag(skipsOwnSockets)
-          .flag(integration.isReportingGap).packet(frames, flags);
+          .flag(integration.isReportingGap || isHandlingSignal()).packet(frames, flags);
       };
       const tapped = this.selectTapped(selection);
       // A listener of `onAnyOutgoing` may emit an event. Later receivers must get that event before this broadcast.

@@ -1,7 +1,6 @@
 // Connection state recovery. The child (the gossamer process) stores the sessions and their events, and moves them between nodes.
 //
-// Limits: a session recovers only in this process if its data exceeds `dataBytesMax` or cannot be copied, or if it has left the
-// room of its id.
+// Limits: a session recovers only in this process if its data exceeds `dataBytesMax` or cannot be copied.
 'use strict';
 const { clearTimeout, setTimeout } = require('node:timers');
 const { asFrame, toChild } = require('./messages.cjs');
@@ -125,12 +124,7 @@ class Recovery {
       warnOnce(`socket.data ${cause}, so such sessions recover only in their own process`);
     }
     const saved = (packed ?? pack({ ...session, stays: true })).toString('base64');
-    // Another child would store the events for the room of the id.
-    const isInOwnRoom = socket.rooms.has(id);
-    if (!isInOwnRoom && socket.conn.child.hasCluster) {
-      warnOnce('a socket has left the room of its own id, so its session recovers only in its own process');
-    }
-    mirrorOf(socket)?.save(saved, packed !== undefined && isInOwnRoom);
+    mirrorOf(socket)?.save(saved, packed !== undefined);
     this.forget(pid);
     if (this.#localSessions.size === keptMax) this.forget(String(this.#localSessions.keys().next().value));
     this.#localSessions.set(pid,

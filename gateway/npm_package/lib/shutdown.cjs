@@ -5,6 +5,7 @@
 // are sessions or keys to hand over, and then lets the signal take its course. The data is saved only when the process really
 // ends, because the application could change it until then.
 'use strict';
+const { AsyncLocalStorage } = require('node:async_hooks');
 const { constants } = require('node:os');
 const { setImmediate, setTimeout } = require('node:timers');
 const { isMainThread } = require('node:worker_threads');
@@ -31,6 +32,8 @@ const primaryWaitMs = 1000;
 const repeatedSignalMs = 1000;
 /** Marks the listeners of all copies of this package, which are not those of the application. */
 const ownKey = Symbol.for('socket.io-gossamer');
+/** @type {AsyncLocalStorage<boolean>} */
+const signalContext = new AsyncLocalStorage();
 let isWatching = false;
 let hasFinished = false;
 let delaysStops = false;
@@ -96,11 +99,21 @@ function guard(signal, seconds) {
   if (isMainThread) findProgram().addon.guard(constants.signals[signal], seconds);
 }
 
+/**
+ * True in the application's listeners of a signal, and in the asynchronous work that they start. Their local broadcasts are no
+ * part of a feed, and so tie no session to this process.
+ * @type {() => boolean}
+ */
+const isHandlingSignal = () => signalContext.getStore() ?? false;
+
 /** @param {NodeJS.Signals} signal */
 function onSignal(signal) {
   guard(signal, 0);
   process.nextTick(updateListeners);
-  if (handledSignals.has(signal)) return finishIfRaisedAgain(signal);
+  if (handledSignals.has(signal)) {
+    signalContext.enterWith(true);
+    return finishIfRaisedAgain(signal);
+  }
   finish();
   const end = () => {
     process.kill(process.pid, signal);
@@ -202,4 +215,4 @@ function removeChild(child) {
   updateListeners();
 }
 
-module.exports = { addChild, closeWorker, delayStops, isEnding: () => hasFinished, removeChild, watchProcess };
+module.exports = { addChild, closeWorker, delayStops, isEnding: () => hasFinished, isHandlingSignal, removeChild, watchProcess };

@@ -162,7 +162,7 @@ void app_cluster::receive_broadcast(const args& message) {
 }
 
 void app_cluster::broadcast(from_app::broadcast& message, std::uint64_t key) {
-  if (message.selection.is_local && !message.packet.is_volatile && !message.reports_gap)
+  if (message.selection.is_local && !message.packet.is_volatile && !message.is_notice)
     sockets_.note_local_event(message.selection);
   detail::recipients receivers = recipients_of(message.selection);
   receivers.flags.is_volatile = message.packet.is_volatile;

@@ -243,12 +243,12 @@ struct declare {
 struct broadcast {
   socket_selection selection{};
   bool skips_own_sockets = false;  // True if the application serves this node's receivers itself.
-  /// True if the application is handling a `gap_found`. Unlike other local broadcasts, the event
-  /// then does not keep sessions from moving to another node.
-  bool reports_gap = false;
+  /// True if the application is handling a `gap_found`, or a signal to stop. Unlike other local
+  /// broadcasts, the event then does not keep sessions from moving to another node.
+  bool is_notice = false;
   encoded_packet packet{};
   friend void fields(auto& io, broadcast& self) {
-    io(self.selection, self.skips_own_sockets, self.reports_gap, self.packet);
+    io(self.selection, self.skips_own_sockets, self.is_notice, self.packet);
   }
 };
 

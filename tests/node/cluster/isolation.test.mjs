@@ -225,9 +225,9 @@ async function startWithAdmin(stage, description = sharedRecovery) {
   return { deployment, home, other, client };
 }
 
-async function kill({ pid }) {
+async function kill({ pid }, signal = 'SIGKILL') {
   const processes = [pid, ...childrenOf(pid)];
-  process.kill(pid, 'SIGKILL');
+  process.kill(pid, signal);
   await ended(processes);
 }
 
@@ -409,16 +409,6 @@ describe('the copy of socket.data', concurrently, () => {
     assert.deepEqual(await deployment.warnings(home), []);
   }));
 
-  itOnGossamer('outside the room of its id, a session recovers only in its own process', staged(async (stage) => {
-    const { deployment, home, other, client } = await startWithAdmin(stage, recovery);
-    for (const worker of [home, other]) {
-      await home.run(({ socketOf }, id) => socketOf(id).leave(id), client.id);
-      await goAway(client);
-      assert.equal(await comeBack(client, worker), worker === home);
-    }
-    assert.match((await deployment.warnings(home)).join(), /room of its own id/);
-  }));
-
   itOnGossamer('beyond the bound, sessions recover only in their own process, with one warning', staged(async (stage) => {
     const deployment = await Deployment.withWorkers(stage, 2, recovery);
     const [home, other] = deployment.workers;
@@ -489,6 +479,48 @@ describe('a recovered client has exactly its events', concurrently, () => {
     await relay(other, 1);
     await comeBack(client, other);
     await assertExactOrNew(client, [other], [0, 1]);
+  }));
+
+  it('a feed through io.local, if it begins after a signal', staged(async (stage) => {
+    const { home, other, client } = await startWithAdmin(stage, recovery);
+    await home.run(({ notes }) => void process.on('SIGTERM', () => notes.push('signal')));
+    process.kill(home.pid, 'SIGTERM');
+    await home.takeNotes(1);
+    await relay(home, 0);
+    await client.gets('feed', [0]);
+    await goAway(client);
+    await comeBack(client, other);
+    await relay(other, 0);
+    await assertExactOrNew(client, [other], [0]);
+  }));
+
+  itOnGossamer('local broadcasts of a signal\'s listener do not end the session', staged(async (stage) => {
+    const { deployment, home, other, client } = await startWithAdmin(stage, recovery);
+    await home.run(({ io }) => void process.on('SIGTERM', async () => {
+      io.local.emit('feed', 'at once');
+      await new Promise((resolve) => setTimeout(resolve));
+      io.local.emit('feed', 'later');
+      io.close(() => process.exit());
+    }));
+    process.kill(home.pid, 'SIGTERM');
+    await deployment.exitOf(home);
+    assert.ok(await comeBack(client, other));
+    await assertExactOrNew(client, [other], ['at once', 'later']);
+  }));
+
+  it('outside the room of its id, if the old worker ends', staged(async (stage) => {
+    const { home, other, client } = await startWithAdmin(stage);
+    const { id } = client;
+    await home.run(({ socketOf }, id) => socketOf(id).leave(id), id);
+    await goAway(client);
+    await kill(home, 'SIGTERM');
+    await other.run(({ io }, id) => {
+      io.to(id).emit('feed', 'by id');
+      io.except(id).emit('feed', 'except the id');
+      io.to('admins').emit('feed', 'by room');
+    }, id);
+    assert.ok(await comeBack(client, other));
+    await assertExactOrNew(client, [other], ['except the id', 'by room']);
   }));
 
   itOnGossamer('a feed with GOSSAMER_BROADCASTS=local', staged(async (stage) => {

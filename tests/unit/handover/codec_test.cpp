@@ -28,8 +28,9 @@ golden<session_message> golden_session_messages() {
       {find_session{300, {"/", pid, 7, time_point(milliseconds(1))}, time_point(milliseconds(2))},
        "\000\254\002\001/pppppppppppppppppppp\007\350\007\320\017"s},
       {no_session{5, true}, "\001\005\001"s},
-      {session_offer{5, 6, true, {"/", {{pid, id, {"a", "bc"}, 300}}}},
-       "\002\005\006\001\001/\001ppppppppppppppppppppssssssssssssssssssss\002\001a\002bc\254\002"s},
+      {session_offer{5, 6, true, {"/", {{pid, id, {"a", "bc"}, 300, true}}}},
+       "\002\005\006\001\001/\001ppppppppppppppppppppssssssssssssssssssss\002\001a\002bc\254\002"
+       "\001"s},
       {offer_accepted{5, 6, {{1, 2}, {3, 4}}, true}, "\003\005\006\002\001\002\003\004\001"s},
       {transfer_cancelled{5, false}, "\004\005\000"s},
       {transfer_committed{5, states, std::vector<origin_cut>{{{1, 2}, 7, true}}},
@@ -77,6 +78,7 @@ void expect_golden(const golden<Message>& all, Decode decode,
 TEST(SessionCodec, WritesAndReadsTheGoldenBytesOfEachMessage) {
   const std::set of_release_0_3{
       "\000\254\002\001/pppppppppppppppppppp\007"s, "\003\005\006\002\001\002\003\004"s,
+      "\002\005\006\001\001/\001ppppppppppppppppppppssssssssssssssssssss\002\001a\002bc\254\002"s,
       "\005\005\001\011\001\001\000\00242\001\001\001\010\001\000\001\001\001t\002{}\001\001b"s};
   expect_golden(golden_session_messages(), decode_session_message, of_release_0_3);
   for (const auto& one : of_release_0_3)
