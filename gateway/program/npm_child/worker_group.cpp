@@ -177,7 +177,10 @@ void worker_group::configure(cluster_options& options, bool only_emits) {
   // A worker with a higher port also listens on the configured port once that is free, so the seeds
   // of other hosts stay valid while workers come and go.
   const std::uint16_t shared_port = own_address.port;
-  own_address.port = first_free_port(net::parse_host_and_port(options.listen)->host, shared_port);
+  // Such a worker could take that port between this worker's probe and its bind.
+  std::uint16_t lowest_port = shared_port;
+  if (!seeds_.empty() && lowest_port < UINT16_MAX) ++lowest_port;
+  own_address.port = first_free_port(net::parse_host_and_port(options.listen)->host, lowest_port);
   if (own_address.port != shared_port) options.spare_listen = own_address.text();
   options.name = with_suffix(options.name, mark, own_address.port);
   if (!options.state_dir.empty()) options.state_dir += fmt::format("/{}", own_address.port);

@@ -76,3 +76,21 @@ itOnGossamer('two hosts need only GOSSAMER_CLUSTER_*, also after all workers of 
   await second.process.end();
   await assertOneServer([seed, await startHost(3)]);
 }));
+
+itOnGossamer('a new worker does not need the configured port, for which an older worker waits', staged(async (stage) => {
+  const port = await freePorts(3);
+  const app = await stage.launchApp({ workers: 2 }, { ...secret, GOSSAMER_CLUSTER_LISTEN: `127.0.0.1:${port}` });
+  await app.listening();
+  await linked(app.workers);
+  const portOf = async (worker) => Number((await worker.members())[0].address.split(':')[1]);
+  const [holder, waiter] = await portOf(app.workers[0]) === port ? app.workers : [...app.workers].reverse();
+  // The pause keeps the port free while the new worker chooses. The waiter could take it right after that choice.
+  const pausedPid = waiter.child();
+  process.kill(pausedPid, 'SIGSTOP');
+  try {
+    await app.replace(holder, 'SIGKILL');
+    assert.equal(await portOf(app.workers.find((worker) => worker !== waiter)), port + 2);
+  } finally {
+    process.kill(pausedPid, 'SIGCONT');
+  }
+}));
