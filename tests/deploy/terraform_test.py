@@ -618,7 +618,7 @@ class Express(unittest.TestCase):
         self.assertEqual(self.open_ports, {
             ("balancer", "tcp", 443, 443, "203.0.113.7/32"),
             ("tasks", "tcp", 3000, 3000, "balancer"), ("tasks", "tcp", 9400, 9400, "balancer"),
-            ("tasks", "tcp", 7946, 7949, "tasks"), ("tasks", "udp", 7946, 7949, "tasks")})
+            ("tasks", "tcp", 7946, 7950, "tasks"), ("tasks", "udp", 7946, 7950, "tasks")})
 
     def test_the_secrets_are_only_in_ssm(self):
         arns = [secret["ARN"] for secret in self.secrets]
