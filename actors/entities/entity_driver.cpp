@@ -11,6 +11,7 @@
 #include "actors/table/callback_scope.hpp"
 #include "runtime/base/field_codec.hpp"
 
+#include <fmt/format.h>
 #include <future>
 #include <mutex>
 #include <stdexcept>

@@ -6,6 +6,7 @@
 
 #include "runtime/history/memory/reader_table.hpp"
 
+#include <fmt/format.h>
 #include <utility>
 
 namespace gossamer::detail {

@@ -8,6 +8,8 @@
 #include "actors/socketio/read_back.hpp"
 #include "runtime/base/accounts.hpp"
 
+#include <fmt/format.h>
+
 namespace gossamer::tracing {
 namespace {
 

@@ -5,6 +5,8 @@
 // queue. A *paused* lane does not read from its clients, because it has filled a queue.
 #include "runtime/lanes/lane_core.hpp"
 
+#include <fmt/format.h>
+
 namespace gossamer {
 
 namespace {

@@ -13,6 +13,7 @@
 
 #include <algorithm>
 #include <condition_variable>
+#include <fmt/format.h>
 #include <mutex>
 #include <pthread.h>
 #include <sched.h>

@@ -11,6 +11,7 @@
 #include <climits>
 #include <csignal>
 #include <fcntl.h>
+#include <fmt/format.h>
 #include <poll.h>
 #include <thread>
 #include <unistd.h>

@@ -16,6 +16,7 @@
 #include <chrono>
 #include <cstdio>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <mutex>
 #include <stdexcept>
 #include <string>

@@ -30,6 +30,7 @@
 #error "gossamer: C++20 is needed: -std=c++20, or in CMake a link to gossamer::gossamer"
 #endif
 
+#include "gossamer/detail/format.hpp"
 #include "gossamer/log.hpp"
 #include "gossamer/nsp.hpp"
 
@@ -44,7 +45,6 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <fmt/format.h>
 #include <functional>
 #include <string>
 #include <string_view>

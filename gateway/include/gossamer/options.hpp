@@ -8,6 +8,7 @@
 #pragma once
 
 #include "gossamer/deflate_options.hpp"
+#include "gossamer/detail/format.hpp"
 #include "gossamer/engine_session.hpp"
 #include "gossamer/http.hpp"
 #include "gossamer/http_options.hpp"
@@ -19,7 +20,6 @@
 #include <chrono>
 #include <cstddef>
 #include <cstdint>
-#include <fmt/format.h>
 #include <functional>
 #include <memory>
 #include <mutex>

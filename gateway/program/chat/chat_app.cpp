@@ -5,6 +5,7 @@
 #include <chrono>
 #include <deque>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <gossamer/cluster.hpp>
 #include <map>
 #include <openssl/sha.h>
