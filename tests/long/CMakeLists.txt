@@ -16,6 +16,7 @@ gossamer_long(simulation_history PART simulation LABEL slow COMMAND $<TARGET_FIL
 gossamer_long(simulation_copies PART simulation LABEL slow COMMAND $<TARGET_FILE:simulation> --of copies --minutes 1 ${seeds})
 gossamer_long(debian_13 PART debian_13 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/debian.sh trixie tests/run.sh)
 gossamer_long(debian_13_chat PART debian_13 COMMAND ./debian.sh trixie --chat)
+gossamer_long(debian_sid PART debian_sid COMMAND ./current-libraries.sh)
 gossamer_long(packages PART packaging COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/packages.sh)
 gossamer_long(systemd PART packaging COMMAND ${python} units.py)
 gossamer_long(optimized PART optimized COMMAND ./optimized.sh)

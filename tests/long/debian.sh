@@ -31,11 +31,12 @@ home=/srv/builder
 
 # Prints "URI suite components" for every package source of the host that belongs to its release.
 host_sources() {
-  local host
+  local host updates='(-updates|-security)?'
+  [[ $release != sid ]] || updates=  # Debian sid has no separate updates.
   # shellcheck source=/dev/null
   host=$(. /etc/os-release && echo "$VERSION_CODENAME")
   apt-get indextargets --format "\$(REPO_URI) \$(CODENAME) \$(COMPONENT)" 'Created-By: Packages' |
-    awk -v host="$host" -v release="$release" '$2 ~ "^" host "(-updates|-security)?$" { sub(host, release, $2); print }' | sort -u
+    awk -v host="$host" -v release="$release" -v updates="$updates" '$2 ~ "^" host updates "$" { sub(host, release, $2); print }' | sort -u
 }
 
 make_system() {
