@@ -1,5 +1,5 @@
 cmake_minimum_required(VERSION 3.25)
-project(gossamer VERSION 0.6.0 LANGUAGES CXX DESCRIPTION "A Socket.IO server and cluster on actors")
+project(gossamer VERSION 0.7.0 LANGUAGES CXX DESCRIPTION "A Socket.IO server and cluster on actors")
 
 set(CMAKE_CXX_STANDARD 20)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
@@ -13,6 +13,7 @@ option(GOSSAMER_BENCH "Build the benchmarks" OFF)
 option(GOSSAMER_FUZZ "Build the libFuzzer targets (needs clang)" OFF)
 option(GOSSAMER_INSTALL "Make `cmake --install` install the library" ${PROJECT_IS_TOP_LEVEL})
 set(GOSSAMER_SANITIZE "" CACHE STRING "Sanitizers to build with, e.g. address,undefined or thread")
+set(GOSSAMER_TEST_FLAGS "" CACHE STRING "Further compiler flags for the tests and the examples alone, e.g. -Og")
 
 find_program(GOSSAMER_CCACHE ccache)
 if(GOSSAMER_CCACHE AND PROJECT_IS_TOP_LEVEL)
@@ -87,6 +88,10 @@ add_library(gossamer::tracking ALIAS gossamer_presence)
 include(cmake/gossamer_units.cmake)
 include(cmake/gossamer_install.cmake)
 
+# The product's commands stay those of a build without tests, so ccache gives the tests the objects of the quickstart.
+if(GOSSAMER_TEST_FLAGS)
+  add_compile_options("SHELL:${GOSSAMER_TEST_FLAGS}")
+endif()
 if(GOSSAMER_EXAMPLES AND EXISTS ${CMAKE_CURRENT_SOURCE_DIR}/examples/CMakeLists.txt)
   add_subdirectory(examples)
 endif()
