@@ -13,7 +13,6 @@ cd "$(dirname "${BASH_SOURCE[0]}")/.."
 build=$PWD/build/optimized
 program=$build/gateway/gossamer
 log=$build/log.txt
-job_count=$(deploy/build-jobs.sh)
 
 say() { echo "optimize.sh: $*" >&2; }
 # shellcheck source=deploy/build-log.sh
@@ -23,7 +22,7 @@ source deploy/build-log.sh
 build_for() {
   cmake --preset package -B "$build" -DGOSSAMER_INSTALL=OFF -DGOSSAMER_PROFILE="$1" -DGOSSAMER_CAF_SOURCE="$caf_source" \
     >> "$log" 2>&1 || failed cmake
-  CCACHE_DISABLE=1 deploy/watch-build.sh "$log" cmake --build "$build" --target gossamer -j "$job_count" >&2 ||
+  CCACHE_DISABLE=1 deploy/watch-build.sh "$log" "$build" gossamer >&2 ||
     failed "the build"
 }
 

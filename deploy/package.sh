@@ -31,10 +31,9 @@ if ! command -v dpkg-deb > /dev/null; then
   echo "package.sh: needs Debian or Ubuntu; docs/building.md shows how to run it in a container" >&2
   exit 1
 fi
-job_count=$(deploy/build-jobs.sh)
 mkdir -p "$build"
 cmake --preset package -DGOSSAMER_OPTIMIZED_PROGRAM= > "$log" 2>&1 || failed cmake
-deploy/watch-build.sh "$log" cmake --build --preset package -j "$job_count" >&2 || failed "the build"
+deploy/watch-build.sh "$log" "$build" all >&2 || failed "the build"
 if [[ $is_optimized == yes ]]; then
   program=$(deploy/optimize.sh "$build/gateway/gossamer")
   strip -o "$build/optimized-gossamer" "$program"

@@ -59,7 +59,6 @@ log=$build/log.txt
 
 deploy/install-deps.sh
 command -v cmake > /dev/null || die "needs CMake 3.25 or later"
-job_count=$(deploy/build-jobs.sh)
 pages=(--client-dir "$client" --web-dir "$web")
 if ! deploy/client/fetch.sh "$client"; then
   say "going on without the chat page and the Admin UI; run this again when npm works"
@@ -78,7 +77,7 @@ mkdir -p "$build"
 cmake --preset release -B "$build" -G "${generator:-Ninja}" -DGOSSAMER_BENCH=OFF -DGOSSAMER_EXAMPLES=OFF > "$log" 2>&1 ||
   { grep -A 20 -m 1 'CMake Error' "$log" >&2 || tail -20 "$log" >&2; die "cmake failed; docs/building.md lists what it needs"; }
 sed -n 's/^-- \(jemalloc is missing\)/quickstart: \1/p' "$log"
-deploy/watch-build.sh "$log" cmake --build "$build" -j "$job_count" --target gossamer ||
+deploy/watch-build.sh "$log" "$build" gossamer ||
   { grep -A 5 -m 5 'error' "$log" >&2 || tail -20 "$log" >&2; die "the build failed"; }
 
 program=$(find "$build" -type f -name gossamer -perm -u+x -print -quit)

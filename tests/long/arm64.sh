@@ -60,8 +60,7 @@ END
 step_build() {
   local targets
   mapfile -t targets < <(ctest --test-dir "$build" -N -L '^unit$' | sed -n 's/^ *Test *#[0-9]*: /suite_/p')
-  deploy/watch-build.sh "$log" cmake --build "$build" -j "$(deploy/build-jobs.sh)" --target gossamer "${targets[@]}" ||
-    failed "the build"
+  deploy/watch-build.sh "$log" "$build" gossamer "${targets[@]}" || failed "the build"
 }
 
 chat() {
