@@ -5,8 +5,10 @@
 #   tests/run.sh NAME [FILTER]    one suite, or its cases with FILTER in their names
 #   tests/run.sh --list           the names of the suites
 #   tests/run.sh --quick          only the unit tests of pure code
-#   tests/run.sh --full           as CI: with ASan and UBSan, plus the slow cases, linters, simulations, consumer and
+#   tests/run.sh --full           with ASan and UBSan, plus the slow cases, linters, simulations, consumer and
 #                                 compatibility builds, and the corpora of the fuzz targets; tests/node runs on Node 24
+#   tests/run.sh --ci [MINUTES]   the linters and the default tier of --full, and then the suites that the changes select,
+#                                 as far as the whole run stays within MINUTES (default: 45). It names the others
 #   tests/run.sh --fuzz SECONDS   only the fuzz targets, each for that long
 #   tests/run.sh --tsan [NAME [FILTER]]
 #                                 only ThreadSanitizer, against a CAF built with it (once, by tests/tsan/build-caf.sh)
@@ -17,7 +19,7 @@
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."
 
-usage() { sed -n '2,16s/^# \{0,1\}//p' tests/run.sh; }
+usage() { sed -n '2,18s/^# \{0,1\}//p' tests/run.sh; }
 say() { printf 'run.sh [%4ds] %s\n' "$SECONDS" "$*" >&2; }
 refuse() {
   echo "run.sh: $*" >&2
@@ -35,6 +37,11 @@ case $mode in
   --default | --list | --quick | --full | --deploy) ;;
   --long) arguments_max=2 ;;
   --tsan) arguments_max=3 ;;
+  --ci)
+    ci_minutes=${2-45}
+    [[ $ci_minutes =~ ^(0|[1-9][0-9]{0,3})$ ]] || refuse "--ci takes a number of minutes, got '$ci_minutes'"
+    arguments_max=2
+    ;;
   --fuzz)
     [[ ${2:-} =~ ^[1-9][0-9]*$ ]] || refuse "--fuzz needs a number of seconds, got '${2:-}'"
     export GOSSAMER_FUZZ_SECONDS=$2
@@ -71,6 +78,8 @@ phase() {
 }
 
 summary() { python3 -B tests/runner/summary.py "$@"; }
+plan() { python3 -B tests/runner/plan.py "$1" "build/$preset" "${@:2}" "${reports[@]}"; }
+pattern_of() { (IFS='|' && echo "^($*)\$"); }
 
 # Installs the Node and Python packages of each folder, again only if their list has changed.
 install_packages() {
@@ -107,7 +116,7 @@ configure() {
 
 # build TARGET...: prints progress and errors only.
 build() {
-  deploy/watch-build.sh "build/$preset/log.txt" cmake --build "build/$preset" -j "$jobs" --target "$@" || build_failed
+  deploy/watch-build.sh "build/$preset/log.txt" "build/$preset" "$@" || build_failed
 }
 
 # suites [ctest options]: their names.
@@ -132,7 +141,46 @@ repeat_failed() {
   mapfile -t names < <(summary --repeatable "${reports[@]}" | grep -xFf <(suites -LE '^(unit|actor|slow|tidy|corpus)$'))
   # Many failures have a common cause.
   ((${#names[@]} >= 1 && ${#names[@]} <= 5)) || return 0
-  run "failed suites alone" -R "^($(IFS='|' && echo "${names[*]}"))\$" -j 1
+  run "failed suites alone" -R "$(pattern_of "${names[@]}")" -j 1
+}
+
+configure_sanitized() {
+  configure asan -DGOSSAMER_BENCH=ON  # only to check that the benchmarks compile
+  rm -f build/asan/report-*.xml
+  # Without Node 24, the suites of tests/node run on the machine's Node, and the suite node_24 names the remedy.
+  if tests/node/find-node.sh 24 > /dev/null; then export TEST_NODE=${TEST_NODE:-24}; fi
+}
+
+# run_batch WHAT NAME...: the tier full runs after the others, so that no compiler takes the CPU from a server under test.
+run_batch() {
+  local names=("${@:2}") tiers selection
+  phase "building $1"
+  build "${names[@]/#/suite_}"
+  for tiers in 'default|extended' full; do
+    selection=(-R "$(pattern_of "${names[@]}")" -L "^($tiers)\$")
+    [[ -z $(suites "${selection[@]}") ]] || run "$1" "${selection[@]}" -j "$slots"
+  done
+}
+
+ci() {
+  local names batch
+  configure_sanitized
+  run "the linters" -L '^tidy$' -E selftest -j "$slots"
+  if ! summary "${reports[@]}" > /dev/null; then
+    say "a linter has failed, so nothing else is built or tested"
+    return
+  fi
+  mapfile -t names < <(suites -L '^default$' -LE '^tidy$' && suites -R '^node_24$')
+  run_batch "the default tier" "${names[@]}"
+  # Each batch ends up in a report, and the time runs out even if one does not.
+  while true; do
+    batch=$(plan next --seconds $((60 * ci_minutes - SECONDS)) --jobs "$jobs") || fail "cannot select the suites"
+    [[ -n $batch ]] || break
+    read -ra names <<< "$batch"
+    run_batch "${#names[@]} selected suites" "${names[@]}"
+  done
+  repeat_failed
+  plan left
 }
 
 # long_part NAME: in a clean work tree, a suite that has passed for this commit and first seed does not run again.
@@ -218,11 +266,10 @@ case $mode in
     build "${names[@]/#/suite_}"
     run "pure code" -L unit -j "$slots"
     ;;
+  --ci) ci ;;
   --full)
-    configure asan -DGOSSAMER_BENCH=ON  # only to check that the benchmarks compile
+    configure_sanitized
     build all
-    # Without Node 24, the suites of tests/node run on the machine's Node, and the suite node_24 names the remedy.
-    if tests/node/find-node.sh 24 > /dev/null; then export TEST_NODE=${TEST_NODE:-24}; fi
     # One after the other, so that no compiler takes the CPU from a server under test.
     run "the default and extended tiers" -L 'default|extended' -j "$slots"
     run "the full tier" -L full -j "$slots"
@@ -251,3 +298,4 @@ printf '%6d s  %s\n' "${phases[@]}"
 echo "slowest suites:"
 summary --slowest "${reports[@]}"
 summary "${reports[@]}"
+[[ $mode != --ci && $mode != --full ]] || plan passed

@@ -22,7 +22,7 @@ std::size_t size_of(const emit_event& event) {
 
 std::size_t size_of(const std::vector<std::string>& names) {
   std::size_t sum = 0;
-  for (const auto& name : names) sum += sizeof(name) + name.size();
+  for (const auto& name : names) sum += sizeof(std::string) + name.size();
   return sum;
 }
 

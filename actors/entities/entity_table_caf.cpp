@@ -45,7 +45,8 @@ class lane_table final : public entity_table, public entity_home {
       return type->on_executed(ticket, is_full ? call_status::overloaded : call_status::unavailable,
                                {});
     }
-    entity_of(shard, call.key).call(ticket, std::move(call));
+    entity_actor& actor = entity_of(shard, call.key);
+    actor.call(ticket, std::move(call));
   }
 
   void on_served(shard_index shard, std::uint64_t term) override {

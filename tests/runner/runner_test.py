@@ -94,6 +94,7 @@ class Script(unittest.TestCase):
     def project(self, suites):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         shutil.copytree(HERE, self.root / "tests/runner")
+        shutil.copytree(HERE.parent / "tidy/checks", self.root / "tests/tidy/checks")
         packages = ("deploy/client", "tests/clients", "tests/node", "tests/redis", "tests/browser", "tests/tidy")
         copied = ("tests/run.sh", "CMakePresets.json", "deploy/watch-build.sh", "deploy/build-jobs.sh")
         files = {
@@ -113,13 +114,48 @@ class Script(unittest.TestCase):
             (self.root / name).chmod(0o755)
 
     def run_script(self, *arguments, status):
-        env = os.environ | {"TEST_NODE": ""}
+        env = os.environ | {"TEST_NODE": "", "GOSSAMER_TIDY_BASE": "", "XDG_CACHE_HOME": str(self.root / "build/cache")}
         done = subprocess.run([self.root / "tests/run.sh", *arguments], env=env, capture_output=True, text=True)
         self.assertEqual(done.returncode, status, done.stdout + done.stderr)
         return done.stdout + done.stderr
 
     def runs_of(self, name):
         return len((self.root / "build" / name).read_text())
+
+    def commit(self, *names):
+        for name in names:
+            (self.root / name).touch()
+        for command in ("init", "add .", "-c user.name=test -c user.email=test@example.com commit -m test"):
+            subprocess.run(["git", *command.split()], cwd=self.root, capture_output=True, check=True)
+
+    def project_for_ci(self, linter="true"):
+        self.project(f"gossamer_suite(lint COMMAND {linter} LABEL tidy TIER full)\ngossamer_suite(usual COMMAND touch build/usual)\n"
+                     "gossamer_suite(quick COMMAND test ! -e source.bad TIER extended)\ngossamer_suite(slow COMMAND false TIER full)")
+        (self.root / "tests/runner/selection.toml").write_text('[[rule]]\npaths = ["source*"]\nsuites = ["quick", "slow"]\n')
+        (self.root / "tests/runner/costs.toml").write_text("[suites]\nquick = 1\nslow = 3000\n[targets]\n")
+        self.commit("source")
+
+    def test_ci_runs_the_selected_suites_that_fit_and_names_the_others(self):
+        self.project_for_ci()
+        self.assertRegex(self.run_script("--ci", status=0), r"(?s)not selected .*\(1\): z\n.*deferred .*\(1\): slow\n.*3 passed")
+
+    def test_ci_selects_by_the_changes_since_the_last_commit_that_passed(self):
+        self.project_for_ci()
+        self.run_script("--ci", status=0)
+        self.commit("unrelated")
+        self.assertIn("not selected by the changes (3): quick slow z", self.run_script("--ci", status=0))
+        for name in ("source.bad", "also unrelated"):
+            self.commit(name)
+            self.assertIn("failed: quick", self.run_script("--ci", status=1))
+
+    def test_ci_never_defers_the_linters_or_the_default_tier(self):
+        self.project_for_ci()
+        self.assertRegex(self.run_script("--ci", "0", status=0), r"(?s)deferred .*: quick slow\n.*2 passed")
+
+    def test_ci_stops_at_a_failed_linter(self):
+        self.project_for_ci(linter="false")
+        self.assertIn("0 passed, 1 failed", self.run_script("--ci", status=1))
+        self.assertFalse((self.root / "build/usual").exists())
 
     def test_full_names_a_flaky_suite_and_keeps_its_output(self):
         self.project("gossamer_suite(a COMMAND ./once a echo by chance)")
@@ -156,8 +192,7 @@ class Script(unittest.TestCase):
 
     def test_a_long_part_resumes_while_the_tree_is_unchanged(self):
         self.project("gossamer_long(a PART one COMMAND ./once a true)\ngossamer_long(b PART two COMMAND false)")
-        for command in ("init", "add .", "-c user.name=test -c user.email=test@example.com commit -m test"):
-            subprocess.run(["git", *command.split()], cwd=self.root, capture_output=True, check=True)
+        self.commit()
         self.assertIn("the parts are: one two fuzz threads", self.run_script("--long", "typo", status=2))
         for status in (1, 0, 0):
             self.run_script("--long", "one", status=status)

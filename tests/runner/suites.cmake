@@ -71,6 +71,11 @@ function(gossamer_skipped name reason)
   gossamer_suite(${name} ${ARGN} COMMAND sh -c [[echo "$0" && exit 77]] "${reason}")
 endfunction()
 
+# gossamer_builds(NAME TARGET): a suite for a program that no test runs. It lets CI check that the program still compiles and links.
+function(gossamer_builds name target)
+  gossamer_suite(${name} COMMAND test -x $<TARGET_FILE:${target}> TIER full)
+endfunction()
+
 # gossamer_long(NAME PART part [options of gossamer_suite]): the suite long_NAME of `tests/run.sh --long part`.
 function(gossamer_long name)
   cmake_parse_arguments(arg "" PART "" ${ARGN})

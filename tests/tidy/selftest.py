@@ -77,6 +77,10 @@ class tidy(unittest.TestCase):
         self.assertEqual(self.problems(clang_tidy.check, {"actors/a.cpp": private, "actors/b.cpp": private}), [])
         self.expect(clang_tidy.check, "identifier-naming", {"actors/a.cpp": "int Word();\n", "actors/b.cpp": private})
 
+    def test_clang_tidy_checks_sources_that_include_caf_or_beast(self):
+        for header in ("caf/config.hpp", "boost/beast/version.hpp"):
+            self.expect(clang_tidy.check, "identifier-naming", {"actors/a.cpp": f"#include <{header}>\nint Word();\n"})
+
     def test_clang_tidy_checks_again_when_a_header_changes(self):
         self.expect(clang_tidy.check, "readability-identifier-naming",
                     {"runtime/base/word.hpp": HEADER.replace("word()", "Word()"),
@@ -94,7 +98,7 @@ class tidy(unittest.TestCase):
 
     def test_clang_tidy_in_tests_and_examples(self):
         self.expect_only_in_new_files(
-            clang_tidy.check, "identifier-naming", ["tests/actors/a.hpp", "tests/b.cpp", "examples/c.cpp"], "int Word();\n",
+            clang_tidy.check, "identifier-naming", ["tests/actors/a.hpp", "tests/b.cpp", "examples/c.cpp", "docs/d.cpp"], "int Word();\n",
             {"tests/good.cpp": '#include "tests/actors/exempted.hpp"\nconst char* folder = FOLDER;\n',
              "tests/CMakeLists.txt": 'target_compile_definitions(good PRIVATE FOLDER="${PROJECT_SOURCE_DIR}")\n'})
 
@@ -306,6 +310,18 @@ class changed_files(unittest.TestCase):
             self.assertEqual(self.changed(), [2])
             self.assertEqual(self.changed(GOSSAMER_TIDY_BASE="HEAD~2"), [2])
             self.assertEqual(self.changed(GOSSAMER_TIDY="all"), [0, 1, 2])
+
+    def test_changes_count_from_the_last_commit_that_passed_as_it_is(self):
+        self.enterContext(mock.patch.object(changes, "PASSED", self.root / ".git/passed"))
+        self.commit_at([0, 0, 0])
+        changes.note_pass(tree(self.root))
+        self.edit(1)
+        self.commit("edit")
+        with mock.patch.dict(os.environ, GOSSAMER_TIDY_BASE="HEAD"):
+            changes.note_pass(tree(self.root))
+        self.edit(2)
+        changes.note_pass(tree(self.root))
+        self.assertEqual(self.changed(), [1, 2])
 
     def test_uncommitted_work(self):
         self.commit_at([0, 0])

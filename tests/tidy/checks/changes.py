@@ -1,13 +1,16 @@
 """Which files count as changed.
 
-A fresh clone does not know where the last push began. So the base comes from the history alone, and a commit selects
-the same files whenever it is checked. Commits that only move, rename or change comments do not count, because they touch most
-files.
+The base is the last commit that has passed CI, which the user's cache folder records. Without such a record, a fresh clone does not
+know where the last push began, so the base lies before the recent commits. For the linters, commits that only move, rename or change
+comments do not count, because they touch most files.
 """
 
 import os
 import subprocess
 
+from .tools import STORE
+
+PASSED = STORE / "commits"
 EARLIEST = "994e7de22140f539825bfc13539ac8b02d5d83cc"
 # A commit is recent if it is one of the last COMMITS, or at most SECONDS older than HEAD.
 COMMITS = 20
@@ -39,15 +42,30 @@ def before_recent_commits(tree):
     return None
 
 
+def note_pass(tree):
+    """Records HEAD as passed, unless the run has tested other files, or fewer changes than it would by itself."""
+    commit = git(tree, "rev-parse", "HEAD")
+    if commit and git(tree, "status", "--porcelain") == "" and not os.environ.get("GOSSAMER_TIDY_BASE"):
+        PASSED.mkdir(parents=True, exist_ok=True)
+        (PASSED / commit).touch()
+
+
+def last_passed(tree):
+    history = (git(tree, "rev-list", "--first-parent", "HEAD") or "").split()
+    return next((commit for commit in history if (PASSED / commit).exists()), None)
+
+
 def base(tree):
     """The commit to compare with, or None if the history does not reach it."""
+    if not (tree.root / ".git").exists():
+        return None
     wanted = os.environ.get("GOSSAMER_TIDY_BASE")
     if wanted:
         commit = git(tree, "rev-parse", "--verify", "--end-of-options", f"{wanted}^{{commit}}")
         if not commit:
             raise SystemExit(f"tidy: GOSSAMER_TIDY_BASE={wanted} is not a commit")
     else:
-        commit = before_recent_commits(tree)
+        commit = last_passed(tree) or before_recent_commits(tree)
     return EARLIEST if commit and git(tree, "merge-base", "--is-ancestor", commit, EARLIEST) is not None else commit
 
 
@@ -69,6 +87,16 @@ def edited_since(tree, start):
     return edited
 
 
+def untracked(tree):
+    return fields(tree, "ls-files", "--others", "--exclude-standard")
+
+
+def different(tree):
+    """The files that differ from the base in any way, also moved, deleted and frozen ones. Without a base, all files."""
+    commit = base(tree)
+    return {*fields(tree, "diff", "--name-only", "--no-renames", commit, "--"), *untracked(tree)} if commit else set(tree.files)
+
+
 def changed(tree):
     """The files that differ from the base through an edit, committed or not. Without a base, all files."""
     mode = os.environ.get("GOSSAMER_TIDY")
@@ -76,12 +104,10 @@ def changed(tree):
         return set(tree.files)
     if mode:
         raise SystemExit(f"tidy: GOSSAMER_TIDY={mode} is unknown; its only value is 'all'")
-    commit = base(tree) if (tree.root / ".git").exists() else None
+    commit = base(tree)
     if not commit:
         print("no base commit in the history, so every file counts as changed")
         return set(tree.files)
     print(f"changes since {commit[:7]}")
-    different = set(fields(tree, "diff", "--name-only", commit, "--"))
-    edited = edited_since(tree, commit).union(fields(tree, "diff", "--name-only", "HEAD", "--"))
-    untracked = fields(tree, "ls-files", "--others", "--exclude-standard")
-    return (different & edited).union(untracked) & set(tree.files)
+    edited = edited_since(tree, commit).union(fields(tree, "diff", "--name-only", "HEAD", "--"), untracked(tree))
+    return different(tree) & edited & set(tree.files)

@@ -1,9 +1,6 @@
-"""clang-tidy with the checks of .clang-tidy on the changed files of runtime, actors, gateway, tests and examples.
+"""clang-tidy with the checks of .clang-tidy on the changed files of runtime, actors, gateway, tests, examples and docs.
 
-Sources that see CAF or Beast are left out: each costs clang-tidy 14 up to a minute, together they would
-cost more than the rest of the run. Their drivers hold few decisions; what they call is checked.
-
-changes.py says which files count as changed. GOSSAMER_TIDY=all checks the whole tree, in a quarter of an hour or more.
+changes.py says which files count as changed. GOSSAMER_TIDY=all checks the whole tree, in half an hour or more.
 """
 
 import re
@@ -23,7 +20,7 @@ STRING_MACRO = re.compile(r'\b([A-Z][A-Z0-9_]+)="\$')
 
 
 def candidates(tree):
-    return [name for name in tree.named(".cpp", ".hpp", ".h", below=(*CODE, "tests", "examples"))
+    return [name for name in tree.named(".cpp", ".hpp", ".h", below=(*CODE, "tests", "examples", "docs"))
             if name not in tree.exempt and not name.startswith(MUST_NOT_COMPILE)]
 
 
@@ -33,13 +30,13 @@ def only_forwards(tree, name):
 
 def units(tree, touched):
     """The translation units that cover these files. A header needs one: its own source, another that includes it, or itself."""
-    light = [name for name in candidates(tree) if not heavy(tree, name)]
-    sources = [name for name in light if name.endswith(".cpp")]
+    linted = candidates(tree)
+    sources = [name for name in linted if name.endswith(".cpp")]
     chosen = [name for name in sources if touched & {name, name.replace(".cpp", ".hpp")}]
-    for header in light:
+    for header in linted:
         if header in touched and not only_forwards(tree, header) and not any(header in tree.closure(name) for name in chosen):
             users = [name for name in sources if header in tree.closure(name)]
-            chosen.append(min(users, key=lambda name: len(tree.closure(name)), default=header))
+            chosen.append(min(users, key=lambda name: (heavy(tree, name), len(tree.closure(name))), default=header))
     return chosen
 
 
@@ -77,9 +74,6 @@ def check(tree):
     tool = find_or_skip("clang-tidy-14")
     linted = set(candidates(tree))
     touched = changed(tree) & linted
-    left_out = sorted(name for name in touched if heavy(tree, name))
-    if left_out:
-        print(f"left out because they see CAF or Beast: {' '.join(left_out)}")
     jobs = [(batch, job_of(tree, tool, linted, batch)) for batch in batches(tree, units(tree, touched))]
     if not run_cached([job for _, job in jobs], "clang-tidy"):
         return []
