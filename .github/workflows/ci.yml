@@ -5,29 +5,41 @@ on:
     branches: [main]
   pull_request:
   workflow_dispatch:
+  workflow_call:
+    inputs:
+      arguments:
+        description: The arguments of tests/run.sh
+        type: string
+        required: true
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.ref }}-${{ inputs.arguments }}
   cancel-in-progress: ${{ github.event_name == 'pull_request' }}
 
 jobs:
-  full:
+  tests:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 260
     container:
       image: debian:12
       # The tests create network, mount and PID namespaces, listen on ::1 and run Chromium. LeakSanitizer needs ptrace,
-      # and the init process reaps the children of nodes that a test has killed.
+      # ThreadSanitizer turns address randomisation off, which Docker's seccomp profile refuses, and the init process reaps the
+      # children of nodes that a test has killed.
       options: >-
         --init --shm-size 1g
         --cap-add SYS_ADMIN --cap-add NET_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined
-        --sysctl net.ipv6.conf.all.disable_ipv6=0
+        --security-opt seccomp=unconfined --sysctl net.ipv6.conf.all.disable_ipv6=0
     env:
-      CCACHE_DIR: /var/cache/ccache
+      ARGUMENTS: ${{ inputs.arguments || '--ci' }}
+      XDG_CACHE_HOME: /var/cache/tests
       CCACHE_MAXSIZE: 2G
+      # The second folder records what the linters have passed, and the commits that have passed.
+      CACHED_FOLDERS: |
+        /var/cache/tests/ccache
+        /var/cache/tests/gossamer/tidy
     steps:
       # Without git, the checkout would be an archive that has no history.
       - name: Install git
@@ -36,13 +48,28 @@ jobs:
           apt-get install -y --no-install-recommends ca-certificates git zstd
           git config --system --add safe.directory "$GITHUB_WORKSPACE"
 
-      # clang-tidy selects its files from the history, and the compatibility tests build released commits.
+      # The history selects the linted files and the suites, and the compatibility tests build released commits.
       - uses: actions/checkout@v5
         with:
           fetch-depth: 0
           persist-credentials: false
 
-      # The suites of tests/node find this Node in PATH, behind the next one.
+      # The suites of tests/node find these versions of Node in PATH, behind the last one.
+      - uses: actions/setup-node@v6
+        if: contains(inputs.arguments, 'node_matrix')
+        with:
+          node-version: 18
+
+      - uses: actions/setup-node@v6
+        if: contains(inputs.arguments, 'node_matrix')
+        with:
+          node-version: 22
+
+      - uses: actions/setup-node@v6
+        if: contains(inputs.arguments, 'node_matrix')
+        with:
+          node-version: 26
+
       - uses: actions/setup-node@v6
         with:
           node-version: 24
@@ -52,11 +79,38 @@ jobs:
         with:
           node-version: 20
 
-      - uses: actions/cache@v5
+      - uses: actions/cache/restore@v5
+        id: cache
         with:
-          path: ${{ env.CCACHE_DIR }}
-          key: ccache-${{ github.sha }}
-          restore-keys: ccache-
+          path: ${{ env.CACHED_FOLDERS }}
+          key: tests${{ env.ARGUMENTS }}-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: |
+            tests${{ env.ARGUMENTS }}-
+            tests--ci-
 
+      # This step ends before the job's own limit, so the next two also run after a timeout.
       - name: Build and test
-        run: .ci/run
+        timeout-minutes: ${{ inputs.arguments && 240 || 90 }}
+        shell: bash
+        run: |
+          read -ra arguments <<< "$ARGUMENTS"
+          .ci/run "${arguments[@]}"
+
+      - uses: actions/cache/save@v5
+        if: always() && steps.cache.outcome == 'success'
+        with:
+          path: ${{ env.CACHED_FOLDERS }}
+          key: ${{ steps.cache.outputs.cache-primary-key }}
+
+      # A run that passes may have the output of a flaky suite.
+      - uses: actions/upload-artifact@v5
+        if: always()
+        with:
+          name: logs${{ env.ARGUMENTS }}-${{ github.run_attempt }}
+          retention-days: 14
+          path: |
+            build/*/log.txt
+            build/*/report-*.xml
+            build/*/Testing/Temporary
+            build/*/flaky
+            build/*/tsan-reports

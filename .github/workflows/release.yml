@@ -1,6 +1,6 @@
 name: Release
 
-# A tag such as v0.6.0 publishes a release. A manual run only builds and tests it.
+# A tag such as v0.7.0 publishes a release. A manual run only builds and tests it.
 on:
   push:
     tags: ['v[0-9]*']
@@ -14,6 +14,11 @@ defaults:
     shell: bash
 
 jobs:
+  tests:
+    uses: ./.github/workflows/ci.yml
+    with:
+      arguments: --full
+
   build:
     strategy:
       matrix:
@@ -21,12 +26,14 @@ jobs:
           - {architecture: amd64, runner: ubuntu-24.04}
           - {architecture: arm64, runner: ubuntu-24.04-arm}
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 120
+    timeout-minutes: 180
     container:
       # The archive runs on the most systems if it is built on the oldest supported one.
       image: debian:12
-      # The archive's tests create network and mount namespaces.
-      options: --init --cap-add SYS_ADMIN --cap-add NET_ADMIN --security-opt apparmor=unconfined
+      # The tests create network and mount namespaces, listen on ::1, and read the memory maps of another user's process.
+      options: >-
+        --init --cap-add SYS_ADMIN --cap-add NET_ADMIN --cap-add SYS_PTRACE --security-opt apparmor=unconfined
+        --sysctl net.ipv6.conf.all.disable_ipv6=0
     steps:
       - uses: actions/checkout@v5
         with:
@@ -35,6 +42,11 @@ jobs:
       - name: Check that the tag names the version
         if: github.event_name == 'push'
         run: grep -F "project(gossamer VERSION ${GITHUB_REF_NAME#v} " CMakeLists.txt
+
+      # The suites of tests/node find this Node in PATH, behind the next one.
+      - uses: actions/setup-node@v6
+        with:
+          node-version: 24
 
       - uses: actions/setup-node@v6
         with:
@@ -67,6 +79,12 @@ jobs:
           npm ci --prefix tests/clients
           python3 -B tests/deploy/archive_test.py
           GOSSAMER_NPM_FOLDER=build/package python3 -B tests/deploy/npm_test.py
+
+      # The first command installs what the suites need.
+      - name: Test Node applications and backend mode on the optimised program
+        run: |
+          tests/run.sh --list > /dev/null
+          TEST_NODE=24 tests/long/optimized.sh build/optimized/gateway/gossamer
 
       # Some bundled libraries are under the LGPL, which requires that their source is offered with them.
       - name: Collect the sources of the bundled libraries
@@ -121,7 +139,7 @@ jobs:
 
   publish:
     if: github.event_name == 'push'
-    needs: [build, image]
+    needs: [tests, build, image]
     runs-on: ubuntu-24.04
     timeout-minutes: 20
     permissions:
