@@ -10,6 +10,12 @@ import { both, runDeclared } from './lib/runner.mjs';
 const folder = process.env.SAMPLES ?? assert.fail('set SAMPLES to a new folder');
 const awkward = `é😀'"\\\0`;
 
+async function record(node, requests) {
+  const calls = [];
+  for (const request of requests) calls.push({ request, answer: JSON.parse((await succeeds(node, ...request)).text) });
+  return calls;
+}
+
 async function writeHistory(node) {
   const [since] = await publish(node, room, 'first');
   const [erased, oddRoom] = [['publish', entry(room, 'erased'), key('erased')], `chat:${awkward}`];
@@ -23,10 +29,7 @@ async function writeHistory(node) {
     ['batch', { commands: [1, 2].map((value) => entry(room, value, { op: 'publish' })) }, key('batch')],
   ];
   const pages = [{ room }, { room, since }, { room: oddRoom }, { room: 'chat:forgotten', since: forgotten }];
-  const calls = [];
-  for (const request of [...keyed, ...pages.map((body) => ['history', body])])
-    calls.push({ request, answer: JSON.parse((await succeeds(node, ...request)).text) });
-  return calls;
+  return record(node, [...keyed, ...pages.map((body) => ['history', body])]);
 }
 
 async function writeRevocations(node) {
@@ -55,7 +58,14 @@ async function writeEntities(client) {
   return { [awkward]: [awkward], erased: [], timed: ['first', 'second', 'third'] };
 }
 
-both('default', 'a sample is written', async (stage, database) => {
+async function writeFiles(database, content) {
+  fs.mkdirSync(folder, { recursive: true });
+  const write = (extension, data) => fs.writeFileSync(`${folder}/${database.kind}.${extension}`, data, { flag: 'wx' });
+  write('json', `${JSON.stringify(content, null, 1)}\n`);
+  write('sql', `${await database.dump()}\n`);
+}
+
+both('default', 'a whole sample is written', async (stage, database) => {
   const node = await startNode(stage, database, unlimited);
   const content = { time: Date.now(), calls: await writeHistory(node), revocations: await writeRevocations(node) };
   await killAll(stage);
@@ -63,10 +73,24 @@ both('default', 'a sample is written', async (stage, database) => {
   await killAll(stage);
   content.documents = await writeEntities(await visitor(stage, ...await startDocuments(stage, database, 1)));
   await killAll(stage);
-  fs.mkdirSync(folder, { recursive: true });
-  const write = (extension, data) => fs.writeFileSync(`${folder}/${database.kind}.${extension}`, data, { flag: 'wx' });
-  write('json', `${JSON.stringify(content, null, 1)}\n`);
-  write('sql', `${await database.dump()}\n`);
+  await writeFiles(database, content);
+});
+
+both('default', 'a sample of deletions and rules is written', async (stage, database) => {
+  const options = { ...unlimited, history_rules: 'chat:* size=500 age=unlimited,chat:month size=7 age=30d' };
+  const node = await startNode(stage, database, options);
+  const [since, regretted, typo] = await publish(node, room, 'first', 'regretted', 'typo');
+  const deletion = ['publish', entry(room, 'deleted', { deletes: regretted }), key('deletion')];
+  await succeeds(node, ...deletion);
+  await succeeds(node, 'publish', entry(room, 'deleted after an edit', { deletes: await replace(node, room, typo, 'edited') }));
+  const [before] = await publish(node, room, 'last');
+  await publish(node, 'user:1', 'kept by the general options');
+  await publish(node, 'user:forgotten', 'a forgotten entry');
+  await succeeds(node, 'forget', { room: 'user:forgotten' });
+  const pages = [{ room }, { room, last: 2 }, { room, before }, { room, since }, { room: 'user:1' }];
+  const calls = await record(node, [deletion, ...pages.map((body) => ['history', body])]);
+  await killAll(stage);
+  await writeFiles(database, { options, calls });
 });
 
 await runDeclared();

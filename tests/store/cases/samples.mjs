@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { until } from '../../clients/lib/server.mjs';
+import { waitFor } from '../../cluster/lib/wait.mjs';
 import {
   accessOf, ask, hears, publish, reader, room, startChats, startDocuments, startNode, stopAll, succeeds, unlimited, visitor,
 } from '../lib/calls.mjs';
@@ -14,13 +15,17 @@ async function load(database, folder) {
   return JSON.parse(file('json'));
 }
 
-async function checkBackend(stage, database, { calls, revocations: { iat, users } }) {
-  const node = await startNode(stage, database, unlimited);
+async function checkCalls(node, calls) {
   // The calls with keys come first, so the pages also show that their repeats have changed nothing.
   for (const { request, answer } of calls) {
     const found = await succeeds(node, ...request);
     for (const [name, value] of Object.entries(answer)) assert.deepEqual([request, found[name]], [request, value]);
   }
+}
+
+async function checkBackend(stage, database, { calls, revocations: { iat, users } }) {
+  const node = await startNode(stage, database, unlimited);
+  await checkCalls(node, calls);
   const { entries } = calls.find(({ answer }) => answer.entries).answer;
   const client = await reader(stage, node, room, { since: entries[0].position });
   await publish(node, room, 'new');
@@ -56,3 +61,24 @@ for (const folder of ['store_1']) {
   both('extended', `the sample ${folder} has its chat`, async (stage, database) =>
     checkChat(stage, database, await load(database, folder)));
 }
+
+both('default', 'the sample of release 0.6 has its deletions, which only `since` shows', async (stage, database) => {
+  const { options, calls } = await load(database, '527b02d');
+  await checkCalls(await startNode(stage, database, options), calls);
+});
+
+both('extended', 'the sample of release 0.6 has its rules, which protect entries until retired', async (stage, database) => {
+  await load(database, '527b02d');
+  const entryCount = await database.count('@entries');
+  // This node keeps entries for an hour, and those of the sample are older.
+  const trial = await startNode(stage, database);
+  for (const rule of ['chat:* size=500 age=unlimited', 'chat:month size=7 age=2592000s', 'user:* size=unlimited age=unlimited'])
+    await trial.says(rule);
+  // Any node deletes the two rows of the forgotten room, so their end shows that a pass has run.
+  await waitFor(async () => await database.count('@entries') < entryCount, 'a pass');
+  await stopAll(stage);
+  assert.deepEqual([await database.count('@entries'), await database.count('@deletions')], [entryCount - 2, 2]);
+  await database.sql('DELETE FROM @rules');
+  await startNode(stage, database);
+  await waitFor(async () => await database.count('@entries') + await database.count('@deletions') === 0, 'the trimming');
+});
