@@ -10,7 +10,7 @@ import { patience_ms, until } from '../clients/lib/server.mjs';
 import { get } from '../cluster/lib/launcher.mjs';
 import { request } from './requests.mjs';
 
-const releases = { '0.3': 'be50522', '0.4': '355c749', '0.5': '2d59a98' };
+const releases = { '0.3': 'be50522', '0.4': '355c749', '0.5': '2d59a98', '0.6': '527b02d' };
 const pathOf = (name, release = '0.3') => fileURLToPath(new URL(`${releases[release]}/${name}`, import.meta.url));
 const read = (name, release) => fs.readFileSync(pathOf(name, release), 'utf8');
 const linesOf = (name, release) => read(name, release).trim().split('\n').map((line) => line.trim());
@@ -223,7 +223,8 @@ scene('metrics keep their types and labels', async (stage) => {
   await conversation.take({ connect: 'eve', auth: { token: 'forged' }, refused: {} });
   await conversation.take({ client: 'ada', emit: ['order'], ack: [{}] });
   await conversation.take({ post: 'emit', body: { all: true, event: 'x' }, headers: { 'idempotency-key': '1' }, answer: {} });
-  await assertMetrics(conversation.node, Object.keys(releases).flatMap((release) => linesOf('backend_metrics.txt', release)));
+  const releasesWithList = Object.keys(releases).filter((release) => fs.existsSync(pathOf('backend_metrics.txt', release)));
+  await assertMetrics(conversation.node, releasesWithList.flatMap((release) => linesOf('backend_metrics.txt', release)));
 });
 
 scene('the metrics of a store keep their types and labels', async (stage) => {

@@ -1,4 +1,4 @@
-// The calls of applications of releases 0.4 and 0.5, with their own client module and later ones, against GOSSAMER_PROGRAM.
+// The calls of applications of releases 0.4 to 0.6, with their own client module and later ones, against GOSSAMER_PROGRAM.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
 import * as current from '../../deploy/client/gossamer.mjs';
@@ -6,6 +6,7 @@ import { api, argumentsOf, gate, goAway, now, roomsOf, sharedScene, sign } from 
 import { patience_ms, until, within } from '../clients/lib/server.mjs';
 import * as moduleOf05 from './2d59a98/gossamer.mjs';
 import * as moduleOf04 from './355c749/gossamer.mjs';
+import * as moduleOf06 from './527b02d/gossamer.mjs';
 
 const eventNames = ['state', 'load', 'left', 'reset', 'whisper', 'presence', 'warning', 'stopped'];
 const answerOf = (call) => within(patience_ms, call, 'the answer');
@@ -151,6 +152,23 @@ const casesOf05 = {
   },
 };
 
+const casesOf06 = {
+  async 'a deletion reaches a subscription that resumes, and none that starts with the last entries'(stage, site) {
+    const [{ node }, room] = [site, 'chat:deleted'];
+    const { client } = openPage(stage, site, () => sign({ sub: 'subscriber' }));
+    const [first, second] = [await publish(node, room, 'one'), await publish(node, room, 'two')];
+    const deletion = (await api(node, 'publish', { room, event: 'deleted', deletes: second })).position;
+    const [latest, resumed] = [[], []];
+    for (const [positions, start] of [[latest, { last: 5 }], [resumed, { since: first }]]) {
+      const { ready } = client.subscribe(room, { ...start, onEntry: ({ position }) => positions.push(position) });
+      assert.equal((await answerOf(ready)).ok, true);
+    }
+    const last = await publish(node, room, 'three');
+    await until(() => latest.includes(last) && resumed.includes(last), 'the last entry');
+    assert.deepEqual([latest, resumed], [[first, last], [deletion, last]]);
+  },
+};
+
 const options = {
   join_rooms: 'doc:*,chat:*',
   presence_rooms: 'doc:*',
@@ -158,17 +176,19 @@ const options = {
   history_rooms: 'chat:*',
   connection_state_recovery: true,
 };
-const modules = { '0.4': moduleOf04, '0.5': moduleOf05, 'this tree': current };
+const modules = { '0.4': moduleOf04, '0.5': moduleOf05, '0.6': moduleOf06, 'this tree': current };
 for (const [release, module] of Object.entries(modules)) {
   const site = (optionsOf) => async (stage) => ({ ...module, node: await stage.start(optionsOf(stage)) });
   sharedScene(`the calls of 0.4 with the module of ${release}`, site(() => options), casesOf04);
   if (module === moduleOf04) continue;
   const optionsOf05 = ({ folder }) => ({ ...options, auth_anonymous: true, store: `sqlite:${folder}/store.db` });
   sharedScene(`the calls of 0.5 with the module of ${release}`, site(optionsOf05), casesOf05);
+  if (module === moduleOf05) continue;
+  sharedScene(`the calls of 0.6 with the module of ${release}`, site(optionsOf05), casesOf06);
 }
 
 it('the module keeps its exports', () => {
-  for (const [name, value] of Object.entries({ ...moduleOf04, ...moduleOf05 })) {
+  for (const [name, value] of Object.entries({ ...moduleOf04, ...moduleOf05, ...moduleOf06 })) {
     assert.equal(typeof current[name], typeof value, name);
   }
 });

@@ -1,4 +1,4 @@
-// A project with the Node application of release 0.5, in which a suite installs the npm packages of that release or of this tree.
+// A project with the Node applications of the releases, in which a suite installs the npm packages of a release or of this tree.
 import assert from 'node:assert/strict';
 import { randomInt } from 'node:crypto';
 import { once } from 'node:events';
@@ -38,7 +38,9 @@ export class Project {
 
   constructor() {
     fs.symlinkSync(fromRoot('tests/node/node_modules'), `${this.#outer}/node_modules`);
-    fs.cpSync(fromRoot('tests/compat/2d59a98/node'), this.folder, { recursive: true });
+    for (const commit of ['2d59a98', '527b02d']) {
+      fs.cpSync(fromRoot(`tests/compat/${commit}/node`), this.folder, { recursive: true, force: false, errorOnExist: true });
+    }
     fs.writeFileSync(`${this.folder}/package.json`, '{}');
   }
 
@@ -75,7 +77,7 @@ class Worker {
     this.pid = pid;
   }
 
-  /** Runs a command of 2d59a98/node/app.cjs, and returns its result. */
+  /** Runs a command of 2d59a98/node/app.cjs or 527b02d/node/games.cjs, and returns its result. */
   async call(...command) {
     const options = { socketPath: this.socketPath, method: 'POST', agent: false, signal: AbortSignal.timeout(2 * patience_ms) };
     const [response] = await once(http.request(options).end(JSON.stringify(command)), 'response');
@@ -91,15 +93,15 @@ class Worker {
   }
 }
 
-/** An official client with the default options, which records what happens to it. */
+/** An official client, which records what happens to it. */
 class Client {
   #events = new Map();
   /** For each connect, whether it has recovered the session. */
   connects = [];
 
-  constructor(application, user) {
+  constructor(application, user, { auth, query } = {}) {
     Object.assign(this, { application, user });
-    this.socket = connect(`http://127.0.0.1:${application.port}`, { forceNew: true, auth: { user } });
+    this.socket = connect(`http://127.0.0.1:${application.port}`, { forceNew: true, auth: { user, ...auth }, query });
     this.socket.onAny((name, ...args) => this.got(name).push(args.slice(0, -1)));
     this.socket.on('connect', () => this.connects.push(this.socket.recovered));
     this.socket.on('question', (ack) => ack(this.id));
@@ -108,6 +110,8 @@ class Client {
   }
 
   get id() { return this.socket.id; }
+
+  ask(...event) { return this.socket.timeout(patience_ms).emitWithAck(...event); }
 
   /** The arguments of each event of this name, without the offset of recovery. */
   got(name) {
@@ -120,7 +124,7 @@ class Client {
     const { socket } = this;
     await waitFor(() => this.connects.length >= count && socket.connected && socket.io.engine.transport.name === 'websocket',
       () => `connect ${count} of ${this.user}, which had ${this.connects.length}, and is on ${socket.io.engine.transport.name}`);
-    const pid = await socket.timeout(patience_ms).emitWithAck('worker');
+    const pid = await this.ask('worker');
     this.worker = await waitFor(() => this.application.workers.find((worker) => worker.pid === pid), `the worker ${pid}`);
     return this;
   }
@@ -156,8 +160,8 @@ export class Application {
 
   listening(count) { return this.process.waitFor(() => this.workers.length === count, `${count} workers`); }
 
-  client() {
-    const client = new Client(this, `${this.port}-${this.#userCount++}`);
+  client(handshake) {
+    const client = new Client(this, `${this.port}-${this.#userCount++}`, handshake);
     this.stage.after(() => client.socket.close());
     return client.connected();
   }
@@ -195,6 +199,13 @@ export async function linked(workers) {
     && sumIn(page, 'cluster_members', '"suspect"') === 0 && sumIn(page, 'link_open') === workers.length - 1;
   await waitFor(async () => (pages = await each(workers, (worker) => worker.call('metrics'))).every(agrees),
     () => `a cluster of ${workers.length}: ${pages.join('').match(/^gossamer_(cluster_members|link_open)\b.*/gm)}`);
+}
+
+/** Returns the worker of games.cjs that holds this key, which must be the only one. */
+export async function holderOf(workers, key) {
+  const answers = await each(workers, (worker) => worker.call('holds', key));
+  assert.equal(answers.filter(Boolean).length, 1, `the number of holders of ${key}`);
+  return workers[answers.indexOf(true)];
 }
 
 let roundCount = 0;

@@ -1,4 +1,4 @@
-// The Node application and the typed programs of release 0.5, with the npm packages of this tree and GOSSAMER_PROGRAM.
+// The Node application of release 0.5 and all typed programs, with the npm packages of this tree and GOSSAMER_PROGRAM.
 //
 //   node packages.mjs [CASE...] [--repeat N]
 import assert from 'node:assert/strict';
@@ -53,8 +53,8 @@ async function typesCompile() {
     '--module', module, ...names.map((name) => `${project.folder}/${name}`),
   ]);
   fs.copyFileSync(`${project.folder}/server_types.ts`, `${project.folder}/server_types.mts`);
-  compile('node16', 'server_types.ts', 'server_types.mts', 'client_types.mts');
-  compile('commonjs', 'server_types.ts');
+  compile('node16', 'server_types.ts', 'server_types.mts', 'client_types.mts', 'games_types.ts', 'page_types.mts');
+  compile('commonjs', 'server_types.ts', 'games_types.ts');
 }
 
 async function preloadServes(stage) {

@@ -15,14 +15,21 @@ from program import PATIENCE_S, POLLING, Case, Running, open_session, run, wait_
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-RELEASES = ("0668357", "994e7de", "be50522", "355c749", "2d59a98")
+RELEASES = ("0668357", "994e7de", "be50522", "355c749", "2d59a98", "527b02d")
 VERSION = re.search(r"project\(gossamer VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
 ONLY_AFTER_EVENTS = {"gossamer_slow_handlers_total"}  # metrics without a sample on an idle node
 
 
+def versions_of(file):
+    """The releases' files of this name. A release has none if it would equal an earlier one."""
+    paths = [HERE / release / file for release in RELEASES if (HERE / release / file).exists()]
+    assert paths, file
+    return paths
+
+
 def listed(file):
     """The words of each line of this file, of all releases."""
-    return [line.split() for release in RELEASES for line in (HERE / release / file).read_text().splitlines()]
+    return [line.split() for path in versions_of(file) for line in path.read_text().splitlines()]
 
 
 def text_of(value):
@@ -47,14 +54,13 @@ class Settings(Case):
         return printed | {"hook_static_headers": printed["hook_static_headers"] or []}
 
     def test_options_work_in_files_flags_and_variables(self):
-        for release in RELEASES:
-            file = HERE / release / "options.toml"
+        for file in versions_of("options.toml"):
             options = tomllib.loads(file.read_text())
             flags = [f"--{name.replace('_', '-')}={text_of(value)}" for name, value in options.items()]
             variables = {f"GOSSAMER_{name.upper()}": text_of(value) for name, value in options.items()}
             wanted = in_current_names(options)
             for got in (self.effective("--config", file), self.effective(*flags), self.effective(**variables)):
-                self.assertEqual({name: got.get(name) for name in wanted}, wanted, release)
+                self.assertEqual({name: got.get(name) for name in wanted}, wanted, file)
 
     def test_cookie_is_a_flag_or_a_name(self):
         for arguments, wanted in (
