@@ -13,6 +13,9 @@ const releases = {
   '0.5': {
     commit: '2d59a98', conformance: 'OLD_SERVER_BIN_0_5', gossamer: 'OLD_PROGRAM_0_5', documents: 'OLD_DOCUMENTS_BIN_0_5',
   },
+  '0.6': {
+    commit: '527b02d', conformance: 'OLD_SERVER_BIN_0_6', gossamer: 'OLD_PROGRAM_0_6', documents: 'OLD_DOCUMENTS_BIN_0_6',
+  },
 };
 
 export const commitOf = (release) => releases[release].commit;

@@ -1,10 +1,11 @@
-// The workers of a Node application are replaced under traffic, from the npm packages of release 0.5 to those of this tree.
+// The workers of a Node application are replaced under traffic, from the npm packages of a release to those of this tree.
 //
-//   node reload.mjs [CASE...] [--repeat N]
+//   [RELEASE=0.5] node reload.mjs [CASE...] [--repeat N]
 //
 // GOSSAMER_PROGRAM is the new program. ../cluster/roll_releases.mjs finds the old one, and the old package comes from git.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
+import { setTimeout as pause } from 'node:timers/promises';
 import { within } from '../clients/lib/poll.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { Process, isAlive, program as newProgram, runToExit, temporaryFolder } from '../cluster/lib/launcher.mjs';
@@ -12,23 +13,25 @@ import { runCases, secret } from '../cluster/lib/stage.mjs';
 import { patience_ms, waitFor } from '../cluster/lib/wait.mjs';
 import { commitOf, programOf } from '../cluster/roll_releases.mjs';
 import {
-  Application, Project, assertOneServer, each, fromRoot, linked, outputOf, preload, spawnNode,
+  Application, Project, assertOneServer, each, fromRoot, holderOf, linked, outputOf, preload, spawnNode,
 } from './node_project.mjs';
 
-const release = '0.5';
+const release = process.env.RELEASE ?? '0.6';
+const packageFolder = release === '0.5' ? 'gateway/node' : 'gateway/npm_package';
 const workerCount = 3;
+const movePause_ms = 50; // This only limits the players' traffic.
 
 /** Returns the folder of the release's package. Without its commit, as in a shallow clone, the suite counts as skipped. */
 function extractPackage() {
   const folder = temporaryFolder();
   const archive = `${folder}/package.tar`;
-  const { status, stderr } = runToExit(['git', '-C', fromRoot(''), 'archive', '-o', archive, commitOf(release), 'gateway/node']);
+  const { status, stderr } = runToExit(['git', '-C', fromRoot(''), 'archive', '-o', archive, commitOf(release), packageFolder]);
   if (status !== 0) {
     console.log(`this needs a git clone with release ${release}: ${stderr}`);
     process.exit(77);
   }
   outputOf(['tar', '-xf', archive, '-C', folder]);
-  return `${folder}/gateway/node`;
+  return `${folder}/${packageFolder}`;
 }
 
 const oldPackages = { source: extractPackage(), program: programOf(release, 'gossamer') };
@@ -42,8 +45,8 @@ function install(project, { source, program }) {
 }
 
 /** Starts the workers under a primary. The function that it returns replaces one, in turns before and after the old one's end. */
-async function underPrimary(application, project) {
-  await application.start(project, [...preload, 'primary.cjs', 'attached.cjs', String(workerCount)], workerCount);
+async function underPrimary(application, project, script) {
+  await application.start(project, [...preload, 'primary.cjs', script, String(workerCount)], workerCount);
   return async ([worker], step) => {
     const startsFirst = step % 2 === 0;
     if (startsFirst) {
@@ -57,7 +60,7 @@ async function underPrimary(application, project) {
 }
 
 /** The same under pm2, whose daemon is a child of the test, so that it cannot outlive it. It reloads one worker, or all. */
-async function underPm2(application, project) {
+async function underPm2(application, project, script, settings = {}) {
   const { stage } = application;
   const [home, pm2] = [`${stage.folder}/pm2`, fromRoot('tests/node/node_modules/pm2')];
   // The first two variables turn off pm2's update checks, and the third one its monitoring agent.
@@ -73,8 +76,8 @@ async function underPm2(application, project) {
   fs.writeFileSync(`${home}/module_conf.json`, '{}');
   fs.writeFileSync(log, '');
   fs.writeFileSync(`${home}/shop.json`, JSON.stringify({
-    name: 'shop', script: `${project.folder}/attached.cjs`, node_args: project.preloadByPath, env: application.env,
-    exec_mode: 'cluster', instances: workerCount, error_file: log, merge_logs: true, vizion: false,
+    name: 'shop', script: `${project.folder}/${script}`, node_args: project.preloadByPath, env: application.env,
+    exec_mode: 'cluster', instances: workerCount, error_file: log, merge_logs: true, vizion: false, ...settings,
   }));
   // The launcher looks for crashes in the output of its processes.
   const reader = stage.own(new Process(['tail', '-n', '+1', '-F', log], { name: 'the workers' }));
@@ -180,7 +183,7 @@ const reload = (startWorkers, { isConfigured = false, stride = 1 } = {}) => asyn
   const project = new Project();
   const application = await Application.prepare(stage, isConfigured ? await clusterVariables() : {});
   const assertOld = install(project, oldPackages);
-  const replace = await startWorkers(application, project);
+  const replace = await startWorkers(application, project, 'attached.cjs');
   const oldWorkers = application.workers;
   await linked(oldWorkers);
   await each(oldWorkers, assertOld);
@@ -214,10 +217,106 @@ const reload = (startWorkers, { isConfigured = false, stride = 1 } = {}) => asyn
   return `${feeds.clients.length} clients, ${recoveryCount} recoveries, ${eventCount} events`;
 };
 
+/** A client of games.cjs that keeps making numbered moves. It repeats a move that a disconnect has left without an ack. */
+class Player {
+  #count = 0;
+  #isPlaying = true;
+  #failure;
+  #end;
+
+  constructor(client, event, key) {
+    this.client = client;
+    this.#end = this.#play(event, key).catch((error) => { this.#failure = error; });
+  }
+
+  async #play(event, key) {
+    const { client } = this;
+    while (this.#isPlaying) {
+      await waitFor(() => client.socket.connected, `the return of ${client.user}`);
+      const answer = await client.ask(event, key, this.#count).catch((error) => assert.match(error.message, /disconnected/));
+      if (answer) assert.equal(answer.count, ++this.#count, `the moves of ${client.user} in ${key}`);
+      await pause(movePause_ms);
+    }
+  }
+
+  /** Waits for the ack of a move that begins after this call. */
+  async advancing() {
+    const count = this.#count + 2;
+    await waitFor(() => this.#failure || this.#count >= count, `a move of ${this.client.user}`);
+    assert.ifError(this.#failure);
+  }
+
+  /** Returns the number of its moves. */
+  async stop() {
+    this.#isPlaying = false;
+    await this.#end;
+    assert.ifError(this.#failure);
+    return this.#count;
+  }
+}
+
+/** Returns players of a key that arrive by the rules `request` and `connect`, and one at each worker that arrives by `event`. */
+async function playersOf(application, key) {
+  const directClients = await each([{ query: { game: key } }, { auth: { game: key } }], (fields) => application.client(fields));
+  const spreadClients = await application.spread();
+  return [
+    ...directClients.map((client) => new Player(client, 'move', key)),
+    ...application.workers.map((worker) => new Player(spreadClients.find((client) => client.worker === worker), 'play', key)),
+  ];
+}
+
+/** Each worker, old or new, begins a game with players and an idle one. No game may lose a move or get a second holder. */
+const reloadGames = (startWorkers, { isConfigured = false, stride = 1 } = {}) => async (stage) => {
+  const project = new Project();
+  const env = { GOSSAMER_AFFINITY: `${project.folder}/rules.cjs`, ...isConfigured && await clusterVariables() };
+  const application = await Application.prepare(stage, env);
+  const [keys, players] = [[], []];
+  async function addGames(worker) {
+    for (const key of [`idle-${worker.pid}`, `busy-${worker.pid}`]) {
+      assert.equal(await worker.call('begin', key), true);
+      keys.push([key, worker.pid]);
+    }
+    players.push(...await playersOf(application, `busy-${worker.pid}`));
+  }
+  const assertOld = install(project, oldPackages);
+  const replace = await startWorkers(application, project, 'games.cjs', { kill_timeout: patience_ms });
+  const oldWorkers = application.workers;
+  await linked(oldWorkers);
+  await each(oldWorkers, assertOld);
+  await each(oldWorkers, addGames);
+  const assertNew = install(project, newPackages);
+  await each(players, (player) => player.advancing());
+
+  for (let step = 0; oldWorkers.length > 0; step++) {
+    const earlier = application.workers;
+    const leaving = oldWorkers.splice(0, stride);
+    await replace(leaving, step);
+    await waitFor(() => !leaving.some(({ pid }) => isAlive(pid)), 'the end of the old workers');
+    await application.listening(workerCount);
+    const { workers } = application;
+    const added = workers.filter((worker) => !earlier.includes(worker));
+    await linked(workers);
+    await each(added, assertNew);
+    await each(added, addGames);
+    await each(players, (player) => player.advancing());
+    for (const [key, founder] of keys) assert.equal(await (await holderOf(workers, key)).call('founder', key), founder, key);
+    assert.deepEqual((await each(workers, (worker) => worker.call('losses'))).flatMap(({ on }) => on), [], 'the lost keys');
+  }
+  const counts = await each(players, (player) => player.stop());
+  return `${keys.length} keys, ${players.length} players, ${counts.reduce((sum, count) => sum + count)} moves`;
+};
+
+const casesOfAffinity = {
+  keys_primary: reloadGames(underPrimary),
+  keys_cluster_listen: reloadGames(underPrimary, { isConfigured: true }),
+  keys_pm2: reloadGames(underPm2, { stride: workerCount }),
+};
+
 await runCases(newProgram, {
   primary_one_host: reload(underPrimary),
   primary_cluster_listen: reload(underPrimary, { isConfigured: true }),
   pm2_one_host: reload(underPm2),
   pm2_cluster_listen: reload(underPm2, { isConfigured: true }),
   pm2_all_at_once: reload(underPm2, { stride: workerCount }),
+  ...release !== '0.5' && casesOfAffinity,
 }, {});

@@ -1,4 +1,4 @@
-// Nodes of release 0.5 share a store with today's. The first run builds that release.
+// Nodes of releases 0.5 and 0.6 share a store with today's. The first run builds those releases.
 import assert from 'node:assert/strict';
 import { programOf } from '../cluster/roll_releases.mjs';
 import {
@@ -6,16 +6,16 @@ import {
 } from './lib/calls.mjs';
 import { both, runDeclared } from './lib/runner.mjs';
 
-const oldProgram = programOf('0.5', 'gossamer');
+const oldPrograms = { '0.5': programOf('0.5', 'gossamer'), '0.6': programOf('0.6', 'gossamer') };
 
-function startOldNode(stage, database) {
+function startOldNode(stage, database, release) {
   const { program } = stage;
-  stage.program = oldProgram;
+  stage.program = oldPrograms[release];
   return startNode(stage, database, unlimited).finally(() => { stage.program = program; });
 }
 
 both('long', 'nodes of release 0.5 work through a roll and back', async (stage, database) => {
-  const old = await startOldNode(stage, database);
+  const old = await startOldNode(stage, database, '0.5');
   const client = await reader(stage, old, room);
   const positions = await publish(old, room, 0, 1, 2);
   const [node] = await Promise.all([startNode(stage, database, unlimited), publish(old, 'chat:busy', ...range(300))]);
@@ -26,9 +26,28 @@ both('long', 'nodes of release 0.5 work through a roll and back', async (stage, 
   assert.deepEqual(await read(node, room), [2, 'edited']);
   assert.deepEqual(await read(node, 'chat:busy', { last: 999 }), range(300));
   await stopAll(stage);
-  const returned = await startOldNode(stage, database);
+  const returned = await startOldNode(stage, database, '0.5');
   await publishMany(returned, room, [3, 4, 5]);
   assert.deepEqual(await read(returned, room), [2, 'gone', 'edited', 3, 4, 5]);
+  assert.deepEqual(await accessOf(stage, returned, ['banned']), ['token_revoked']);
+});
+
+both('long', 'nodes of release 0.6 share deletions through a roll and back', async (stage, database) => {
+  const old = await startOldNode(stage, database, '0.6');
+  const client = await reader(stage, old, room);
+  const positions = await publish(old, room, 0, 1, 2, 3);
+  const [node] = await Promise.all([startNode(stage, database, unlimited), publish(old, 'chat:busy', ...range(300))]);
+  await succeeds(old, 'publish', entry(room, 'gone at the old node', { deletes: positions[0] }));
+  await succeeds(node, 'publish', entry(room, 'gone at the new node', { deletes: positions[1] }));
+  await replace(old, room, positions[2], 'edited');
+  await succeeds(node, ...ban('banned'));
+  await hears(client, [0, 1, 2, 3, 'gone at the old node', 'gone at the new node', 'edited']);
+  for (const source of [old, node]) assert.deepEqual(await read(source, room), [3, 'edited']);
+  assert.deepEqual(await read(node, 'chat:busy', { last: 999 }), range(300));
+  await stopAll(stage);
+  const returned = await startOldNode(stage, database, '0.6');
+  await publishMany(returned, room, [4, 5]);
+  assert.deepEqual(await read(returned, room), [3, 'edited', 4, 5]);
   assert.deepEqual(await accessOf(stage, returned, ['banned']), ['token_revoked']);
 });
 
