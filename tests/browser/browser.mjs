@@ -15,9 +15,18 @@ function chromium() {
   return found;
 }
 
+const disabledFeatures = [
+  // For each context, even a headless Chromium renders two hidden pages of its address bar, and starts a spare renderer.
+  'WebUIOmniboxPopup', 'WebUIOmniboxAimPopup', 'SpareRendererForSitePerProcess',
+  // Chromium reads only the last --disable-features, so this repeats the list of Playwright 1.56.
+  'AcceptCHFrame', 'AvoidUnnecessaryBeforeUnloadCheckSync', 'DestroyProfileOnBrowserClose', 'DialMediaRouteProvider',
+  'GlobalMediaControls', 'HttpsUpgrades', 'LensOverlay', 'MediaRouter', 'PaintHolding', 'ThirdPartyStoragePartitioning',
+  'Translate', 'AutoDeElevate', 'RenderDocument',
+];
+
 export const launch = (...more) => playwright.chromium.launch({
   executablePath: chromium(),
   headless: true,
   args: ['--no-sandbox', '--disable-gpu', '--disable-quic', '--no-first-run', '--disable-background-networking',
-    '--disable-component-update', '--disable-sync', ...more],
+    '--disable-component-update', '--disable-sync', `--disable-features=${disabledFeatures}`, ...more],
 });
