@@ -26,7 +26,7 @@ function(gossamer_node_test name)
 endfunction()
 
 gossamer_node_test(formats COMMAND ${node_test} formats.test.mjs ENVIRONMENT ${program})
-foreach(name loading sockets http exit releases frameworks events upgraded piped preload)
+foreach(name loading sockets http exit releases frameworks events upgraded piped preload exceptions)
   gossamer_node_test(${name} COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT ${program})
   gossamer_node_test(${name}_control COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT CONTROL=1)
 endforeach()

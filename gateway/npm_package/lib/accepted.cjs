@@ -7,6 +7,7 @@
 const http = require('node:http');
 const { Socket } = require('node:net');
 const { setImmediate } = require('node:timers');
+const { unguarded } = require('./faults.cjs');
 const { tcpOptions } = require('./messages.cjs');
 const { warnOnce } = require('./program.cjs');
 
@@ -183,7 +184,7 @@ function adopt(conn) {
   const isOwn = (/** @type {unknown} */ listener) => listener === Reflect.get(http, '_connectionListener')
     || serverListeners?.includes(listener);
   for (const listener of [...server.rawListeners('connection'), ...server.rawListeners('secureConnection')]) {
-    if (!isOwn(listener)) listener.call(server, socket);
+    if (!isOwn(listener)) unguarded(() => listener.call(server, socket));
   }
 }
 

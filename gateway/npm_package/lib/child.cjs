@@ -8,11 +8,12 @@ const { adopt } = require('./accepted.cjs');
 const { Commands } = require('./commands.cjs');
 const { Connection } = require('./connection.cjs');
 const { captureContext } = require('./context.cjs');
+const { guard } = require('./faults.cjs');
 const { checkClasses, classFilterListeners } = require('./filters.cjs');
 const { applicationName } = require('./groups.cjs');
 const { Inbox } = require('./inbox.cjs');
 const { Link, blockUntil } = require('./link.cjs');
-const { linkVersion, queryKinds, toChild } = require('./messages.cjs');
+const { linkVersion, queryKinds, reasons, toChild } = require('./messages.cjs');
 const { LinkedPipes } = require('./piped.cjs');
 const { isAlive, programEnvironment, socketPair, warnOnce } = require('./program.cjs');
 const { isEnding } = require('./shutdown.cjs');
@@ -178,7 +179,7 @@ class Child {
     adapterListeners.delete(this.listener.checkAdapters);
     if (isEnding()) return; // Without gossamer, no handler would run after a fatal signal.
     for (const number of this.#waiting.keys()) setImmediate(() => this.settle(number));
-    for (const session of this.sessions.values()) setImmediate(() => session.onLost('transport error'));
+    for (const session of this.sessions.values()) setImmediate(() => guard(session, () => session.onLost('transport error')));
     this.listener.ended(cause, hasRefusedToStart);
   }
 
@@ -394,9 +395,18 @@ class Child {
     const context = captureContext();
     const number = this.expect((/** @type {string | undefined} */ id) => context.runInAsyncScope(() => {
       if (!id) return onRefusal();
-      const conn = new Connection(this, number, id, handshake);
-      prepare(conn, id);
-      conn.announce();
+      /** @type {Connection | undefined} */
+      let conn;
+      const destroy = () => {
+        if (conn) conn.end('transport error');
+        else this.link.begin(toChild.close).number(number).number(reasons.indexOf('transport error'));
+        onRefusal();
+      };
+      guard({ remoteAddress: handshake.address, destroy }, () => {
+        conn = new Connection(this, number, id, handshake);
+        prepare(conn, id);
+        conn.announce();
+      });
     }));
     return number;
   }

@@ -6,6 +6,7 @@
 //
 // Limits: a change is remembered until the child's next `alive`.
 'use strict';
+const { guard } = require('./faults.cjs');
 const { commandKinds } = require('./messages.cjs');
 const { nameOfRoom, roomOfName } = require('./values.cjs');
 
@@ -94,7 +95,7 @@ class Commands {
       const isOverridden = (this.#ownChanges.get(`${socket} ${room}`) ?? 0) > changeCount;
       try {
         if (kind >= commandKinds.disconnect) mirror?.socket.disconnect(kind === commandKinds.disconnectAndClose);
-        else if (!isOverridden) mirror?.follow(kind === commandKinds.join, room);
+        else if (mirror && !isOverridden) guard(mirror.socket.conn, () => mirror.follow(kind === commandKinds.join, room));
       } catch (error) {
         // The other sockets must still lose their access.
         process.nextTick(() => {

@@ -7,6 +7,7 @@ const { randomUUID } = require('node:crypto');
 const { EventEmitter } = require('node:events');
 const { setImmediate } = require('node:timers');
 const { endStandIn } = require('./accepted.cjs');
+const { guard, throwForeign, unguarded } = require('./faults.cjs');
 const { checkClasses, watchAbsent, watchMethod, watchUnused } = require('./filters.cjs');
 const { sessionPrototypeOf } = require('./internals.cjs');
 const { asList, reasons, toChild } = require('./messages.cjs');
@@ -108,6 +109,7 @@ class Connection extends EventEmitter {
   #heartbeatCount = 0;
   /** False once the child has been told to close the session, or has closed it. */
   #isLinked = true;
+  #isCounted = false;
   #isInOrder = false;
   #lastTick = -1;
   #tickSendCount = 0;
@@ -165,11 +167,12 @@ class Connection extends EventEmitter {
     child.updateKeepAlive();
     server.clients[this.#clientKey] = this;
     server.clientsCount++;
+    this.#isCounted = true;
     if (checkClasses() || server.listenerCount('flush') + server.listenerCount('drain') > 0) this.tap();
     const { initialPacket } = server.opts;
-    if (initialPacket && this.isTapped) this.send(initialPacket);
+    if (initialPacket && this.isTapped) unguarded(() => this.send(initialPacket));
     else if (initialPacket) this.sendFrames([initialPacket], {});
-    server.emit('connection', this);
+    unguarded(() => server.emit('connection', this));
   }
 
   /**
@@ -184,12 +187,12 @@ class Connection extends EventEmitter {
     }
     this.accepted?.destroy();
     this.accepted = accepted;
-    const onEnd = () => {
+    const onEnd = () => guard(this, () => {
       if (this.accepted !== accepted) return;
       if (this.#isWebSocket) return this.end('transport close');
       this.accepted = undefined; // The upgrade has failed, and the client goes on polling.
       endStandIn(accepted);
-    };
+    });
     accepted.on('close', onEnd).on('finish', onEnd);
     if (accepted.destroyed || accepted.writableFinished) process.nextTick(onEnd);
   }
@@ -248,6 +251,15 @@ class Connection extends EventEmitter {
     return super.prependListener(name, listener);
   }
 
+  /** @type {(name: string, ...args: unknown[]) => boolean} */
+  emit(name, ...args) {
+    try {
+      return super.emit(name, ...args);
+    } catch (failure) {
+      return throwForeign(failure);
+    }
+  }
+
   /** @param {string} name */
   #noteListener(name) {
     this.#watchesInput ||= inputEvents.has(name);
@@ -284,7 +296,7 @@ class Connection extends EventEmitter {
     this.readyState = 'open';
     this.#isInOrder = true;
     try {
-      write();
+      unguarded(write);
     } finally {
       this.#isInOrder = false;
       if (readyState !== 'open') this.readyState = readyState;
@@ -378,8 +390,14 @@ class Connection extends EventEmitter {
     this.bytesRead += message.length;
     this.onTraffic?.();
     const data = message || undefined; // Socket.IO would take an empty string for CONNECT.
-    if (this.#usesTransport) this.transport.onPacket({ type: 'message', data });
+    if (this.#usesTransport) this.#passToTransport({ type: 'message', data });
     else this.receive({ type: 'message', data });
+  }
+
+  /** @param {import('./output.cjs').EnginePacket} packet */
+  #passToTransport(packet) {
+    const { transport } = this;
+    unguarded(() => transport.onPacket(packet));
   }
 
   /** True if the application may watch or filter the client's packets at the transport. */
@@ -409,7 +427,7 @@ class Connection extends EventEmitter {
       this.emit('packetCreate', { type: 'ping', options: { compress: true } });
       return;
     }
-    if (this.#usesTransport) this.transport.onPacket({ type: 'pong' });
+    if (this.#usesTransport) this.#passToTransport({ type: 'pong' });
     else this.receive({ type: 'pong' });
   }
 
@@ -458,7 +476,7 @@ class Connection extends EventEmitter {
   #unlink(reason) {
     const sendClose = () => {
       if (!this.#isLinked) return;
-      this.#output?.sendAll();
+      guard(this, () => this.#output?.sendAll());
       this.child.link.begin(toChild.close).number(this.#number).number(reasons.indexOf(reason));
       this.#forget();
     };
@@ -489,10 +507,10 @@ class Connection extends EventEmitter {
     if (this.readyState === 'closed') return;
     this.readyState = 'closed';
     if (this.server.clients[this.#clientKey] === this) delete this.server.clients[this.#clientKey];
-    this.server.clientsCount--;
-    if (this.accepted) endStandIn(this.accepted);
+    if (this.#isCounted) this.server.clientsCount--;
+    guard(this, () => this.accepted && endStandIn(this.accepted));
     this.emit('close', reason, description);
-    this.#transport?.emit('close');
+    unguarded(() => this.#transport?.emit('close'));
   }
 }
 

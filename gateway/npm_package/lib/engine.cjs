@@ -2,6 +2,7 @@
 // middlewares and `allowRequest`.
 'use strict';
 const { EventEmitter } = require('node:events');
+const { guard } = require('./faults.cjs');
 const { isOwnMethod } = require('./filters.cjs');
 const { hasCluster } = require('./groups.cjs');
 const { patchEngine, sessionOf, webSocketClassOf } = require('./internals.cjs');
@@ -70,7 +71,7 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
    */
   const isTakenOver = (request, responseLines) => {
     const takeHandshake = !request._query.sid && Reflect.get(request.socket, 'takeHandshake');
-    if (takeHandshake) takeHandshake(describe(request), responseLines);
+    if (takeHandshake) guard(request.socket, () => takeHandshake(describe(request), responseLines));
     return Boolean(takeHandshake);
   };
 
@@ -80,7 +81,7 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
     if (request.socket.destroyed) return;
     if (isTakenOver(request, [])) return;
     const child = childFor(request);
-    if (child) return new RelayedRequest(child, describe(request), verdict).start();
+    if (child) return guard(request.socket, () => new RelayedRequest(child, describe(request), verdict).start());
     request.res.writeHead(503, { Connection: 'close' });
     request.res.end();
   };
@@ -118,7 +119,8 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
       /** @type {string[]} */
       const responseLines = [];
       this.emit('headers', responseLines, request);
-      if (!isTakenOver(request, responseLines)) child.upgrades.pass(child, describe(request), socket, head, responseLines);
+      if (isTakenOver(request, responseLines)) return;
+      guard(socket, () => child.upgrades.pass(child, describe(request), socket, head, responseLines));
     }
 
     close() {
@@ -129,8 +131,8 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
   /** @type {import('./internals.cjs').EngineHooks['openWebSocket']} */
   const openWebSocket = (request, websocket) => {
     const child = childFor(request);
-    if (child) relayWebSocket(child, describe(request), websocket, WebSocket ?? websocket.constructor);
-    else websocket.close();
+    if (!child) websocket.close();
+    else guard(request.socket, () => relayWebSocket(child, describe(request), websocket, WebSocket ?? websocket.constructor));
   };
 
   warnOfUnusedOptions(engine);

@@ -6,6 +6,7 @@
 // another client.
 'use strict';
 const { setImmediate } = require('node:timers');
+const { guard, isForeign, onFault } = require('./faults.cjs');
 const { fromChild, reasons, toChild } = require('./messages.cjs');
 const { deliverOutgoing } = require('./outgoing.cjs');
 const { setTraced } = require('./tracing.cjs');
@@ -24,6 +25,7 @@ function deliver(conn, packets) {
     try {
       conn.onMessage(packet);
     } catch (error) {
+      if (!isForeign(error)) return onFault(conn, error);
       // The exception of a listener must not cost the client its further packets.
       process.nextTick(() => {
         throw error;
@@ -139,7 +141,7 @@ class Inbox {
     /** @type {(action: (conn: import('./connection.cjs').Connection) => void) => () => void} */
     const withSession = (action) => () => {
       const conn = child.sessions.get(number);
-      if (conn) action(conn);
+      if (conn) guard(conn, () => action(conn));
     };
     switch (kind) {
       case fromChild.settled: return settle();

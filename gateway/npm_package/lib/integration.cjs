@@ -5,6 +5,7 @@ const { emitWithAck } = require('./acks.cjs');
 const { adapterClass } = require('./adapter.cjs');
 const { Connection, interceptWrites } = require('./connection.cjs');
 const { takeOver } = require('./engine.cjs');
+const { guard, onFault, throwForeign, unguarded } = require('./faults.cjs');
 const { isWorker } = require('./groups.cjs');
 const { canPatch, httpServerOf, namespacesOf, patchClasses, sessionOf, setAdapterClass, wrap } = require('./internals.cjs');
 const { nextPart, offer } = require('./large_answers.cjs');
@@ -28,17 +29,26 @@ const integrations = new WeakMap();
 const classHooks = {
   createSocket(nsp, client, auth, create) {
     const integration = client.conn instanceof Connection ? integrations.get(nsp.server) : undefined;
-    return integration ? integration.createSocket(nsp, client, auth, create) : create(auth);
+    if (!integration) return create(auth);
+    return integration.createSocket(nsp, client, auth, (usedAuth) => create(usedAuth).catch(throwForeign)).catch((failure) => {
+      onFault(client.conn, failure);
+      return new Promise(() => {}); // Socket.IO handles no rejection here, and must not go on without a socket.
+    });
   },
   connect: (socket, connect) => {
     const mirror = mirrorOf(socket);
-    if (mirror) mirror.attach(connect);
-    else connect();
+    if (!mirror) return connect();
+    try {
+      mirror.attach(() => unguarded(connect));
+    } catch (failure) {
+      onFault(socket.conn, failure);
+      if (!socket.connected) connect(); // Socket.IO has listed the socket, and removes only connected sockets.
+    }
   },
   beforeClose: (socket, reason) => mirrorOf(socket)?.setReason(reason),
-  beforeCleanup: (socket) => mirrorOf(socket)?.detach(),
-  refused: (socket, failure) => mirrorOf(socket)?.traceRefusal(failure),
-  unknownAck: (socket, packet) => mirrorOf(socket)?.passAck(packet),
+  beforeCleanup: (socket) => guard(socket.conn, () => mirrorOf(socket)?.detach()),
+  refused: (socket, failure) => guard(socket.conn, () => mirrorOf(socket)?.traceRefusal(failure)),
+  unknownAck: (socket, packet) => guard(socket.conn, () => mirrorOf(socket)?.passAck(packet)),
   watchOutgoing: (socket) => {
     if (mirrorOf(socket)) socket.conn.tap();
   },

@@ -3,6 +3,7 @@
 'use strict';
 const { EventEmitter } = require('node:events');
 const http = require('node:http');
+const { unguarded } = require('./faults.cjs');
 
 // These are objects of the application's own copy of socket.io, for whose private members there are no types.
 /** @typedef {any} Server */
@@ -298,15 +299,15 @@ const setAdapterClass = (io, Adapter) => { io._adapter = Adapter; };
 /** @type {(nsp: Namespace, event: unknown[]) => void} */
 const emitServerEvent = (nsp, event) => nsp._onServerSideEmit(event);
 /** @type {(socket: Socket, failure: unknown) => void} */
-const reportError = (socket, failure) => socket._onerror(failure);
+const reportError = (socket, failure) => unguarded(() => socket._onerror(failure));
 /** @type {(socket: Socket, packet: unknown) => void} */
-const notifyOutgoing = (socket, packet) => socket.notifyOutgoingListeners(packet);
+const notifyOutgoing = (socket, packet) => unguarded(() => socket.notifyOutgoingListeners(packet));
 /** @type {(client: Client, frames: unknown[], options: object) => void} */
 const writeFrames = (client, frames, options) => client.writeToEngine(frames, options);
 /** @type {(client: Client, packet: unknown) => void} */
 const deliverPacket = (client, packet) => client.ondecoded(packet);
 /** @type {(client: Client, packet: unknown) => void} */
-const sendPacket = (client, packet) => client._packet(packet);
+const sendPacket = (client, packet) => unguarded(() => client._packet(packet));
 /** @type {(client: Client) => void} */
 const stopConnectTimeout = (client) => clearTimeout(client.connectTimeout);
 /** @type {(socket: Socket, reason: string) => void} does not tell the client */

@@ -1,6 +1,7 @@
 // The child (the gossamer process) routes broadcasts, so it has a copy of each socket and its rooms: the mirror. This file keeps
 // the two the same. The child learns each change where Socket.IO makes it.
 'use strict';
+const { guard, unguarded } = require('./faults.cjs');
 const { checkClasses } = require('./filters.cjs');
 const { isDynamic, namespacesOf } = require('./internals.cjs');
 const { offer } = require('./large_answers.cjs');
@@ -74,7 +75,7 @@ class Mirror {
     conn.child.newestSession = conn;
     process.nextTick(() => {
       conn.child.newestSession = undefined;
-      conn.checkFilters();
+      guard(conn, () => conn.checkFilters());
     });
     const isOwn = this.#integration.owns(adapter);
     if (isOwn && hasCluster && adapter.isWrapped) conn.tap();
@@ -179,8 +180,8 @@ class Mirror {
     const room = name[0] === '\0' ? [...socket.rooms].find((joined) => nameOfRoom(joined) === name) ?? roomOfName(name) : name;
     this.#knownChange = name;
     try {
-      if (joins) socket.join([room]);
-      else socket.leave(room);
+      if (joins) unguarded(() => socket.join([room]));
+      else unguarded(() => socket.leave(room));
     } finally {
       this.#knownChange = undefined;
     }

@@ -1,6 +1,7 @@
 // Sends a packet that the child has diverted, because its session is tapped (see connection.cjs): an event of another node, a
 // replay, or an event that has got its offset for recovery.
 'use strict';
+const { unguarded } = require('./faults.cjs');
 const { decodePacket, notifyOutgoing, reportError, writeFrames } = require('./internals.cjs');
 const { decode, sendThroughWrapper } = require('./wrapped_adapter.cjs');
 
@@ -42,7 +43,7 @@ function offerToWrapper({ mirrors, child }, outgoing, compress) {
   const sockets = [...outgoing.sessions].flatMap((number) => child.sessions.get(number)?.mirrors ?? [])
     .map(({ socket }) => socket).filter((socket) => socket.adapter === adapter);
   outgoing.sessions.clear();
-  sendThroughWrapper(sockets, outgoing.frames, compress);
+  unguarded(() => sendThroughWrapper(sockets, outgoing.frames, compress));
   return true;
 }
 

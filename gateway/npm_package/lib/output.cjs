@@ -5,6 +5,7 @@
 //
 // Limits: beyond `spillBytes`, the packets go to the child without a `drain`, so that its limits for slow clients apply.
 'use strict';
+const { unguarded } = require('./faults.cjs');
 const { toChild } = require('./messages.cjs');
 
 /** @typedef {{ type: string, data?: any, options?: { compress?: boolean } }} EnginePacket */
@@ -58,32 +59,37 @@ class Output {
       this.#awaitDrain();
       this.#emitDrain();
     } else if ((this.#bufferedBytes += packetOverheadBytes + sizeOf(last)) > spillBytes) {
-      this.sendAll();
-      this.#owesDrain = true;
+      this.spill();
     }
+  }
+
+  /** Sends the buffer although the transport is not writable. */
+  spill() {
+    this.#owesDrain ||= this.packets.length > 0;
+    this.sendAll();
   }
 
   sendAll() {
     const conn = this.#conn;
     if (this.packets.length === 0) return;
     conn.emit('flush', this.packets);
-    conn.server.emit('flush', conn, this.packets);
+    unguarded(() => conn.server.emit('flush', conn, this.packets));
     const { packets } = this;
     this.packets = [];
     this.#bufferedBytes = 0;
     for (const callback of this.callbacks.splice(0)) this.#sentCallbacks.push(callback);
     for (const packet of packets) this.unconfirmedBytes += sizeOf(packet);
-    conn.transport.send(packets);
+    unguarded(() => conn.transport.send(packets));
   }
 
   #emitDrain() {
     this.#owesDrain = false;
     this.#conn.emit('drain');
-    this.#conn.server.emit('drain', this.#conn);
+    unguarded(() => this.#conn.server.emit('drain', this.#conn));
   }
 
   #callBack() {
-    for (const callback of this.#sentCallbacks.splice(0)) callback(this.#conn.transport);
+    for (const callback of this.#sentCallbacks.splice(0)) unguarded(() => callback(this.#conn.transport));
   }
 
   onDrained() {

@@ -6,6 +6,7 @@ const { readSync } = require('node:fs');
 const { Socket } = require('node:net');
 const { performance } = require('node:perf_hooks');
 const { clearTimeout, setTimeout } = require('node:timers');
+const { guard } = require('./faults.cjs');
 const { toChild } = require('./messages.cjs');
 
 /** A client has this much time to read the rest and to close its side, as in the package ws. */
@@ -57,7 +58,7 @@ class Pipe {
     childSide.on('data', (/** @type {Buffer} */ chunk) => {
       this.#readBytes += chunk.length;
       this.write(chunk);
-      this.#offerLink();
+      guard(clientSide, () => this.#offerLink());
     });
     clientSide.on('drain', () => {
       clearTimeout(this.#timer);
@@ -79,6 +80,11 @@ class Pipe {
 
   /** @param {Buffer} chunk is output of the child */
   write(chunk) {
+    guard(this.#clientSide, () => this.#write(chunk));
+  }
+
+  /** @param {Buffer} chunk */
+  #write(chunk) {
     const clientSide = this.#clientSide;
     if (clientSide.writableEnded) this.#rest.push(chunk);
     if (!clientSide.writable || clientSide.write(chunk) || this.#isStalled) return;

@@ -2,6 +2,7 @@
 'use strict';
 const { clearTimeout, setImmediate, setTimeout } = require('node:timers');
 const { captureContext } = require('./context.cjs');
+const { guard, unguarded } = require('./faults.cjs');
 const { sessionOf } = require('./internals.cjs');
 const { toChild } = require('./messages.cjs');
 const { headersOf, pollingHeaders, targetOf } = require('./request_head.cjs');
@@ -39,6 +40,7 @@ function replaceUnsent(sid, response) {
 class RelayedRequest {
   #child;
   #handshake;
+  #socket;
   #refuse;
   /** @type {import('node:http').ServerResponse} */
   #response;
@@ -62,21 +64,28 @@ class RelayedRequest {
     const { request } = handshake;
     this.#child = child;
     this.#handshake = handshake;
+    this.#socket = request.socket;
     this.#refuse = refuse;
     this.#response = request.res;
     request.res = null; // A session keeps its first request.
     const context = captureContext();
     this.#number = child.expect((/** @type {Response | undefined} */ answer) => {
       if (this.#session && answer?.status === 200) this.#heldResponse = answer;
-      else context.runInAsyncScope(this.#respond, this, answer);
+      else context.runInAsyncScope(() => this.#guard(() => this.#respond(answer)));
     });
     if (!request._query.sid) {
-      this.#session = child.expectSession(handshake, (_, id) => this.#respond(this.#heldResponse, id), () => this.#respond());
+      this.#session = child.expectSession(handshake, (_, id) => this.#guard(() => this.#respond(this.#heldResponse, id)),
+        () => this.#guard(() => this.#respond()));
     }
   }
 
+  /** @param {() => void} action */
+  #guard(action) {
+    guard(this.#socket, action);
+  }
+
   start() {
-    this.#response.on('close', () => this.#abort());
+    this.#response.on('close', () => this.#guard(() => this.#abort()));
     if (this.#handshake.request.method === 'POST') this.#readBody();
     else this.#send('');
   }
@@ -113,20 +122,20 @@ class RelayedRequest {
       }
       const conn = sessionOf(engine, sid);
       if (conn) conn.fault = 'payload too large';
-      this.#abort(413);
+      this.#guard(() => this.#abort(413));
     });
     request.on('end', () => {
       clearTimeout(this.#bodyTimer);
       // As in Engine.IO, the handlers of its packets run in the context of the request.
       this.#conn = this.#isDone ? undefined : sessionOf(engine, sid);
       if (this.#conn) this.#conn.context = captureContext();
-      this.#send(Buffer.concat(chunks.splice(0)));
+      this.#guard(() => this.#send(Buffer.concat(chunks.splice(0))));
     });
     // The session must learn of a slow POST before a WebSocket can overtake it.
     setImmediate(() => {
       if (this.#isSent) return;
-      this.#send();
-      this.#bodyTimer = setTimeout(() => this.#abort(408), httpRequestBodyTimeout).unref();
+      this.#guard(() => this.#send());
+      this.#bodyTimer = setTimeout(() => this.#guard(() => this.#abort(408)), httpRequestBodyTimeout).unref();
     });
   }
 
@@ -146,7 +155,7 @@ class RelayedRequest {
     if (!this.#isSent) this.#send();
     if (!this.#finish()) return;
     this.#child.link.begin(toChild.requestAborted).number(this.#number);
-    if (status && !this.#response.headersSent) this.#response.writeHead(status, { Connection: 'close' }).end();
+    if (status && !this.#response.headersSent) unguarded(() => this.#response.writeHead(status, { Connection: 'close' }).end());
   }
 
   /**
@@ -156,12 +165,12 @@ class RelayedRequest {
   #respond(answer, id) {
     if (!this.#finish() || this.#response.headersSent) return;
     if (!answer) {
-      this.#response.writeHead(503).end();
+      unguarded(() => this.#response.writeHead(503).end());
       return;
     }
     const { engine, request } = this.#handshake;
     const code = answer.status === 400 && /^{"code":(\d)/.exec(answer.body.toString());
-    if (code) return this.#refuse(Number(code[1]), { sid: request._query.sid });
+    if (code) return unguarded(() => this.#refuse(Number(code[1]), { sid: request._query.sid }));
     /** @type {import('node:http').OutgoingHttpHeaders} */
     const headers = { 'Content-Length': answer.body.length };
     for (let i = 0; i < answer.headers.length; i += 2) {
@@ -169,10 +178,12 @@ class RelayedRequest {
       if (answer.headers[i] !== 'Vary') headers[answer.headers[i]] = answer.headers[i + 1];
     }
     if (id && engine.opts.cookie) headers['Set-Cookie'] = [cookieOf(engine.opts.cookie, id)];
-    if (id) engine.emit('initial_headers', headers, request);
-    if (answer.status === 200) engine.emit('headers', headers, request);
-    this.#response.writeHead(answer.status, headers);
-    this.#response.end(answer.body);
+    unguarded(() => {
+      if (id) engine.emit('initial_headers', headers, request);
+      if (answer.status === 200) engine.emit('headers', headers, request);
+      this.#response.writeHead(answer.status, headers);
+      this.#response.end(answer.body);
+    });
     if (request.method === 'GET' && !id && this.#response.writableLength > 0) replaceUnsent(request._query.sid, this.#response);
   }
 }

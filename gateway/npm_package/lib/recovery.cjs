@@ -3,6 +3,7 @@
 // Limits: a session recovers only in this process if its data exceeds `dataBytesMax` or cannot be copied.
 'use strict';
 const { clearTimeout, setTimeout } = require('node:timers');
+const { guard } = require('./faults.cjs');
 const { asFrame, toChild } = require('./messages.cjs');
 const { mirrorOf } = require('./mirror.cjs');
 const { warn, warnOnce } = require('./program.cjs');
@@ -60,9 +61,10 @@ class Recovery {
    * @param {string} ticket
    * @returns {Promise<{ number: number, user: string, session: object, repeats?: Repeats } | undefined>}
    */
-  claim({ child, router, number: sessionNumber }, namespace, pid, ticket) {
+  claim(conn, namespace, pid, ticket) {
+    const { child, router, number: sessionNumber } = conn;
     return new Promise((resolve) => {
-      const number = child.expect((/** @type {import('./child.cjs').Claim | undefined} */ claim) => {
+      const number = child.expect((/** @type {import('./child.cjs').Claim | undefined} */ claim) => guard(conn, () => {
         if (!claim?.id) return resolve(undefined);
         const saved = claim.data.toString();
         const local = this.#localSessions.get(pid);
@@ -81,7 +83,7 @@ class Recovery {
           .map((name) => (roomsByName.has(name) ? roomsByName.get(name) : roomOfName(name)));
         const session = { sid: id, pid, rooms, data: local?.saved === saved ? local.data : data, missedPackets: [] };
         resolve({ number, user, session, repeats });
-      });
+      }));
       child.link.begin(toChild.claim).number(number).number(sessionNumber).text(namespace).text(ticket);
     });
   }
@@ -90,13 +92,14 @@ class Recovery {
    * Reads the key of affinity that a saved session has used, and leaves the session to a later claim.
    * @type {(conn: import('./connection.cjs').Connection, namespace: string, ticket: string) => Promise<string>}
    */
-  findKey({ child, number: sessionNumber }, namespace, ticket) {
+  findKey(conn, namespace, ticket) {
+    const { child, number: sessionNumber } = conn;
     return new Promise((resolve) => {
-      const number = child.expect((/** @type {import('./child.cjs').Claim | undefined} */ claim) => {
+      const number = child.expect((/** @type {import('./child.cjs').Claim | undefined} */ claim) => guard(conn, () => {
         if (!claim?.id) return resolve('');
         child.link.begin(toChild.detach).number(number).number(0);
         resolve(unpack(Buffer.from(claim.data.toString(), 'base64')).key ?? '');
-      });
+      }));
       child.link.begin(toChild.claim).number(number).number(sessionNumber).text(namespace).text(ticket);
     });
   }
@@ -107,6 +110,11 @@ class Recovery {
    * @param {import('./internals.cjs').Socket} socket
    */
   save(socket) {
+    guard(socket.conn, () => this.#save(socket));
+  }
+
+  /** @param {import('./internals.cjs').Socket} socket */
+  #save(socket) {
     const { id, pid, data } = socket;
     if (!pid) return;
     if (socket.adapter.isWrapped) return warnOnce('sessions do not recover, because the application wraps the in-memory adapter');

@@ -8,6 +8,7 @@ const { Socket } = require('node:net');
 const { constants } = require('node:os');
 const { setTimeout } = require('node:timers');
 const { markAnswered, replaceHandle, tie, uncount } = require('./accepted.cjs');
+const { onFault } = require('./faults.cjs');
 const { sessionOf } = require('./internals.cjs');
 const { encodeUpgrade } = require('./messages.cjs');
 const { Pipe } = require('./piped.cjs');
@@ -140,6 +141,9 @@ class Upgrades {
       this.#relayStandIn?.destroy();
       this.#relayStandIn = socket.on('finish', () => socket.destroy());
       this.#isRelayedNew = true;
+    }).catch((failure) => {
+      onFault(socket, failure);
+      child.settle(session);
     });
   }
 
@@ -158,6 +162,9 @@ class Upgrades {
     return new Promise((resolve) => this.#transmit(socket, upgrade, (isSent) => {
       if (isSent && hasDescriptor(socket)) socket.destroy();
       resolve(isSent);
+    }).catch((failure) => {
+      onFault(socket, failure);
+      resolve(false);
     }));
   }
 

@@ -3,6 +3,7 @@
 'use strict';
 const http = require('node:http');
 const { adopt, uncount } = require('../accepted.cjs');
+const { guard, onFault } = require('../faults.cjs');
 const { wrap } = require('../internals.cjs');
 const { forwardRequest, forwardUpgrade } = require('./forwarding.cjs');
 const { openGuest, tieToRequest } = require('./guests.cjs');
@@ -125,6 +126,16 @@ class Entrance {
 
   /** @type {(event: string, args: any[]) => boolean} returns false if the application gets the request at once */
   #divert(event, args) {
+    try {
+      return this.#applyRule(event, args);
+    } catch (failure) {
+      onFault(args[0].socket, failure);
+      return true;
+    }
+  }
+
+  /** @type {(event: string, args: any[]) => boolean} */
+  #applyRule(event, args) {
     const [request] = args;
     const { keys, rules } = this.#affinity;
     const isForEngine = this.#isForEngine(request);
@@ -139,7 +150,7 @@ class Entrance {
       this.#prepare(event, args, entry);
       return false;
     }
-    this.#route(event, args, key);
+    guard(request.socket, () => this.#route(event, args, key));
     return true;
   }
 
@@ -259,12 +270,12 @@ class Entrance {
     // A handover must wait for the request, even before its head has arrived.
     const member = { close: () => tunnel.destroy(), isPending: () => true, isRequest: true };
     entry?.members.add(member);
-    tunnel.once('close', () => entry?.members.delete(member)).once('request', (request, response) => {
+    tunnel.once('close', () => entry?.members.delete(member)).once('request', (request, response) => guard(tunnel, () => {
       entry?.members.delete(member);
       response.removeHeader('Connection'); // The front then sees this header only if the application sets it.
       applyHead(request, copy);
       this.#serveCopy(request, copy, [response], entry);
-    });
+    }));
     (this.#reader ??= makeReader(this.#server ?? {})).emit('connection', tunnel);
   }
 
@@ -287,7 +298,7 @@ class Entrance {
     tunnel.bytesWritten++; // Other listeners of `upgrade` must not take the socket for abandoned.
     tunnel.once('close', () => child.settle(session));
     tunnel.once('opened', ({ session: frontSession, id }) =>
-      openGuest(child, session, handshake, { worker: front, session: frontSession, id }, ''));
+      guard(tunnel, () => openGuest(child, session, handshake, { worker: front, session: frontSession, id }, '')));
     tunnel.signal('checked', { session, query: { ...handshake.request._query }, responseLines });
   }
 
@@ -306,9 +317,10 @@ class Entrance {
     socket.once('written', refuse).once('finish', refuse).once('close', onRefused);
     socket.takeHandshake = (handshake) => {
       if (socket.destroyed) return;
-      socket.off('written', refuse).off('close', onRefused).bytesWritten++;
+      socket.off('written', refuse).bytesWritten++;
       response?.end();
       done(handshake);
+      socket.off('close', onRefused); // An exception above closes the socket, and so counts as a refusal.
     };
     response?.assignSocket(/** @type {any} */ (socket));
     this.#serveCopy(request, copy, response ? [response] : [socket, noBytes]);

@@ -8,6 +8,7 @@
 'use strict';
 const http = require('node:http');
 const { setImmediate } = require('node:timers');
+const { guard } = require('../faults.cjs');
 const { hasBody } = require('./request_copy.cjs');
 const { Refusal } = require('./rules.cjs');
 const { within } = require('./waits.cjs');
@@ -49,8 +50,10 @@ function relayResponse(answer, response) {
     return;
   }
   // A head that has come with its body leaves in one write with it.
-  setImmediate(() => answer.readableDidRead || answer.readableEnded || response.destroyed || response.flushHeaders());
-  answer.on('end', () => response.addTrailers(/** @type {http.OutgoingHttpHeaders} */ (answer.trailers)));
+  const { socket } = response.req;
+  setImmediate(() =>
+    guard(socket, () => answer.readableDidRead || answer.readableEnded || response.destroyed || response.flushHeaders()));
+  answer.on('end', () => guard(socket, () => response.addTrailers(/** @type {http.OutgoingHttpHeaders} */ (answer.trailers))));
   answer.on('error', () => response.destroy()).pipe(response);
 }
 
@@ -74,7 +77,8 @@ async function forwardRequest(tunnel, request, response) {
     response.off('close', abort);
     return false;
   }
-  outgoing.on('continue', () => response.writeContinue()).on('response', (answer) => {
+  const { socket } = request;
+  outgoing.on('continue', () => guard(socket, () => response.writeContinue())).on('response', (answer) => {
     try {
       relayResponse(answer, response);
     } catch {
@@ -83,7 +87,7 @@ async function forwardRequest(tunnel, request, response) {
   });
   outgoing.on('close', () => {
     request.unpipe().resume();
-    if (!response.headersSent) response.writeHead(502).end();
+    if (!response.headersSent) guard(socket, () => response.writeHead(502).end());
   });
   if (sendsBody) request.pipe(outgoing).flushHeaders();
   return true;
@@ -108,7 +112,7 @@ async function forwardUpgrade(tunnel, [request, socket, head], child, socketName
     socket.pipe(tunnel);
   });
   tunnel.on('close', closeClient).pipe(socket);
-  tunnel.once('checked', async ({ session, query, responseLines }) => {
+  tunnel.once('checked', ({ session, query, responseLines }) => guard(socket, async () => {
     socket.off('close', abort);
     tunnel.off('close', closeClient).unpipe(socket);
     const handshake = { engine: null, request: Object.assign(request, { _query: query }), address: socket.remoteAddress ?? '' };
@@ -122,7 +126,7 @@ async function forwardUpgrade(tunnel, [request, socket, head], child, socketName
     if (await pass(ownSession)) return;
     child.settle(ownSession);
     socket.destroy();
-  });
+  }));
   return true;
 }
 

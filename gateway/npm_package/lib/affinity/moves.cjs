@@ -7,6 +7,7 @@
 'use strict';
 const { setImmediate: nextTurn } = require('node:timers/promises');
 const { adopt } = require('../accepted.cjs');
+const { guard } = require('../faults.cjs');
 const { closeSocket, decodePacket, nextAckIdOf, skipAckIds, stopConnectTimeout } = require('../internals.cjs');
 const { mirrorOf } = require('../mirror.cjs');
 const { openGuest, tieToRequest } = require('./guests.cjs');
@@ -165,7 +166,7 @@ function resumeRoute(route, { key, identity, packets }) {
 }
 
 /** @type {(affinity: import('./affinity.cjs').Affinity, move: Move) => Promise<'accepted' | 'declined' | 'refused'>} */
-async function receiveMove(affinity, move) {
+async function admitMove(affinity, move) {
   const { front, namespace } = move;
   if (!await affinity.keys.own(move.key)) return 'declined';
   const entrance = affinity.entranceAt(move.handshake.entrance);
@@ -178,12 +179,18 @@ async function receiveMove(affinity, move) {
       tieToRequest(conn);
       // Socket.IO gets the session after this call, and the client's next packets come in a later turn.
       process.nextTick(() => {
-        if (conn.readyState === 'open') resumeRoute(route, move);
+        if (conn.readyState === 'open') guard(conn, () => resumeRoute(route, move));
       });
       resolve('accepted');
     }, () => resolve('refused'));
     openGuest(child, session, handshake, front, namespace);
   }));
 }
+
+/** @type {typeof admitMove} The old worker closes a client whose move is refused. */
+const receiveMove = (affinity, move) => new Promise((resolve) => {
+  const client = { remoteAddress: move.handshake.connection.remoteAddress, destroy: () => resolve('refused') };
+  guard(client, () => admitMove(affinity, move).then(resolve));
+});
 
 module.exports = { assumeIdentity, moveAway, receiveMove };

@@ -4,6 +4,7 @@
 // Limits: the rule sees only bodies of up to `bodyBytesMax`, before and after decompression.
 'use strict';
 const zlib = require('node:zlib');
+const { onFault, unguarded } = require('../faults.cjs');
 const { wrap } = require('../internals.cjs');
 const { claimantOf } = require('./keys.cjs');
 const { keyOf } = require('./rules.cjs');
@@ -49,6 +50,7 @@ function watchResponse({ rules, keys }, url, response) {
   const chunks = [];
   let sizeBytes = 0;
   let isWaiting = false;
+  const { socket } = response.req;
   const collect = (/** @type {any[]} */ [data, encoding]) => {
     if (typeof data !== 'string' && !(data instanceof Uint8Array)) return;
     sizeBytes += data.length;
@@ -75,8 +77,8 @@ function watchResponse({ rules, keys }, url, response) {
     Promise.resolve(result).then(make, (failure) => keys.noteRefusal(failure, '')).then((refusal) => {
       for (const name of properties) Reflect.deleteProperty(response, name);
       if (refusal) refuseRequest(response, refusal, end);
-      else end.apply(response, args);
-    });
+      else unguarded(() => end.apply(response, args));
+    }).catch((failure) => onFault(socket, failure));
     return response;
   });
 }

@@ -4,6 +4,7 @@
 const { performance } = require('node:perf_hooks');
 const { setImmediate } = require('node:timers');
 const { setImmediate: nextTurn } = require('node:timers/promises');
+const { guard } = require('../faults.cjs');
 const { deliverPacket, reportError, sendPacket } = require('../internals.cjs');
 const { routeActions } = require('../messages.cjs');
 const { closeGuestLater } = require('./guests.cjs');
@@ -100,6 +101,7 @@ class SocketRoute {
   /** @param {Input} input */
   #deliverIfHere(input) {
     if (this.#handover) return false;
+    if (this.#isSecondConnect(input)) input.key = '';
     input.key ??= this.#keyOf(input.packet);
     if (input.key) {
       const entry = typeof input.key === 'string' && this.#keys.active(input.key);
@@ -108,6 +110,15 @@ class SocketRoute {
     }
     this.deliver(input);
     return true;
+  }
+
+  /**
+   * A CONNECT may have got its key while an earlier CONNECT was in the middleware. It must not move that socket, because
+   * Socket.IO closes a client that connects to a namespace in which it has a socket.
+   * @param {Input} input
+   */
+  #isSecondConnect({ packet }) {
+    return packet.type === packetTypes.connect && this.socket !== undefined;
   }
 
   /** The end of a running handover of one of the socket's keys. */
@@ -157,7 +168,8 @@ class SocketRoute {
     (this.#middlewareEvents ??= new Set()).add(event);
     return () => {
       this.#middlewareEvents?.delete(event);
-      if (this.lastEntry?.isReleased && !wasReleased) this.#keys.use(this.lastEntry);
+      const entry = this.lastEntry;
+      if (entry?.isReleased && !wasReleased) guard(this.router.conn, () => this.#keys.use(entry));
     };
   }
 
@@ -208,7 +220,12 @@ class SocketRoute {
    * Handles the waiting packets until there are none.
    * @param {() => Promise<unknown>} [prepare] runs first, while packets already wait
    */
-  async work(prepare) {
+  work(prepare) {
+    guard(this.router.conn, () => this.#work(prepare));
+  }
+
+  /** @param {() => Promise<unknown>} [prepare] */
+  async #work(prepare) {
     this.isBusy = true;
     if (prepare) await prepare();
     while (this.#queue.length > 0 && this.router.isOpen) {
@@ -245,7 +262,8 @@ class SocketRoute {
       const maySpread = !this.lastEntry || !this.#keys.isHeld(this.lastEntry);
       const holders = this.#keys.holders(input.key, claimantOf(router.conn.request, this.socket), maySpread);
       const { value: holder } = await holders.next();
-      if (typeof holder === 'string' && !isObsolete() && !this.#handover) return moveAway(this, input.key, holder, holders);
+      const mayMove = !isObsolete() && !this.#handover && !this.#isSecondConnect(input);
+      if (typeof holder === 'string' && mayMove) return moveAway(this, input.key, holder, holders);
     }
   }
 
@@ -330,7 +348,7 @@ class SocketRoute {
     this.socket = this.lastEntry = undefined;
     this.repeats.clear();
     this.#leaveKeys();
-    if (this.router.isOpen) setImmediate(() => this.#endIfUnused());
+    if (this.router.isOpen) setImmediate(() => guard(this.router.conn, () => this.#endIfUnused()));
   }
 
   // -- the end --

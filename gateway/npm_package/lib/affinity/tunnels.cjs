@@ -2,6 +2,7 @@
 //
 // Limits: at most `windowBytes` of each direction are on their way, so a slow reader slows only its own writer.
 'use strict';
+const { guard } = require('../faults.cjs');
 const { RemoteSocket } = require('./request_copy.cjs');
 
 const windowBytes = 256 << 10;
@@ -121,11 +122,14 @@ class Tunnels {
 
   /**
    * @param {import('./workers.cjs').Workers} workers
-   * @param {(tunnel: Tunnel, copy: import('./request_copy.cjs').RequestCopy, front: string) => void} serve
+   * @param {(tunnel: Tunnel, copy: import('./request_copy.cjs').RequestCopy, front: string) => Promise<void>} serve
    */
   constructor(workers, serve) {
     this.#workers = workers;
-    workers.handlers.set('open', ({ number, copy }, sender) => serve(this.#add(sender, -number, copy.connection), copy, sender));
+    workers.handlers.set('open', ({ number, copy }, sender) => {
+      const tunnel = this.#add(sender, -number, copy.connection);
+      guard(tunnel, () => serve(tunnel, copy, sender));
+    });
     workers.handlers.set('signal', ({ number, signal, value }, sender) =>
       this.#ends.get(`${sender} ${-number}`)?.onSignal(signal, value));
     workers.on('lost', (worker = '') => {
