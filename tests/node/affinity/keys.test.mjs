@@ -93,6 +93,15 @@ describe('keys', () => {
     await arena.assertHolder(key, holder);
   }));
 
+  it('a claim holds although its worker is blocked right after it', shared(async (arena, holder, maker) => {
+    const key = newKey();
+    const unblock = await arena.block(holder, key);
+    await maker.run(({ io }, code) => io.emit('created', { code }), key);
+    await recorded(maker, key, 'keyLost');
+    unblock();
+    await arena.assertHolder(key, holder);
+  }));
+
   it('a released key stays for a connect, an event or a request under way', alone({ count: 2 }, async (arena, front, holder) => {
     await holder.run(({ io, gate }) => void io.use((socket, proceed) => {
       const { game } = socket.handshake.query;

@@ -175,14 +175,15 @@ export class Arena {
 
   openGate(name) { return each(this.workers, (worker) => worker.run(({ gate }, name) => gate(name).open(), name)); }
 
-  /** Blocks a worker's event loop until the result is called. */
-  async block(worker) {
+  /** Blocks a worker's event loop until the result is called. With a key, it blocks as soon as it has claimed that key. */
+  async block(worker, key) {
     const file = `${this.stage.folder}/${unique('blocked')}`;
-    await worker.run(({ fs }, file, ms) => void setImmediate(() => {
+    await worker.run(({ fs, gossamer }, file, ms, key) => void setImmediate(async () => {
+      if (key) await gossamer.claim(key);
       const cell = new Int32Array(new SharedArrayBuffer(4));
       fs.writeFileSync(file, '');
       for (const end = Date.now() + ms; Date.now() < end && fs.existsSync(file);) Atomics.wait(cell, 0, 0, 10);
-    }), file, 2 * patience_ms);
+    }), file, 2 * patience_ms, key);
     await waitFor(() => fs.existsSync(file), 'the blocked event loop');
     const unblock = () => fs.rmSync(file, { force: true });
     this.stage.after(unblock);

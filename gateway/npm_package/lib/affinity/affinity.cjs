@@ -2,6 +2,7 @@
 // the parts in this folder with the server, its classes and its child (the gossamer process). Without rules, none of them is
 // loaded.
 'use strict';
+const { guard, unguarded } = require('../faults.cjs');
 const { patchForAffinity, wrap } = require('../internals.cjs');
 const { fromChild } = require('../messages.cjs');
 const { delayStops } = require('../shutdown.cjs');
@@ -105,7 +106,8 @@ class Affinity {
     this.#entrances = this.#entrances.filter((entrance) => engines.has(entrance.engine));
     const entrance = new Entrance(this, this.#entrances.length, engine, server);
     this.#entrances.push(entrance);
-    engine.prependListener('connection', (/** @type {Connection} */ conn) => conn.router ?? this.addRouter(entrance, conn));
+    engine.prependListener('connection', (/** @type {Connection} */ conn) =>
+      guard(conn, () => conn.router ?? this.addRouter(entrance, conn)));
     if (this.keys.isStopping && (!server || server.listening)) this.keys.resume(); // No event `listening` will follow.
     if (!server) return;
     wrap(server, 'close', (_, close, args) => {
@@ -175,7 +177,7 @@ class Affinity {
     const make = (/** @type {string} */ key) => {
       if (key) this.keys.make(key, claimantOf(routes[0]?.router.conn.request, routes[0]?.socket));
       const entry = this.keys.held.get(key);
-      if (entry) for (const route of routes) route?.join(entry);
+      if (entry) for (const route of routes) if (route) guard(route.router.conn, () => route.join(entry));
     };
     if (typeof result === 'string') make(result);
     else result.then(make, (failure) => this.keys.noteRefusal(failure, ''));
@@ -191,6 +193,13 @@ class Affinity {
     if (typeof holder === 'string' && this.keys.isStopping) throw new Error('socket.io-gossamer: this worker is stopping');
     if (typeof holder === 'string') return false;
     this.keys.use(holder);
+    // Until the child knows that the key is used, it yields the key to any worker that makes it.
+    const { child } = this.workers;
+    if (child && !holder.isUseConfirmed) {
+      await new Promise((resolve) => child.afterRoundTrip(() => resolve(undefined)));
+      holder.isUseConfirmed = true;
+      return this.claim(key, socket);
+    }
     socket?.conn.routeOf(socket)?.join(holder);
     return true;
   }
@@ -209,7 +218,7 @@ class Affinity {
   /** A server whose connections come from elsewhere has no child before its first request. */
   startChild() {
     const { lifetime } = this.#integration;
-    if (!this.workers.child && lifetime.engines.size > 0) lifetime.childToServe();
+    if (!this.workers.child && lifetime.engines.size > 0) unguarded(() => lifetime.childToServe());
   }
 
   /** @param {import('../child.cjs').Child} [child] is missing if the server's child has ended, or serves no more */

@@ -45,6 +45,8 @@ class HeldKey {
   /** @type {Promise<unknown> | undefined} While the key is being handed over, its packets and requests wait for this promise. */
   pause;
   idleSeconds = 0;
+  /** True once `claim` has made sure that the child knows of the key's use. */
+  isUseConfirmed = false;
   /** True if the application itself has ended the key. */
   isReleased = false;
   /** True in the turn of the event loop in which the application has ended the key. */
