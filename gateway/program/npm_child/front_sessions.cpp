@@ -90,7 +90,11 @@ void front_sessions::resume(std::uint64_t number, std::string_view nsp,
   if (guest.number == 0) session.routes.erase(entry);
   if (session.gate->transport() == transport_kind::websocket)
     notify(guest, session_event::upgraded);
-  if (session.is_congested) notify(guest, session_event::congested);
+  if (session.is_congested) {
+    // The former guest gets no further news, so it must not keep its late answers for a drain.
+    notify(paused_route.guest, session_event::drained);
+    notify(guest, session_event::congested);
+  }
   bool is_complete = true;
   for (const auto& [is_binary, data] : paused_route.kept_frames) {
     session.kept_bytes -= data.size() + routed_frame_cost;

@@ -61,7 +61,11 @@ send_status session_gate::send_held(std::uint64_t round) {
   }
   held_frames_.erase(held_frames_.begin(), end);
   if (held_frames_.empty()) held_frames_.shrink_to_fit();
-  return frames.empty() ? send_status::queued : session_->send(frames);
+  if (frames.empty()) return send_status::queued;
+  const send_status status = session_->send(frames);
+  // A guest passes the frames to another child without queueing them, so it reports no drain.
+  if (status == send_status::queued) on_drain();
+  return status;
 }
 
 void session_gate::release(std::uint64_t round) {

@@ -7,6 +7,7 @@
 // `totalBytesMax` wait in this process.
 'use strict';
 const { setImmediate } = require('node:timers');
+const { guard, onFault } = require('../faults.cjs');
 const { stopConnectTimeout } = require('../internals.cjs');
 const { asFrame, asList, routeActions, toChild } = require('../messages.cjs');
 const { callApplication } = require('./keys.cjs');
@@ -61,7 +62,7 @@ class SessionRouter {
     });
     conn.on('close', () => {
       this.#takeFrames();
-      for (const route of this.routes.values()) route.onSessionClose();
+      for (const route of this.routes.values()) guard(conn, () => route.onSessionClose());
     });
   }
 
@@ -94,15 +95,20 @@ class SessionRouter {
 
   /** @param {Packet} packet */
   onDecoded(packet) {
-    const namespace = String(packet.nsp);
-    this.routeOf(this.conn.protocol === 3 ? namespace.split('?')[0] : namespace).add({ packet, frames: this.#takeFrames() });
+    try {
+      const namespace = String(packet.nsp);
+      this.routeOf(this.conn.protocol === 3 ? namespace.split('?')[0] : namespace).add({ packet, frames: this.#takeFrames() });
+    } catch (failure) {
+      onFault(this.conn, failure);
+    }
   }
 
   /** Socket.IO connects a client of version 2 to the main namespace without a packet. */
   onImplicitConnect() {
     if (this.isGuest) return;
     const packet = { type: packetTypes.connect, nsp: '/' };
-    this.routeOf('/').add({ packet, frames: asList(this.affinity.io.encoder.encode(packet)).map(asFrame) });
+    const frames = asList(this.affinity.io.encoder.encode(packet));
+    guard(this.conn, () => this.routeOf('/').add({ packet, frames: frames.map(asFrame) }));
   }
 
   /** The front closes a client without any socket after Socket.IO's `connectTimeout`, so it must learn of a guest's socket. */
@@ -125,7 +131,12 @@ class SessionRouter {
    * @param {string} namespace
    */
   async pause(namespace) {
-    const { child, number } = this.conn;
+    const { child, number, isTapped } = this.conn;
+    if (isTapped) {
+      // The output of the next holder must overtake neither the write buffer nor the events that the child diverts to it.
+      await new Promise((resolve) => child.afterRoundTrip(() => resolve(undefined)));
+      this.conn.output.spill();
+    }
     await child.ask(toChild.routeSocket, (fields) => fields.number(number).text(namespace).number(routeActions.pause));
     if (this.#frames.length === 0 || this.#deferredClose) return;
     await new Promise((resolve) => this.#decodeListeners.push(() => resolve(undefined)));
@@ -157,12 +168,12 @@ class SessionRouter {
     // A stopping worker closes the connections that it carries for this worker, and many `disconnect` handlers delete an empty
     // game. So a key's last socket stays until a client has returned. A session that recovers must be saved before that.
     if (!rules.save || !workers.isRolling || this.conn.child.hasRecovery || !isLastClient()) return close();
-    waitUntil(() => !isLastClient(), returnWaitMs, returnCheckMs).then(() => callApplication(close));
+    guard(this.conn, () => waitUntil(() => !isLastClient(), returnWaitMs, returnCheckMs).then(() => callApplication(close)));
   }
 
   onRouteIdle() {
     const close = this.#deferredClose;
-    if (close) setImmediate(() => this.closeWhenIdle(close));
+    if (close) setImmediate(() => guard(this.conn, () => this.closeWhenIdle(close)));
   }
 
   /** Closes the client's connection in a way that makes it reconnect. */
