@@ -22,7 +22,7 @@ gossamer::entity_type<counter> serve_counters(gossamer::server& io) {
     if (!sum) co_return gossamer::failure(sum.error());
     co_return *sum;
   });
-  return counters;
+  return counters;  // NOLINT(performance-no-automatic-move): the manual shows a constant handle
 }
 // end
 

@@ -2,6 +2,8 @@
 #include "gossamer/redis_emitter.hpp"
 #include "tests/unit/api/site.hpp"
 
+#include <boost/describe.hpp>
+
 #include <csignal>
 #include <filesystem>
 #include <spawn.h>

@@ -103,8 +103,11 @@ void lane_multiplexer::run_posted() {
   batch.swap(posted_to(*this));
   for (auto& job : batch) {
     const auto state = job->resume(this, messages_per_run);
-    if (state == caf::resumable::resume_later) posted_to(*this).push_back(std::move(job));
-    if (state == caf::resumable::shutdown_execution_unit) (void)job.release();
+    if (state == caf::resumable::resume_later) {
+      posted_to(*this).push_back(std::move(job));
+    } else if (state == caf::resumable::shutdown_execution_unit) {
+      (void)job.release();
+    }
   }
 }
 

@@ -60,6 +60,7 @@ void accept(tcp::acceptor& on) {
 
 }  // namespace
 
+// NOLINTNEXTLINE(bugprone-exception-escape): an exception should end the benchmark with its text
 int main() {
   boost::asio::io_context loop(1);
   const auto port = static_cast<std::uint16_t>(std::atoi(std::getenv("PORT")));

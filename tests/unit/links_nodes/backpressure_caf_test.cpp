@@ -12,7 +12,7 @@ using namespace gossamer::node;
 
 using cluster::priority;
 
-class Backpressure : public ::testing::Test {
+class Backpressure : public ::testing::Test {  // NOLINT(readability-identifier-naming)
  protected:
   ~Backpressure() override { (void)runtime_.stop(seconds(5)); }
   bool on_lane(const std::function<bool(lane&)>& what) {

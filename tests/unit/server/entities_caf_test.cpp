@@ -38,7 +38,7 @@ constexpr event<> end_it{"end"};
 
 template <class State = tally>
 entity_type<State> tallies_of(server& io, entity_options<State> how = {}) {
-  const auto all = io.entities<State>("tally", std::move(how));
+  auto all = io.entities<State>("tally", std::move(how));
   all.on(add_item, [](State& state, int item) {
     if (item < 0) throw std::runtime_error("negative");
     state.items.push_back(item);
@@ -274,6 +274,7 @@ TEST(EntitiesOfNodes, KeepTheOrderOfCallsWhileTheyMove) {
   std::jthread caller([&] {
     while (!is_done) {
       std::vector<std::future<result<std::size_t>>> open;
+      open.reserve(std::size_t{5} * keys);
       for (int i = 0; i < 5 * keys; ++i) {
         open.push_back(begun(tallies.call(std::to_string(i % keys), add_item, sent + i / keys)));
       }
@@ -334,6 +335,7 @@ TEST(EntitiesOfNodes, AreAllSavedWhenTheirNodesStopTogether) {
   const auto theirs = tallies_of(b, how);
   ASSERT_TRUE(b.cluster().join());
   std::vector<std::future<result<std::size_t>>> open;
+  open.reserve(keys);
   for (int i = 0; i < keys; ++i)
     open.push_back(begun(tallies.call(std::to_string(i), add_item, i)));
   for (auto& one : open) ASSERT_TRUE(one.get());
@@ -356,7 +358,7 @@ TEST(EntitiesOfNodes, KeepNanInTheirStatesArgumentsAndAnswers) {
   constexpr event<double> set{"set"};
   constexpr event<double()> get{"get"};
   const auto gauges_of = [&](server& io) {
-    const auto all = io.entities<gauge>("gauge", {.timeout = 120s});
+    auto all = io.entities<gauge>("gauge", {.timeout = 120s});
     all.on(set, [](gauge& state, double mean) { state.mean = mean; });
     all.on(get, [](const gauge& state) { return state.mean; });
     EXPECT_TRUE(io.cluster().join());
