@@ -111,7 +111,7 @@ function(gossamer_released_example commit tree name)
     gossamer_suite(${target} COMMAND ${node_test} ../clients/${name}.test.mjs
       ENVIRONMENT ${variable}=$<TARGET_FILE:${target}> TIER full)
   else()
-    add_dependencies(tests_full ${target})
+    gossamer_builds(${target} ${target})
   endif()
 endfunction()
 
