@@ -15,14 +15,14 @@ BOOST_DESCRIBE_STRUCT(counter, (), (value))
 constexpr gossamer::event<int(int)> add{"add"};
 
 gossamer::entity_type<counter> serve_counters(gossamer::server& io) {
-  const auto counters = io.entities<counter>("counter");
+  auto counters = io.entities<counter>("counter");
   counters.on(add, [](counter& state, int amount) { return state.value += amount; });
   io.on("vote", [counters](std::string key) -> gossamer::task<gossamer::outcome<int>> {
     const gossamer::result<int> sum = co_await counters.call(key, add, 1);
     if (!sum) co_return gossamer::failure(sum.error());
     co_return *sum;
   });
-  return counters;  // NOLINT(performance-no-automatic-move): the manual shows a constant handle
+  return counters;
 }
 // end
 
