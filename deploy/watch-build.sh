@@ -34,7 +34,7 @@ report() {
   local object never total_work finished_work
   local -A work
   exec {never}<> <(:)  # nothing ever comes from there: a sleep without a process that could be left
-  while ! read -r -t "${GOSSAMER_PROGRESS_SECONDS:-20}" -u "$never"; do
+  while ! read -r -t "${GOSSAMER_PROGRESS_SECONDS:-20}" -u "$never" && kill -0 $$ 2> /dev/null; do
     total_work=0 finished_work=0
     for object in "${objects[@]}"; do
       : "${work[$object]:=$(work_of "$folder/$object")}"

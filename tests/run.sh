@@ -26,6 +26,7 @@ refuse() {
   exit 2
 }
 fail() {
+  ((${#reports[@]} == 0)) || summary "${reports[@]}" | sed '$d' || true
   say "$*"
   echo "0 passed, 1 failed, 0 skipped"
   exit 1
@@ -64,6 +65,8 @@ phases=()
 phase_name=installing
 phase_began=0
 around_tests=()  # a command that runs ctest
+commit=  # HEAD at the start, if the work tree is clean
+[[ -n $(git status --porcelain 2>&1) ]] || commit=$(git rev-parse HEAD)
 unset TEST_FILTER CONTROL
 export UBSAN_OPTIONS=print_stacktrace=1
 export ASAN_OPTIONS=detect_stack_use_after_return=1  # as g++ 14 does by itself
@@ -179,14 +182,15 @@ ci() {
     read -ra names <<< "$batch"
     run_batch "${#names[@]} selected suites" "${names[@]}"
   done
-  repeat_failed
+  # A run that is this late has had a suite that hangs.
+  ((SECONDS > 60 * (ci_minutes + 10))) || repeat_failed
   plan left
 }
 
 # long_part NAME: in a clean work tree, a suite that has passed for this commit and first seed does not run again.
 long_part() {
-  local commit name results=
-  if commit=$(git rev-parse HEAD 2> /dev/null) && [[ -z $(git status --porcelain) ]]; then
+  local name results=
+  if [[ -n $commit && $commit == "$(git rev-parse HEAD)" && -z $(git status --porcelain) ]]; then
     results=build/long/$commit-${FIRST_SEED:-1}
     mkdir -p "$results"
   fi
@@ -298,4 +302,4 @@ printf '%6d s  %s\n' "${phases[@]}"
 echo "slowest suites:"
 summary --slowest "${reports[@]}"
 summary "${reports[@]}"
-[[ $mode != --ci && $mode != --full ]] || plan passed
+[[ $mode != --ci && $mode != --full ]] || plan passed --commit "$commit"

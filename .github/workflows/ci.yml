@@ -88,13 +88,15 @@ jobs:
             tests${{ env.ARGUMENTS }}-
             tests--ci-
 
-      # This step ends before the job's own limit, so the next two also run after a timeout.
+      # The run ends with its compilers before the job's own limit, so the next two steps also work after a timeout.
       - name: Build and test
-        timeout-minutes: ${{ inputs.arguments && 240 || 90 }}
+        env:
+          MINUTES: ${{ inputs.arguments && 240 || 90 }}
+          GOSSAMER_TIDY: ${{ inputs.arguments == '--full' && 'all' || '' }}
         shell: bash
         run: |
           read -ra arguments <<< "$ARGUMENTS"
-          .ci/run "${arguments[@]}"
+          timeout -k 30 "${MINUTES}m" .ci/run "${arguments[@]}"
 
       - uses: actions/cache/save@v5
         if: always() && steps.cache.outcome == 'success'
@@ -111,6 +113,5 @@ jobs:
           path: |
             build/*/log.txt
             build/*/report-*.xml
-            build/*/Testing/Temporary
             build/*/flaky
             build/*/tsan-reports

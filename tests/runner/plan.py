@@ -1,8 +1,8 @@
-"""Connects selection.py to git, CTest and Ninja, for `tests/run.sh --ci`. BUILD is a build folder, and a REPORT is one of CTest's.
+"""Connects selection.py to git, CTest and Ninja, for `tests/run.sh --ci`. A REPORT is one of CTest's.
 
 plan.py next BUILD --seconds N --jobs N REPORT...   prints the suites to run next, which are in no report yet
 plan.py left BUILD [REPORT...]                      names the suites of `--full` that are in no report, selected or not
-plan.py passed BUILD                                notes that this commit has passed, so that later changes count from it
+plan.py passed BUILD --commit HASH REPORT...        notes that this commit has passed, so that later changes count from it
 plan.py measure BUILD REPORT...                     writes the times of the reports and of the build to costs.toml
 """
 
@@ -10,6 +10,7 @@ import argparse
 import json
 import os
 import re
+import shlex
 import subprocess
 import sys
 import textwrap
@@ -48,13 +49,14 @@ def sources_in(file):
 def suite_of(test, build):
     properties = {entry["name"]: entry["value"] for entry in test["properties"]}
     folder = Path(properties["WORKING_DIRECTORY"]).resolve()
-    inputs = [line.strip("'") for line in output_of("ninja", "-C", build, "-t", "inputs", f"suite_{test['name']}").splitlines()]
-    files = [folder / word for word in test["command"][1:]]
-    files += [source for name in inputs if "tests/" in name and name.endswith((".cpp", ".cxx")) for source in sources_in(build / name)]
+    inputs = shlex.split(output_of("ninja", "-C", build, "-t", "inputs", f"suite_{test['name']}"))
+    units = [build / name for name in inputs if "tests/" in name and name.endswith((".cpp", ".cxx"))]
+    files = [folder / word for word in test["command"][1:]] + [source for unit in units for source in sources_in(unit)]
     paths = {os.path.relpath(os.path.realpath(file), ROOT) for file in files}
     slot_count = 2 * len(os.sched_getaffinity(0))
     return selection.Suite(
-        name=test["name"], folder=os.path.relpath(folder, ROOT), files=frozenset(path for path in paths if path.startswith("tests/")),
+        name=test["name"], folder=os.path.relpath(folder, ROOT),
+        files=frozenset(path for path in paths if path.startswith("tests/")),
         share=1 if properties.get("RUN_SERIAL") else min(1, properties.get("PROCESSORS", 1) / slot_count),
         targets=frozenset(match[1] for name in inputs if (match := OBJECT.search(name)) and not (build / name).exists()))
 
@@ -98,7 +100,8 @@ def measure(build, runs, costs):
     costs["suites"] |= {run.get("name"): float(run.get("time")) for run in runs if run.get("status") == "run"}
     text = "# The seconds that each suite runs and each target compiles with ASan. `plan.py measure` writes this file.\n"
     for table in ("suites", "targets"):
-        text += f"\n[{table}]\n" + "".join(f"{name} = {max(1, round(seconds))}\n" for name, seconds in sorted(costs[table].items()))
+        text += f"\n[{table}]\n"
+        text += "".join(f"{name} = {max(1, round(seconds))}\n" for name, seconds in sorted(costs[table].items()))
     COSTS.write_text(text)
 
 
@@ -109,19 +112,19 @@ def main():
     parser.add_argument("reports", nargs="*")
     parser.add_argument("--seconds", type=int, default=0)
     parser.add_argument("--jobs", type=int, default=1)
+    parser.add_argument("--commit", default="")
     options = parser.parse_intermixed_args()
     runs = [run for _, run in summary.read(options.reports)[0]]
     costs = tomllib.loads(COSTS.read_text())
-    match options.command:
-        case "next":
-            ranks, _ = waiting(options.build, runs)
-            print(*(suite.name for suite in selection.next_batch(ranks, costs, options.jobs, options.seconds)))
-        case "left":
-            print_left(*waiting(options.build, runs))
-        case "passed":
-            changes.note_pass(tree(ROOT))
-        case "measure":
-            measure(options.build, runs, costs)
+    if options.command == "next":
+        ranks, _ = waiting(options.build, runs)
+        print(*(suite.name for suite in selection.next_batch(ranks, costs, options.jobs, options.seconds)))
+    elif options.command == "left":
+        print_left(*waiting(options.build, runs))
+    elif options.command == "measure":
+        measure(options.build, runs, costs)
+    elif all(run.get("status") == "run" for run in runs if run.get("name").startswith("tidy_")):
+        changes.note_pass(tree(ROOT), options.commit)  # After a skipped linter, the changes stay unchecked.
 
 
 if __name__ == "__main__":

@@ -129,8 +129,10 @@ class Script(unittest.TestCase):
             subprocess.run(["git", *command.split()], cwd=self.root, capture_output=True, check=True)
 
     def project_for_ci(self, linter="true"):
-        self.project(f"gossamer_suite(lint COMMAND {linter} LABEL tidy TIER full)\ngossamer_suite(usual COMMAND touch build/usual)\n"
-                     "gossamer_suite(quick COMMAND test ! -e source.bad TIER extended)\ngossamer_suite(slow COMMAND false TIER full)")
+        self.project(f"gossamer_suite(tidy_any COMMAND {linter} LABEL tidy TIER full)\n"
+                     "gossamer_suite(usual COMMAND touch build/usual)\n"
+                     "gossamer_suite(quick COMMAND test ! -e source.bad TIER extended)\n"
+                     "gossamer_suite(slow COMMAND false TIER full)")
         (self.root / "tests/runner/selection.toml").write_text('[[rule]]\npaths = ["source*"]\nsuites = ["quick", "slow"]\n')
         (self.root / "tests/runner/costs.toml").write_text("[suites]\nquick = 1\nslow = 3000\n[targets]\n")
         self.commit("source")
@@ -151,6 +153,18 @@ class Script(unittest.TestCase):
     def test_ci_never_defers_the_linters_or_the_default_tier(self):
         self.project_for_ci()
         self.assertRegex(self.run_script("--ci", "0", status=0), r"(?s)deferred .*: quick slow\n.*2 passed")
+        self.assertIn("3 passed", self.run_script("--ci", status=0))
+
+    def test_ci_records_no_commit_that_it_has_not_checked(self):
+        commit = "git -c user.name=test -c user.email=test@example.com commit --allow-empty -m meanwhile"
+        for linter in (commit, "sh -c [[exit 77]]"):
+            self.project_for_ci(linter)
+            self.run_script("--ci", status=0)
+            self.assertEqual(list(self.root.glob("build/cache/**/commits/*")), [], linter)
+
+    def test_a_name_that_would_not_select_its_suite_is_refused(self):
+        self.project("gossamer_suite(c++20 COMMAND false)")
+        self.assertIn("only small letters", self.run_script("--ci", status=1))
 
     def test_ci_stops_at_a_failed_linter(self):
         self.project_for_ci(linter="false")

@@ -29,7 +29,8 @@ class Table(unittest.TestCase):
 
     def test_each_source_of_the_product_has_a_rule(self):
         patterns = [pattern for rule in self.rules if not rule.get("is_indirect") for pattern in rule["paths"]]
-        sources = [name for name in self.files if not name.startswith("tests/") and name.endswith((".cpp", ".hpp", ".cjs", ".mjs"))]
+        sources = [name for name in self.files
+                   if not name.startswith("tests/") and name.endswith((".cpp", ".hpp", ".cjs", ".mjs"))]
         self.assertEqual([name for name in sources if not any(fnmatchcase(name, pattern) for pattern in patterns)], [])
 
     def test_a_changed_test_selects_itself(self):

@@ -27,6 +27,9 @@ endif()
 function(gossamer_suite name)
   cmake_parse_arguments(arg "" "TIER;LABEL;TIMEOUT;PROCESSORS;COST" "COMMAND;ENVIRONMENT;NEEDS"
     TIER default TIMEOUT 900 PROCESSORS 1 COST 1 ${ARGN})
+  if(NOT name MATCHES "^[a-z0-9_]+$")  # tests/run.sh uses names as regular expressions.
+    message(FATAL_ERROR "The name of the suite ${name} must have only small letters, digits and underscores")
+  endif()
   add_test(NAME ${name} COMMAND ${PROJECT_SOURCE_DIR}/tests/runner/filtered.sh ${suite_launcher} ${arg_COMMAND}
     WORKING_DIRECTORY ${CMAKE_CURRENT_SOURCE_DIR})
   if(GOSSAMER_SANITIZE MATCHES thread)

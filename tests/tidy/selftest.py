@@ -314,13 +314,13 @@ class changed_files(unittest.TestCase):
     def test_changes_count_from_the_last_commit_that_passed_as_it_is(self):
         self.enterContext(mock.patch.object(changes, "PASSED", self.root / ".git/passed"))
         self.commit_at([0, 0, 0])
-        changes.note_pass(tree(self.root))
+        changes.note_pass(tree(self.root), self.git("rev-parse", "HEAD"))
         self.edit(1)
         self.commit("edit")
         with mock.patch.dict(os.environ, GOSSAMER_TIDY_BASE="HEAD"):
-            changes.note_pass(tree(self.root))
+            changes.note_pass(tree(self.root), self.git("rev-parse", "HEAD"))
         self.edit(2)
-        changes.note_pass(tree(self.root))
+        changes.note_pass(tree(self.root), self.git("rev-parse", "HEAD"))
         self.assertEqual(self.changed(), [1, 2])
 
     def test_uncommitted_work(self):

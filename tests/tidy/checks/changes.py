@@ -1,10 +1,11 @@
 """Which files count as changed.
 
-The base is the last commit that has passed CI, which the user's cache folder records. Without such a record, a fresh clone does not
-know where the last push began, so the base lies before the recent commits. For the linters, commits that only move, rename or change
-comments do not count, because they touch most files.
+The base is the last commit that has passed CI, which the user's cache folder records. Without such a record, a fresh
+clone does not know where the last push began, so the base lies before the recent commits. For the linters, commits that
+only move, rename or change comments do not count, because they touch most files.
 """
 
+import contextlib
 import os
 import subprocess
 
@@ -22,7 +23,7 @@ RENAME_SIMILARITY = "30%"
 
 def git(tree, *arguments):
     """The output of git, or None if it fails."""
-    done = subprocess.run(["git", "-C", tree.root, *arguments], capture_output=True, text=True)
+    done = subprocess.run(["git", "-C", tree.root, *arguments], capture_output=True, errors="surrogateescape")
     return done.stdout.strip() if done.returncode == 0 else None
 
 
@@ -42,16 +43,23 @@ def before_recent_commits(tree):
     return None
 
 
-def note_pass(tree):
-    """Records HEAD as passed, unless the run has tested other files, or fewer changes than it would by itself."""
-    commit = git(tree, "rev-parse", "HEAD")
-    if commit and git(tree, "status", "--porcelain") == "" and not os.environ.get("GOSSAMER_TIDY_BASE"):
+def clean_commit(tree):
+    """HEAD, or None if the work tree differs from it."""
+    return git(tree, "rev-parse", "HEAD") if git(tree, "status", "--porcelain") == "" else None
+
+
+def note_pass(tree, commit):
+    """Records the commit at which a run began, unless the tree has changed since, or the run was given another base."""
+    if commit != clean_commit(tree) or os.environ.get("GOSSAMER_TIDY_BASE"):
+        return
+    with contextlib.suppress(OSError):  # Without the record, the next run only checks more.
         PASSED.mkdir(parents=True, exist_ok=True)
         (PASSED / commit).touch()
 
 
 def last_passed(tree):
-    history = (git(tree, "rev-list", "--first-parent", "HEAD") or "").split()
+    """A commit is not its own base, so a second run with more time selects the same suites."""
+    history = (git(tree, "rev-list", "--first-parent", "HEAD~" if clean_commit(tree) else "HEAD") or "").split()
     return next((commit for commit in history if (PASSED / commit).exists()), None)
 
 

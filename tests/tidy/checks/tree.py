@@ -22,7 +22,7 @@ class tree:
 
     def _tracked(self):
         """What git tracks, and new sources; outside git (a release tarball) every file but those of a build."""
-        git = subprocess.run(["git", "-C", self.root, "ls-files", "-z"], capture_output=True, text=True)
+        git = subprocess.run(["git", "-C", self.root, "ls-files", "-z"], capture_output=True, errors="surrogateescape")
         if git.returncode == 0 and git.stdout:
             names = git.stdout.split("\0")
             names += self._new_sources({name.split("/")[0] for name in names})
@@ -33,7 +33,8 @@ class tree:
 
     def _new_sources(self, folders):
         """Sources in these top-level folders that are not added to git yet."""
-        found = subprocess.check_output(["git", "-C", self.root, "ls-files", "-z", "--others", "--exclude-standard"], text=True)
+        found = subprocess.check_output(["git", "-C", self.root, "ls-files", "-z", "--others", "--exclude-standard"],
+                                        errors="surrogateescape")
         return [name for name in found.split("\0") if name.endswith(SOURCES) and name.split("/")[0] in folders]
 
     def named(self, *endings, below=None):

@@ -13,6 +13,11 @@
 #include <string_view>
 #include <utility>
 
+// Programs get `fmt::format` from this header, and newer versions of fmt have it elsewhere.
+#if FMT_VERSION >= 110000
+#include <fmt/format.h>
+#endif
+
 namespace gossamer {
 
 /// The levels are an ordered scale. A logger writes the lines of its own level and above.
