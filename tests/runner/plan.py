@@ -1,7 +1,8 @@
 """Connects selection.py to git, CTest and Ninja, for `tests/run.sh --ci`. A REPORT is one of CTest's.
 
 plan.py next BUILD --seconds N --jobs N REPORT...   prints the suites to run next, which are in no report yet
-plan.py left BUILD [REPORT...]                      names the suites of `--full` that are in no report, selected or not
+plan.py show BUILD                                  names the suites that the changes select
+plan.py left BUILD REPORT...                        names the suites of `--full` that are in no report, selected or not
 plan.py passed BUILD --commit HASH REPORT...        notes that this commit has passed, so that later changes count from it
 plan.py measure BUILD REPORT...                     writes the times of the reports and of the build to costs.toml
 """
@@ -80,11 +81,14 @@ def waiting(build, runs):
     return {suite: ranks[suite] for suite in rest if suite in ranks}, [suite for suite in rest if suite not in ranks]
 
 
+def print_suites(heading, suites):
+    names = " ".join(sorted(suite.name for suite in suites))
+    print(textwrap.fill(f"{heading} ({len(suites)}): {names}", 140, subsequent_indent="  "))
+
+
 def print_left(deferred, unselected):
-    for reason, suites in (("not selected by the changes", unselected), ("selected, but deferred", deferred)):
-        if suites:
-            names = " ".join(sorted(suite.name for suite in suites))
-            print(textwrap.fill(f"{reason} ({len(suites)}): {names}", 140, subsequent_indent="  "))
+    print_suites("not selected by the changes", unselected)
+    print_suites("selected, but deferred for lack of time", deferred)
     if deferred or unselected:
         print("tests/run.sh --full runs them all, and PRESET=asan tests/run.sh NAME runs one")
 
@@ -107,7 +111,7 @@ def measure(build, runs, costs):
 
 def main():
     parser = argparse.ArgumentParser(usage=__doc__)
-    parser.add_argument("command", choices=("next", "left", "passed", "measure"))
+    parser.add_argument("command", choices=("next", "show", "left", "passed", "measure"))
     parser.add_argument("build", type=Path)
     parser.add_argument("reports", nargs="*")
     parser.add_argument("--seconds", type=int, default=0)
@@ -119,6 +123,8 @@ def main():
     if options.command == "next":
         ranks, _ = waiting(options.build, runs)
         print(*(suite.name for suite in selection.next_batch(ranks, costs, options.jobs, options.seconds)))
+    elif options.command == "show":
+        print_suites("selected, as time allows", waiting(options.build, runs)[0])
     elif options.command == "left":
         print_left(*waiting(options.build, runs))
     elif options.command == "measure":

@@ -31,7 +31,8 @@ class Table(unittest.TestCase):
         patterns = [pattern for rule in self.rules if not rule.get("is_indirect") for pattern in rule["paths"]]
         sources = [name for name in self.files
                    if not name.startswith("tests/") and name.endswith((".cpp", ".hpp", ".cjs", ".mjs"))]
-        self.assertEqual([name for name in sources if not any(fnmatchcase(name, pattern) for pattern in patterns)], [])
+        self.assertEqual([name for name in sources if not any(fnmatchcase(name, pattern) for pattern in patterns)], [],
+                         "these files need a rule in tests/runner/selection.toml")
 
     def test_a_changed_test_selects_itself(self):
         self.assertEqual(self.ranks("tests/node/http.test.mjs"), {"node_http": OWN_TEST, "node_http_control": OWN_TEST})
