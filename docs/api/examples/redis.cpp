@@ -20,6 +20,7 @@ class redis_server {
                                    "--port",       "0",           "--save",    "",
                                    "--unixsocket", socket_,       "--logfile", "/dev/null"};
     std::vector<char*> arguments;
+    arguments.reserve(words.size() + 1);
     for (auto& word : words) arguments.push_back(word.data());
     arguments.push_back(nullptr);
     EXPECT_EQ(::posix_spawnp(&pid_, "setpriv", nullptr, nullptr, arguments.data(), environ), 0);
