@@ -32,6 +32,8 @@ class Server(Process):
         self.port = port or free_ports(3)
         self.url = f'http://127.0.0.1:{self.port}'
         settings = {'PORT': str(self.port), 'HOST': '127.0.0.1', 'PROFILE': 'matrix', 'CONNECT_TIMEOUT': '300000'}
+        # The client answers no ping while it validates a large text, which takes seconds on a busy machine.
+        settings['PING_TIMEOUT'] = str(1000 * PATIENCE_S)
         command = shlex.split(os.environ.get('SERVER_CMD', '')) or [os.environ['SERVER_BIN']]
         super().__init__(command, settings)
         self.prints('READY')
