@@ -6,7 +6,7 @@ if(TARGET gossamer::gossamer)
   set(use -D source=${CMAKE_CURRENT_SOURCE_DIR} -D gossamer_source=${PROJECT_SOURCE_DIR}
     -D gossamer_build=${PROJECT_BINARY_DIR} -P use.cmake LABEL slow TIMEOUT 2400 PROCESSORS 2 COST 300)
   gossamer_suite(consumer_find_package COMMAND ${CMAKE_COMMAND} -D way=find_package ${use} TIER full
-    NEEDS gossamer installed_gossamer installed_testing installed_redis_emitter installed_tokens)
+    NEEDS gossamer installed_gossamer installed_testing installed_redis_emitter installed_tokens installed_store)
   gossamer_suite(consumer_versions COMMAND ${CMAKE_COMMAND} -D version=${PROJECT_VERSION} -D gossamer_build=${PROJECT_BINARY_DIR}
     -P versions.cmake)
   gossamer_long(add_subdirectory PART consumers COMMAND ${CMAKE_COMMAND} -D way=add_subdirectory ${use})
