@@ -94,7 +94,7 @@ class remote_handshake final : public handshake_info {
     parsed_([this] {
       boost::json::parse_options options;
       options.max_depth = json_depth_max;
-      boost::json::error_code error;
+      boost::system::error_code error;
       auto value = boost::json::parse(json_.view(), error, {}, options);
       if (!error && value.is_object()) members_ = std::move(value.get_object());
     });

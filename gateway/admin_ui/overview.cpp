@@ -19,7 +19,7 @@ namespace json = boost::json;
 json::value parse_or_null(std::string_view text) {
   json::parse_options options;
   options.max_depth = 2 * redaction::values_max;
-  json::error_code ignored;
+  boost::system::error_code ignored;
   return json::parse(text, ignored, {}, options);
 }
 

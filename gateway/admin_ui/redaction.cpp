@@ -124,7 +124,7 @@ json::value redaction::of(const json::object& members) const {
 json::value redaction::of_event(std::string_view name, std::string_view arguments) const {
   if (is_secret_field(lower_case(name))) return json::array{shortened(name), hidden_text};
   json::value values;
-  if (json::error_code ignored; arguments.size() <= parsed_bytes_max)
+  if (boost::system::error_code ignored; arguments.size() <= parsed_bytes_max)
     values = json::parse(fmt::format("[{}]", arguments), ignored);
   if (!values.is_array())
     return json::array{shortened(name), fmt::format("[{} bytes]", arguments.size())};

@@ -46,6 +46,9 @@ class head_parser final : public bh::basic_parser<true> {
     --fields_left_;
     output_.headers.add(view(name), view(value));
   }
+  // Only newer versions of Beast have this function, so it cannot say `override`.
+  [[maybe_unused]] void on_trailer_field_impl(bh::field, beast::string_view, beast::string_view,
+                                              beast::error_code&) {}
   void on_response_impl(int, beast::string_view, int, beast::error_code&) override {}
   void on_header_impl(beast::error_code& error) override { error = {}; }
   void on_body_init_impl(boost::optional<std::uint64_t> const&, beast::error_code& error) override {

@@ -13,7 +13,7 @@ namespace detail {
 namespace {
 
 boost::json::value parsed(std::string_view json) {
-  boost::json::error_code error;
+  boost::system::error_code error;
   auto tree = boost::json::parse(json, error);
   return error ? boost::json::value() : tree;
 }

@@ -29,9 +29,8 @@ constexpr std::string_view allowed_in_lists =
     "10.0.0.1:7946, [fd00::1]:7946, node.example:7946 and srv:_gossamer._udp.example";
 constexpr std::string_view allowed_outside = ", file:/path and exec:/path/to/program";
 
-/// A parsed value, or a text that says why parsing failed.
-template <class T>
-using checked = boost::system::result<T, std::string_view>;
+using net::checked;
+using net::setup_error;
 using entry = std::variant<address, dns_name>;
 
 struct host_text {
@@ -93,18 +92,18 @@ bool is_name(std::string_view text) {
 checked<entry> parse_entry(std::string_view text) {
   if (text.starts_with(service_prefix)) {
     text.remove_prefix(service_prefix.size());
-    if (!is_name(text)) return std::string_view("this is not the name of a service");
+    if (!is_name(text)) return setup_error{"this is not the name of a service"};
     return entry(dns_name{std::string(text), 0, /*is_service=*/true});
   }
   const host_text parts = split(text);
   const std::uint16_t port = port_of(parts.port);
-  if (port == 0) return std::string_view("the port must be from 1 to 65535");
+  if (port == 0) return setup_error{"the port must be from 1 to 65535"};
   if (const auto endpoint = address_of(parts, port)) {
-    if (!can_be_seed(*endpoint)) return std::string_view("no node can have this address");
+    if (!can_be_seed(*endpoint)) return setup_error{"no node can have this address"};
     return entry(*endpoint);
   }
   if (parts.bracketed || !is_name(parts.host)) {
-    return std::string_view("this is neither an address nor a name");
+    return setup_error{"this is neither an address nor a name"};
   }
   return entry(dns_name{parts.host, port, /*is_service=*/false});
 }
@@ -127,12 +126,12 @@ std::vector<std::string> words_of(std::string_view text) {
 
 checked<seed_program> parse_program(std::string_view text) {
   if (!text.starts_with('/')) {
-    return std::string_view("the program must be given with its whole path");
+    return setup_error{"the program must be given with its whole path"};
   }
   if (text.find_first_of("'\"\\") != std::string_view::npos) {
-    return std::string_view(
+    return setup_error{
         "quotes and backslashes are not supported, because no shell reads them; put the command "
-        "into a script");
+        "into a script"};
   }
   return seed_program{words_of(text)};
 }
@@ -162,10 +161,10 @@ std::string excerpt(std::string_view text) {
   return output;
 }
 
-boost::system::result<seed_source, bad_seed_source> parse_seed_source(std::string_view text) {
+checked<seed_source> parse_seed_source(std::string_view text) {
   text = trimmed(text);
   const auto refuse = [&](std::string_view problem) {
-    return bad_seed_source{refusal_of(text, problem, /*in_list=*/false)};
+    return setup_error{refusal_of(text, problem, /*in_list=*/false)};
   };
   std::string_view rest = text;
   if (text.starts_with(file_prefix)) {
@@ -176,11 +175,11 @@ boost::system::result<seed_source, bad_seed_source> parse_seed_source(std::strin
   if (text.starts_with(program_prefix)) {
     rest.remove_prefix(program_prefix.size());
     auto program = parse_program(rest);
-    if (!program) return refuse(program.error());
+    if (!program) return refuse(program.error().text);
     return seed_source{std::string(text), std::move(*program)};
   }
   auto parsed = parse_entry(text);
-  if (!parsed) return refuse(parsed.error());
+  if (!parsed) return refuse(parsed.error().text);
   seed_source source{std::string(text), {}};
   std::visit([&](auto& location) { source.location = std::move(location); }, *parsed);
   return source;
@@ -203,7 +202,7 @@ seed_list read_seeds(std::string_view content) {
       if (!parsed) {
         if (seeds.fault.empty()) {
           seeds.fault = fmt::format("line {}: {}", line_number,
-                                    refusal_of(word, parsed.error(), /*in_list=*/true));
+                                    refusal_of(word, parsed.error().text, /*in_list=*/true));
         }
       } else if (auto* endpoint = std::get_if<address>(&*parsed)) {
         seeds.addresses.push_back(*endpoint);

@@ -51,12 +51,7 @@ struct seed_source {
   std::variant<membership::address, dns_name, seed_file, seed_program> location;
 };
 
-/// Why a source is refused, as a sentence for the operator.
-struct bad_seed_source {
-  std::string text;
-};
-[[nodiscard]] boost::system::result<seed_source, bad_seed_source> parse_seed_source(
-    std::string_view text);
+[[nodiscard]] net::checked<seed_source> parse_seed_source(std::string_view text);
 
 /// The content of a file, or the output of a program.
 struct seed_list {

@@ -7,6 +7,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <stdexcept>
 
 namespace gossamer::net {
 
@@ -46,6 +47,10 @@ parts split(std::string_view text) {
 }
 
 }  // namespace
+
+void throw_exception_from_error(const setup_error& error, const boost::source_location&) {
+  throw std::invalid_argument(error.text);
+}
 
 address_kind kind_of(const address& endpoint) {
   const auto& ip = endpoint.ip;

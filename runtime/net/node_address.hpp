@@ -25,6 +25,9 @@ struct setup_error {
 };
 template <class T>
 using checked = boost::system::result<T, setup_error>;
+/// Throws std::invalid_argument. Boost calls this if the value of a failed result is read.
+[[noreturn]] void throw_exception_from_error(const setup_error& error,
+                                             const boost::source_location&);
 
 inline constexpr std::uint16_t default_port = 7946;
 

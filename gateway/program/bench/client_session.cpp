@@ -150,7 +150,7 @@ void client_session::receive(std::string_view text) {
 }
 
 void client_session::open(std::string_view json) {
-  boost::json::error_code error;
+  boost::system::error_code error;
   const auto handshake = boost::json::parse(json, error);
   const auto* const sid =
       handshake.is_object() ? handshake.get_object().if_contains("sid") : nullptr;

@@ -88,7 +88,7 @@ void script_player::take_step(time_point now) {
 
 void script_player::receive(const packet& incoming, time_point now) {
   if (state_ == state::done || (!incoming.is_ack && context_.program.expected.empty())) return;
-  boost::json::error_code error;
+  boost::system::error_code error;
   event arrival{boost::json::parse(incoming.json, error), now};
   const auto* const items = arrival.content.if_array();
   if (items == nullptr)
@@ -120,7 +120,7 @@ bool script_player::take_event(const event& candidate) {
 
 void script_player::complete(const boost::json::array& args, time_point time) {
   for (const auto& [name, pointer] : context_.program.steps[step_index_].saves) {
-    boost::json::error_code error;
+    boost::system::error_code error;
     const boost::json::value arguments = args;
     const auto* const value = arguments.find_pointer(pointer, error);
     if (value == nullptr) return fail(fmt::format("the answer has nothing at {}", pointer));

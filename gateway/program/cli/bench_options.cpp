@@ -230,7 +230,7 @@ class bench_arguments {
 
   void read_requests() {
     if (has_flag("--auth")) {
-      boost::json::error_code error;
+      boost::system::error_code error;
       const auto auth = boost::json::parse(auth_, error);
       if (!auth.is_object())
         throw std::invalid_argument(R"(--auth is a JSON object, as '{"token":"a"}')");
@@ -281,7 +281,7 @@ class bench_arguments {
     const auto is_type = [](std::string_view header) {
       return equal_ignoring_case(header.substr(0, 13), "Content-Type:");
     };
-    boost::json::error_code error;
+    boost::system::error_code error;
     if (boost::json::parse(bench::request_text(config_.body, 0, 0), error).is_structured() &&
         std::ranges::none_of(config_.headers, is_type)) {
       config_.headers.emplace_back("Content-Type: application/json");

@@ -107,7 +107,7 @@ std::optional<std::string> installed_socket_io(const std::filesystem::path& star
   if (!folder) return std::nullopt;
   const auto text = read_small_file(*folder / "package.json", text_file_bytes_max);
   if (!text) return std::nullopt;
-  boost::json::error_code error;
+  boost::system::error_code error;
   const auto manifest = boost::json::parse(plain_text(*text), error);
   return string_at(&manifest, "version");
 }

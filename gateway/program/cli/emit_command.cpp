@@ -115,7 +115,7 @@ std::optional<int> run_emit_command(int argc, char** argv) {
       ->excludes("--redis");
   try {
     app.parse(argc - 1, argv + 1);
-    boost::json::error_code error;
+    boost::system::error_code error;
     const auto values = boost::json::parse(event.values, error);
     if (error || !values.is_array()) {
       fmt::print(stderr, "gossamer: {}: must be a JSON array, as '[\"hello\", 1]'\n", event.values);

@@ -24,15 +24,15 @@ bool valid(std::string_view text) {
   return outline_json(text, 512).kind != json_kind::none;
 }
 
-boost::json::error_code parse_with_boost(std::string_view text, boost::json::value& out) {
-  boost::json::error_code error;
+boost::system::error_code parse_with_boost(std::string_view text, boost::json::value& out) {
+  boost::system::error_code error;
   out = boost::json::parse({text.data(), text.size()}, error, {}, {.max_depth = 512});
   return error;
 }
 
 // Texts that Boost refuses and we accept: unpaired surrogates, huge exponents, and UTF-8 that the
 // damage has cut, which this reader does not check.
-bool known_difference(boost::json::error_code given, std::string_view text) {
+bool known_difference(boost::system::error_code given, std::string_view text) {
   using boost::json::error;
   if (!given) return false;
   return given == error::exponent_overflow || text.find("\\ud") != std::string_view::npos ||
