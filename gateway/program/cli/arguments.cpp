@@ -8,13 +8,35 @@
 #include <fmt/ranges.h>
 
 namespace gossamer::cli {
+namespace {
+
+/// From version 2.5 on, CLI11 reflows the description and the footer, which destroys their tables
+/// and examples. This formatter keeps their lines.
+class verbatim_formatter final : public CLI::Formatter {
+ public:
+  std::string make_help(const CLI::App* command, std::string name,
+                        CLI::AppFormatMode mode) const override {
+    const std::string usage = make_usage(command, name);
+    if (usage.find("Usage:") != std::string::npos)
+      return Formatter::make_help(command, std::move(name), mode);
+    return fmt::format("{}\nUsage: {}\n{}{}{}{}", command->get_description(),
+                       usage.substr(1, usage.find('\n', 1) - 1), make_positionals(command),
+                       make_groups(command, mode), make_subcommands(command, mode),
+                       make_footer(command));
+  }
+};
+
+}  // namespace
 
 std::string text_of(const CLI::App& command, const CLI::ParseError& error) {
   if (dynamic_cast<const CLI::ExtrasError*>(&error) == nullptr) return error.what();
   return fmt::format("unknown: {}", fmt::join(command.remaining(/*recurse=*/true), " "));
 }
 
-int refuse(const CLI::App& command, const CLI::ParseError& error) {
+int refuse(CLI::App& command, const CLI::ParseError& error) {
+  command.formatter(std::make_shared<verbatim_formatter>());
+  for (CLI::App* const subcommand : command.get_subcommands())
+    subcommand->formatter(command.get_formatter());
   if (error.get_exit_code() == 0) return command.exit(error);
   // The footer says, for example, that a program comes after `--`.
   const auto footer = command.get_footer();

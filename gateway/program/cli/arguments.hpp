@@ -11,7 +11,7 @@ namespace gossamer::cli {
 [[nodiscard]] std::string text_of(const CLI::App& command, const CLI::ParseError& error);
 
 /// Prints the help if `error` asks for it, or else the error. Returns the exit code, 0 or 2.
-[[nodiscard]] int refuse(const CLI::App& command, const CLI::ParseError& error);
+[[nodiscard]] int refuse(CLI::App& command, const CLI::ParseError& error);
 
 /// Removes the leading zeros of a number, which CLI11 would otherwise read as octal.
 [[nodiscard]] std::string without_leading_zeros(std::string text);

@@ -178,7 +178,7 @@ command_line read_command_line(std::span<const std::string> arguments, bool for_
   try {
     app.parse(arguments_of(arguments));
   } catch (const CLI::Success& help_or_version) {
-    line.exit_code = app.exit(help_or_version);
+    line.exit_code = refuse(app, help_or_version);
     return line;
   } catch (const CLI::ParseError& error) {
     fmt::print(stderr, "gossamer: {}\n{}See gossamer --help for the options.\n",
