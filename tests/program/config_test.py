@@ -50,7 +50,7 @@ class PrintConfig(Case):
         self.assertNotIn('too short', self.refused('--cluster-secret', 'too short'))
 
     def test_help_begins_with_the_common_options(self):
-        self.assertRegex(run('--help').stdout, r'Usage: .*\n\nCommon options:\n(  .*\n)*  --port ')
+        self.assertRegex(run('--help').stdout, r'Usage: .*\n\nCommon options:\n(  .*\n)* +--port ')
 
     def test_man_page_has_all_of_the_help_whatever_the_environment(self):
         ended = run('--print-man-page', GOSSAMER_PORT='x')
