@@ -34,6 +34,7 @@ const repeatedSignalMs = 1000;
 const ownKey = Symbol.for('socket.io-gossamer');
 /** @type {AsyncLocalStorage<boolean>} */
 const signalContext = new AsyncLocalStorage();
+const isUnderPm2 = process.env.pm_id !== undefined;
 let isWatching = false;
 let hasFinished = false;
 let delaysStops = false;
@@ -106,6 +107,12 @@ function guard(signal, seconds) {
  */
 const isHandlingSignal = () => signalContext.getStore() ?? false;
 
+/**
+ * With `shutdown_with_message`, pm2 sends this message instead of a signal.
+ * @type {(event: unknown[]) => boolean}
+ */
+const isStopMessage = ([name, message]) => isUnderPm2 && name === 'message' && message === 'shutdown';
+
 /** @param {NodeJS.Signals} signal */
 function onSignal(signal) {
   guard(signal, 0);
@@ -159,6 +166,11 @@ function watchProcess() {
   process.on('exit', finish);
   process.on('newListener', (name, listener) => onListenerChange(name, listener, true));
   process.on('removeListener', (name, listener) => onListenerChange(name, listener, false));
+  if (!isUnderPm2) return;
+  wrap(process, 'emit', (_, emit, args) => {
+    const emitNow = () => emit.apply(process, args);
+    return isStopMessage(args) ? signalContext.run(true, emitNow) : emitNow();
+  });
 }
 
 /** @type {(done: () => void) => boolean} returns false, and never calls `done`, if no server has keys to wait for */
@@ -180,7 +192,7 @@ function delayStops() {
   wrap(process, 'emit', (_, emit, args) => {
     const [name] = args;
     const emitNow = () => emit.apply(process, args);
-    if (name === 'disconnect' && isWorker) return afterHandovers(emitNow) || emitNow();
+    if ((name === 'disconnect' && isWorker) || isStopMessage(args)) return afterHandovers(emitNow) || emitNow();
     if (!signals.includes(name)) return emitNow();
     if (waitingSince !== undefined) return performance.now() < waitingSince + repeatedSignalMs || emitNow();
     const isDelayed = afterHandovers(() => {

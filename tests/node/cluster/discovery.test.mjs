@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { secret } from '../../cluster/lib/stage.mjs';
-import { waitFor } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
 import {
   assertBroadcasts, assertRequests, barrier, each, ended, isControl, itOnGossamer, linked, script, staged,
 } from './lib.mjs';
@@ -93,4 +93,23 @@ itOnGossamer('a new worker does not need the configured port, for which an older
   } finally {
     process.kill(pausedPid, 'SIGCONT');
   }
+}));
+
+itOnGossamer('a local broadcast on pm2\'s shutdown message ends no session', staged(async (stage) => {
+  const pm2 = await startPm2(stage);
+  const settings = { workers: 2, options: { connectionStateRecovery: {} } };
+  const app = await pm2.start('chat', script, settings, { shutdown_with_message: true, kill_timeout: patience_ms });
+  await linked(app.workers);
+  const [client] = await app.spread();
+  await each(app.workers, (worker) => worker.run(({ io }) => {
+    process.on('message', async (message) => {
+      if (message !== 'shutdown') return;
+      await new Promise((resolve) => setTimeout(resolve));
+      io.local.emit('notice', 'stopping');
+      io.close(() => process.exit());
+    });
+  }));
+  await pm2.command('stop', await client.worker.run(() => process.env.pm_id));
+  await client.connected(2);
+  assert.deepEqual([client.connects, client.got('notice')], [[false, true], ['stopping']]);
 }));
