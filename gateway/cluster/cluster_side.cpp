@@ -42,7 +42,9 @@ member cluster_handle::self() const {
 cluster_status cluster_handle::status() const {
   const auto view = side_->view();
   if (view == nullptr) return {};
-  return {view->is_joining, view->is_below_minimum() || !view->name_holder.empty(), view->missing};
+  return {view->is_joining,
+          view->is_below_minimum() || !view->name_holder.empty() || view->has_lost_address,
+          view->missing};
 }
 
 void cluster_handle::on_member(const plain_function<void(const member&)>& handler) {

@@ -7,6 +7,7 @@
 #include "gateway/server/server_parts.hpp"
 #include "runtime/discovery/seed_source.hpp"
 #include "runtime/links/crypto/link_keys.hpp"
+#include "runtime/net/address_choice.hpp"
 #include "runtime/redis/url.hpp"
 
 #include <algorithm>
@@ -66,9 +67,10 @@ constexpr allowed_values node_address{
       return text.empty() || (address && address->endpoint);
     }};
 constexpr allowed_values advertised_address{
-    .words = "auto, or an IP address with or without a port", .accepts = [](std::string_view text) {
+    .words = "auto, an interface, a range, or an IP address with or without a port",
+    .accepts = [](std::string_view text) {
       const auto address = net::parse_host_and_port(text);
-      return text == "auto" || (address && address->endpoint);
+      return net::is_address_selector(text) || (address && address->endpoint);
     }};
 constexpr allowed_values seeds{
     .words = "addresses and names as 10.0.0.1:7946 or node.example, srv:NAME, file:PATH, exec:PATH",

@@ -36,6 +36,7 @@ std::string readiness::own_obstacle() const {
   if (!serves_) return "the server does not listen yet";
   if (const auto view = cluster_.view()) {
     if (!view->name_holder.empty()) return "its name belongs to the node at " + view->name_holder;
+    if (view->has_lost_address) return "the machine has lost the node's address";
     if (!view->yields_to.empty()) return "the node has no link to " + view->yields_to;
   }
   if (!cluster_.has_joined()) return "the node looks for others";

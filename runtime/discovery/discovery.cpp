@@ -33,6 +33,12 @@ void discovery::set_alone(bool is_alone) {
   home_.arm(*this, home_.now());
 }
 
+void discovery::set_searching(bool is_searching) {
+  home_.check();
+  plan_.set_searching(is_searching, home_.now());
+  home_.arm(*this, home_.now());
+}
+
 void discovery::on_timer(time_point now) {
   check_files(now);
   for (const std::size_t i : plan_.due(now)) {
@@ -42,7 +48,9 @@ void discovery::on_timer(time_point now) {
   }
   home_.arm(*this, has_files_ ? std::min(plan_.wake(now), check_files_at_) : plan_.wake(now));
   auto seeds = plan_.seeds(now);
-  if (seeds == reported_seeds_) return;
+  auto listed = plan_.listed_seeds();
+  if (seeds == reported_seeds_ && listed == listed_seeds_) return;
+  listed_seeds_ = std::move(listed);
   reported_seeds_ = seeds;
   on_change_(std::move(seeds));
 }

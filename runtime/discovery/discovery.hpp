@@ -48,6 +48,12 @@ class discovery final : private timer {
   /// Call it with false when the node has found the first member, and with true when the last one
   /// is gone. At first the node is alone.
   void set_alone(bool is_alone);
+  /// While this is set, the sources are asked as often as for a node that is alone.
+  void set_searching(bool is_searching);
+  /// Returns the seeds of the sources, without the remembered peers.
+  [[nodiscard]] const std::vector<membership::address>& listed_seeds() const {
+    return listed_seeds_;
+  }
 
  private:
   void on_timer(time_point now) override;
@@ -66,6 +72,7 @@ class discovery final : private timer {
   bool has_files_ = false;
   time_point check_files_at_;
   std::vector<membership::address> reported_seeds_;
+  std::vector<membership::address> listed_seeds_;
 };
 
 }  // namespace gossamer::discovery

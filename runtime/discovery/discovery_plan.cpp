@@ -54,7 +54,7 @@ discovery_plan::health_change discovery_plan::answered(std::size_t source,
 
 duration discovery_plan::interval_after(source& state, const seed_answer& answer) {
   duration base = refresh;
-  if (alone_) {
+  if (asks_often_) {
     base = state.retry;
     state.retry = std::min(2 * state.retry, retry_max);
   } else if (answer.lifetime) {
@@ -66,9 +66,20 @@ duration discovery_plan::interval_after(source& state, const seed_answer& answer
 void discovery_plan::set_alone(bool is_alone, time_point now) {
   if (is_alone == std::exchange(alone_, is_alone)) return;
   if (is_alone) alone_since_ = now;
+  update_pace(now);
+}
+
+void discovery_plan::set_searching(bool is_searching, time_point now) {
+  is_searching_ = is_searching;
+  update_pace(now);
+}
+
+void discovery_plan::update_pace(time_point now) {
+  if (asks_often_ == (alone_ || is_searching_)) return;
+  asks_often_ = !asks_often_;
   for (source& state : sources_) {
     state.retry = retry_min;
-    if (is_alone) {
+    if (asks_often_) {
       state.due_at = now;
     } else if (!state.is_pending) {
       state.due_at = now + jittered(refresh, jitter, random_);
@@ -80,7 +91,7 @@ void discovery_plan::add(std::set<address>& addresses, const address& seed) cons
   if (addresses.size() < seeds_max && seed != self_ && can_be_seed(seed)) addresses.insert(seed);
 }
 
-std::vector<address> discovery_plan::seeds(time_point now) const {
+std::vector<address> discovery_plan::listed_seeds() const {
   std::set<address> addresses;
   bool has_more = true;
   // Each round takes one address of each source, so that all get a share of `seeds_max`.
@@ -92,6 +103,12 @@ std::vector<address> discovery_plan::seeds(time_point now) const {
       has_more = true;
     }
   }
+  return {addresses.begin(), addresses.end()};
+}
+
+std::vector<address> discovery_plan::seeds(time_point now) const {
+  const std::vector<address> listed = listed_seeds();
+  std::set<address> addresses(listed.begin(), listed.end());
   if (alone_ && (addresses.empty() || now >= alone_since_ + remembered_after)) {
     for (const address& seed : remembered_) add(addresses, seed);
   }

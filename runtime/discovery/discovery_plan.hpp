@@ -1,9 +1,10 @@
 // Decides when a node asks each source (a DNS name, a file or a program) for seeds, the addresses
-// through which it joins, and merges the answers. A node is *alone* while it knows no other member.
+// through which it joins, and merges the answers. A node is *alone* while it knows no other member,
+// and *searches* until it has found the other hosts.
 //
-//     alone         each source at once, then after 1, 2, 4, 8 and every 10 s
-//     has members   each source every minute, or when the TTL of its DNS records ends, if that is
-//                   earlier; but at most every 10 s
+//     alone or searching   each source at once, then after 1, 2, 4, 8 and every 10 s
+//     otherwise            each source every minute, or when the TTL of its DNS records ends, if
+//                          that is earlier; but at most every 10 s
 //
 // A source that finds nothing keeps its last seeds. The peers that an earlier boot remembered
 // count only while the node is alone: at once if there are no other seeds, or else after 5 s.
@@ -54,7 +55,10 @@ class discovery_plan {
   void changed(std::size_t source, time_point now) { sources_[source].due_at = now; }
   /// Call it when the first member is found, and when the last one is gone.
   void set_alone(bool is_alone, time_point now);
+  void set_searching(bool is_searching, time_point now);
 
+  /// Returns the seeds of the sources, without the remembered peers.
+  [[nodiscard]] std::vector<membership::address> listed_seeds() const;
   /// Returns the present seeds, sorted and without duplicates.
   [[nodiscard]] std::vector<membership::address> seeds(time_point now) const;
   /// Returns when to call `due` and `seeds` next; time_point::max() if never.
@@ -70,6 +74,7 @@ class discovery_plan {
     std::vector<membership::address> addresses;  // The last good answer.
   };
   [[nodiscard]] duration interval_after(source& state, const seed_answer& answer);
+  void update_pace(time_point now);
   void add(std::set<membership::address>& addresses, const membership::address& seed) const;
 
   std::vector<source> sources_;
@@ -77,6 +82,8 @@ class discovery_plan {
   std::vector<membership::address> remembered_;
   random_source& random_;
   bool alone_ = true;
+  bool is_searching_ = false;
+  bool asks_often_ = true;
   time_point alone_since_;
 };
 

@@ -54,6 +54,7 @@ class link_table {
   link_table(const membership::address& own_address, std::string transport)
       : own_address_(own_address), transport_(std::move(transport)) {}
 
+  void set_own_address(const membership::address& endpoint) { own_address_ = endpoint; }
   /// Members always have a link. Without one, the table dials again and again. The link of a node
   /// that is no longer a member is closed.
   void set_member(const membership::address& endpoint, bool is_member, time_point now);

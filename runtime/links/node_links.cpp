@@ -6,6 +6,7 @@
 #include "runtime/links/node_links.hpp"
 
 #include "runtime/links/legacy/link_cipher.hpp"
+#include "runtime/net/ip_socket.hpp"
 
 #include <algorithm>
 #include <utility>
@@ -48,6 +49,11 @@ void node_links::listen_when_free(const address& endpoint, std::function<bool()>
     if (opened) second_listener_ = std::move(*opened);
     return second_listener_ != nullptr;
   });
+}
+
+void node_links::set_own_address(const address& endpoint) {
+  own_address_ = endpoint;
+  table_.set_own_address(endpoint);
 }
 
 void node_links::set_member(const address& endpoint, bool is_member) {
@@ -225,7 +231,9 @@ void node_links::dial(const address& destination) {
   if (cut_) return table_.failed(destination, home_.now());
   ++counters_.dialled;
   attempts_.push_back(begin_attempt());
-  attempts_.back()->dial(destination, own_address_);
+  // Behind a port mapping or NAT, the advertised address belongs to another machine.
+  attempts_.back()->dial(destination,
+                         net::is_own_address(own_address_) ? own_address_ : listener_->local());
 }
 
 void node_links::on_incoming(unique_fd connection, const address& source) {
@@ -278,7 +286,7 @@ void node_links::on_failed(link_attempt& attempt, error_code code, std::string_v
   if (attempt.end() == link_end::dialler) {
     drop_packets(attempt.address());
     table_.failed(attempt.address(), home_.now());
-    if (code == boost::system::errc::connection_refused) owner_.on_refused(attempt.address());
+    if (!is_usual) owner_.on_dial_failed(attempt.address(), code, reason);
   }
   end(find(attempt));
 }

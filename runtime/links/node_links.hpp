@@ -49,8 +49,10 @@ class link_events {
   virtual void on_alive(const membership::address& source) = 0;
   virtual void on_opened(const membership::address& endpoint) = 0;
   virtual void on_broken(const membership::address& endpoint) = 0;
-  /// The machine has refused a connection, so no process listens there.
-  virtual void on_refused(const membership::address& endpoint) = 0;
+  /// A dial has failed. `reason` completes a sentence whose subject is the peer. The error
+  /// `connection_refused` means that no process listens there.
+  virtual void on_dial_failed(const membership::address& endpoint, error_code error,
+                              std::string_view reason) = 0;
   /// Reports progress on a link. `incoming` says that bytes have arrived lately, or that congestion
   /// explains why none have. `outgoing` says that the peer's machine has acknowledged more than
   /// heartbeats.
@@ -105,6 +107,8 @@ class node_links final : private net::link_listener::owner,
   /// Accepts links at this address too, once `may_listen` returns true and the address is free.
   void listen_when_free(const membership::address& endpoint, std::function<bool()> may_listen);
 
+  /// Sets the advertised address. Call it while the links are `cut`.
+  void set_own_address(const membership::address& endpoint);
   void set_member(const membership::address& endpoint, bool is_member);
   /// Sends a packet, and first opens a link if there is none.
   void send_packet(const membership::address& destination, std::string_view packet);
@@ -173,7 +177,7 @@ class node_links final : private net::link_listener::owner,
 
   lane& home_;
   link_events& owner_;
-  const membership::address own_address_;
+  membership::address own_address_;
   const identity_source self_;
   std::unique_ptr<link_carrier> carrier_;
   link_table table_;

@@ -12,6 +12,7 @@
 #include "runtime/membership/record.hpp"
 
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -26,7 +27,7 @@ enum class notice_kind : std::uint8_t {
   down,        // The member is dead, but may return with the same id.
   left,        // The member announced its leave, and will not return with this id.
   replaced,    // A later boot has the member's address, so it will not return.
-  updated,     // The member's tag, metadata or drain flag has changed.
+  updated,     // The member's address, tag, metadata or drain flag has changed.
   found_down,  // The member was unknown here, and another node has lately declared it dead.
   // These notices are about this node.
   joined,         // The first exchange with another member succeeded.
@@ -54,6 +55,8 @@ struct notice {
   /// behind.
   refusal reason = refusal::other;
   seconds clock_ahead{};
+  /// `updated` sets this if the member has moved to another address.
+  std::optional<address> former_endpoint{};
 };
 
 /// The packet of one datagram. The driver puts it into an envelope.

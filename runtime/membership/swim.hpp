@@ -121,6 +121,10 @@ class swim {
   [[nodiscard]] actions drain(time_point now);
   /// Announces that this node leaves. `left_cluster` follows after `leave_linger`.
   [[nodiscard]] actions leave(time_point now);
+  /// Offers a sync to whichever node has this address.
+  [[nodiscard]] actions contact(time_point now, const address& endpoint);
+  /// Goes on at another address. The id stays, so the messages that wait for it still arrive.
+  [[nodiscard]] actions move_to(time_point now, const address& endpoint);
   /// Joins again after a leave, as a new boot with a new id and epoch.
   [[nodiscard]] actions rejoin(time_point now);
 

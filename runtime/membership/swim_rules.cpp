@@ -90,7 +90,7 @@ void swim::renew_member(member& peer, const member_record& record, time_point no
   const bool changed = previous != record;
   if (peer.record.endpoint != record.endpoint && table_.holder(record.endpoint) != nullptr) {
     const member* holder = table_.holder(record.endpoint);
-    if (!booted_after(record, holder->record)) return;
+    if (holder->is_live() && !booted_after(record, holder->record)) return;
   }
   change_state(peer, status::alive, now);
   table_.update(peer, record);
@@ -101,6 +101,8 @@ void swim::renew_member(member& peer, const member_record& record, time_point no
     notify(notice_kind::recovered, record);
   }
   if (changed) notify(notice_kind::updated, record);
+  if (previous.endpoint != record.endpoint)
+    actions_.notices.back().former_endpoint = previous.endpoint;
   rumours_.replace(record.id, encode(alive{record}));
   resolve_tag_and_name(peer, now);
 }

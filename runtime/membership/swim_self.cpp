@@ -126,17 +126,30 @@ actions swim::leave(time_point now) {
   return take_actions(now);
 }
 
+actions swim::move_to(time_point now, const address& endpoint) {
+  self_.endpoint = endpoint;
+  if (!running_ || leaving_) return take_actions(now);
+  raise_incarnation(self_.incarnation);
+  for (const member* peer : live()) offer_to(peer->record.endpoint, version_for(*peer), now);
+  return take_actions(now);
+}
+
 void swim::begin_leave(time_point now) {
   if (leaving_ || !running_) return;
   leaving_ = true;
   self_.leaving = true;
-  const std::string notice = encode(dead{self_.id, self_.incarnation, self_.id});
+  const dead goodbye{self_.id, self_.incarnation, self_.id};
+  const std::string notice = encode(goodbye);
   rumours_.replace(self_.id, notice);
   // The notice also goes directly to some members. In a small cluster, where gossip is most likely
   // to miss a member, that reaches all members.
   const std::size_t direct_count = std::min(live().size(), retransmits(settings_.timing, size()));
   for (const member* peer : live().first(direct_count))
     post(peer->record.endpoint, begin_packet(version_for(*peer)) + notice);
+  // A firewall may pass only TCP.
+  for (const member* peer : live()) {
+    if (peer->link_heard_at) post_reliable(peer->record.endpoint, version_for(*peer), goodbye);
+  }
   leave_at_ = now + settings_.timing.leave_linger;
   probe_at_ = sync_at_ = heal_at_ = absent_at_ = join_at_ = never;
   probe_.reset();

@@ -43,6 +43,11 @@ void swim::offer_to(const address& destination, std::uint8_t version, time_point
   post_reliable(destination, version, sync_offer{self_, digest(), wall_at(now)});
 }
 
+actions swim::contact(time_point now, const address& endpoint) {
+  if (running_ && !leaving_) offer_to(endpoint, guess_version(), now);
+  return take_actions(now);
+}
+
 void swim::run_sync(time_point now) {
   if (now < sync_at_) return;
   const profile& timing = settings_.timing;

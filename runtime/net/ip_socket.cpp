@@ -8,7 +8,10 @@
 #include <cerrno>
 #include <cstddef>
 #include <cstring>
+#include <ifaddrs.h>
 #include <linux/in6.h>
+#include <memory>
+#include <net/if.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
 
@@ -42,6 +45,39 @@ result<unique_fd> bound(protocol transport, int family, const membership::addres
 // True if the error means that the machine has no address of the socket's family.
 bool is_missing(const error_code& error) {
   return error.value() == EAFNOSUPPORT || error.value() == EADDRNOTAVAIL;
+}
+
+/// Makes a UDP socket choose its route, which sends no packet. Port 9 is `discard`.
+bool find_route(const unique_fd& socket, const membership::address& destination) {
+  const socket_address remote = to_socket_address({destination.ip, 9}, family_of(destination));
+  return ::connect(socket.get(), remote.get(), remote.size) == 0;
+}
+
+/// Adds the address from which the machine sends to `destination`, if it has a route.
+void add_source(std::vector<membership::address>& sources, const membership::address& destination) {
+  const auto socket = open_socket(protocol::udp, family_of(destination));
+  if (!socket) return;
+  // The kernel should choose a stable address, not a temporary one that expires (RFC 4941).
+  const int preferred = IPV6_PREFER_SRC_PUBLIC;
+  ::setsockopt(socket->get(), IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &preferred, sizeof preferred);
+  if (!find_route(*socket, destination)) return;
+  if (auto local = address_of(*socket)) sources.push_back({local->ip, 0});
+}
+
+std::vector<machine_addresses::assignment> interface_addresses() {
+  ifaddrs* first = nullptr;
+  if (::getifaddrs(&first) != 0) return {};
+  const std::unique_ptr<ifaddrs, void (*)(ifaddrs*)> list(first, ::freeifaddrs);
+  std::vector<machine_addresses::assignment> assignments;
+  for (const ifaddrs* entry = first; entry != nullptr; entry = entry->ifa_next) {
+    const int family = entry->ifa_addr == nullptr ? AF_UNSPEC : entry->ifa_addr->sa_family;
+    if ((family != AF_INET && family != AF_INET6) || (entry->ifa_flags & IFF_UP) == 0) continue;
+    socket_address ip;
+    ip.size = family == AF_INET ? sizeof(sockaddr_in) : sizeof(sockaddr_in6);
+    std::memcpy(&ip.storage, entry->ifa_addr, ip.size);
+    assignments.push_back({entry->ifa_name, to_address(ip)});
+  }
+  return assignments;
 }
 
 }  // namespace
@@ -101,23 +137,28 @@ result<membership::address> address_of(const unique_fd& socket) {
   return to_address(local);
 }
 
-std::vector<membership::address> route_addresses() {
-  // The destinations are reserved for documentation (RFC 5737, RFC 3849). No packet is sent,
-  // because connect() only makes a UDP socket choose its route. Port 9 is `discard`.
-  membership::address elsewhere{{0x20, 0x01, 0x0d, 0xb8}, 9};
+bool is_own_address(const membership::address& endpoint) {
+  const auto socket = bound(protocol::udp, family_of(endpoint), {endpoint.ip, 0});
+  // With the setting ip_nonlocal_bind, only the search for a route notices a foreign address.
+  return socket ? find_route(*socket, endpoint) : !is_missing(socket.error());
+}
+
+machine_addresses survey_machine(std::span<const membership::address> seeds) {
+  constexpr std::size_t routes_max = 64;
+  machine_addresses machine{.interfaces = interface_addresses()};
+  // These destinations are reserved for documentation (RFC 5737, RFC 3849).
+  membership::address elsewhere{{0x20, 0x01, 0x0d, 0xb8}};
   elsewhere.ip.back() = 1;
-  std::vector<membership::address> addresses;
-  for (const auto& destination : {membership::address::v4(0xcb007101, 9), elsewhere}) {
-    const auto socket = open_socket(protocol::udp, family_of(destination));
-    if (!socket) continue;
-    // The kernel should choose a stable address, not a temporary one that expires (RFC 4941).
-    const int preferred = IPV6_PREFER_SRC_PUBLIC;
-    ::setsockopt(socket->get(), IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &preferred, sizeof preferred);
-    const socket_address remote = to_socket_address(destination, family_of(destination));
-    if (::connect(socket->get(), remote.get(), remote.size) != 0) continue;
-    if (auto local = address_of(*socket)) addresses.push_back({local->ip, 0});
+  add_source(machine.on_default_routes, membership::address::v4(0xcb007101, 0));
+  add_source(machine.on_default_routes, elsewhere);
+  for (const auto& seed : seeds.first(std::min(seeds.size(), routes_max))) {
+    if (is_own_address(seed)) {
+      machine.among_seeds.push_back({seed.ip, 0});
+    } else {
+      add_source(machine.toward_seeds, seed);
+    }
   }
-  return addresses;
+  return machine;
 }
 
 }  // namespace gossamer::net

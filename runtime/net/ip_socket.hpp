@@ -6,9 +6,10 @@
 #include "runtime/base/unique_fd.hpp"
 #include "runtime/lanes/socket_address.hpp"
 #include "runtime/membership/address.hpp"
+#include "runtime/net/address_choice.hpp"
 
 #include <cstdint>
-#include <vector>
+#include <span>
 
 namespace gossamer::net {
 
@@ -31,8 +32,10 @@ enum class protocol : std::uint8_t { udp, tcp };
                                                   const membership::address& endpoint);
 /// The address that a socket is bound to.
 [[nodiscard]] result<membership::address> address_of(const unique_fd& socket);
-/// The addresses from which this machine sends to others by default, with port 0: IPv4 first, then
-/// IPv6. Empty if it has no route. Sends nothing.
-[[nodiscard]] std::vector<membership::address> route_addresses();
+/// False if the kernel says that the machine does not have this IP address. Sends nothing.
+[[nodiscard]] bool is_own_address(const membership::address& endpoint);
+/// Asks the kernel for the machine's interfaces, and for its routes to the first 64 seeds. What it
+/// cannot find out is left empty. Sends nothing.
+[[nodiscard]] machine_addresses survey_machine(std::span<const membership::address> seeds);
 
 }  // namespace gossamer::net

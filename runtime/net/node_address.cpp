@@ -1,5 +1,5 @@
-// Checks the addresses in a node's options, and chooses the address that the node advertises, so
-// that a mistake fails at the start with a clear message.
+// Checks the addresses in a node's options, so that a mistake fails at the start with a clear
+// message.
 #include "runtime/net/node_address.hpp"
 
 #include "gossamer/ascii.hpp"
@@ -89,32 +89,6 @@ checked<host_and_port> parse_host_and_port(std::string_view text, std::uint16_t 
         text)};
   }
   return parsed;
-}
-
-checked<address> advertised(const address& bound, std::string_view option,
-                            std::span<const address> own_addresses) {
-  if (option != "auto") {
-    const auto parsed = parse_host_and_port(option, bound.port);
-    const auto kind =
-        parsed && parsed->endpoint ? kind_of(*parsed->endpoint) : address_kind::unspecified;
-    if (kind != address_kind::unspecified && kind != address_kind::group && parsed->port != 0) {
-      return *parsed->endpoint;
-    }
-    return setup_error{fmt::format(
-        "cluster_advertise: \"{}\" must be auto, or the IP address at which other nodes reach this "
-        "one, with or without a port, as 10.0.0.1 or [fd00::1]:7946",
-        option)};
-  }
-  if (kind_of(bound) != address_kind::unspecified) return bound;
-  for (const address& candidate : own_addresses) {
-    // A socket on `0.0.0.0` gets no IPv6.
-    if (kind_of(candidate) == address_kind::host && (candidate.is_v4() || !bound.is_v4())) {
-      return address{candidate.ip, bound.port};
-    }
-  }
-  return setup_error{
-      "this machine has no route to other machines: set cluster_advertise to the IP address at "
-      "which other nodes reach this one"};
 }
 
 }  // namespace gossamer::net

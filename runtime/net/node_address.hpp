@@ -1,7 +1,6 @@
-// Parses a node's address as operators write it, and chooses the address that the node advertises
-// to other nodes.
+// Parses a node's address as operators write it.
 //
-// Pure: it looks up no names. `route_addresses` (ip_socket.hpp) finds the machine's own addresses.
+// Pure: it looks up no names.
 // Errors: a sentence for the operator, with the value and what is allowed.
 #pragma once
 
@@ -12,7 +11,6 @@
 
 #include <cstdint>
 #include <optional>
-#include <span>
 #include <string>
 #include <string_view>
 
@@ -51,13 +49,5 @@ struct host_and_port {
 /// Refuses link-local IPv6 addresses, because they also need an interface.
 [[nodiscard]] checked<host_and_port> parse_host_and_port(std::string_view text,
                                                          std::uint16_t port = default_port);
-
-/// Returns the address at which other nodes should reach this node. `bound` is the address of its
-/// sockets, with their port. `option` is the value of `cluster_advertise`: `auto`, or an IP address
-/// with or without a port. `auto` gives `bound`, or if that is `::` or `0.0.0.0`, the first of
-/// `own_addresses` that other machines may reach.
-[[nodiscard]] checked<membership::address> advertised(
-    const membership::address& bound, std::string_view option,
-    std::span<const membership::address> own_addresses);
 
 }  // namespace gossamer::net

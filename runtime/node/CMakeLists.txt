@@ -6,7 +6,7 @@ gossamer_library(gossamer_node_core)
 target_link_libraries(gossamer_node_core PUBLIC gossamer_cluster gossamer_directory gossamer_links_pure)
 
 add_library(gossamer_node STATIC
-  backpressure.cpp cluster_node.cpp command_executor.cpp lane_pulse.cpp node_port.cpp port_backlogs.cpp remote_counts.cpp
-  service_driver.cpp socket_network.cpp)
+  backpressure.cpp cluster_node.cpp command_executor.cpp lane_pulse.cpp node_port.cpp port_backlogs.cpp reach_watch.cpp
+  remote_counts.cpp service_driver.cpp socket_network.cpp)
 gossamer_library(gossamer_node)
 target_link_libraries(gossamer_node PUBLIC gossamer_node_core gossamer_links gossamer_links_crypto gossamer_discovery)

@@ -185,6 +185,11 @@ void cluster_node::on_member(const membership::notice& notice) {
     case notice_kind::down:
     case notice_kind::left:
     case notice_kind::replaced: network_->member_changed(notice.subject.endpoint); break;
+    case notice_kind::updated:
+      if (!notice.former_endpoint) break;
+      network_->member_changed(*notice.former_endpoint);
+      network_->member_changed(notice.subject.endpoint);
+      break;
     case notice_kind::left_cluster:
       has_left_ = !core_.swim().name_holder();
       if (left_) std::exchange(left_, nullptr)();

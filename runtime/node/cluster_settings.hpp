@@ -29,7 +29,7 @@ struct cluster_settings {
   /// The address of the node that this node replaces. The two share their name. Once the address is
   /// free, this node accepts links there too, so that the address stays a seed.
   std::optional<membership::address> predecessor;
-  /// Where the other nodes reach this node: `auto`, or an IP address with or without a port.
+  /// Where the other nodes reach this node; see `net::advertised`.
   std::string advertise = "auto";
   /// Nodes with another label never join.
   std::string label;

@@ -103,6 +103,15 @@ void node_core::set_seeds(time_point now, std::vector<address> seeds) {
   execute(now, swim_.seeds_resolved(now, std::move(seeds)));
 }
 
+void node_core::contact(time_point now, const address& endpoint) {
+  execute(now, swim_.contact(now, endpoint));
+}
+
+void node_core::move_to(time_point now, const address& endpoint) {
+  execute(now, swim_.move_to(now, endpoint));
+  services_.members_changed();  // The address stands for the host in the placement of copies.
+}
+
 void node_core::set_unwell(time_point now, bool is_unwell) {
   execute(now, swim_.unwell(now, is_unwell));
 }
@@ -167,6 +176,9 @@ void node_core::on_member(time_point now, const membership::notice& notice) {
     case notice_kind::down: on_down(now, record.id); break;
     case notice_kind::left:
     case notice_kind::replaced: on_gone(now, notice); break;
+    case notice_kind::updated:
+      if (notice.former_endpoint) lose_connection(now, record.id);
+      break;
     case notice_kind::renewed:
       metadata_.renewed();
       exchange_.renewed(now);
@@ -295,9 +307,13 @@ void node_core::link_broken(time_point now, const address& endpoint) {
   if (peer == nullptr) return;
   const node_id id = peer->record.id;
   execute(now, swim_.link_broken(now, id));
-  exchange_.connection_lost(id, now);
-  gaps_.report_skipped(now, id);
-  execute(now, directory_.link_lost(now, id));
+  lose_connection(now, id);
+}
+
+void node_core::lose_connection(time_point now, const node_id& peer_id) {
+  exchange_.connection_lost(peer_id, now);
+  gaps_.report_skipped(now, peer_id);
+  execute(now, directory_.link_lost(now, peer_id));
 }
 
 void node_core::link_refused(time_point now, const address& endpoint) {

@@ -111,6 +111,8 @@ class node_core {
   // Membership.
   void start(time_point now);
   void set_seeds(time_point now, std::vector<membership::address> seeds);
+  void contact(time_point now, const membership::address& endpoint);
+  void move_to(time_point now, const membership::address& endpoint);
   void set_unwell(time_point now, bool is_unwell);
   void drain(time_point now);
   /// Call it repeatedly before `leave`. Returns true when the messages from before the first call
@@ -249,6 +251,7 @@ class node_core {
   void on_link(time_point now, const cluster::link_notice& notice);
   void deliver_all(time_point now, std::span<cluster::arrived_message> arrivals);
   void deliver(time_point now, cluster::exchange_effects::delivery delivery);
+  void lose_connection(time_point now, const node_id& peer_id);
   void lose(const node_id& peer_id);
   void settle_exchange(time_point now);
   void check_joined(time_point now);

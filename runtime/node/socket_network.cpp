@@ -52,6 +52,11 @@ net::checked<std::unique_ptr<socket_network>> socket_network::open(
 /// Binds UDP and TCP to the same port. With port 0, it tries several ports until one is free for
 /// both.
 std::optional<net::setup_error> socket_network::bind(const links::carrier_factory& make_carrier) {
+  std::vector<address> seeds;  // `reach_watch` follows the seeds that need a lookup.
+  for (const auto& source : settings_.join) {
+    if (const auto* const seed = std::get_if<address>(&source.location)) seeds.push_back(*seed);
+  }
+  const net::machine_addresses machine = net::survey_machine(seeds);
   for (int tries = 0;; ++tries) {
     auto datagrams = net::gossip_socket::open(home_, settings_.listen, *this);
     if (!datagrams) {
@@ -60,10 +65,9 @@ std::optional<net::setup_error> socket_network::bind(const links::carrier_factor
                               datagrams.error()};
     }
     gossip_ = std::move(*datagrams);
-    const auto own_address =
-        net::advertised(gossip_->local(), settings_.advertise, net::route_addresses());
+    const auto own_address = net::advertised(gossip_->local(), settings_.advertise, machine);
     if (!own_address) return own_address.error();
-    advertised_ = *own_address;
+    first_address_ = *own_address;
     links::link_events& events = *this;
     links_ = std::make_unique<links::node_links>(home_, events, *own_address, make_carrier,
                                                  [this] { return identity(); });
@@ -82,8 +86,8 @@ void socket_network::complete(core_settings& settings) {
     store_ = std::make_unique<discovery::peer_store>(home_, settings_.state_dir);
   }
   auto& gossip = settings.membership;
-  if (gossip.name.empty()) gossip.name = fmt::format("{}:{}", machine_name(), advertised_.port);
-  gossip.endpoint = advertised_;
+  if (gossip.name.empty()) gossip.name = fmt::format("{}:{}", machine_name(), first_address_.port);
+  gossip.endpoint = first_address_;
   gossip.wall_microseconds = wall_microseconds();
   gossip.epoch = store_ ? store_->begin_epoch(gossip.wall_microseconds)
                         : membership::next_epoch(0, gossip.wall_microseconds);
@@ -96,12 +100,15 @@ void socket_network::start(cluster_node& owner) {
   discovery::discovery_settings search;
   search.sources = settings_.join;
   if (settings_.predecessor) search.sources.push_back(predecessor_seed(*settings_.predecessor));
-  search.self = advertised_;
+  search.self = first_address_;
   if (store_) search.remembered = store_->peers();
   discovery_ = std::make_unique<discovery::discovery>(
       home_, std::move(search), [this](std::vector<address> seeds) {
+        reach_->seeds_changed();
         node_->core().set_seeds(home_.now(), std::move(seeds));
       });
+  reach_.emplace(home_, owner, static_cast<reach_watch::network&>(*this), *discovery_,
+                 gossip_->local(), settings_.advertise);
   if (const auto old = settings_.predecessor) {
     // This node takes the old address only when the predecessor is no longer a member. If the
     // predecessor crashes, refused connections must tell its peers that it is not just cut off.
@@ -133,6 +140,7 @@ links::link_attempt::identity socket_network::identity() const {
 // -- what arrives ---------------------------------------------------------------------------------
 
 void socket_network::on_datagram(const address& source, std::string_view bytes) {
+  if (has_lost_address_) return;
   const auto packet = envelope_.open(bytes);
   if (packet) node_->core().receive_packet(home_.now(), source, *packet, channel::datagram);
 }
@@ -159,8 +167,11 @@ void socket_network::on_broken(const address& endpoint) {
   node_->core().link_broken(home_.now(), endpoint);
 }
 
-void socket_network::on_refused(const address& endpoint) {
-  node_->core().link_refused(home_.now(), endpoint);
+void socket_network::on_dial_failed(const address& endpoint, error_code error,
+                                    std::string_view reason) {
+  reach_->dial_failed(endpoint, error, reason);
+  if (error == boost::system::errc::connection_refused)
+    node_->core().link_refused(home_.now(), endpoint);
 }
 
 void socket_network::on_transfer(const address& endpoint, bool incoming, bool outgoing) {
@@ -170,6 +181,7 @@ void socket_network::on_transfer(const address& endpoint, bool incoming, bool ou
 // -- what the node asks for -----------------------------------------------------------------------
 
 void socket_network::transmit(const membership::actions& orders) {
+  if (has_lost_address_) return;
   for (const auto& datagram : orders.datagrams)
     gossip_->send(datagram.destination, envelope_.seal(datagram.payload));
   for (const auto& packet : orders.reliables)
@@ -196,7 +208,8 @@ void socket_network::member_changed(const address& endpoint) {
   const bool is_live = core.living_at(endpoint) != nullptr;
   if (!is_live) choose_key(endpoint);
   links_->set_member(endpoint, is_live);
-  discovery_->set_alone(core.swim().live().empty());
+  has_had_member_ = true;
+  reach_->members_changed();
   // A node whose name is taken forgets all members. They have not left, so the stored list stays.
   if (!core.swim().name_holder()) remember_members();
 }
@@ -210,10 +223,23 @@ void socket_network::remember_members() {
 
 void socket_network::lanes_changed(bool all_turn, bool one_is_dead) {
   links_->set_lanes_turn(all_turn);
-  links_->cut(one_is_dead);
+  has_dead_lane_ = one_is_dead;
+  links_->cut(has_dead_lane_ || has_lost_address_);
+}
+
+void socket_network::set_address(const address& endpoint) {
+  links_->cut(true);
+  links_->set_own_address(endpoint);
+  set_address_lost(false);
+}
+
+void socket_network::set_address_lost(bool is_lost) {
+  has_lost_address_ = is_lost;
+  links_->cut(has_dead_lane_ || has_lost_address_);
 }
 
 void socket_network::describe(cluster_view& view) const {
+  view.has_lost_address = has_lost_address_ && has_had_member_;
   view.links = links_->counters();
   view.key_names = key_names();
   for (const auto& key : envelope_.keys().keys()) {

@@ -17,6 +17,7 @@
 #include "runtime/membership/envelope.hpp"
 #include "runtime/net/gossip_socket.hpp"
 #include "runtime/node/node_network.hpp"
+#include "runtime/node/reach_watch.hpp"
 
 #include <memory>
 #include <optional>
@@ -28,6 +29,7 @@ namespace gossamer::node {
 
 class socket_network final : public node_network,
                              private links::link_events,
+                             private reach_watch::network,
                              private net::gossip_socket::receiver {
  public:
   /// Binds the sockets. Give the result to a `cluster_node` in the same turn (one pass of the event
@@ -67,8 +69,11 @@ class socket_network final : public node_network,
   void on_alive(const membership::address& source) override;
   void on_opened(const membership::address& endpoint) override;
   void on_broken(const membership::address& endpoint) override;
-  void on_refused(const membership::address& endpoint) override;
+  void on_dial_failed(const membership::address& endpoint, error_code error,
+                      std::string_view reason) override;
   void on_transfer(const membership::address& endpoint, bool incoming, bool outgoing) override;
+  void set_address(const membership::address& endpoint) override;
+  void set_address_lost(bool is_lost) override;
 
   void remember_members();
   /// Switches between the primary key and its legacy form; see `cluster_settings::legacy_keys`.
@@ -79,13 +84,17 @@ class socket_network final : public node_network,
   lane& home_;
   const cluster_settings settings_;
   cluster_node* node_ = nullptr;
-  membership::address advertised_;
+  membership::address first_address_;  // The address that the node advertises at its start.
+  bool has_dead_lane_ = false;
+  bool has_lost_address_ = false;
+  bool has_had_member_ = false;
   links::aead_openssl cipher_;
   membership::envelope envelope_;
   std::unique_ptr<discovery::peer_store> store_;
   std::unique_ptr<net::gossip_socket> gossip_;
   std::unique_ptr<links::node_links> links_;
   std::unique_ptr<discovery::discovery> discovery_;
+  std::optional<reach_watch> reach_;
   std::set<membership::address> legacy_key_users_;
 };
 

@@ -75,8 +75,8 @@ struct cluster_options {
   /// `0.0.0.0:7946`. Without a secret, only a loopback address is allowed. If it is empty, the
   /// server has no cluster.
   std::string listen{};
-  /// The address that other nodes are told, with or without a port. `auto` means the address in
-  /// `listen`, or for 0.0.0.0 and `::` the machine's address on its default route.
+  /// The address that other nodes are told, with or without a port, or its interface or range.
+  /// `auto` means the address in `listen`, or for 0.0.0.0 and `::` the one that leads to `join`.
   std::string advertise = "auto";
   /// The places to look for members: addresses, DNS names, `srv:NAME`, `file:PATH` or
   /// `exec:PROGRAM`.

@@ -16,6 +16,7 @@
 #include "gateway/program/supervisor/supervisor.hpp"
 #include "gateway/server/environment.hpp"
 #include "gateway/server/launched.hpp"
+#include "runtime/discovery/seed_source.hpp"
 #include "runtime/net/ip_socket.hpp"
 #include "runtime/sync/line_output.hpp"
 
@@ -159,11 +160,17 @@ supervisor::node_ports choose_ports(const launch_options& options,
   return ports;
 }
 
-/// Returns the address that nodes advertise if they listen on all addresses. It also makes their
-/// names unique.
+/// Returns the address that the nodes will choose to advertise. It makes their names unique.
 std::string advertised_host(const launch_options& options) {
   const auto listen = net::parse_host_and_port(options.cluster_host);
-  const auto address = net::advertised(*listen->endpoint, "auto", net::route_addresses());
+  if (!listen || !listen->endpoint) return options.cluster_host;
+  std::vector<membership::address> seeds;
+  for (const std::string& source : options.join) {
+    if (const auto seed = discovery::parse_address(source)) seeds.push_back(*seed);
+  }
+  const auto address =
+      net::advertised(*listen->endpoint, options.advertise.empty() ? "auto" : options.advertise,
+                      net::survey_machine(seeds));
   if (!address) throw std::runtime_error(address.error().text);
   return config::read_address(address->text())->host;
 }
@@ -197,7 +204,8 @@ int launch(launch_options options, bool has_tls) {
                                is_wildcard ? "localhost" : address.address, address.port);
 
   const auto ports = choose_ports(options, reserved_ports);
-  if (options.is_on_all_addresses() && options.advertise.empty())
+  if (options.advertise.empty() ? options.is_on_all_addresses()
+                                : net::is_address_selector(options.advertise))
     options.advertise = advertised_host(options);
   // No outside node is told of ports that were chosen here. The label keeps this cluster apart from
   // another cluster that gets one of these ports later. Running clusters whose seeds came after --

@@ -95,7 +95,7 @@ TEST(NodeAddress, KnowsWhichAddressesOtherMachinesMayReach) {
 // What a node tells the others, as text; "" if it is refused.
 std::string told(std::string_view bound, std::string_view option,
                  const std::vector<address>& own = {}) {
-  const auto chosen = advertised(at(bound), option, own);
+  const auto chosen = advertised(at(bound), option, {.on_default_routes = own});
   return chosen ? chosen->text() : "";
 }
 
@@ -138,9 +138,43 @@ TEST(AdvertisedAddress, IsNeverOneThatMembersCannotUse) {
   }
 }
 
+TEST(AdvertisedAddress, LeadsToTheSeeds) {
+  const address outer = at("192.0.2.1");
+  const address inner = at("10.0.0.1");
+  const auto chosen = [&](std::vector<address> toward_seeds, std::vector<address> among_seeds) {
+    return *advertised(at("::"), "auto",
+                       {{outer},
+                        std::move(toward_seeds),
+                        std::move(among_seeds),
+                        {{"eth0", outer}, {"eth1", inner}}});
+  };
+  EXPECT_EQ(chosen({inner}, {outer}), inner);
+  EXPECT_EQ(chosen({inner, outer}, {}), outer);
+  EXPECT_EQ(chosen({outer}, {inner}), outer);
+  EXPECT_EQ(chosen({}, {outer, inner}), inner);
+  EXPECT_EQ(chosen({}, {at("127.0.0.1"), at("10.96.0.9")}), outer);
+}
+
+TEST(AdvertisedAddress, IsOfAnInterfaceOrInARange) {
+  const machine_addresses machine{.interfaces = {{"eth0", at("10.0.15.1")},
+                                                 {"eth1", at("fd00::2")},
+                                                 {"eth1", at("10.0.16.1")}}};
+  for (const auto& [option, expected] : {std::pair{"eth1", "10.0.16.1"},
+                                         {"10.0.16.0/20", "10.0.16.1"},
+                                         {"10.0.0.0/20", "10.0.15.1"},
+                                         {"::/0", "fd00::2"}}) {
+    const auto chosen = advertised(at("::"), option, machine);
+    EXPECT_TRUE(chosen && *chosen == at(expected)) << option;
+  }
+  for (const char* option :
+       {"eth2", "eth0:7946", "10.1.0.0/16", "10.0.0.0/33", "10.0.0.0/", "fd00::/8"})
+    EXPECT_FALSE(advertised(at("0.0.0.0:80"), option, machine)) << option;
+  EXPECT_TRUE(advertised(at("10.0.15.1"), "eth1", machine).error().text.ends_with("eth0, eth1"));
+}
+
 /// The result depends on the machine. It may be empty, but each address must be the machine's own.
 TEST(RouteAddresses, BelongToThisMachine) {
-  for (const address& own : route_addresses()) {
+  for (const address& own : survey_machine({}).on_default_routes) {
     EXPECT_EQ(own.port, 0);
     EXPECT_NE(kind_of(own), address_kind::unspecified);
     EXPECT_TRUE(open_bound_socket(protocol::udp, own)) << own.text();

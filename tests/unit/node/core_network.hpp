@@ -104,6 +104,13 @@ class core_network {
     pass(seconds(2));
     hosts_.erase(number);
   }
+  /// Gives a running node the address of another number.
+  void move(int number, int new_number) {
+    auto entry = hosts_.extract(number);
+    entry.key() = new_number;
+    hosts_.insert(std::move(entry));
+    node(new_number).core.move_to(now, address_of(new_number));
+  }
   [[nodiscard]] host& node(int number) { return *hosts_.at(number); }
 
   /// Returns whether the condition came true within that time.

@@ -59,6 +59,29 @@ TEST_F(ThreeNodes, KnowTheirOwnNamesAndThoseOfMembersThatHaveLeft) {
   EXPECT_EQ(node(1).core.name_of(node(1).core.self().id), "1");
 }
 
+TEST_F(ThreeNodes, TakeBackANodeUnderItsNewAddressWithoutALoss) {
+  int number = 3;
+  for (const duration outage : {4s, 30s}) {
+    cut_off = {number};
+    node(1).emit(lobby, "a");
+    node(number).emit(lobby, "b");
+    pass(outage);
+    move(number, number + 1);
+    host& moved = node(++number);
+    heal();
+    node(1).emit(lobby, "c");
+    moved.emit(lobby, "d");
+    pass(1s);
+    EXPECT_EQ(std::exchange(moved.heard, {}), "ac");
+    EXPECT_EQ(std::exchange(node(1).heard, {}), "bd");
+    for (host* const side : {&node(1), &moved}) {
+      EXPECT_EQ(side->gaps, causes{}) << side->core.self().name;
+      EXPECT_EQ(side->core.others().size(), 2U);
+      EXPECT_EQ(side->core.missing(), names{});
+    }
+  }
+}
+
 TEST_F(ThreeNodes, SendABarrierToASourceThatTheyMeetLater) {
   const cluster::barrier_request request{"/", start(4, {1}).core.self().id, 1, 2};
   ASSERT_TRUE(node(3).core.services().receive(node(2).core.self().id, request, now));

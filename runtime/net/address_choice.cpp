@@ -1,0 +1,121 @@
+#include "runtime/net/address_choice.hpp"
+
+#include "runtime/net/address_text.hpp"
+
+#include <algorithm>
+#include <fmt/format.h>
+#include <fmt/ranges.h>
+#include <set>
+
+namespace gossamer::net {
+
+using membership::address;
+
+namespace {
+
+constexpr std::size_t interface_name_bytes_max = 15;  // This is Linux's limit.
+
+struct address_range {
+  address first;
+  unsigned prefix_bits = 0;  // Counts in the 128 bits of `address::ip`.
+
+  [[nodiscard]] bool has(const address& candidate) const {
+    for (unsigned bit = 0; bit < prefix_bits; ++bit) {
+      if (((first.ip[bit / 8] ^ candidate.ip[bit / 8]) & (0x80U >> bit % 8)) != 0) return false;
+    }
+    return first.is_v4() == candidate.is_v4();
+  }
+};
+
+std::optional<address_range> range_in(std::string_view text) {
+  const std::size_t slash = text.find('/');
+  if (slash == std::string_view::npos) return std::nullopt;
+  const std::string ip(text.substr(0, slash));
+  const auto bits = number_in<unsigned>(text.substr(slash + 1));
+  if (!bits) return std::nullopt;
+  if (const auto v4 = ipv4_in(ip, 0); v4 && *bits <= 32) return address_range{*v4, 96 + *bits};
+  if (const auto v6 = ipv6_in(ip, 0); v6 && *bits <= 128) return address_range{*v6, *bits};
+  return std::nullopt;
+}
+
+/// Keeps the candidates at which other machines may reach a socket that is bound to `bound`, and
+/// gives them its port. IPv4 comes first.
+std::vector<address> reachable(const address& bound, std::vector<address> candidates) {
+  std::erase_if(candidates, [&](const address& candidate) {
+    if (kind_of(bound) != address_kind::unspecified) return candidate.ip != bound.ip;
+    return kind_of(candidate) != address_kind::host || (bound.is_v4() && !candidate.is_v4());
+  });
+  for (address& candidate : candidates) candidate.port = bound.port;
+  std::stable_partition(candidates.begin(), candidates.end(),
+                        [](const address& candidate) { return candidate.is_v4(); });
+  return candidates;
+}
+
+checked<address> on_interface(const address& bound, std::string_view option,
+                              const machine_addresses& machine) {
+  const auto range = range_in(option);
+  std::vector<address> matches;
+  std::set<std::string_view> names;
+  for (const auto& [name, ip] : machine.interfaces) {
+    names.insert(name);
+    if (range ? range->has(ip) : name == option) matches.push_back(ip);
+  }
+  matches = reachable(bound, std::move(matches));
+  if (!matches.empty()) return matches.front();
+  return setup_error{fmt::format(
+      "cluster_advertise: \"{}\" must be an interface or a range with an address of this machine "
+      "that cluster_listen covers; the interfaces are {}",
+      option, fmt::join(names, ", "))};
+}
+
+}  // namespace
+
+bool is_address_selector(std::string_view option) {
+  if (range_in(option)) return true;
+  const auto parsed = parse_host_and_port(option);
+  return parsed && !parsed->endpoint && parsed->host == option &&
+         option.size() <= interface_name_bytes_max;
+}
+
+std::vector<address> suggested_by_seeds(const address& bound, const machine_addresses& machine) {
+  const auto is_default = [&](const address& candidate) {
+    return std::ranges::count(machine.on_default_routes, candidate.ip, &address::ip) != 0;
+  };
+  std::vector<address> sources = reachable(bound, machine.toward_seeds);
+  std::stable_partition(sources.begin(), sources.end(), is_default);
+  if (!sources.empty()) return sources;
+  // An earlier worker of this machine is a seed too, so a default address says nothing. Kubernetes
+  // puts the addresses of all its services on an interface that is down.
+  sources = machine.among_seeds;
+  std::erase_if(sources, [&](const address& seed) {
+    return is_default(seed) ||
+           std::ranges::count(machine.interfaces, seed, &machine_addresses::assignment::ip) == 0;
+  });
+  return reachable(bound, std::move(sources));
+}
+
+checked<address> advertised(const address& bound, std::string_view option,
+                            const machine_addresses& machine) {
+  if (!is_address_selector(option)) {
+    const auto parsed = parse_host_and_port(option, bound.port);
+    const auto kind =
+        parsed && parsed->endpoint ? kind_of(*parsed->endpoint) : address_kind::unspecified;
+    if (kind != address_kind::unspecified && kind != address_kind::group && parsed->port != 0) {
+      return *parsed->endpoint;
+    }
+    return setup_error{fmt::format(
+        "cluster_advertise: \"{}\" must be auto, an interface, a range, or the IP address at which "
+        "other nodes reach this one, with or without a port, as 10.0.0.1 or [fd00::1]:7946",
+        option)};
+  }
+  if (option != "auto") return on_interface(bound, option, machine);
+  if (kind_of(bound) != address_kind::unspecified) return bound;
+  std::vector<address> candidates = suggested_by_seeds(bound, machine);
+  if (candidates.empty()) candidates = reachable(bound, machine.on_default_routes);
+  if (!candidates.empty()) return candidates.front();
+  return setup_error{
+      "this machine has no route to other machines: set cluster_advertise to the interface or the "
+      "IP address at which other nodes reach this one"};
+}
+
+}  // namespace gossamer::net

@@ -1,0 +1,109 @@
+// Runs app.cjs on hosts with their own interfaces and routes. The test's own network namespace is their switch and their router.
+import { execFileSync } from 'node:child_process';
+import http from 'node:http';
+import net from 'node:net';
+import { temporaryFolder } from '../../cluster/lib/launcher.mjs';
+import { secret } from '../../cluster/lib/stage.mjs';
+import { each, preload, range, script } from './lib.mjs';
+
+const router = '10.7.0.254';
+const env = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
+
+function shell(commands, prefix = []) {
+  const [program, ...args] = [...prefix, 'sh', '-ec', commands];
+  execFileSync(program, args, { env, timeout: 30_000 });
+}
+
+class Host {
+  folder = temporaryFolder();
+
+  constructor(stage, number, pid) {
+    Object.assign(this, { stage, number, prefix: ['nsenter', '--preserve-credentials', '-n', '-t', String(pid)] });
+  }
+
+  get workers() { return this.app.workers; }
+
+  setAddress(address) {
+    this.address = address;
+    shell(`ip addr flush dev eth0; ip addr add ${address}/24 dev eth0; ip route replace default via ${router}`, this.prefix);
+  }
+
+  /** Drops the packets from other hosts that nftables' `match` selects, until the result is called. */
+  drop(match) {
+    shell(`nft 'table inet wall { chain input { type filter hook input priority 0; iif eth0 ${match} drop; }; }'`, this.prefix);
+    return () => shell('nft delete table inet wall', this.prefix);
+  }
+
+  /** With 0 workers, the application is a single process. */
+  async start(variables, workerCount = 0) {
+    this.app = await this.stage.prepare(workerCount ? { workers: workerCount } : {});
+    const name = `host${this.number}`;
+    const own = {
+      TMPDIR: this.folder, XDG_RUNTIME_DIR: this.folder, GOSSAMER_CLUSTER_NAME: name, GOSSAMER_CLUSTER_LISTEN: '0.0.0.0:7946',
+      GOSSAMER_HOST_OPS_LISTEN: '127.0.0.1:9464',
+    };
+    const line = [...this.prefix, process.execPath, ...preload, script];
+    this.app.process = this.stage.spawn(line, { name, env: { ...this.app.env, ...secret, ...own, ...variables } });
+    await this.app.listening();
+    await each(this.workers, (worker) => worker.synced());
+  }
+
+  /** Connects a default client through a Unix socket, which no fault of the network touches. */
+  async connect() {
+    const path = `${this.folder}/clients`;
+    await this.workers[0].run((_, path, port) => new Promise((resolve) => {
+      const { connect, createServer } = process.mainModule.require('node:net');
+      const { pipeline } = process.mainModule.require('node:stream');
+      createServer((client) => pipeline(client, connect(port, '127.0.0.1'), client, () => {}))
+        .listen({ path, exclusive: true }, resolve);
+    }), path, this.app.port);
+    const agent = Object.assign(new http.Agent(), { createConnection: () => net.connect(path) });
+    this.client = await this.app.client({ agent, reconnection: false });
+    return this.client;
+  }
+
+  readiness() {
+    return this.workers[0].run(async () => {
+      const response = await fetch('http://127.0.0.1:9464/readyz');
+      return { status: response.status, text: await response.text() };
+    });
+  }
+}
+
+/** The network 10.7.0.0/24. Make it only in a new network namespace. */
+export class Site {
+  constructor(stage) {
+    this.stage = stage;
+    shell(`ip link add switch type bridge; ip addr add ${router}/24 dev switch; ip link set switch up`);
+  }
+
+  /** With `hasPublicRoute`, a second interface has the default route, and no other host answers there. */
+  addHosts(count, { hasPublicRoute = false } = {}) {
+    return each(range(count), async (index) => {
+      const number = index + 1;
+      const keeper = this.stage.spawn(['unshare', '-n', 'sh', '-c', 'echo made; exec sleep 3600'], { name: `network ${number}` });
+      await keeper.says('made');
+      const host = new Host(this.stage, number, keeper.pid);
+      shell(`ip link add port${number} type veth peer name eth0 netns ${keeper.pid}; ip link set port${number} master switch up`);
+      shell('ip link set lo up; ip link set eth0 up', host.prefix);
+      host.setAddress(`10.7.0.${number}`);
+      if (hasPublicRoute) {
+        shell(`ip link add public type veth peer name unused; ip link set unused up; ip link set public up
+          ip addr add 10.8.0.${number}/24 dev public; ip route replace default via 10.8.0.254`, host.prefix);
+      }
+      return host;
+    });
+  }
+
+  /** Gives a host its own network behind the router, which translates between that and an outer address, as Docker does. */
+  mapPorts({ number, prefix }, outerAddress) {
+    const inner = `10.6.${number}`;
+    shell(`ip addr flush dev eth0; ip addr add ${inner}.2/24 dev eth0; ip route replace default via ${inner}.1`, prefix);
+    shell(`ip link set port${number} nomaster; ip addr add ${inner}.1/24 dev port${number}
+      unshare -pf --mount-proc sysctl -qw net.ipv4.ip_forward=1
+      nft 'table ip mapping {
+        chain inward { type nat hook prerouting priority -100; ip daddr ${outerAddress} dnat to ${inner}.2; }
+        chain outward { type nat hook postrouting priority 100; ip saddr ${inner}.2 snat to ${outerAddress}; }
+      }'`);
+  }
+}
