@@ -5,8 +5,7 @@
 // - With `cluster_advertise = auto`, the node moves to the address that leads to its seeds when it
 //   first learns of one elsewhere, and whenever it is isolated.
 // - If the machine loses the advertised address, the node chooses again. If that fails, it stays
-// out
-//   of the cluster, because it could still send, and would seem to return again and again.
+//   out of the cluster, because it could still send, and would seem to return again and again.
 //
 // Runs on: the service lane.
 // Limits: one warning a minute for each seed.
