@@ -609,6 +609,9 @@ void actor_router::send_frame(const outgoing_frame& outgoing) {
     if (peer_entry == peers_.end()) return;  // The node that watched the actor has gone.
     peer_entry->second.watched.erase(outgoing.ended_actor);
     send_control(outgoing.target, outgoing.frame);
+  } else if (outgoing.changes_link() && peers_.contains(outgoing.target)) {
+    // No hello repeats the links of actors, so the loss of this frame must be a gap.
+    (void)node_.send(outgoing.target, outgoing.frame, priority::control, /*is_envelope=*/true);
   } else if (!outgoing.is_envelope()) {
     send_control(outgoing.target, outgoing.frame);
   } else if (!peers_.contains(outgoing.target)) {

@@ -74,6 +74,10 @@ class actor_router final : public remote_actors,
       return !frame.empty() &&
              static_cast<actor_frame>(frame.view().front()) == actor_frame::envelope;
     }
+    [[nodiscard]] bool changes_link() const {
+      const auto kind = static_cast<actor_frame>(frame.view().front());
+      return kind == actor_frame::link || kind == actor_frame::unlink;
+    }
   };
   /// The state for one other node.
   struct peer {

@@ -34,6 +34,7 @@
 #error "gossamer: C++20 is needed: -std=c++20, or in CMake a link to gossamer::gossamer"
 #endif
 
+#include "gossamer/detail/data_types.hpp"
 #include "gossamer/detail/format.hpp"
 #include "gossamer/log.hpp"
 #include "gossamer/nsp.hpp"
@@ -102,11 +103,9 @@ struct room_event {
 };
 
 namespace detail {
-template <class Message, class... Kinds>
-concept one_of = (std::is_same_v<Message, Kinds> || ...);
 template <class Message>
-concept actor_message = one_of<Message, emit_event, emit_event_with_ack, client_ack, join_rooms,
-                               leave_rooms, disconnect_socket, room_event>;
+concept actor_message = is_one_of<Message, emit_event, emit_event_with_ack, client_ack, join_rooms,
+                                  leave_rooms, disconnect_socket, room_event>;
 }  // namespace detail
 
 /// CAF calls these two functions to carry the messages above to another node, also as fields of
