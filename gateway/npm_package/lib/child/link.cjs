@@ -1,5 +1,6 @@
-// The application's end of the link, the Unix socket to its child. It writes at the end of each turn of the event loop. An emit
-// also leaves at once, unless another emit has done so within `earlyIntervalMs`, because synchronous work may follow it.
+// The application's end of the link, the Unix socket to its child. It writes at the end of each turn of the event loop, or
+// after the ticks of an event that came alone. An emit also leaves at once, unless another emit has done so within
+// `earlyIntervalMs`, because synchronous work may follow it.
 //
 // Limits: while more than `pauseBytes` wait for the child, the link is not read, so the child pauses its clients. An application
 // that goes on to `blockBytes` is blocked in its emit until half of that is left, because an emit can neither fail nor wait.
@@ -26,6 +27,7 @@ const earlyIntervalMs = 1;
 const tickBroadcastsMax = 8;
 const socketEvents = Object.freeze({ readable: 1, writable: 2, either: 3 });
 
+const settled = Promise.resolve();
 /** @type {unknown[]} */
 const repeatedFrames = [];
 /** @type {Set<Link>} the open links to the children of other workers */
@@ -69,6 +71,7 @@ class Link {
    * @param {number} fd
    * @param {object} listener
    * @param {(batch: import('./fields.cjs').Reader) => void} listener.receive
+   * @param {(hasOwnCallback: boolean) => boolean} [listener.endRead] returns true if it has executed all messages of the read
    * @param {() => void} listener.beforeBlocking must make sure that the child runs
    * @param {(failure?: Error) => void} listener.ended
    * @param {() => void} [listener.firstBacklog]
@@ -79,7 +82,7 @@ class Link {
     this.#listener = listener;
     const callback = (/** @type {number} */ size) => {
       noteTurn();
-      this.#receive(size);
+      this.#receive(size, true);
       return true;
     };
     const options = { fd, readable: true, writable: true, onread: { buffer: this.#buffer, callback } };
@@ -101,16 +104,36 @@ class Link {
     });
   }
 
-  /** @param {number} size the number of bytes that have been read into the buffer */
-  #receive(size) {
+  /**
+   * @param {number} size the number of bytes that have been read into the buffer
+   * @param {boolean} hasOwnCallback is false if the read has interrupted other code
+   */
+  #receive(size, hasOwnCallback) {
     this.#silentSeconds = 0;
     try {
       this.#batches.add(this.#buffer.subarray(0, size), this.#listener.receive);
     } catch (failure) {
       this.#socket.destroy(/** @type {Error} */ (failure));
     }
-    this.#planFlush(); // So the answers leave in this turn, behind the callbacks of the messages.
+    // The answers leave in this turn, behind the callbacks of the messages.
+    const isPlanned = this.#willFlush;
+    this.#willFlush = true;
+    let isDone = false;
+    try {
+      isDone = this.#listener.endRead?.(hasOwnCallback) ?? false;
+    } finally {
+      if (!isPlanned && isDone) settled.then(this.#endAfterTicks);
+      else if (!isPlanned) setImmediate(this.#endTurn);
+    }
   }
+
+  /** A tick that a microtask plans runs after the event's ticks and microtasks. */
+  #endAfterTicks = () => process.nextTick(this.#endLoneEvent);
+
+  #endLoneEvent = () => {
+    if (this.#holdsTick) setImmediate(this.#endTurn);
+    else this.#endTurn();
+  };
 
   /**
    * Blocks the thread, and reads and writes until a condition holds or the link ends.
@@ -125,7 +148,7 @@ class Link {
       try {
         const size = readSync(this.#fd, this.#buffer);
         if (size === 0) return;
-        this.#receive(size);
+        this.#receive(size, false);
       } catch (failure) {
         if (/** @type {NodeJS.ErrnoException} */ (failure).code !== 'EAGAIN') return;
         this.#block(this.#unsentBytes > 0 ? socketEvents.either : socketEvents.readable, deadline - performance.now());

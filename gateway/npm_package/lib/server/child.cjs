@@ -136,6 +136,7 @@ class Child {
     this.#descriptors = [link[1], upgrades[1]];
     this.link = new Link(link[0], {
       receive: this.#inbox.receive,
+      endRead: this.#inbox.endRead,
       beforeBlocking: () => this.#spawn(),
       ended: (failure) => this.#onLinkEnd(failure),
       firstBacklog: () => process.nextTick(updateListeners),

@@ -3,7 +3,7 @@
 // With the package ws, each read of a connection is a callback of its own, so one client's ticks and microtasks finish before the
 // next client's event. Here, each run of one client's events gets such a callback, and so does each other message. An ack or a
 // close begins a new run, because Socket.IO would let it overtake the events before it. No callback has the async context of
-// another client.
+// another client. A *lone* run, before and after which nothing waits, uses the callback of its read.
 'use strict';
 const { setImmediate } = require('node:timers');
 const { guard, isForeign, onFault } = require('../base/faults.cjs');
@@ -59,6 +59,9 @@ class Inbox {
   #child;
   /** @type {Run | undefined} the latest message, if it is a run that still waits */
   #lastRun;
+  /** @type {Run | undefined} a run that is lone unless the current read has further messages */
+  #loneRun;
+  #scheduledCount = 0;
   /** @type {import('../adapter/outgoing.cjs').Outgoing} */
   #lastOutgoing = { frames: [], sessions: new Set() };
 
@@ -86,7 +89,7 @@ class Inbox {
       } else {
         this.#lastRun = undefined;
         const execute = this.#read(kind, batch);
-        if (!this.isExiting) setImmediate(executeMessage, execute);
+        if (!this.isExiting) this.#schedule(executeMessage, execute);
       }
     }
   };
@@ -104,9 +107,46 @@ class Inbox {
       run.packets.push(packet);
     } else {
       this.#lastRun = { session, packets: [packet], takesEvents: isEvent(packet) };
-      setImmediate(this.#execute, this.#lastRun);
+      if (this.#scheduledCount === 0 && !this.#loneRun) this.#loneRun = this.#lastRun;
+      else this.#schedule(this.#execute, this.#lastRun);
     }
   }
+
+  /**
+   * Call this after each read.
+   * @param {boolean} hasOwnCallback is false if the read has interrupted other code
+   * @returns {boolean} true if a lone run has been executed
+   */
+  endRead = (hasOwnCallback) => {
+    if (!hasOwnCallback) this.#scheduleLoneRun();
+    const run = this.#loneRun;
+    this.#loneRun = undefined;
+    if (run) this.#execute(run);
+    return run !== undefined;
+  };
+
+  /**
+   * @template Argument
+   * @param {(argument: Argument) => void} callback
+   * @param {Argument} argument
+   */
+  #schedule(callback, argument) {
+    this.#scheduleLoneRun();
+    this.#scheduledCount++;
+    setImmediate(this.#executeScheduled, callback, argument);
+  }
+
+  #scheduleLoneRun() {
+    const run = this.#loneRun;
+    this.#loneRun = undefined;
+    if (run) this.#schedule(this.#execute, run);
+  }
+
+  /** @type {(callback: Function, argument: unknown) => void} */
+  #executeScheduled = (callback, argument) => {
+    this.#scheduledCount--;
+    callback(argument);
+  };
 
   /** @param {Run} run */
   #execute = (run) => {
