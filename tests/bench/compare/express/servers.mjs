@@ -8,7 +8,7 @@ import { formed } from '../../../cluster/lib/launcher.mjs';
 import { root } from '../../lib/options.mjs';
 import { alone, outputOf, prepareUws, startRedis, wsVersion } from '../servers.mjs';
 
-const [app, setup, primary] = ['app.mjs', 'setup.mjs', 'primary.mjs'].map((name) => path.join(import.meta.dirname, name));
+const [defaultApp, setup, primary] = ['app.mjs', 'setup.mjs', 'primary.mjs'].map((name) => path.join(import.meta.dirname, name));
 
 async function portList(count) {
   const first = await freePorts(count);
@@ -36,7 +36,7 @@ const gossamerWorkers = (args, env) => async (run, count) => {
 };
 
 /** `children` is the number of processes that each process of the application must have started. */
-export function serversOf({ gossamer: program, node_flags }) {
+export function serversOf({ gossamer: program, node_flags }, app = defaultApp) {
   const plain = [...node_flags, '--expose-gc', '--import', setup, app];
   const ours = [['-r', path.join(root, 'gateway/npm_package/register.cjs'), ...plain], { GOSSAMER_PROGRAM: program }];
   return [
