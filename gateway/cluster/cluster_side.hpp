@@ -47,6 +47,11 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   void mark_as_emitter() {
     if (node_ != nullptr) node_->mark_as_emitter();
   }
+  /// Lets the other nodes' counts of sockets wait for another write, for up to 4 s. Call it before
+  /// `join`, and only if nothing uses `nsp::cluster_socket_count` or a shared port.
+  void let_counts_wait() {
+    if (node_ != nullptr) node_->let_counts_wait();
+  }
   /// Starts the node if necessary, and connects this server to it. Like `drain`, `leave` and `end`,
   /// it changes no node without a cluster, and must not be called on a lane.
   [[nodiscard]] result<void> join();

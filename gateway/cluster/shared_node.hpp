@@ -63,6 +63,8 @@ class shared_node final : private timer,
 
   /// Makes this a node that only emits; see `node::emitter_metadata`. Call it before `start`.
   void mark_as_emitter() { only_emits_ = true; }
+  /// See `cluster_side::let_counts_wait`. Call it before `start`.
+  void let_counts_wait() { needs_prompt_counts_ = false; }
 
   /// Starts the node. Does nothing if it runs.
   [[nodiscard]] result<void> start();
@@ -111,6 +113,7 @@ class shared_node final : private timer,
   const cluster_options options_;
   const network_choice network_;
   std::atomic<bool> only_emits_{false};
+  std::atomic<bool> needs_prompt_counts_{true};
   const std::shared_ptr<remote_actors> actors_;
   const std::shared_ptr<node::node_signals> signals_;
 

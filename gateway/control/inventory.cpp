@@ -24,6 +24,7 @@ std::string_view reason_of(cause reason) {
     case cause::interest: return "it has sockets or actors there";
     case cause::tag: return "it made the id of that socket";
     case cause::expected: return "it was told to let sockets join";
+    case cause::unfiltered: return "this node seldom broadcasts, so it sends that node everything";
     case cause::unsynced: break;
   }
   return "this node does not know its rooms yet, so it gets everything";

@@ -98,6 +98,16 @@ void collect_links(scrape& output, const cluster_view& view) {
       "gossamer_link_backpressure_total",
       "Times that a sender was slowed or data was refused, because too much waited for a node.",
       number(view.slowed));
+  output.counter("gossamer_link_writes_total", "Writes to the links with other nodes.",
+                 number(view.links.frames_sent));
+  output.counter("gossamer_link_sent_bytes_total",
+                 "Bytes of those writes, without TLS and framing.", number(view.links.sent_bytes));
+  output.counter("gossamer_cluster_join_waits_total",
+                 "Joins that have waited for the confirmations of other nodes.",
+                 number(view.join_wait_count));
+  output.counter("gossamer_cluster_join_wait_seconds_total",
+                 "The time for which those joins have waited.",
+                 std::chrono::duration<double>(view.join_wait_time).count());
   auto& failures = output.counter("gossamer_link_handshake_failures_total",
                                   "Connections that became no link, by reason.");
   // Failures without a label count as `system`. The log has their many reasons.
@@ -157,6 +167,9 @@ void collect_peers(scrape& output, const cluster_view& view) {
   auto& open = output.gauge("gossamer_link_open", "1 if the link to that member works.");
   auto& legacy =
       output.gauge("gossamer_link_legacy", "1 if that member is of a release before TLS links.");
+  auto& unfiltered = output.gauge(
+      "gossamer_link_unfiltered",
+      "1 if this node sends that member all broadcasts, so that its joins need not wait.");
   auto& resent =
       output.counter("gossamer_link_resent_total",
                      "Messages that were sent to that member again, over a new connection.");
@@ -180,6 +193,7 @@ void collect_peers(scrape& output, const cluster_view& view) {
     if (!is_alive) continue;
     open.add(member.linked ? 1 : 0, {{"peer", peer}});
     legacy.add(member.is_legacy ? 1 : 0, {{"peer", peer}});
+    unfiltered.add(member.is_unfiltered ? 1 : 0, {{"peer", peer}});
     resent.add(number(member.resent), {{"peer", peer}});
     credit.add(number(member.credit_bytes), {{"peer", peer}});
   }

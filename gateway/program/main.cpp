@@ -33,6 +33,7 @@
 #include "gateway/program/npm_child/child.hpp"
 #include "gateway/server/environment.hpp"
 #include "gateway/server/launched.hpp"
+#include "gateway/server/program_server.hpp"
 #include "gossamer/cluster.hpp"
 #include "gossamer/parser.hpp"
 #include "gossamer/server.hpp"
@@ -200,7 +201,8 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
   options.store = store_of(settings);
   std::optional<int> passed_fd;  // A listening socket from systemd or `gossamer cluster`.
   gossamer::detail::take_over(options.notify, passed_fd);
-  gossamer::server io(options);
+  gossamer::detail::program_server io(options);
+  if (!passed_fd) io.inside().cluster->let_counts_wait();  // Only a shared port needs them soon.
   std::optional<chat::chat_app> chat;
   std::optional<gossamer::backend::application> backend;
   if (settings.app == "backend") {

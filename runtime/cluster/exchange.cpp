@@ -166,6 +166,11 @@ std::vector<node_id> exchange::silent_since(time_point since) const {
   return ids;
 }
 
+bool exchange::is_silent_since(const node_id& peer_id, time_point since) const {
+  const peer_channel* const peer = living(peer_id);
+  return peer != nullptr && peer->heard_at() < since;
+}
+
 std::size_t exchange::queued_bytes(const node_id& id) const {
   const auto entry = peers_.find(id);
   return entry == peers_.end() ? 0 : entry->second.outgoing().queued_bytes();
@@ -217,6 +222,17 @@ void exchange::transferred(const node_id& id, bool incoming, bool outgoing, time
   if (peer == nullptr) return;
   touch(*peer);
   peer->transferred(incoming, outgoing, now);
+}
+
+void exchange::set_watched(const node_id& peer_id, bool is_watched) {
+  const auto entry = peers_.find(peer_id);
+  if (entry == peers_.end()) return;
+  touch(entry->second);
+  entry->second.set_watched(is_watched);
+}
+
+void exchange::watch_all(duration time, time_point now) {
+  if (std::exchange(context_->watched_until, now + time) <= now) ask_for_credit();
 }
 
 // -- to others ------------------------------------------------------------------------------------

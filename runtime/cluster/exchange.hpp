@@ -86,6 +86,11 @@ class exchange {
   /// silence. `incoming` says that bytes have arrived, or that congestion explains why none have.
   /// `outgoing` says that the peer's machine has taken bytes.
   void transferred(const node_id& peer, bool incoming, bool outgoing, time_point now);
+  /// Says whether this node must learn soon of a failure of this link, even if it awaits no credit;
+  /// see `link_settings::heartbeat_interval`. That is so for a new member.
+  void set_watched(const node_id& peer_id, bool is_watched);
+  /// Watches all links for this time. If they were not all watched, they get a heartbeat at once.
+  void watch_all(duration time, time_point now);
 
   // Sending.
   /// Makes all later messages depend on this change of the node's room directory. Call it with
@@ -172,6 +177,8 @@ class exchange {
   [[nodiscard]] time_point to_local(const node_id& peer, time_point remote, time_point now) const;
   /// Returns the members from which no batch has arrived since that time. O(peers).
   [[nodiscard]] std::vector<node_id> silent_since(time_point since) const;
+  /// Returns true if `silent_since` would return this member.
+  [[nodiscard]] bool is_silent_since(const node_id& peer_id, time_point since) const;
   /// Returns the bytes that wait for a peer, also if it is down.
   [[nodiscard]] std::size_t queued_bytes(const node_id& peer) const;
   [[nodiscard]] const outgoing_counters* sent_to(const node_id& peer) const;

@@ -321,6 +321,7 @@ void serialize(Archive& io, heartbeat& body) {
     io(time_field{body.sent_at}, body.resets, body.stale_before, body.held_lost_before,
        body.actor_lost_before, body.missed_removal);
   }
+  if (io.since(7)) io(body.needs_answer, body.is_idle);
   // A later version may know more causes.
   if constexpr (Archive::is_loading::value) body.cause = std::min(body.cause, gap_cause::reset);
 }

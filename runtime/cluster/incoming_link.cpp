@@ -102,7 +102,7 @@ incoming_link::news incoming_link::heard(const heartbeat& beat) {
   if (beat.position >= position_max || beat.position_bytes >= position_max || !adopt(beat.session))
     return {};
   // The sender may wait, so answer at once. Its next message may need the whole window.
-  report_at_ = forgive_at_ = time_point::min();
+  if (beat.needs_answer) report_at_ = forgive_at_ = time_point::min();
   news losses;
   if (expected_ < std::min(beat.position, beat.actor_lost_before)) losses.worst = retention::actor;
   if (expected_ < std::min(beat.position, beat.held_lost_before)) losses.worst = retention::held;

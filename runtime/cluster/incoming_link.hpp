@@ -8,7 +8,8 @@
 // stops no other.
 //
 // Messages that are `is_bookkeeping` count as consumed when they arrive. They go to all peers for
-// each connect, so they cause no credit of their own: the sender's next heartbeat asks for it.
+// each connect, so they cause no credit of their own: it comes with a heartbeat, or in answer to
+// one.
 //
 // The owner also says to which lanes it passes a message. A lane that makes progress may fill the
 // window: then the peer waits for it. A stalled lane may hold as much of the window as no lane
@@ -104,6 +105,8 @@ class incoming_link {
   /// could hide a later drop from the sender, if the connection broke in between.
   void handed_over();
 
+  /// Makes credit due by this time at the latest.
+  void report_by(time_point deadline) { report_at_ = std::min(report_at_, deadline); }
   /// Returns the credit to send now, if it is due.
   [[nodiscard]] std::optional<credit> due(time_point now);
   [[nodiscard]] time_point wake() const { return std::min(report_at_, forgive_at_); }
@@ -133,7 +136,6 @@ class incoming_link {
   [[nodiscard]] bool has_space(std::size_t lane, std::size_t size, time_point now) const;
   void forgive(time_point now);
   void release(outstanding_map::iterator entry, lane_set lanes, time_point now);
-  void report_by(time_point deadline) { report_at_ = std::min(report_at_, deadline); }
 
   link_settings settings_;
   std::uint64_t session_ = 0;         // The current link session, or 0 before the first.

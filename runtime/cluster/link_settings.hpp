@@ -28,11 +28,15 @@ struct link_settings {
   /// After an event, a server's next events wait for this time, and then share their writes.
   duration write_interval{};
 
+  /// A node *watches* a link while it waits for credit, or while its owner wants to know soon that
+  /// the link has failed. Otherwise its end of the link is *idle*, and has fewer heartbeats.
   duration heartbeat_interval = seconds(1);
-  /// A connection on which nothing has arrived for this time is closed.
+  duration idle_heartbeat_interval = seconds(3);
+  /// A watched connection on which nothing has arrived for this time is closed. An idle one gets
+  /// the difference of the two intervals in addition, which is then taken from `reconnect_within`.
   duration silence_max = seconds(3);
   /// A receiver sends credit after a quarter of the window, or after this time. The credit for
-  /// messages that are `is_bookkeeping` waits for the next other credit, or the sender's heartbeat.
+  /// messages that are `is_bookkeeping` waits for the next other credit, or for a heartbeat.
   duration report_after = milliseconds(100);
   /// A lane that has messages and has handled none for this time is stalled. Until then it may
   /// fill the window, so that the sender waits and nothing is dropped.
@@ -79,6 +83,7 @@ static_assert(2 * link_settings().heartbeat_interval < link_settings().silence_m
 static_assert(link_settings().heartbeat_interval < link_settings().stalled_after);
 static_assert(link_settings().lane_timeout < link_settings().stalled_after);
 static_assert(link_settings().silence_max < link_settings().reconnect_within);
+static_assert(link_settings().idle_heartbeat_interval < link_settings().reconnect_within);
 static_assert(link_settings().unreachable_after < link_settings().hold_time);
 
 }  // namespace gossamer::cluster

@@ -442,7 +442,7 @@ struct credit {
 
 /// A message of the link itself: the sender will not send the messages before `position` again,
 /// which have `position_bytes`. If the receiver lacks some, they are lost, because of `cause`. The
-/// answer is credit.
+/// answer is credit, if one is needed.
 struct heartbeat {
   std::uint64_t session = 0;
   std::uint64_t position = 0;
@@ -461,6 +461,11 @@ struct heartbeat {
   /// The serial of the sender's last removal before it met the receiver, or before it last
   /// discarded messages for the receiver.
   std::uint64_t missed_removal = 0;
+  // The following fields exist since version 7.
+  /// If false, the credit that comes with the receiver's own next heartbeat is enough.
+  bool needs_answer = true;
+  /// If true, the sender's next heartbeat may take `link_settings::idle_heartbeat_interval`.
+  bool is_idle = false;
   bool operator==(const heartbeat&) const = default;
 };
 

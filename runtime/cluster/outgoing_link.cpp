@@ -2,6 +2,7 @@
 // none.
 #include "runtime/cluster/outgoing_link.hpp"
 
+#include "runtime/base/aligned_time.hpp"
 #include "runtime/base/check.hpp"
 #include "runtime/cluster/codec.hpp"
 
@@ -36,14 +37,15 @@ error_code outgoing_link::push(bytes record, std::uint64_t head, priority urgenc
   const bool is_urgent = urgency != priority::paced && urgency != priority::deferred;
   // The peer may leave messages that are not urgent unconfirmed until the next heartbeat. So the
   // wait for progress also begins anew with the first urgent message after them.
-  const bool begins_wait =
-      queue_.empty() || (is_urgent && confirmed_ >= urgent_end_ && !is_stalled(now));
+  const bool begins_wait = queue_.empty() || !awaits_credit() ||
+                           (is_urgent && confirmed_ >= urgent_end_ && !is_stalled(now));
   if (begins_wait && !gap_is_unconfirmed_) progress_at_ = now;
   end_bytes_ += record.size();
   queue_.push_back({std::move(record), head, removal});
   if (kind == retention::held) held_end_ = end();
   if (kind == retention::actor) actor_end_ = end();
   if (is_urgent) urgent_end_ = end();
+  if (urgency != priority::deferred) undeferred_end_ = end();
   if (urgency != priority::deferred || queued_bytes() >= settings_.batch_bytes)
     send_by(time_point::min());
   return {};
@@ -53,6 +55,14 @@ std::optional<std::uint64_t> outgoing_link::first_removal() const {
   const auto found =
       std::ranges::find_if(queue_, [](const entry& queued) { return queued.removal != 0; });
   return found == queue_.end() ? std::nullopt : std::optional(found->removal);
+}
+
+bool outgoing_link::update_watch(bool is_wanted, time_point now) {
+  is_watching_ = is_wanted || awaits_credit();
+  watch_heartbeat_at_ =
+      is_watching_ ? std::min(watch_heartbeat_at_, next_multiple(now, settings_.heartbeat_interval))
+                   : time_point::max();
+  return is_watching_;
 }
 
 // -- batches --------------------------------------------------------------------------------------
@@ -80,16 +90,21 @@ bytes outgoing_link::record_of(const message& content) const {
 /// Begins a batch with a heartbeat and with credit, if they are due.
 void outgoing_link::add_link_records(batch_parts& parts, time_point now) {
   // While the link resumes, any batch may be the first that the peer gets after a gap.
-  if (now >= heartbeat_at_ || resuming_ || needs_credit()) {
+  if (now >= heartbeat_at() || resuming_ || needs_credit()) {
     heartbeat next = losses_;
     next.session = session_;
     next.position = confirmed_;
     next.position_bytes = confirmed_bytes_;
     next.sent_at = now;
+    next.needs_answer = heartbeat_at_ == time_point::min() || awaits_credit() || needs_credit() ||
+                        (is_watching_ && is_peer_idle_);
+    next.is_idle = !is_watching_;
     parts.push_back(record_of(next));
     credit_asked_for_ = next_;
     has_lost_held_ = false;  // From here on, the peer may already know of the loss.
-    heartbeat_at_ = now + settings_.heartbeat_interval;
+    heartbeat_at_ = next_multiple(
+        now, is_watching_ ? settings_.heartbeat_interval : settings_.idle_heartbeat_interval);
+    watch_heartbeat_at_ = time_point::max();
   }
   if (attached_) parts.push_back(record_of(*std::exchange(attached_, std::nullopt)));
 }
@@ -128,12 +143,12 @@ std::vector<batch_parts> outgoing_link::flush(time_point now) {
 
 time_point outgoing_link::wake() const {
   if (!window_bytes_) return time_point::max();
-  if (can_send()) return attached_ ? time_point::min() : std::min(send_at_, heartbeat_at_);
-  return attached_ || needs_credit() ? time_point::min() : heartbeat_at_;
+  if (can_send()) return attached_ ? time_point::min() : std::min(send_at_, heartbeat_at());
+  return attached_ || needs_credit() ? time_point::min() : heartbeat_at();
 }
 
 bool outgoing_link::has_only_paced(time_point now) const {
-  return wake() <= now && now < heartbeat_at_ && next_ >= urgent_end_ &&
+  return wake() <= now && now < heartbeat_at() && next_ >= urgent_end_ &&
          queued_bytes() < settings_.batch_bytes;
 }
 
@@ -217,7 +232,7 @@ std::uint64_t outgoing_link::discard(gap_cause cause) {
   queue_ = std::move(commands);
   if (!queue_.empty()) {
     end_bytes_ += command_bytes;
-    held_end_ = urgent_end_ = end();
+    held_end_ = urgent_end_ = undeferred_end_ = end();
     send_by(time_point::min());
   }
   gap_is_unconfirmed_ = true;
@@ -228,8 +243,14 @@ std::uint64_t outgoing_link::discard(gap_cause cause) {
 
 // -- progress -------------------------------------------------------------------------------------
 
+bool outgoing_link::awaits_credit() const {
+  const std::size_t few_bytes = std::min<std::size_t>(settings_.batch_bytes, window_bytes() / 4);
+  return version_ < version_idling || !is_working() || gap_is_unconfirmed_ ||
+         confirmed_ < undeferred_end_ || flying_bytes() + queue_cost() >= few_bytes;
+}
+
 bool outgoing_link::is_stalled(time_point now) const {
-  return !queue_.empty() && now - progress_at_ >= settings_.stalled_after;
+  return !queue_.empty() && awaits_credit() && now - progress_at_ >= settings_.stalled_after;
 }
 
 std::size_t outgoing_link::pressure(time_point now) const {
@@ -255,7 +276,7 @@ bool outgoing_link::overflows(time_point now) const {
 }
 
 time_point outgoing_link::progress_deadline(time_point now) const {
-  if (queued_count() == 0) return time_point::max();
+  if (queued_count() == 0 || !awaits_credit()) return time_point::max();
   if (!is_stalled(now)) return progress_at_ + settings_.stalled_after;
   if (!is_full()) return time_point::max();
   return progress_at_ + settings_.reconnect_within;

@@ -60,6 +60,11 @@ class outgoing_link {
   /// Sends a heartbeat now, which the peer answers with credit for all that it has. A new
   /// connection needs that too.
   void ask_for_credit() { heartbeat_at_ = time_point::min(); }
+  /// Decides whether this end watches the link (see link_settings.hpp), and returns that. Call it
+  /// after each change, before `flush`. `is_wanted` makes it watch even if it awaits no credit.
+  bool update_watch(bool is_wanted, time_point now);
+  /// Notes what the peer's last heartbeat has said about its own end.
+  void set_peer_idle(bool is_idle) { is_peer_idle_ = is_idle; }
   /// Returns the serial of the first removal that the peer has not confirmed. O(messages).
   [[nodiscard]] std::optional<std::uint64_t> first_removal() const;
   /// Sets the value that heartbeats carry as `heartbeat::missed_removal`.
@@ -73,7 +78,9 @@ class outgoing_link {
   /// Returns true if `flush` would now send only credit and paced messages, and less than a full
   /// batch.
   [[nodiscard]] bool has_only_paced(time_point now) const;
-  [[nodiscard]] time_point heartbeat_at() const { return heartbeat_at_; }
+  [[nodiscard]] time_point heartbeat_at() const {
+    return std::min(heartbeat_at_, watch_heartbeat_at_);
+  }
 
   /// Handles credit from the peer. Returns how many more messages it reports as dropped.
   [[nodiscard]] std::uint64_t granted(const credit& grant, time_point now);
@@ -94,6 +101,9 @@ class outgoing_link {
   /// Returns true if the peer has answered on this connection, and has confirmed one of the
   /// messages that the last connection lost. A path may carry heartbeats, but no large packets.
   [[nodiscard]] bool is_working() const { return !resuming_ && confirmed_ >= works_from_; }
+  /// Returns false if at most a few deferred messages are unconfirmed. They can wait for the peer's
+  /// next heartbeat, unless the peer is older than `version_idling`.
+  [[nodiscard]] bool awaits_credit() const;
   [[nodiscard]] bool is_stalled(time_point now) const;
   /// Returns the bytes that should slow the sources: what waits, unless the peer is stalled.
   [[nodiscard]] std::size_t pressure(time_point now) const;
@@ -176,18 +186,23 @@ class outgoing_link {
   std::uint64_t actor_end_ = 0;
   /// The number after the last message that is not paced or deferred.
   std::uint64_t urgent_end_ = 0;
+  std::uint64_t undeferred_end_ = 0;    // The number after the last message that is not deferred.
   std::uint64_t credit_asked_for_ = 0;  // The value of `next_` at the last heartbeat.
 
   bool resuming_ = true;
   bool gap_is_unconfirmed_ = false;  // The peer has made no progress since `discard`.
   bool has_lost_held_ = false;
   bool is_lagging_ = false;
+  bool is_watching_ = true;
+  bool is_peer_idle_ = false;
   // What heartbeats say of resets and losses. The cause also applies if the peer has forgotten this
   // link.
   heartbeat losses_{.cause = gap_cause::partition};
   std::optional<credit> attached_;
+  /// The time that the last heartbeat has promised, or the minimum if the next needs an answer.
   time_point heartbeat_at_ = time_point::min();
-  time_point send_at_ = time_point::max();  // The first deadline of the queued messages.
+  time_point watch_heartbeat_at_ = time_point::max();  // It applies only while the watch lasts.
+  time_point send_at_ = time_point::max();             // The first deadline of the queued messages.
   time_point progress_at_{};
   // When the queue became more than half full, and `next_bytes_` at that time.
   std::optional<time_point> filling_since_;

@@ -48,6 +48,7 @@ void peer_channel::connection_opened(time_point now) {
 
 void peer_channel::connection_lost(time_point now) {
   link_.health().lost(now);
+  if (!outgoing_.awaits_credit()) outgoing_.progressed(now);  // The wait begins only now.
   outgoing_.connection_lost();
 }
 
@@ -115,6 +116,7 @@ error_code peer_channel::take_batch(batch decoded, time_point now) {
       constexpr std::uint64_t backlog_bytes = 1U << 20U;
       const bool has_waited = decoded.head.bytes_before > received->position_bytes + backlog_bytes;
       if (peer_holds && !has_waited) remote_clock_.sample(received->sent_at, now);
+      outgoing_.set_peer_idle(received->is_idle);
       if (received->missed_removal > missed_removal_) {
         missed_removal_ = received->missed_removal;
         context_.effects.has_missed_removals = true;
@@ -268,6 +270,11 @@ peer_load peer_channel::serve_absent(bool is_over_share, time_point now) {
 peer_load peer_channel::serve(bool is_over_share, time_point now) {
   if (!link_.is_up()) return serve_absent(is_over_share, now);
   greet(now);
+  const bool is_wanted = is_watched_ || now < context_.watched_until;
+  link_.health().set_watched(outgoing_.update_watch(is_wanted, now), now);
+  // Each heartbeat takes credit along, so that the peer's heartbeats seldom need an answer.
+  if (outgoing_.version() >= version_idling && now >= outgoing_.heartbeat_at())
+    incoming_.report_by(now);
   if (const auto due = incoming_.due(now)) outgoing_.attach(*due);
   incoming_.handed_over();
   check_link(is_over_share, now);

@@ -43,6 +43,7 @@ struct exchange_context {
   sent_removals removals{settings.link.queue_bytes_max / 2};
   std::uint64_t last_removal = 0;  // The serial of this node's last removal.
   std::uint64_t head = 0;  // The change of this node's directory that new messages depend on.
+  time_point watched_until = time_point::min();  // Until then, all links are watched.
   exchange_effects effects;
 };
 
@@ -57,6 +58,9 @@ class peer_channel {
   void member_down(time_point since);
   /// While the peer's process seems to have ended, requests name the peer as gone.
   void set_ended(bool has_ended);
+
+  /// See `exchange::set_watched`.
+  void set_watched(bool is_watched) { is_watched_ = is_watched; }
 
   // The peer must be up for these four functions, which are described in exchange.hpp.
   void connection_opened(time_point now);
@@ -114,6 +118,7 @@ class peer_channel {
   peer_clock remote_clock_;
   peer_schedule::entry schedule_entry_;
   bool was_apart_;
+  bool is_watched_ = true;
   time_point heard_at_{};
   std::uint64_t received_removal_ = 0;  // The serial of the last removal that the peer has sent.
   std::uint64_t missed_removal_ = 0;

@@ -18,12 +18,15 @@ using wire::reader;
 
 enum class type : std::uint8_t { update = 1, part = 2, digest = 3, want = 4, ack = 5 };
 
-constexpr std::uint8_t flag_more = 1;  // This flag and the next belong to an `update`.
+constexpr std::uint8_t flag_more = 1;  // This flag and the next two belong to an `update`.
 constexpr std::uint8_t flag_ask = 2;
+constexpr std::uint8_t flag_can_defer = 4;
 constexpr std::uint8_t flag_last = 1;     // This flag belongs to a `part`.
 constexpr std::uint8_t flag_fresh = 1;    // This flag belongs to a `section`.
-constexpr std::uint8_t flag_damaged = 1;  // This flag and the next belong to a `change_request`.
+constexpr std::uint8_t flag_damaged = 1;  // The remaining flags belong to a `change_request`.
 constexpr std::uint8_t flag_digests = 2;
+constexpr std::uint8_t flag_unfiltered = 4;
+constexpr std::uint8_t flag_counts_may_wait = 8;
 
 constexpr std::uint64_t sequence_max = std::uint64_t{1} << 62U;
 constexpr std::uint64_t number32_max = std::numeric_limits<std::uint32_t>::max();
@@ -65,7 +68,8 @@ std::string encoded(const update& content) {
   put_fixed(output, content.epoch, 8);
   put_fixed(output, content.round, 4);
   put_varint(output, content.first);
-  put_u8(output, (content.more ? flag_more : 0) | (content.ask ? flag_ask : 0));
+  put_u8(output, (content.more ? flag_more : 0) | (content.ask ? flag_ask : 0) |
+                     (content.can_defer ? flag_can_defer : 0));
   put_varint(output, content.ops.size());
   for (const op& change : content.ops) put_op(output, change);
   return output;
@@ -78,6 +82,7 @@ update take_update(reader& input) {
   const std::uint8_t flags = input.u8();
   content.more = (flags & flag_more) != 0;
   content.ask = (flags & flag_ask) != 0;
+  content.can_defer = (flags & flag_can_defer) != 0;
   const std::size_t count = input.varint(update_ops_max);
   if (count > input.left() / (1 + hash_bytes)) input.fail();
   if (input.failed()) return content;
@@ -173,7 +178,9 @@ std::string encoded(const change_request& content) {
   put_fixed(output, content.epoch, 8);
   put_fixed(output, content.round, 4);
   put_varint(output, content.seq);
-  put_u8(output, (content.damaged ? flag_damaged : 0) | (content.digests ? flag_digests : 0));
+  put_u8(output, (content.damaged ? flag_damaged : 0) | (content.digests ? flag_digests : 0) |
+                     (content.is_unfiltered ? flag_unfiltered : 0) |
+                     (content.counts_may_wait ? flag_counts_may_wait : 0));
   if (!content.digests) return output;
   for (const std::uint64_t bucket_digest : *content.digests) put_fixed(output, bucket_digest, 8);
   return output;
@@ -184,6 +191,8 @@ change_request take_change_request(reader& input) {
       input.fixed(8), take_u32(input), input.varint(sequence_max), /*damaged=*/false, {}};
   const std::uint8_t flags = input.u8();
   content.damaged = (flags & flag_damaged) != 0;
+  content.is_unfiltered = (flags & flag_unfiltered) != 0;
+  content.counts_may_wait = (flags & flag_counts_may_wait) != 0;
   if ((flags & flag_digests) == 0) return content;
   content.digests.emplace();
   for (std::uint64_t& bucket_digest : *content.digests) bucket_digest = input.fixed(8);

@@ -31,6 +31,8 @@ struct update {
   /// The reader must acknowledge at once.
   bool ask = false;
   std::vector<op> ops;
+  /// The writer understands `change_request::is_unfiltered`.
+  bool can_defer = false;
   bool operator==(const update&) const = default;
 };
 
@@ -72,6 +74,12 @@ struct change_request {
   bool damaged = false;
   /// The digests of the reader's table, or nothing if the table is empty.
   std::optional<bucket_digests::numbers> digests;
+  /// The reader sends the writer all broadcasts, until a later request without this flag is
+  /// answered. So the writer may *defer* its joins: they wait for another write, and nobody waits
+  /// for them.
+  bool is_unfiltered = false;
+  /// The writer's counts of namespaces may wait for another write.
+  bool counts_may_wait = false;
   bool operator==(const change_request&) const = default;
 };
 

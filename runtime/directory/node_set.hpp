@@ -34,6 +34,13 @@ class node_set {
     return index < pages_.size() ? pages_[index] : 0;
   }
 
+  [[nodiscard]] bool includes(const node_set& other) const {
+    for (std::size_t i = 0; i < other.pages_.size(); ++i) {
+      if ((other.pages_[i] & ~page(i)) != 0) return false;
+    }
+    return true;
+  }
+
   void add(std::size_t slot) { add_page(slot / page_slots, bit_of(slot)); }
   void add_page(std::size_t index, std::uint64_t bits) {
     if (bits == 0) return;

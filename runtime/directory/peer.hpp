@@ -4,6 +4,7 @@
 #pragma once
 
 #include "runtime/directory/action.hpp"
+#include "runtime/directory/filter_choice.hpp"
 
 #include <cstddef>
 #include <cstdint>
@@ -36,9 +37,15 @@ struct read_state {
   time_point ack_at = time_point::max();        // When the next ack is made.
   time_point ack_deadline = time_point::max();  // Until when that ack may wait for another write.
   time_point acked_at = time_point::min();
+  /// Each change of the choice needs a request. Without `can_defer`, the choice is to filter.
+  filter_choice choice;
+  bool can_defer = false;
+  time_point choose_at = time_point::max();
 
+  /// The data of an unfiltered peer may overtake its deferred changes, because it gets everything.
   [[nodiscard]] bool synced() const {
-    return slot.has_value() && is_complete && attached && current && applied >= needed;
+    return slot.has_value() && is_complete && attached && current &&
+           (applied >= needed || !choice.filters());
   }
 };
 
@@ -60,6 +67,7 @@ struct write_state {
   bool must_tell = false;     // An update is due, even if it is empty.
   bool must_ask = false;      // The update must be acknowledged at once.
   bool told_more = false;
+  bool counts_may_wait = false;
   std::uint64_t progress = 0;  // How much the peer had acknowledged when the last digest was due.
   std::optional<sync_job> sync;
 };
@@ -78,15 +86,23 @@ struct peer {
   /// send this node all broadcasts, whatever their rooms.
   std::optional<std::uint64_t> unfiltered_from{};
   time_point unfiltered_until = time_point::max();
+  /// The numbers of the first and the last change that this node has made while the peer had
+  /// chosen not to filter. The peer sends everything until it has them. The last number is
+  /// `open_end` while that choice lasts, and 0 if there has been none.
+  static constexpr std::uint64_t open_end = UINT64_MAX;
+  std::uint64_t deferred_from = 0;
+  std::uint64_t deferred_through = 0;
   /// When this node met the peer. It is cleared by the peer's first request, which shows that the
   /// peer knows this node.
   std::optional<time_point> awaited_since{};
   read_state reads;
   write_state writes;
 
+  [[nodiscard]] bool allows_deferral() const { return deferred_through == open_end; }
   /// Returns true if the peer has acknowledged this change over the current link, or is not alive,
   /// or has confirmed that it sends this node everything.
   [[nodiscard]] bool has(std::uint64_t seq) const {
+    if (deferred_through != 0 && seq <= deferred_through) return true;
     if (!is_up || (unfiltered_from && confirmed >= *unfiltered_from)) return true;
     return writes.serving && !writes.sync && writes.acked >= seq;
   }

@@ -12,7 +12,6 @@ room_directory::room_directory(const settings& config, const member& self, rando
     : settings_(config),
       self_(self.id),
       epoch_(self.epoch),
-      random_(random),
       local_(config.hysteresis, now),
       counts_(config.counts_max),
       log_(config.window),
@@ -51,9 +50,10 @@ actions room_directory::leave(time_point now, const room_key& room, joiner kind)
   return finish_local(now);
 }
 
-actions room_directory::adjust(time_point now, std::uint64_t key, std::int32_t delta,
-                               duration age) {
+actions room_directory::adjust(time_point now, std::uint64_t key, std::int32_t delta, duration age,
+                               count_readers readers) {
   counts_.adjust(key, delta);
+  if (readers == count_readers::all) counts_readers_ = readers;
   counts_deadline_ = std::min(counts_deadline_, now - age + settings_.count_delay);
   counts_at_ = std::min(std::max(now, last_counts_.published_at + settings_.count_interval),
                         counts_deadline_);
@@ -67,7 +67,7 @@ actions room_directory::finish_local(time_point now) {
     return finish(now);
   }
   if (local_.dirty_count() > 0) plan_flush(now);
-  wake_ = std::min({wake_, flush_at_, counts_at_, local_.next_expiry()});
+  wake_ = std::min({wake_, flush_at_, counts_at_, deferred_at_, local_.next_expiry()});
   actions orders = std::exchange(actions_, {});
   orders.wake = wake_;
   return orders;
@@ -81,22 +81,26 @@ void room_directory::plan_flush(time_point now) {
 void room_directory::publish(time_point now, bool ask) {
   const std::uint64_t before = log_.head();
   local_.flush(digests_, [this, now](const op& change) { log_.push(change, now); });
-  if (now >= counts_at_) {
-    std::vector<op> changes;
-    counts_.flush(changes, digests_);
-    for (const op& change : changes) log_.push(change, now);
-    last_counts_ = {log_.head(), now, std::exchange(counts_deadline_, never)};
-    counts_at_ = never;
-  }
+  if (now >= counts_at_) publish_counts(now);
   counters_.changes += log_.head() - before;
   flush_at_ = never;
   for (auto& [id, peer_state] : peers_) {
     // Peers acknowledge only updates, so send one even if they have got all changes.
     const bool has_news = log_.last_join() > before;
-    if (ask && (has_news || !has(id, log_.last_join())))
+    if (ask && !peer_state.allows_deferral() && (has_news || !has(id, log_.last_join())))
       peer_state.writes.must_tell = peer_state.writes.must_ask = true;
-    serve(peer_state);
+    serve_or_defer(peer_state, now);
   }
+}
+
+void room_directory::publish_counts(time_point now) {
+  std::vector<op> changes;
+  counts_.flush(changes, digests_);
+  for (const op& change : changes) log_.push(change, now);
+  if (!changes.empty()) last_counts_ = {log_.head(), now, counts_deadline_, counts_readers_};
+  last_counts_.published_at = now;
+  counts_at_ = counts_deadline_ = never;
+  counts_readers_ = count_readers::prompt;
 }
 
 actions room_directory::flush(time_point now, bool ask) {
@@ -124,7 +128,10 @@ actions room_directory::tick(time_point now) {
     if (now >= peer_state.purge_at) expired.push_back(id);
   }
   for (const node_id& id : expired) purge(id);
+  const bool has_deferred = now >= deferred_at_;
+  if (has_deferred) deferred_at_ = never;
   for (auto& [id, peer_state] : peers_) {
+    if (has_deferred) serve(peer_state);
     if (peer_state.is_up) run_peer(peer_state, now);
   }
   // When the sweep has cleared its last bucket, slots are free again.
@@ -135,9 +142,10 @@ actions room_directory::tick(time_point now) {
 /// Runs the timers of one living peer.
 void room_directory::run_peer(peer& peer_state, time_point now) {
   if (now >= peer_state.reads.ack_at) send_ack(peer_state, now);
+  if (now >= peer_state.reads.choose_at) choose_filtering(peer_state, now);
   if (now >= peer_state.reads.retry_at) ask(peer_state, now);
   if (now >= peer_state.digest_at) send_digest(peer_state, now);
-  if (now >= peer_state.unfiltered_until) filter_again(peer_state);
+  if (now >= peer_state.unfiltered_until) filter_again(peer_state, now);
 }
 
 actions room_directory::receive(time_point now, const node_id& sender, std::string_view frame) {
@@ -180,13 +188,15 @@ void room_directory::post(const peer& peer_state, const message& content, time_p
 
 actions room_directory::finish(time_point now, const peer* only_peer) {
   if (only_peer == nullptr) wake_ = never;
-  wake_ = std::min({wake_, flush_at_, counts_at_, local_.next_expiry(), expected_.next_expiry()});
+  wake_ = std::min(
+      {wake_, flush_at_, counts_at_, deferred_at_, local_.next_expiry(), expected_.next_expiry()});
   if (remote_.sweeping()) wake_ = std::min(wake_, now + milliseconds(5));
   const auto include = [this](const peer& peer_state) {
     wake_ = std::min(wake_, peer_state.purge_at);
     if (!peer_state.is_up) return;
-    wake_ = std::min({wake_, peer_state.reads.ack_at, peer_state.reads.retry_at,
-                      peer_state.digest_at, peer_state.unfiltered_until});
+    wake_ =
+        std::min({wake_, peer_state.reads.ack_at, peer_state.reads.retry_at,
+                  peer_state.reads.choose_at, peer_state.digest_at, peer_state.unfiltered_until});
   };
   if (only_peer != nullptr) {
     include(*only_peer);
@@ -199,7 +209,9 @@ actions room_directory::finish(time_point now, const peer* only_peer) {
   return orders;
 }
 
-void room_directory::targets(std::span<const room_key> rooms, std::vector<node_id>& nodes) const {
+/// Returns the slots that have members in any of the rooms, or are expected to. Some may be those
+/// of dead or purged peers.
+node_set room_directory::interested_in(std::span<const room_key> rooms) const {
   node_set slots;
   for (const room_key& room : rooms) {
     slots |= remote_.interested_in(room.hash);
@@ -213,9 +225,31 @@ void room_directory::targets(std::span<const room_key> rooms, std::vector<node_i
       if (peer_state != nullptr && peer_state->reads.slot) slots.add(*peer_state->reads.slot);
     });
   }
+  return slots;
+}
+
+room_directory::counted_message room_directory::count_message(time_point now,
+                                                              std::span<const room_key> rooms,
+                                                              const room_message& content) {
+  const node_set wanting = interested_in(rooms);
+  if (wanting.includes(filtered_) && wanting.includes(everything_)) return {finish_local(now)};
+  traffic_.add(now, content);
+  wanting.for_each([this](std::size_t slot) {
+    if (by_slot_[slot] != nullptr) by_slot_[slot]->reads.choice.count_wanted();
+  });
+  bool has_changed = false;
+  // A change of the choice changes the set, so the loop runs over a copy.
+  node_set(everything_).for_each([&](std::size_t slot) {
+    if (!wanting.has(slot)) has_changed |= choose_filtering(*by_slot_[slot], now);
+  });
+  return {has_changed ? finish(now) : finish_local(now), /*is_selective=*/true};
+}
+
+void room_directory::targets(std::span<const room_key> rooms, std::vector<node_id>& nodes) const {
+  node_set slots = interested_in(rooms);
   // Peers without a slot count as interested in everything.
   nodes = slotless_;
-  slots &= synced_;
+  slots &= filtered_;
   slots |= everything_;
   slots.for_each([&](std::size_t slot) { nodes.push_back(by_slot_[slot]->identity.id); });
 }
@@ -224,7 +258,7 @@ room_directory::cause room_directory::why(const node_id& id,
                                           std::span<const room_key> rooms) const {
   const peer* const peer_state = find(id);
   if (peer_state == nullptr || !peer_state->is_up) return cause::none;
-  if (!peer_state->reads.slot || everything_.has(*peer_state->reads.slot)) return cause::unsynced;
+  if (!peer_state->reads.slot || !peer_state->reads.synced()) return cause::unsynced;
   const std::size_t slot = *peer_state->reads.slot;
   for (const room_key& room : rooms) {
     if (remote_.interested_in(room.hash).has(slot)) return cause::interest;
@@ -232,7 +266,7 @@ room_directory::cause room_directory::why(const node_id& id,
     const auto tagged = by_tag_.find(room.hint->value);
     if (tagged != by_tag_.end() && tagged->second.has(slot)) return cause::tag;
   }
-  cause reason = cause::none;
+  cause reason = peer_state->reads.choice.filters() ? cause::none : cause::unfiltered;
   expected_.for_each_node(rooms, [&](const node_id& expected_id) {
     if (expected_id == id) reason = cause::expected;
   });
@@ -272,6 +306,7 @@ std::optional<std::unordered_map<std::uint64_t, time_point>> room_directory::unc
   for (std::uint64_t seq = peer_state->confirmed + 1; seq <= log_.head(); ++seq) {
     const time_point joined_at = log_.time_of(seq) - settings_.flush_delay;
     if (joined_at > until) break;
+    if (seq >= peer_state->deferred_from && seq <= peer_state->deferred_through) continue;
     if (log_.at(seq).kind == op_kind::room_on) joins.try_emplace(log_.at(seq).key, joined_at);
   }
   return joins;
@@ -291,6 +326,11 @@ const peer* room_directory::find(const node_id& id) const {
 bool room_directory::synced(const node_id& id) const {
   const peer* peer_state = find(id);
   return peer_state != nullptr && peer_state->is_up && peer_state->reads.synced();
+}
+
+bool room_directory::filters_for(const node_id& id) const {
+  const peer* peer_state = find(id);
+  return peer_state == nullptr || peer_state->reads.choice.filters();
 }
 
 bool room_directory::said(const node_id& id, std::uint64_t hash) const {

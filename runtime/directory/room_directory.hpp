@@ -13,6 +13,8 @@
 // - Only a node itself changes what others know about its interest, by one numbered stream for each
 //   boot.
 // - If the stream of a peer may be incomplete, the peer counts as interested in everything.
+// - A node waits for no confirmation of a peer that has said that it sends everything. That peer
+//   filters again only when it has all changes up to the node's answer to its new choice.
 // - The frames of `flush` are sent on the link before the data that depends on them. The data
 //   carries `head()`, which the receiver passes to `depends`.
 //
@@ -55,9 +57,14 @@ enum class joiner : std::uint8_t {
   own_id,
 };
 
+/// Which peers must get a changed count within `settings::count_delay`.
+enum class count_readers : std::uint8_t {
+  all,
+  prompt,  // Only the peers with `settings::needs_prompt_counts`.
+};
+
 class room_directory {
  public:
-  /// `random` must outlive the object.
   room_directory(const settings& config, const member& self, random_source& random, time_point now);
 
   // Events on this node.
@@ -67,7 +74,7 @@ class room_directory {
   /// Changes one of this node's counts: the sockets of a namespace or room, or a total. The change
   /// may have happened `age` ago.
   [[nodiscard]] actions adjust(time_point now, std::uint64_t key, std::int32_t delta,
-                               duration age = {});
+                               duration age = {}, count_readers readers = count_readers::all);
   /// Publishes all changes now. With `ask`, the peers that lack a join must acknowledge at once
   /// (see `has` and `last_join`).
   [[nodiscard]] actions flush(time_point now, bool ask = false);
@@ -97,6 +104,15 @@ class room_directory {
   [[nodiscard]] actions expect(time_point now, std::span<const node_id> nodes,
                                std::span<const room_key> rooms);
 
+  struct counted_message {
+    actions orders;
+    bool is_selective = false;  // True if a living peer has no known members in the rooms.
+  };
+  /// Call it before each use of `targets` for a message, so that the node can choose for which
+  /// peers it filters.
+  [[nodiscard]] counted_message count_message(time_point now, std::span<const room_key> rooms,
+                                              const room_message& content);
+
   // Queries. Any number of threads may use them at the same time, as long as no thread changes the
   // object.
   /// Replaces `nodes` by the other nodes that must get a message to any of `rooms`: each once, in
@@ -104,11 +120,12 @@ class room_directory {
   void targets(std::span<const room_key> rooms, std::vector<node_id>& nodes) const;
   /// Why `targets` returns a node, or that it does not. Commands show this to the operator.
   enum class cause : std::uint8_t {
-    none,      // The node has no members in these rooms.
-    interest,  // The node has members in one of the rooms.
-    tag,       // A room is the id of a socket that the node made.
-    expected,  // The node was told to let sockets join a room.
-    unsynced,  // The node's rooms are not known here, so it gets everything.
+    none,        // The node has no members in these rooms.
+    interest,    // The node has members in one of the rooms.
+    tag,         // A room is the id of a socket that the node made.
+    expected,    // The node was told to let sockets join a room.
+    unsynced,    // The node's rooms are not known here, so it gets everything.
+    unfiltered,  // The node gets everything, because that costs less than following its joins.
   };
   [[nodiscard]] cause why(const node_id& id, std::span<const room_key> rooms) const;
   /// Returns the sum of this count over the other living nodes. O(1).
@@ -121,7 +138,7 @@ class room_directory {
   /// Returns true if all living members have acknowledged this node's changes up to `seq`.
   [[nodiscard]] bool everybody_has(std::uint64_t seq) const;
   /// Returns true if nothing needs to wait for this member: it has acknowledged the changes up to
-  /// `seq`, or is not alive, or was late and has confirmed that it sends this node everything.
+  /// `seq`, or is not alive, or has confirmed that it sends this node everything.
   [[nodiscard]] bool has(const node_id& id, std::uint64_t seq) const;
   /// Returns true if the peer has owed a confirmation since that time: of a join, or of this node.
   [[nodiscard]] bool is_late(const node_id& id, time_point since) const;
@@ -135,7 +152,7 @@ class room_directory {
   [[nodiscard]] std::uint64_t last_join(std::span<const room_key> rooms, time_point since) const;
   /// Returns the rooms that this node has joined before `until` without a confirmation of that
   /// peer, each with the earliest possible time of the join, or nothing if the log no longer has
-  /// all of them.
+  /// all of them. Deferred joins need no confirmation.
   [[nodiscard]] std::optional<std::unordered_map<std::uint64_t, time_point>> unconfirmed_joins(
       const node_id& id, time_point until) const;
 
@@ -145,6 +162,8 @@ class room_directory {
   /// Returns the state of a peer, or null if the id is unknown.
   [[nodiscard]] const peer* find(const node_id& id) const;
   [[nodiscard]] bool synced(const node_id& id) const;
+  /// Returns false if this node has chosen to send the peer everything.
+  [[nodiscard]] bool filters_for(const node_id& id) const;
   /// Returns true if the peer has a table here, and has published an interest in this room.
   [[nodiscard]] bool said(const node_id& id, std::uint64_t hash) const;
   [[nodiscard]] std::uint64_t root_of(const node_id& id) const;
@@ -165,8 +184,10 @@ class room_directory {
   /// other peers must be unchanged. They are not read again, so the wake time may be too early.
   [[nodiscard]] actions finish(time_point now, const peer* only_peer = nullptr);
   [[nodiscard]] actions finish_local(time_point now);
+  [[nodiscard]] node_set interested_in(std::span<const room_key> rooms) const;
   [[nodiscard]] bool enters_directory(const room_key& room, joiner kind, bool joins);
   void publish(time_point now, bool ask = false);
+  void publish_counts(time_point now);
   void plan_flush(time_point now);
   void run_peer(peer& peer_state, time_point now);
   void post(const peer& peer_state, const message& content,
@@ -189,6 +210,7 @@ class room_directory {
 
   // The reading of the peers' streams is in room_directory_reader.cpp.
   void ask(peer& peer_state, time_point now);
+  bool choose_filtering(peer& peer_state, time_point now);
   void on(const update& incoming, peer& peer_state, time_point now);
   void on(const part& incoming, peer& peer_state, time_point now);
   void on(const digest& incoming, peer& peer_state, time_point now);
@@ -201,22 +223,25 @@ class room_directory {
   void on(const change_request& request, peer& peer_state, time_point now);
   void on(const ack& incoming, peer& peer_state, time_point now);
   void find_late_peers(time_point now);
-  void filter_again(peer& peer_state);
+  void note_choice(peer& peer_state, bool is_unfiltered);
+  void filter_again(peer& peer_state, time_point now);
+  [[nodiscard]] bool awaits_counts(const write_state& writes, std::uint64_t first) const;
+  void serve_or_defer(peer& peer_state, time_point now);
   void serve(peer& peer_state);
   void show_gap(peer& peer_state);
   void send_updates(peer& peer_state);
-  [[nodiscard]] time_point deadline_of(const update& outgoing, const write_state& writes) const;
+  [[nodiscard]] time_point deadline_of(const update& outgoing, const peer& peer_state) const;
   void send_update(peer& peer_state, std::size_t count, bool has_more);
   void send_parts(peer& peer_state);
   void send_some_parts(peer& peer_state, sync_job& job);
   void send_part(peer& peer_state, sync_job& job, part& next_part, bool last);
+  [[nodiscard]] time_point next_digest_at(time_point now) const;
   void send_digest(peer& peer_state, time_point now);
   [[nodiscard]] std::vector<op> content(std::uint32_t bucket) const;
 
   settings settings_;
   node_id self_;
   std::uint64_t epoch_;
-  random_source& random_;
 
   local_interest local_;
   own_counts counts_;
@@ -230,8 +255,9 @@ class room_directory {
   expected_interest expected_;
   std::map<node_id, peer> peers_;
   std::vector<peer*> by_slot_;
-  node_set synced_;      // Living nodes whose tables are complete.
-  node_set everything_;  // Living nodes with incomplete tables, which get every broadcast.
+  node_set filtered_;    // Living nodes that get only the broadcasts for their rooms.
+  node_set everything_;  // Living nodes that are unfiltered, or whose tables are incomplete.
+  selective_traffic traffic_;
   std::vector<node_id> slotless_;
   std::unordered_map<std::uint32_t, node_set> by_tag_;
 
@@ -245,10 +271,13 @@ class room_directory {
   time_point flush_at_ = never;
   time_point counts_at_ = never;
   time_point counts_deadline_ = never;  // When the changed counts must be sent at the latest.
+  count_readers counts_readers_ = count_readers::prompt;  // Who awaits the changed counts.
+  time_point deferred_at_ = never;  // When the deferred changes are passed to the links.
   struct published_counts {
     std::uint64_t seq = 0;
     time_point published_at = time_point::min();
     time_point deadline = never;
+    count_readers readers = count_readers::prompt;
   };
   published_counts last_counts_;
 };

@@ -47,7 +47,7 @@ void room_directory::meet(time_point now, const member& identity) {
   peer_state.identity = identity;
   peer_state.confirmed = log_.head();
   peer_state.awaited_since = now;
-  peer_state.digest_at = now + settings_.digest_interval;
+  peer_state.digest_at = next_digest_at(now);
   place(now, peer_state);
   if (!peer_state.reads.slot) {
     ++counters_.unplaced;
@@ -61,7 +61,7 @@ void room_directory::come_back(time_point now, peer& peer_state, const member& i
   peer_state.is_up = true;
   peer_state.too_large = false;
   peer_state.purge_at = never;
-  peer_state.digest_at = now + settings_.digest_interval;
+  peer_state.digest_at = next_digest_at(now);
   if (!peer_state.reads.slot) {
     place(now, peer_state);
     return;
@@ -108,6 +108,7 @@ void room_directory::purge_oldest_dead() {
 /// Gives the peer a table if there is a free slot. If not, dead peers lose theirs first.
 void room_directory::place(time_point now, peer& peer_state) {
   peer_state.reads = read_state{};
+  peer_state.reads.choice = filter_choice(traffic_, now);
   peer_state.reads.slot = remote_.take_slot();
   if (peer_state.reads.slot) {
     by_slot_.resize(std::max(by_slot_.size(), *peer_state.reads.slot + 1));
@@ -139,7 +140,7 @@ void room_directory::unplace(peer& peer_state) {
     peer_state.identity.tags = tags;
     remote_.give_up(slot);
     by_slot_[slot] = nullptr;
-    synced_.remove(slot);
+    filtered_.remove(slot);
     everything_.remove(slot);
   }
   peer_state.reads = read_state{};
@@ -153,9 +154,10 @@ void room_directory::refresh(peer& peer_state) {
   if (listed != slotless_.end()) slotless_.erase(listed);
   if (peer_state.is_up && !peer_state.reads.slot) slotless_.push_back(peer_state.identity.id);
   if (peer_state.reads.slot) {
-    synced_.remove(*peer_state.reads.slot);
+    const bool is_filtered = synced && peer_state.reads.choice.filters();
+    filtered_.remove(*peer_state.reads.slot);
     everything_.remove(*peer_state.reads.slot);
-    if (peer_state.is_up) (synced ? synced_ : everything_).add(*peer_state.reads.slot);
+    if (peer_state.is_up) (is_filtered ? filtered_ : everything_).add(*peer_state.reads.slot);
   }
   if (synced == peer_state.told_synced) return;
   peer_state.told_synced = synced;
@@ -213,6 +215,7 @@ actions room_directory::renew(time_point now, const node_id& id, std::uint64_t e
     peer_state.writes = write_state{};
     peer_state.confirmed = log_.head();
     peer_state.awaited_since = now;
+    peer_state.deferred_from = peer_state.deferred_through = 0;
     peer_state.unfiltered_from.reset();
     peer_state.unfiltered_until = never;
     if (peer_state.is_up) ask(peer_state, now);

@@ -1,5 +1,6 @@
 // Keeps this node's copy (*table*) of each peer's rooms up to date, so that broadcasts find their
 // targets. Each peer sends its changes as a numbered *stream*.
+#include "runtime/base/aligned_time.hpp"
 #include "runtime/directory/room_directory.hpp"
 
 #include <algorithm>
@@ -30,9 +31,25 @@ void room_directory::ask(peer& peer_state, time_point now) {
       peer_state.identity.epoch, reads.round, reads.applied, !reads.is_complete, {}};
   const bucket_digests& table_digests = remote_.digests(*reads.slot);
   if (table_digests != bucket_digests{}) request.digests = table_digests.all();
+  request.is_unfiltered = !reads.choice.filters();
+  request.counts_may_wait = !settings_.needs_prompt_counts;
   post(peer_state, request);
   ++counters_.asked;
   refresh(peer_state);
+}
+
+/// Chooses whether to filter for the peer, and returns true if that changes. The peer learns of it
+/// from a new request, so it gets everything until it has answered with all its joins.
+bool room_directory::choose_filtering(peer& peer_state, time_point now) {
+  read_state& reads = peer_state.reads;
+  const bool has_changed = reads.can_defer && reads.choice.update(traffic_, now);
+  reads.choose_at = reads.can_defer && reads.choice.filters()
+                        ? next_multiple(reads.choice.filters_until(traffic_), seconds(1))
+                        : never;
+  if (!has_changed) return false;
+  ++counters_.filter_changes;
+  ask(peer_state, now);
+  return true;
 }
 
 /// Applies a change. If there is no space for it, gives up the table and returns false.
@@ -79,9 +96,13 @@ void room_directory::on(const update& incoming, peer& peer_state, time_point now
   // While a sync is due, changes alone are not progress.
   if (reads.is_complete) reads.retry_at = now + settings_.ask_retry;
   const bool is_awaited = incoming.ask || reads.applied - reads.acked >= settings_.in_flight / 4;
-  const bool has_join = std::ranges::count(incoming.ops, op_kind::room_on, &op::kind) != 0;
+  const bool has_join =
+      reads.choice.filters() && std::ranges::count(incoming.ops, op_kind::room_on, &op::kind) != 0;
   const bool is_expected = has_join || incoming.more || peer_state.identity.awaits_all_acks;
   progressed(peer_state, now, is_awaited ? now : is_expected ? now + settings_.ack_delay : never);
+  reads.can_defer |= incoming.can_defer && settings_.chooses_filtering;
+  if (has_join && incoming.round == 0) reads.choice.count_join(traffic_);
+  if (reads.synced()) choose_filtering(peer_state, now);
 }
 
 /// Applies the next part of a sync. Parts that answer an earlier request (*round*) are ignored.
@@ -128,8 +149,8 @@ void room_directory::progressed(peer& peer_state, time_point now, time_point ack
   reads.ack_deadline = std::min(reads.ack_deadline, ack_deadline);
   // The ack of a join is made at once, so that an answer can take it along, unless one has just
   // been made.
-  const time_point due =
-      ack_deadline == never ? now + settings_.idle_ack_delay : reads.acked_at + settings_.ack_delay;
+  const time_point due = ack_deadline == never ? next_multiple(now, settings_.idle_ack_delay)
+                                               : reads.acked_at + settings_.ack_delay;
   reads.ack_at = std::min({reads.ack_at, due, reads.ack_deadline});
   if (reads.ack_at <= now) send_ack(peer_state, now);
 }
@@ -178,7 +199,7 @@ actions room_directory::depends(time_point now, const node_id& sender, std::uint
   // The data arrived before the changes that it depends on.
   if (reads.slot && seq > std::max(reads.applied, reads.needed)) {
     reads.needed = seq;
-    reads.retry_at = std::min(reads.retry_at, now + settings_.ask_retry);
+    if (!reads.synced()) reads.retry_at = std::min(reads.retry_at, now + settings_.ask_retry);
     refresh(entry->second);
   }
   return finish(now, &entry->second);

@@ -1,6 +1,7 @@
 // Sends the changes of this node's rooms to its peers. A peer's *credit* is the number of further
 // changes that may be unacknowledged. A peer that is too far behind gets a *sync*, the current
 // state in parts, and digests let each peer check its copy.
+#include "runtime/base/aligned_time.hpp"
 #include "runtime/directory/room_directory.hpp"
 
 #include <algorithm>
@@ -16,9 +17,11 @@ void room_directory::on(const change_request& request, peer& peer_state, time_po
   if (request.seq <= log_.head())
     peer_state.confirmed = std::max(peer_state.confirmed, request.seq);
   peer_state.awaited_since.reset();
+  note_choice(peer_state, request.is_unfiltered && settings_.chooses_filtering);
   peer_state.writes = write_state{};
   write_state& writes = peer_state.writes;
   writes.serving = true;
+  writes.counts_may_wait = request.counts_may_wait;
   if (!request.damaged && log_.reaches_back_to(request.seq)) {
     writes.sent = writes.acked = request.seq;
     writes.answers = request.round;
@@ -37,6 +40,19 @@ void room_directory::on(const change_request& request, peer& peer_state, time_po
     if (digests_.all()[bucket] != peer_digest) writes.sync->buckets.push_back(bucket);
   }
   serve(peer_state);
+}
+
+/// Begins or ends the deferral of joins for a peer. All changes so far must be published.
+void room_directory::note_choice(peer& peer_state, bool is_unfiltered) {
+  if (is_unfiltered == peer_state.allows_deferral()) return;
+  if (!is_unfiltered) {
+    peer_state.deferred_through = log_.head();
+    return;
+  }
+  peer_state.deferred_from = log_.head() + 1;
+  peer_state.deferred_through = peer::open_end;
+  peer_state.unfiltered_from.reset();
+  peer_state.unfiltered_until = never;
 }
 
 /// Notes what the peer has applied, which gives it credit for further changes and parts.
@@ -62,7 +78,8 @@ void room_directory::find_late_peers(time_point now) {
   const auto count_max = static_cast<std::ptrdiff_t>(std::max<std::size_t>(peers_.size() / 4, 1));
   const std::uint64_t old_join = log_.last_join_by(now - settings_.late_after);
   for (auto& [id, peer_state] : peers_) {
-    if (!peer_state.is_up || peer_state.confirmed >= old_join ||
+    if (!peer_state.is_up ||
+        std::max(peer_state.confirmed, peer_state.deferred_through) >= old_join ||
         !log_.reaches_back_to(peer_state.confirmed))
       continue;
     if (!peer_state.unfiltered_from) {
@@ -74,10 +91,30 @@ void room_directory::find_late_peers(time_point now) {
 }
 
 /// Lets a peer that is no longer late choose its broadcasts by this node's rooms again.
-void room_directory::filter_again(peer& peer_state) {
+void room_directory::filter_again(peer& peer_state, time_point now) {
+  // Nobody has waited for the pending joins, so the peer must have them before it filters.
+  if (flush_at_ != never) publish(now);
   peer_state.unfiltered_from.reset();
   peer_state.unfiltered_until = never;
   serve(peer_state);
+}
+
+/// Returns true if the changes from `first` on include counts that the peer needs by a deadline.
+bool room_directory::awaits_counts(const write_state& writes, std::uint64_t first) const {
+  return first <= last_counts_.seq &&
+         (last_counts_.readers == count_readers::all || !writes.counts_may_wait);
+}
+
+/// Works like `serve`, but collects the changes for a peer that is in no hurry, so that they share
+/// one frame.
+void room_directory::serve_or_defer(peer& peer_state, time_point now) {
+  const write_state& writes = peer_state.writes;
+  const std::uint64_t waiting_count = log_.head() - writes.sent;
+  if (!peer_state.allows_deferral() || waiting_count >= settings_.ops_per_update ||
+      awaits_counts(writes, writes.sent + 1))
+    return serve(peer_state);
+  if (waiting_count != 0)
+    deferred_at_ = std::min(deferred_at_, next_multiple(now, settings_.defer_interval));
 }
 
 /// Sends the peer everything that the credit allows.
@@ -124,13 +161,15 @@ void room_directory::send_updates(peer& peer_state) {
   writes.told_more = has_more;
 }
 
-/// Returns until when the update may wait for another write. Joins are urgent, and counts have a
-/// deadline. Leaves have none, because a peer that learns of them late only sends some events in
-/// vain.
-time_point room_directory::deadline_of(const update& outgoing, const write_state& writes) const {
-  if (writes.must_tell || outgoing.more || writes.told_more || outgoing.first <= log_.last_join())
+/// Returns until when the update may wait for another write. Joins are urgent if the peer filters,
+/// and counts may have a deadline. Leaves have none, because a peer that learns of them late only
+/// sends some events in vain.
+time_point room_directory::deadline_of(const update& outgoing, const peer& peer_state) const {
+  const write_state& writes = peer_state.writes;
+  const bool has_urgent_join = outgoing.first <= log_.last_join() && !peer_state.allows_deferral();
+  if (writes.must_tell || outgoing.more || writes.told_more || has_urgent_join)
     return time_point::min();
-  return outgoing.first <= last_counts_.seq ? last_counts_.deadline : never;
+  return awaits_counts(writes, outgoing.first) ? last_counts_.deadline : never;
 }
 
 /// Sends the next `count` changes, marked with `epoch_`, which identifies this run of the node.
@@ -139,12 +178,13 @@ time_point room_directory::deadline_of(const update& outgoing, const write_state
 void room_directory::send_update(peer& peer_state, std::size_t count, bool has_more) {
   write_state& writes = peer_state.writes;
   update outgoing{
-      epoch_, std::exchange(writes.answers, 0), writes.sent + 1, has_more, writes.must_ask, {}};
+      epoch_, std::exchange(writes.answers, 0), writes.sent + 1, has_more, writes.must_ask,
+      {},     settings_.chooses_filtering};
   const update& previous = last_update_;
   const bool is_same = !last_update_bytes_.empty() && outgoing.round == 0 &&
                        previous.first == outgoing.first && previous.ops.size() == count &&
                        previous.more == has_more && previous.ask == outgoing.ask;
-  const time_point deadline = deadline_of(outgoing, writes);
+  const time_point deadline = deadline_of(outgoing, peer_state);
   writes.sent += count;
   ++counters_.updates_sent;
   if (is_same) {
@@ -222,13 +262,16 @@ void room_directory::send_part(peer& peer_state, sync_job& job, part& next_part,
   ++counters_.parts_sent;
 }
 
+time_point room_directory::next_digest_at(time_point now) const {
+  return next_multiple(now + settings_.digest_interval / 2, settings_.digest_interval);
+}
+
 /// Sends the periodic digest, unless changes are in flight, which the peer would then take for
 /// lost. If the peer has acknowledged nothing since the last call, they really are lost, and the
 /// digest is sent.
 void room_directory::send_digest(peer& peer_state, time_point now) {
-  const auto quarter = static_cast<std::uint64_t>((settings_.digest_interval / 4).count());
-  const duration jitter(static_cast<duration::rep>(random_.below(2 * quarter + 1)));
-  peer_state.digest_at = now + settings_.digest_interval * 3 / 4 + jitter;
+  peer_state.digest_at = next_digest_at(now);
+  if (peer_state.allows_deferral()) serve(peer_state);
   write_state& writes = peer_state.writes;
   const std::uint64_t progress = writes.acked + (writes.sync ? writes.sync->acked + 1 : 0);
   const bool is_busy = writes.serving && (writes.sync || writes.sent < log_.head());

@@ -15,11 +15,18 @@ struct settings {
   duration count_interval = milliseconds(200);
   /// A changed count leaves this node after this time at the latest.
   duration count_delay = milliseconds(250);
+  /// If false, the peers' counts of namespaces may wait for another write to this node.
+  bool needs_prompt_counts = true;
+  /// If true, this node and each peer that does the same choose by cost whether they filter by
+  /// rooms; see filter_choice.hpp. Releases up to 0.6 always filter.
+  bool chooses_filtering = false;
+  /// The changes for a peer that has chosen not to filter are collected for at most this time.
+  duration defer_interval = seconds(1);
   /// A room stays published for this time after its last member has left, at most for twice the
   /// time.
   duration hysteresis = seconds(1);
-  /// Each peer gets the digest this often, plus or minus a quarter.
-  duration digest_interval = seconds(4);
+  /// Each peer gets the digest this often. The heartbeat of an idle link shares its write.
+  duration digest_interval = seconds(3);
   /// The table of a dead member is kept for this time, in case the member returns.
   duration dead_hold = seconds(60);
   /// A request is repeated after this time without progress, but never sooner than `ask_pace`.
@@ -27,8 +34,8 @@ struct settings {
   duration ask_pace = milliseconds(100);
   /// Received joins are acknowledged within this delay, or at once if much of the window is in use.
   duration ack_delay = milliseconds(20);
-  /// Nobody waits for the ack of leaves and counts. It follows after this time, with any other
-  /// write.
+  /// Nobody waits for the ack of leaves and counts. It is made within this time, and leaves with
+  /// any other write.
   duration idle_ack_delay = seconds(1);
   /// A peer that has not confirmed a join after this time is late. Until `unfiltered_for` after
   /// it was last late, it is told to treat this node as interested in everything.

@@ -2,6 +2,7 @@
 // which connections to open and keep, and the *carrier* moves the frames of open links.
 #include "runtime/links/node_links.hpp"
 
+#include "runtime/base/aligned_time.hpp"
 #include "runtime/links/legacy/link_cipher.hpp"
 #include "runtime/net/ip_socket.hpp"
 
@@ -16,7 +17,8 @@ using membership::address;
 namespace {
 
 constexpr duration look_interval = milliseconds(250);
-/// Heartbeats alone do not add up to this many bytes in one `look_interval`.
+constexpr duration idle_look_interval = seconds(1);
+/// Heartbeats alone do not add up to this many bytes between two looks.
 constexpr std::uint64_t more_than_heartbeats = 4096;
 constexpr std::uint64_t congestion_bytes = 64U << 10U;
 
@@ -168,12 +170,17 @@ void node_links::flush() {
   }
 }
 
-/// Tells the owner which links have moved bytes since the last call.
-void node_links::look_at_traffic() {
+/// Tells the owner which links have moved bytes since the last call. Returns true if a link is
+/// busy.
+bool node_links::look_at_traffic() {
+  bool is_busy = false;
   for (auto& [number, each_link] : links_) {
     const link_traffic totals = carrier_->traffic(number);
+    // The owner knows when a batch has arrived, so it only needs to hear of an unfinished one.
     const bool incoming =
-        totals.received != std::exchange(each_link.traffic.received, totals.received);
+        totals.received != std::exchange(each_link.traffic.received, totals.received) &&
+        !each_link.has_got_batch;
+    each_link.has_got_batch = false;
     const std::uint64_t before = std::exchange(each_link.traffic.delivered, totals.delivered);
     const bool outgoing = totals.delivered >= before + more_than_heartbeats;
     // Congestion excuses a silent peer: TCP's acknowledgements wait behind this node's data, and
@@ -182,7 +189,9 @@ void node_links::look_at_traffic() {
     const bool is_congested = outgoing && totals.undelivered >= congestion_bytes;
     if (each_link.open && (incoming || outgoing))
       owner_.on_transfer(each_link.endpoint, incoming || is_congested, outgoing);
+    is_busy |= incoming || outgoing || totals.undelivered >= more_than_heartbeats;
   }
+  return is_busy;
 }
 
 time_point node_links::close_silent(time_point now) {
@@ -202,10 +211,8 @@ time_point node_links::close_silent(time_point now) {
 }
 
 void node_links::on_timer(time_point now) {
-  if (now >= look_at_) {
-    look_at_ = now + look_interval;
-    look_at_traffic();
-  }
+  if (now >= look_at_)
+    look_at_ = look_at_traffic() ? now + look_interval : next_multiple(now, idle_look_interval);
   home_.mark_dirty(*this);
 }
 
@@ -216,6 +223,8 @@ void node_links::send(link_number number, link& target_link, outbox& pending) {
     std::string frame = writer.take(lanes_turn_);
     if (target_link.legacy != nullptr)
       target_link.legacy->sealer.seal(std::exchange(frame, {}), frame);
+    ++counters_.frames_sent;
+    counters_.sent_bytes += frame.size();
     carrier_->send(number, std::move(frame));
   }
 }
@@ -421,6 +430,7 @@ void node_links::on_frame(link_number link_id, std::string_view frame) {
     home_.log().warn("peer {} sent a message that is {}", source.text(), decoded.error().message());
     return carrier_->close(link_id);
   }
+  link_entry->second.has_got_batch |= std::ranges::any_of(decoded->parts, &frame_part::is_batch);
   if (decoded->lanes_turn) owner_.on_alive(source);
   for (const frame_part& part : decoded->parts) {
     if (part.is_batch) {

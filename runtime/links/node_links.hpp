@@ -80,6 +80,8 @@ struct link_counters {
   std::uint64_t crowded_out = 0;  // Unfinished handshakes that a newer handshake replaced.
   std::uint64_t packets_dropped = 0;
   std::uint64_t bad_frames = 0;
+  std::uint64_t frames_sent = 0;  // A link gets one frame for each turn, unless that is very large.
+  std::uint64_t sent_bytes = 0;   // The size of those frames, without the carrier's framing.
   std::map<error_code, std::uint64_t> failures;  // Failed handshakes, by their reason.
 };
 
@@ -151,7 +153,8 @@ class node_links final : private net::link_listener::owner,
     node_id id;
     bool open = false;
     bool has_timed_out = false;
-    link_traffic traffic{};  // The totals at the last `look_at_traffic`.
+    bool has_got_batch = false;  // True if a batch has arrived since the last `look_at_traffic`.
+    link_traffic traffic{};      // The totals at the last `look_at_traffic`.
   };
   struct outbox {
     std::vector<std::string> packets;
@@ -185,7 +188,7 @@ class node_links final : private net::link_listener::owner,
   [[nodiscard]] const membership::member_record* unlinked_member_at(
       const membership::address& endpoint);
   [[nodiscard]] link_map::iterator find_open_link(const membership::address& endpoint);
-  void look_at_traffic();
+  [[nodiscard]] bool look_at_traffic();
   /// Closes links whose other end has said nothing in time. Returns when to call it next.
   [[nodiscard]] time_point close_silent(time_point now);
   void execute(const link_table::link_commands& commands);

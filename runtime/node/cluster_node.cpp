@@ -284,6 +284,7 @@ void cluster_node::on_events(std::span<cluster::arrived_message> events) {
 member_view cluster_node::view_of(const membership::member& peer) const {
   member_view description{peer.record, peer.state, peer.since, peer.round_trip};
   description.linked = core_.exchange().state_of(peer.record.id) == cluster::link_state::working;
+  description.is_unfiltered = !core_.directory().filters_for(peer.record.id);
   description.queued_bytes = core_.exchange().queued_bytes(peer.record.id);
   if (const auto* const link = core_.exchange().outgoing(peer.record.id)) {
     description.credit_bytes = link->window_bytes() > link->flying_bytes()
@@ -310,6 +311,8 @@ cluster_view cluster_node::view() const {
   if (const auto* const yields = core_.yields()) snapshot.yields_to = yields->record.name;
   snapshot.refutations = core_.refutations();
   snapshot.slowed = signals_->pressure.slowed();
+  snapshot.join_wait_count = core_.waits().count;
+  snapshot.join_wait_time = core_.waits().time;
   snapshot.has_joined = core_.has_joined();
   snapshot.is_joining = core_.is_joining();
   snapshot.missing = core_.missing();

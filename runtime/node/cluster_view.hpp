@@ -22,6 +22,7 @@ struct member_view {
   duration round_trip{};         // The time of the last ping, or 0 if there was none.
   bool linked = false;           // True if the link works.
   bool is_legacy = false;        // True if the link has the handshake of an older release.
+  bool is_unfiltered = false;    // True if this node has chosen to send the member all broadcasts.
   std::size_t queued_bytes = 0;  // The bytes that wait to be sent to the peer.
   std::size_t credit_bytes = 0;  // The bytes that may be sent before the peer must confirm some.
   std::uint64_t dropped = 0;     // Messages that did not reach the peer.
@@ -39,6 +40,8 @@ struct cluster_view {
   std::string yields_to;          // The unreachable member because of which this node is unready.
   std::uint64_t refutations = 0;  // Grows when other nodes may have taken this node for dead.
   std::uint64_t slowed = 0;       // How often `backpressure` has slowed or refused a sender.
+  std::uint64_t join_wait_count = 0;  // The joins that have waited for the members' confirmations.
+  duration join_wait_time{};
   std::string name_holder{};      // The address of the node that has this node's name.
   bool has_lost_address = false;  // True while it stays out of its cluster; see reach_rule.hpp.
   /// True once the node has ended its search for the cluster; see join_rule.hpp.

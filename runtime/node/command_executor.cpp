@@ -28,7 +28,8 @@ void command_executor::execute(const commands::socket_change& change) {
   node_->core().change_interest(service_.now(), {change.nsp, {}}, directory::joiner::members,
                                 change.joined);
   change_count(change.nsp, change.joined ? 1 : -1,
-               std::max(service_.now() - change.changed_at, duration::zero()));
+               std::max(service_.now() - change.changed_at, duration::zero()),
+               directory::count_readers::prompt);
   if (change.joined) node_->core().gaps().client_arrived(service_.now());
 }
 
@@ -84,7 +85,8 @@ void command_executor::execute(commands::request& query) {
   const auto* const count = std::get_if<cluster::count_sockets>(&query.content);
   const std::vector<node_id> targets =
       count != nullptr && count->only_confirms()
-          ? node_->core().interested(service_.now(), scope_.keys_of(query.content))
+          ? node_->core().interested(service_.now(), scope_.keys_of(query.content),
+                                     {.is_request = true})
           : node_->core().to_ask(service_.now(), scope_.keys_of(query.content), query.follows_join);
   (void)node_->core().exchange().request(targets, std::move(query.content), query.timeout,
                                          service_.now(), logging_limits(std::move(query.caller)));
@@ -120,9 +122,10 @@ bool command_executor::transmit(std::span<const node_id> targets, const cluster:
   return !unsent;
 }
 
-void command_executor::change_count(std::uint64_t key, std::int32_t delta, duration age) {
+void command_executor::change_count(std::uint64_t key, std::int32_t delta, duration age,
+                                    directory::count_readers readers) {
   node_core& core = node_->core();
-  core.execute(service_.now(), core.directory().adjust(service_.now(), key, delta, age));
+  core.execute(service_.now(), core.directory().adjust(service_.now(), key, delta, age, readers));
 }
 
 void command_executor::log_unsent(error_code error) {

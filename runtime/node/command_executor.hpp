@@ -5,6 +5,7 @@
 // Runs on: the service lane.
 #pragma once
 
+#include "runtime/directory/room_directory.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/log_limiter.hpp"
 #include "runtime/node/backpressure.hpp"
@@ -48,7 +49,8 @@ class command_executor {
   bool transmit(std::span<const node_id> targets, const cluster::message& content,
                 cluster::priority urgency);
   /// Changes a count of sockets that this node publishes. The change happened `age` ago.
-  void change_count(std::uint64_t key, std::int32_t delta, duration age);
+  void change_count(std::uint64_t key, std::int32_t delta, duration age,
+                    directory::count_readers readers);
 
  private:
   void withdraw();

@@ -47,8 +47,8 @@ class gap_detector {
   // What happens on this node.
   void client_arrived(time_point now) { first_client_at_ = std::min(first_client_at_, now); }
   void published(time_point time) { published_at_ = std::max(published_at_, time); }
-  /// Gives a message the next serial, if its type has one. `is_filtered` says that some members do
-  /// not get it. `removed` has the keys of the rooms that a removal selects.
+  /// Gives a message the next serial, if its type has one. `is_filtered` says that `filtered`
+  /// follows. `removed` has the keys of the rooms that a removal selects.
   void count(cluster::message& message, bool is_filtered, std::span<const std::uint64_t> removed);
   [[nodiscard]] std::uint64_t serial() const { return serial_; }
   /// Records that the last counted message, which is for these rooms, has gone only to `targets`.

@@ -77,6 +77,8 @@ void interest_confirmations::finish(time_point now, std::deque<caller>& callers)
     const names missing = conclude_(now, *unconfirmed);
     do {
       const auto done = std::move(callers.front().requester.done);
+      ++waits_.count;
+      waits_.time += now - callers.front().since;
       callers.pop_front();
       done(missing);
     } while (unconfirmed->empty() && !callers.empty() && callers.front().head == head);

@@ -2,6 +2,9 @@
 // sends it their events. One request to each peer serves all callers that have come since the last
 // request.
 //
+// Nobody waits for a peer that has chosen to send this node everything; see
+// runtime/directory/filter_choice.hpp.
+//
 // A peer is *late* while it has left a join unconfirmed for `timeouts::late_join`. A socket does
 // not wait for a late peer. That peer reports the broadcasts which it has kept from this node
 // meanwhile, and they become a gap; see gap_detector.hpp.
@@ -21,6 +24,12 @@
 #include <vector>
 
 namespace gossamer::node {
+
+/// The callers that have had to wait, for metrics.
+struct join_waits {
+  std::uint64_t count = 0;
+  duration time{};
+};
 
 class interest_confirmations {
  public:
@@ -50,6 +59,7 @@ class interest_confirmations {
   void finish(time_point now);
 
   [[nodiscard]] std::size_t size() const { return for_all_.size() + for_timely_.size(); }
+  [[nodiscard]] const join_waits& waits() const { return waits_; }
   [[nodiscard]] time_point wake(time_point next_round) const;
 
  private:
@@ -73,6 +83,7 @@ class interest_confirmations {
   // Each queue is answered in order, so the callers that skip a peer have their own.
   std::deque<caller> for_all_;
   std::deque<caller> for_timely_;
+  join_waits waits_;
 };
 
 }  // namespace gossamer::node

@@ -22,6 +22,9 @@ using membership::notice_kind;
 namespace {
 
 constexpr duration reconcile_interval = seconds(30);
+/// After a suspicion or a broken link, all links are watched for this time. Bytes on a link then
+/// refute a suspicion, and further faults are noticed sooner.
+constexpr duration trouble_time = seconds(30);
 
 membership::settings membership_settings(const core_settings& settings) {
   auto adjusted = settings.membership;
@@ -29,11 +32,12 @@ membership::settings membership_settings(const core_settings& settings) {
   return adjusted;
 }
 
-/// Lengthens the directory's times, so that it remembers a member while messages wait for it.
+/// Fits the directory to the links. It must remember a member while messages wait for it.
 directory::settings directory_settings(const core_settings& settings) {
   auto adjusted = settings.rooms;
   const duration hold =
       settings.messages.link.hold_time + 2 * settings.messages.link.reconnect_within;
+  adjusted.chooses_filtering = settings.messages.versions.newest >= cluster::version_idling;
   adjusted.dead_hold = std::max(adjusted.dead_hold, hold);
   adjusted.expected_for = std::max(adjusted.expected_for, hold);
   return adjusted;
@@ -84,6 +88,7 @@ node_core::node_core(transport& network, listener& owner, const core_settings& s
                  now),
       metadata_(settings.membership),
       apart_from_(now + settings.join_time),
+      needs_quorum_(settings.members_min > 1),
       swim_(membership_settings(settings), random, now),
       directory_(directory_settings(settings), directory_member(swim_.self()), random, now),
       exchange_(settings.messages),
@@ -167,6 +172,7 @@ void node_core::on_member(time_point now, const membership::notice& notice) {
   const bool is_met = notice.kind == notice_kind::up || notice.kind == notice_kind::found_down;
   if (is_met) exchange_.member_up({record.id, record.name}, now, now >= apart_from_);
   if (notice.kind == notice_kind::up) never_linked_.insert(record.id);
+  if (notice.kind == notice_kind::suspected) exchange_.watch_all(trouble_time, now);
   if (const auto change = change_of(notice.kind)) {
     execute(now, directory_.member_changed(now, *change, directory_member(record)));
   }
@@ -352,6 +358,7 @@ void node_core::on_link(time_point now, const cluster::link_notice& notice) {
   switch (notice.kind) {
     case link_event::timed_out:
       if (!is_live) break;
+      exchange_.watch_all(trouble_time, now);
       transport_.close_link(peer->record, {});
       break;
     case link_event::missing:
@@ -456,15 +463,27 @@ std::vector<std::string> node_core::go_on_without(time_point now,
 
 // -- messages to members --------------------------------------------------------------------------
 
-std::vector<node_id> node_core::interested(time_point now,
-                                           std::span<const directory::room_key> rooms) {
+/// Publishes this node's rooms, and lets the directory count a message for these rooms. Returns
+/// true if some members do not want that message, even if they get it.
+bool node_core::prepare_message(time_point now, std::span<const directory::room_key> rooms,
+                                const directory::room_message& content) {
   flush_interest(now);
+  if (rooms.empty() || !selector_.filters_by_room()) return false;
+  const auto counted = directory_.count_message(now, rooms, content);
+  execute(now, counted.orders);
+  return counted.is_selective;
+}
+
+std::vector<node_id> node_core::interested(time_point now,
+                                           std::span<const directory::room_key> rooms,
+                                           const directory::room_message& content) {
+  prepare_message(now, rooms, content);
   return selector_.interested(rooms);
 }
 
 std::vector<node_id> node_core::to_ask(time_point now, std::span<const directory::room_key> rooms,
                                        bool follows_join) {
-  flush_interest(now);
+  prepare_message(now, rooms, {.is_request = true});
   return selector_.to_ask(now, rooms, follows_join);
 }
 
@@ -486,9 +505,13 @@ result<std::vector<node_id>> node_core::publish(time_point now,
                                                 cluster::message& message,
                                                 cluster::priority urgency,
                                                 std::span<const std::uint64_t> removed) {
-  std::vector<node_id> targets = interested(now, rooms);
+  const auto* const event = std::get_if<cluster::broadcast>(&message);
+  const bool is_selective =
+      prepare_message(now, rooms, {.size_bytes = event == nullptr ? 0 : event->image.size_bytes()});
+  std::vector<node_id> targets = selector_.interested(rooms);
   if (urgency != cluster::priority::optional && retention_of(message) == cluster::retention::held) {
-    const bool is_filtered = selector_.add_unheard(now, targets);
+    // The rooms of a selective message are recorded, so that it is a gap only for their members.
+    const bool is_filtered = selector_.add_unheard(now, targets) || is_selective;
     gaps_.published(now);
     gaps_.count(message, is_filtered, removed);
     if (is_filtered) gaps_.filtered(now, rooms, targets);
@@ -521,6 +544,9 @@ void node_core::execute(time_point now, const directory::actions& orders) {
     // node.
     (void)exchange_.send_by(order.to, frame, order.deadline, now);
   }
+  // Each change of the choice to filter ends the sync with that peer for a moment.
+  for (const directory::notice& notice : orders.notices)
+    exchange_.set_watched(notice.peer_id, needs_quorum_ || directory_.filters_for(notice.peer_id));
   listener_.on_directory(orders);
 }
 

@@ -14,7 +14,9 @@
 // - the exchange learns of a new member before the directory, and of a lost one after it;
 // - the directory's frames are messages like any other, and each message names the change of the
 //   directory that it depends on;
-// - while a link is broken, the peer's interest may change unseen, so the directory distrusts it.
+// - while a link is broken, the peer's interest may change unseen, so the directory distrusts it;
+// - a link is watched while the directory filters for that peer, because a silent peer's joins may
+//   be missing. All links are watched after a sign of trouble, and if services need a quorum.
 #pragma once
 
 #include "runtime/cluster/adapter.hpp"
@@ -154,9 +156,10 @@ class node_core {
   // Messages to members.
   [[nodiscard]] std::vector<node_id> others() const { return selector_.others(); }
   /// Returns the members that may have any of these rooms, or all if there are no rooms. Publishes
-  /// this node's own rooms first.
+  /// this node's own rooms first. `content` describes the message that they will get.
   [[nodiscard]] std::vector<node_id> interested(time_point now,
-                                                std::span<const directory::room_key> rooms);
+                                                std::span<const directory::room_key> rooms,
+                                                const directory::room_message& content);
   /// Returns the targets of a request for these rooms; see `target_selector::to_ask`. Publishes
   /// this node's own rooms first.
   [[nodiscard]] std::vector<node_id> to_ask(time_point now,
@@ -198,6 +201,7 @@ class node_core {
   [[nodiscard]] const directory::room_directory& directory() const { return directory_; }
   [[nodiscard]] cluster::exchange& exchange() { return exchange_; }
   [[nodiscard]] const cluster::exchange& exchange() const { return exchange_; }
+  [[nodiscard]] const join_waits& waits() const { return confirmations_.waits(); }
   [[nodiscard]] gap_detector& gaps() { return gaps_; }
   [[nodiscard]] service_hub& services() { return services_; }
   [[nodiscard]] const service_hub& services() const { return services_; }
@@ -258,6 +262,8 @@ class node_core {
   void lose_connection(time_point now, const node_id& peer_id);
   void lose(const node_id& peer_id);
   void settle_exchange(time_point now);
+  bool prepare_message(time_point now, std::span<const directory::room_key> rooms,
+                       const directory::room_message& content);
   void check_joined(time_point now);
   void ask_for_confirmations(time_point now);
   [[nodiscard]] std::vector<std::string> go_on_without(time_point now,
@@ -269,6 +275,7 @@ class node_core {
   join_rule join_rule_;
   metadata_publisher metadata_;
   const time_point apart_from_;
+  const bool needs_quorum_;
   membership::swim swim_;
   directory::room_directory directory_;
   cluster::exchange exchange_;

@@ -275,7 +275,7 @@ std::string node_port::name_of(const node_id& peer_id) const {
 std::vector<node_id> node_port::nodes_with(std::string_view nsp, std::string_view room) {
   if (node_ == nullptr) return {};
   const room_key key = scope_.keys().room(scope_.scoped(nsp), room);
-  return node_->core().interested(service_->now(), {&key, 1});
+  return node_->core().interested(service_->now(), {&key, 1}, {});
 }
 
 time_point node_port::to_local(const node_id& peer_id, time_point remote) const {
@@ -445,7 +445,7 @@ void node_port::execute(const commands::count_watch& count_request) {
 }
 
 void node_port::execute(const commands::session_search& lookup) {
-  auto nodes = node_->core().interested(service_->now(), {&lookup.room, 1});
+  auto nodes = node_->core().interested(service_->now(), {&lookup.room, 1}, {.is_request = true});
   const std::lock_guard lock(receiving_);
   if (sessions_ != nullptr) sessions_->found(lookup.number, std::move(nodes));
 }
@@ -508,7 +508,8 @@ void node_port::poll(time_point now) {
       now, [this](const auto& nsp, const auto& room) { return size_of(nsp, room); });
   for (const auto& change : changes) {
     executor_.change_count(scope_.keys().room(scope_.scoped(change.nsp), change.room).hash,
-                           change.delta, cluster::watched_rooms::interval);
+                           change.delta, cluster::watched_rooms::interval,
+                           directory::count_readers::all);
   }
   arm_timer();
 }

@@ -2,7 +2,7 @@
 //
 // The directory knows which members have published an interest in a room. That is not always
 // enough: a join may still be on its way, and a member that is silent or down may have joined
-// unheard.
+// unheard. A member whose link is idle may count as silent too.
 //
 // Pure.
 #pragma once
@@ -29,6 +29,7 @@ class target_selector {
         filters_by_room_(filters_by_room),
         silent_after_(silent_after) {}
 
+  [[nodiscard]] bool filters_by_room() const { return filters_by_room_; }
   /// Returns all living members except this node.
   [[nodiscard]] std::vector<node_id> others() const;
   /// Returns the members that may have any of these rooms, or all members if `rooms` is empty.

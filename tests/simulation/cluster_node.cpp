@@ -86,8 +86,10 @@ void cluster_node::work() {
   if (drawn == 6 && !summoned_in_.empty() && random().below(2) == 0) {
     return say_in(summoned_in_[random().below(summoned_in_.size())].room, false);
   }
-  if (drawn == 6) return say_in(rooms_.some_room().hash, false);
-  talk_.work();
+  if (drawn != 6) return talk_.work();
+  // A lone broadcast leaves the peers unfiltered, and several make the node filter.
+  for (auto count = 1 + random().below(2); count > 0; --count)
+    say_in(rooms_.some_room().hash, false);
 }
 
 // -- broadcasts to rooms --------------------------------------------------------------------------

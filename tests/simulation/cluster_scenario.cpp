@@ -1,6 +1,7 @@
 #include "tests/simulation/cluster_scenario.hpp"
 
 #include <algorithm>
+#include <array>
 #include <fmt/format.h>
 
 namespace gossamer::simulation {
@@ -83,7 +84,9 @@ void cluster_scenario::vary(random_source& random) {
   if (random.below(3) == 0) wired.doubled_of_1000 = 10;
   if (random.below(3) == 0) options_.work_max = milliseconds(10 + random.below(400));
   if (random.below(3) == 0) one_version_ = random.next();
-  if (random.below(2) == 0) the_version_ = cluster::version_max;
+  constexpr std::array versions{cluster::version_min, cluster::version_holding,
+                                cluster::version_max};
+  the_version_ = versions.at(random.below(versions.size()));
   own_windows_ = random.below(2) == 0;
   few_tags_ = random.below(4) == 0;
   if (random.below(3) == 0) wired.link.hold_time = seconds(3 + random.below(12));
@@ -95,6 +98,7 @@ std::unique_ptr<node> cluster_scenario::make(environment& env, const boot_info& 
     options.wired.versions = {the_version_, the_version_};
   }
   if (own_windows_) options.wired.link.window_bytes = 1000 + boot.machine * 700;
+  options.wired.timing.needs_prompt_counts = boot.boot % 2 == 0;
   if (few_tags_) options.wired.membership.tag = node_tag{static_cast<std::uint32_t>(boot.boot % 3)};
   cluster_node::listener heard;
   heard.member = [this](const auto& who, const auto& n) { heard_member(who, n); };
@@ -169,8 +173,12 @@ void cluster_scenario::heard_link(const cluster_node& who, const cluster::link_n
 void cluster_scenario::heard_peer(const cluster_node& who, const directory::notice& n) {
   world_->trace(fmt::format("n{} directory: {} {:04x}", who.boot().machine, text_of(n.kind),
                             n.peer_id.low & 0xffffU));
-  const bool step_back =
-      n.kind == directory::notice_kind::lost_sync || n.kind == directory::notice_kind::mismatch;
+  const bool is_unfiltered = !who.directory().filters_for(n.peer_id);
+  const bool has_chosen =
+      std::exchange(unfiltered_[{who.self(), n.peer_id}], is_unfiltered) != is_unfiltered;
+  filter_changes_ += has_chosen ? 1 : 0;
+  const bool step_back = (n.kind == directory::notice_kind::lost_sync && !has_chosen) ||
+                         n.kind == directory::notice_kind::mismatch;
   if (calm_ && step_back) wrong(who, fmt::format("{} in a calm cluster", text_of(n.kind)));
   if (n.kind == directory::notice_kind::synced) check_synced(who, n.peer_id);
 }
@@ -308,7 +316,8 @@ void cluster_scenario::check_counts(const cluster_node& who) {
   if (counted != sockets) wrong(who, fmt::format("counts {} sockets of {}", counted, sockets));
 }
 
-/// Every node broadcasts to some of the rooms.
+/// Every node broadcasts to some of the rooms. Some broadcasts to an empty room make it filter
+/// first.
 void cluster_scenario::begin_last_words() {
   for (const cluster_node* who : all()) {
     for (const auto& [hash, room] : who->rooms().rooms()) last_rooms_.insert(hash);
@@ -316,7 +325,9 @@ void cluster_scenario::begin_last_words() {
   // These are hashes, so any choice is as good as random.
   while (last_rooms_.size() > last_rooms_max) last_rooms_.erase(last_rooms_.begin());
   time_point when = world_->now();
-  for (const std::uint64_t room : last_rooms_) {
+  std::vector<std::uint64_t> rooms(4, room_load::keys().room("/", "empty").hash);
+  rooms.insert(rooms.end(), last_rooms_.begin(), last_rooms_.end());
+  for (const std::uint64_t room : rooms) {
     when += between_last_words;
     world_->at(when, [this, room] {
       for (std::size_t i = 0; i < world_->size(); ++i) {

@@ -19,7 +19,8 @@
 // and that is exactly where it has members. Counts are correct, and digests agree (5). At the end:
 // a broadcast to a room reaches each node with members once, and no other. Every queue and window
 // is empty, every link works, and no request is open. Between any two nodes each accepted message
-// was delivered, or its receiver has reported a gap (4). No peer has lost its sync again.
+// was delivered, or its receiver has reported a gap (4). No peer has lost its sync again,
+// except by a choice to filter or not.
 #pragma once
 
 #include "tests/simulation/cluster_node.hpp"
@@ -53,6 +54,8 @@ class cluster_scenario final : public scenario {
 
   /// The sum over all nodes that run at the end, so that a run without messages does not pass.
   [[nodiscard]] std::uint64_t broadcasts_heard() const { return broadcasts_heard_; }
+  /// How often a node has begun or ceased to filter for a peer.
+  [[nodiscard]] std::size_t filter_changes() const { return filter_changes_; }
   /// The number of gaps by machine, without those that have none.
   [[nodiscard]] const std::map<std::size_t, std::size_t>& gaps() const { return gaps_; }
   [[nodiscard]] cluster_node* running(std::size_t machine) const;
@@ -89,6 +92,8 @@ class cluster_scenario final : public scenario {
   ledger ledger_;
   std::optional<gap_audit> audit_;
   std::map<std::size_t, std::size_t> gaps_;
+  std::map<std::pair<node_id, node_id>, bool> unfiltered_;  // The last choice for each peer.
+  std::size_t filter_changes_ = 0;
   std::set<std::uint64_t> last_rooms_;
   std::uint64_t broadcasts_heard_ = 0;
 };

@@ -77,8 +77,19 @@ double writes_per_operation(const scale_load& load) {
 }
 
 // The twelve nodes together take 48 connects, 24 recoveries or 1,200 emits a second.
-TEST(SimulationScale, AConnectTakesAboutTwoWritesForEachPeer) {
-  EXPECT_LE(writes_per_operation({.connects = 4}), 25);
+TEST(SimulationScale, AConnectTakesNoWriteWhileNobodyBroadcasts) {
+  EXPECT_LE(writes_per_operation({.connects = 4}), 0.5);
+}
+
+TEST(SimulationScale, AConnectTakesAboutTwoWritesForEachPeerThatFilters) {
+  scale_cluster all(12, 200, 10);
+  const node_cost events = all.run({.notifications = 100}, seconds(9));
+  EXPECT_LE((all.run({.connects = 4, .notifications = 100}, seconds(9)) - events).writes / 4, 25);
+}
+
+TEST(SimulationScale, AnIdleLinkTakesOneWriteInThreeSeconds) {
+  // Gossip adds a ping and its ack each second.
+  EXPECT_LE(scale_cluster(25, 200, 10).idle().writes, 24 / 3 + 2.5);
 }
 
 TEST(SimulationScale, ARecoveryTakesAtMostSixtyWritesOnTwelveNodes) {

@@ -11,7 +11,7 @@ using namespace gossamer::cluster;
 namespace {
 
 /// Digests and similar messages continue when everything else is silent. They may be in flight for
-/// this long, because only the next heartbeat asks for their credit.
+/// this long, because only the next heartbeat asks for their credit. An idle link need not ask.
 constexpr duration murmur = cluster::link_settings().heartbeat_interval + milliseconds(500);
 
 }  // namespace
@@ -197,8 +197,8 @@ void message_load::audit_calm(time_point now) const {
     if (talk.state_of(id) != link_state::working) wrong_("a link does not work");
     if (const auto lost = ledger_.settled(id, node_.self()); !lost.empty()) wrong_(lost);
     if (node_.murmured(id, now - murmur)) continue;
-    if (out->queued_count() != 0) wrong_("messages still wait");
-    if (out->flying_bytes() != 0) wrong_("messages were never settled");
+    if (out->awaits_credit() && out->queued_count() != 0) wrong_("messages still wait");
+    if (out->awaits_credit() && out->flying_bytes() != 0) wrong_("messages were never settled");
     if (in->outstanding_bytes() != 0) wrong_("messages are never consumed");
   }
 }

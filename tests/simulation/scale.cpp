@@ -11,14 +11,16 @@ namespace gossamer::simulation {
 
 namespace {
 
-/// After this time the rooms that were left are gone from all nodes.
-constexpr seconds quiet_after{3};
+/// After this time the rooms that were left are gone from all nodes, and the links are idle. It is
+/// a multiple of the interval of their heartbeats.
+constexpr seconds quiet_after{9};
 
 wired_options scale_options() {
   wired_options options;
   options.membership.seeds = {world::address_of(0), world::address_of(1)};
   options.membership.greeting = options.link.heartbeat_interval;
   options.is_audited = false;
+  options.timing.needs_prompt_counts = false;
   return options;
 }
 
@@ -44,7 +46,7 @@ scale_cluster::scale_cluster(std::size_t node_count, std::size_t user_count,
     world_.boot(i);
     world_.run_for(milliseconds(37));
   }
-  world_.run_for(2 * quiet_after);
+  world_.run_for(quiet_after);
   for (std::size_t i = 0; i < node_count; ++i) {
     if (node_of(i).peers().size() + 1 != node_count)
       throw std::runtime_error("the cluster has not formed");
@@ -52,7 +54,8 @@ scale_cluster::scale_cluster(std::size_t node_count, std::size_t user_count,
   tally_ = {};
   heap_.users_bytes = populate([user_count](scale_node& n) { n.add_users(user_count); });
   heap_.presence_bytes = populate([present_count](scale_node& n) { n.add_members(present_count); });
-  constexpr seconds idle_time{8};
+  (void)complete_within(quiet_after);
+  constexpr seconds idle_time{9};
   idle_ = complete_within(idle_time) * (1.0 / idle_time.count());
 }
 

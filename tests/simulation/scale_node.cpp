@@ -135,7 +135,7 @@ void scale_node::change_room(const std::string& room, bool joined) {
 void scale_node::change_sockets(bool joined) {
   const std::uint64_t nsp = room_load::keys().nsp("/");
   own_core().change_interest(now(), {nsp, {}}, joiner::members, joined);
-  execute(directory().adjust(now(), nsp, joined ? 1 : -1));
+  execute(directory().adjust(now(), nsp, joined ? 1 : -1, {}, directory::count_readers::prompt));
   if (joined) gaps().client_arrived(now());
 }
 

@@ -108,6 +108,13 @@ TEST(Handover, PassesEveryCheckUnderFaults) {
   EXPECT_GT(counted.entities().done, 100U);
 }
 
+TEST(WholeNodes, PassEveryCheckWhileTheChoiceToFilterChanges) {
+  cluster_scenario counted;
+  run_with(counted, draw_roll(0, 4, 0.5));
+  EXPECT_EQ(counted.violations(), std::vector<std::string>{});
+  EXPECT_GT(counted.filter_changes(), 50U);
+}
+
 /// Four nodes with the default settings, whose links work.
 class FaultyLinks : public ::testing::Test {
  protected:

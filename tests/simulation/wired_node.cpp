@@ -203,7 +203,10 @@ void wired_node::on_directory(const directory::actions& done) {
     if (!options_.is_audited) break;
     murmurs_[s.to] = now_;
     if (const auto* out = exchange().outgoing(s.to)) written_[s.to].emplace_back(out->end(), now_);
-    if (const auto join = last_join_in(s.frame)) unconfirmed_joins_[s.to].emplace_back(*join, now_);
+    const auto join = last_join_in(s.frame);
+    const directory::peer* const reader = directory().find(s.to);
+    if (join && (*join < reader->deferred_from || *join > reader->deferred_through))
+      unconfirmed_joins_[s.to].emplace_back(*join, now_);
   }
   for (auto& [id, joins] : unconfirmed_joins_) {
     const directory::peer* const known = directory().find(id);

@@ -1,13 +1,13 @@
 // Starts and stops the server that runs for the application. It lives as long as the link is open.
 #include "gateway/program/npm_child/child.hpp"
 
-#include "gateway/cluster/cluster_side.hpp"
 #include "gateway/program/npm_child/app_driver.hpp"
 #include "gateway/program/npm_child/host_ops.hpp"
 #include "gateway/program/npm_child/opaque_events.hpp"
 #include "gateway/program/npm_child/worker_group.hpp"
 #include "gateway/server/launched.hpp"
 #include "gateway/server/listen_address.hpp"
+#include "gateway/server/program_server.hpp"
 #include "gateway/server/readiness.hpp"
 #include "gossamer/cluster.hpp"
 #include "runtime/net/node_address.hpp"
@@ -24,12 +24,6 @@ namespace gossamer::npm_child {
 namespace {
 
 constexpr seconds stop_time{1};
-
-class child_server final : public server {
- public:
-  using server::inside;
-  using server::server;
-};
 
 /// Overrides the options that are fixed in the child of a Node application.
 void adjust(options& settings) {
@@ -132,7 +126,7 @@ void serve(const child_arguments& arguments, options settings, const std::string
     group.emplace(arguments.folder, arguments.application, arguments.description)
         .configure(settings.cluster, arguments.only_emits);
   }
-  child_server io(settings);
+  detail::program_server io(settings);
   if (!arguments.only_emits) listen_for_operators(io, ops_listen);
   auto inside = io.inside();
   inside.entered.unlock();
@@ -145,6 +139,7 @@ void serve(const child_arguments& arguments, options settings, const std::string
                                                                      settings.ping_timeout)));
   inside.open();
   if (arguments.only_emits) inside.cluster->mark_as_emitter();
+  inside.cluster->let_counts_wait();
   if (!io.cluster().join()) std::quick_exit(EXIT_FAILURE);  // The log has the reason.
   try {
     if (group) group->announce(io.cluster().self().address);

@@ -52,9 +52,10 @@ std::uint16_t guarded_scribe::port() const {
 
 link_traffic guarded_scribe::traffic() const {
   int in_kernel = 0;
-  if (::ioctl(fd_, SIOCOUTQ, &in_kernel) != 0) in_kernel = 0;
+  if (written_ != delivered_ && ::ioctl(fd_, SIOCOUTQ, &in_kernel) != 0) in_kernel = 0;
   const std::uint64_t undelivered = unsent_bytes() + static_cast<std::size_t>(in_kernel);
-  return {state_.received, written_ - std::min(written_, undelivered), undelivered};
+  delivered_ = written_ - std::min(written_, undelivered);
+  return {state_.received, delivered_, undelivered};
 }
 
 void guarded_scribe::configure_read(caf::io::receive_policy::config next) {

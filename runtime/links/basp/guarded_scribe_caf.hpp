@@ -73,6 +73,7 @@ class guarded_scribe final : public caf::io::scribe, public late_writer {
   caf::io::network::stream_impl<tls_policy> stream_;
   std::vector<char> plain_;  // The bytes that BASP has written in this turn, before encryption.
   std::uint64_t written_ = 0;
+  mutable std::uint64_t delivered_ = 0;  // It saves `traffic` a system call on an idle link.
   bool reads_ = false;
   std::atomic<std::size_t> unsent_{0};
   std::size_t counted_ = 0;  // The part of the stream's wr_buf() that is in `unsent_`.

@@ -13,8 +13,8 @@ plant(request_tracker.cpp "  acks_.member_silent(" "  if (!planted(202)) acks_.m
 # 203: a second ack of a socket counts again
 plant(ack_gatherer.cpp "if (node.settled.contains(socket)) {" "if (!planted(203) && node.settled.contains(socket)) {")
 # 204: an idle link has no heartbeats
-plant(outgoing_link.cpp "time_point::min() : heartbeat_at_;"
-  "time_point::min() : planted(204) && !resuming_ ? time_point::max() : heartbeat_at_;")
+plant(outgoing_link.cpp "time_point::min() : heartbeat_at();"
+  "time_point::min() : planted(204) && !resuming_ ? time_point::max() : heartbeat_at();")
 # 205: a receiver skips a missing batch without a gap
 plant(incoming_link.cpp "decoded.head.sequence > expected_ &&" "!planted(205) && decoded.head.sequence > expected_ &&")
 plant(incoming_link.cpp "  if (decoded.count == 0) return accepted;" "  if (planted(205)) accepted.lost = 0;\n  if (decoded.count == 0) return accepted;")

@@ -39,8 +39,7 @@ plant(room_directory_reader.cpp "  if (reads.slot && seq > std::max(reads.applie
 plant(room_directory_writer.cpp "    writes.sent = writes.acked = request.seq;"
   "    writes.sent = writes.acked = request.seq + (planted(112) && request.seq < log_.head() ? 1 : 0);")
 # 113: an incomplete table is trusted
-plant(room_directory_members.cpp "(synced ? synced_ : everything_).add"
-  "(synced || planted(113) ? synced_ : everything_).add")
+plant(room_directory_members.cpp "is_filtered = synced &&" "is_filtered = (synced || planted(113)) &&")
 # 114: old entries of a bucket stay after its sync
 plant(room_directory_reader.cpp "  if (bucket_section.fresh) remote_" "  if (bucket_section.fresh && !planted(114)) remote_")
 # 115: other nodes only learn of growing counts
@@ -50,3 +49,8 @@ plant(own_counts.cpp "    if (current == before) continue;"
 plant(expected_interest.cpp "  expire(now);\n  const time_point until" "  if (planted(116)) return;\n  expire(now);\n  const time_point until")
 # 117: each of several updates claims to be the last
 plant(room_directory_writer.cpp "has_more || left > 0" "has_more || (!planted(117) && left > 0)")
+# 118: a node filters for a peer although it has told that peer that it sends everything
+plant(room_directory_members.cpp "&& peer_state.reads.choice.filters();" "&& (planted(118) || peer_state.reads.choice.filters());")
+# 119: a node filters again without asking for the deferred joins
+plant(room_directory_reader.cpp "  ask(peer_state, now);\n  return true;"
+  "  if (planted(119) && reads.choice.filters()) refresh(peer_state); else ask(peer_state, now);\n  return true;")

@@ -62,7 +62,7 @@ INSTANTIATE_TEST_SUITE_P(Directory, PlantedDefect,
                                            planting{108, 2}, planting{109, 2}, planting{110, 3},
                                            planting{111, 103}, planting{112, 2}, planting{113, 2},
                                            planting{114, 16}, planting{115, 2}, planting{116, 2},
-                                           planting{117, 35}),
+                                           planting{117, 35}, planting{118, 1}, planting{119, 1}),
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Cluster, PlantedDefect,

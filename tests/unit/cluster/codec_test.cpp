@@ -12,6 +12,10 @@ namespace {
 
 /// The messages that a node of that version can send.
 message as_of(std::uint8_t version, message m) {
+  if (auto* beat = std::get_if<heartbeat>(&m); beat && version < version_idling) {
+    beat->needs_answer = true;
+    beat->is_idle = false;
+  }
   if (version >= version_holding) return m;
   if (auto* at = issue_time_of(m)) *at = {};
   if (auto* frame = std::get_if<layer_message>(&m)) frame->is_for_actor = false;

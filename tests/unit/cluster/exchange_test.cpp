@@ -150,10 +150,10 @@ TEST_F(Exchange, UsesTheNewestVersionThatBothKnow) {
 }
 
 TEST_F(Exchange, NamesBothRangesIfThereIsNoCommonVersion) {
-  const error_code why = node(1).receive(id(2), hello_of({7, 8}).view(), now_);
+  const error_code why = node(1).receive(id(2), hello_of({8, 9}).view(), now_);
   EXPECT_EQ(why, errc::no_common_version);
   EXPECT_EQ(node(1).reason(id(2), why),
-            "no common version: this node knows 1 to 6, and n2 knows 7 to 8");
+            "no common version: this node knows 1 to 7, and n2 knows 8 to 9");
   EXPECT_EQ(node(1).send(id(2), request_refusal{}, priority::data, now_), errc::no_common_version);
   EXPECT_EQ(node(1).reason(id(2), errc::malformed), "malformed message");
 }

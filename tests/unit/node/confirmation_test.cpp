@@ -1,4 +1,5 @@
-// What the confirmation of a join costs, in a large cluster and beside a sick peer.
+// What the confirmation of a join costs, in a large cluster and beside a sick peer, while all nodes
+// filter.
 #include "tests/unit/node/core_network.hpp"
 
 #include <gtest/gtest.h>
@@ -14,7 +15,9 @@ class Confirmation : public ::testing::Test {  // NOLINT(readability-identifier-
     count_ = count;
     for (int i = 1; i <= count; ++i)
       (void)net_.start(i, i == 1 ? std::vector<int>{} : std::vector{1});
-    net_.pass(seconds(10));
+    net_.pass(seconds(9));
+    for (int i = 1; i <= count; ++i) net_.node(i).filter();
+    net_.pass(seconds(1));
     ASSERT_EQ(net_.node(1).core.others().size(), static_cast<std::size_t>(count - 1));
   }
 

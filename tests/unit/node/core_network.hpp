@@ -26,6 +26,11 @@ class core_network {
       cluster::message event = cluster::broadcast{{"/", bytes(text), {}, false, true}, {}, {}};
       (void)core.publish(network.now, {&key, 1}, event, cluster::priority::data).value();
     }
+    /// Makes the node filter for all peers for a minute, as a request for an empty room does.
+    void filter() {
+      const directory::room_key key{~std::uint64_t{0}, {}};
+      (void)core.to_ask(network.now, {&key, 1}, false);
+    }
     void join(std::uint64_t room) {
       core.gaps().client_arrived(network.now);
       core.change_interest(network.now, {room, {}}, directory::joiner::members, true);
@@ -66,15 +71,19 @@ class core_network {
       core.exchange().consumed(d.from, d.place, network.now);
     }
     void send(const membership::address& to, const std::string& packet, membership::channel via) {
-      post(to, [from = core.self().endpoint, packet, via](node_core& other, time_point now) {
-        other.receive_packet(now, from, packet, via);
-      });
+      post(
+          to,
+          [from = core.self().endpoint, packet, via](node_core& other, time_point now) {
+            other.receive_packet(now, from, packet, via);
+          },
+          network.cuts_only_links && via == membership::channel::datagram);
     }
-    void post(const membership::address& to, std::function<void(node_core&, time_point)> what) {
+    void post(const membership::address& to, std::function<void(node_core&, time_point)> what,
+              bool passes_cut = false) {
       const auto found = network.hosts_.find(to.port);
       const bool is_cut =
           network.cut_off.contains(to.port) != network.cut_off.contains(core.self().endpoint.port);
-      if (found != network.hosts_.end() && !is_cut)
+      if (found != network.hosts_.end() && (!is_cut || passes_cut))
         found->second->arrived.push_back(std::move(what));
     }
 
@@ -94,6 +103,7 @@ class core_network {
     settings.membership.metadata = domain_metadata("", "");
     settings.membership.epoch = settings.membership.wall_microseconds = wall();
     for (const int seed : seeds) settings.membership.seeds.push_back(address_of(seed));
+    adjust(settings);
     host& made = *(hosts_[number] = std::make_unique<host>(*this, settings));
     made.core.start(now);
     return made;
@@ -131,6 +141,8 @@ class core_network {
   time_point now{std::chrono::hours(1)};
   std::set<int> cut_off;  // one side of a partition
   std::set<int> paused;
+  bool cuts_only_links = false;  // If true, gossip passes between the sides of the partition.
+  std::function<void(core_settings&)> adjust = [](core_settings&) {};  // It is called by `start`.
 
  private:
   static membership::address address_of(int number) {

@@ -37,6 +37,11 @@ class three_nodes : public ::testing::Test, public core_network {
     for (const int number : {1, 2, 3}) start(number, {1, 2}).join(lobby);
     pass(10s);
   }
+  /// Makes all nodes filter by rooms, as they do under load.
+  void filter() {
+    for (const int number : {1, 2, 3}) node(number).filter();
+    pass(1s);
+  }
   void cut_off_third(duration time) {
     cut_off = {3};
     pass(time);
@@ -191,6 +196,7 @@ TEST_F(ThreeNodes, ReportALateMeetingOnlyWhereClientsHaveMissedEvents) {
 }
 
 TEST_F(ThreeNodes, LoseNothingInAPartitionWithinTheHold) {
+  filter();
   cut_off_third(2s);
   node(3).join(attic);
   for (const char* text : {"a", "b", "c"}) {
@@ -208,6 +214,7 @@ TEST_F(ThreeNodes, LoseNothingInAPartitionWithinTheHold) {
 }
 
 TEST_F(ThreeNodes, ReportARoomThatWasFilteredAfterAnUnheardJoin) {
+  filter();
   node(3).join(attic);
   cut_off_third(100ms);
   node(1).emit(attic, "a");
@@ -218,6 +225,7 @@ TEST_F(ThreeNodes, ReportARoomThatWasFilteredAfterAnUnheardJoin) {
 }
 
 TEST_F(ThreeNodes, ReportNoRoomThatWasFilteredBeforeTheJoin) {
+  filter();
   cut_off_third(100ms);
   node(1).emit(attic, "a");
   pass(100ms);
@@ -240,6 +248,7 @@ TEST_F(ThreeNodes, LetANewNodeHoldEventsForAMemberThatItHasNeverMet) {
 }
 
 TEST_F(ThreeNodes, TellWhatSessionsLackThatHaveMovedWithoutABarrier) {
+  filter();
   node(1).join(attic);
   pass(2s);
   node(3).emit(attic, "a");  // The serial 1 goes only to the first node.
