@@ -59,8 +59,9 @@ caf::error inspect_fields(Inspector& inspector, client_ack& message) {
   return inspect_arguments(inspector, message.arguments);
 }
 
-template <class Inspector, one_of<join_rooms, leave_rooms> Message>
-caf::error inspect_fields(Inspector& inspector, Message& message) {
+template <class Inspector, class Message>
+requires is_one_of<Message, join_rooms, leave_rooms> caf::error inspect_fields(Inspector& inspector,
+                                                                               Message& message) {
   return inspector(message.names);
 }
 
