@@ -241,7 +241,7 @@ describe('three workers', () => {
     const room = await roomWith([client]);
     const texts = range(10).map((i) => String(i).repeat(100_000));
     // A worker that has been idle sends its first broadcasts to all nodes. A request makes it follow their rooms.
-    await a.run(async ({ io }, name) => { await io.in(name).fetchSockets(); }, room);
+    await a.run(({ io }) => io.to('empty').timeout(10_000).emitWithAck('question'));
     const earlier = [b, c].map(bytesReceivedBy);
     for (const text of texts) await a.emit(room, 'large', text);
     await client.gets('large', texts);
