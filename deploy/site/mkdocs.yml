@@ -166,6 +166,7 @@ nav:
           - internals/decisions/service-lane-runs-the-network.md
           - internals/decisions/resend-or-report-a-gap.md
           - internals/decisions/no-cache-of-the-store.md
+          - internals/decisions/filter-by-cost.md
           - internals/decisions/hold-and-resume.md
           - internals/decisions/cluster-messages-with-cereal.md
           - internals/decisions/tls-with-a-shared-key.md

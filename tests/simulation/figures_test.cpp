@@ -61,7 +61,7 @@ node_cost cost_of(std::size_t nodes, const scale_load& load) {
   // Each presence join ends the oldest membership. With fewer members, some would come and go
   // within one round, and other nodes need not list those.
   scale_cluster all(nodes, 200, 50);
-  return all.run(load, seconds(2)) - all.idle();
+  return all.run(load, seconds(3)) - all.idle();
 }
 
 TEST(SimulationScale, ANotificationIsOneMessageAtAnySize) {
@@ -73,7 +73,7 @@ TEST(SimulationScale, ANotificationIsOneMessageAtAnySize) {
 double writes_per_operation(const scale_load& load) {
   scale_cluster all(12, 200, 10);
   const auto rate = static_cast<double>(load.connects + load.moves + load.notifications);
-  return (all.run(load, seconds(10)) - all.idle()).writes / rate;
+  return (all.run(load, seconds(9)) - all.idle()).writes / rate;
 }
 
 // The twelve nodes together take 48 connects, 24 recoveries or 1,200 emits a second.
@@ -97,7 +97,8 @@ TEST(SimulationScale, ARecoveryTakesAtMostSixtyWritesOnTwelveNodes) {
 }
 
 TEST(SimulationScale, AnEmitTakesOneWriteAndAShareOfItsCredit) {
-  EXPECT_LE(writes_per_operation({.notifications = 100}), 1.6);
+  // A node that emits also sends each of its 11 peers a heartbeat each second.
+  EXPECT_LE(scale_cluster(12, 200, 10).run({.notifications = 100}, seconds(9)).writes, 160 + 11);
 }
 
 TEST(SimulationScale, OperationsShareTheWritesOfARound) {

@@ -14,6 +14,7 @@ namespace {
 /// After this time the rooms that were left are gone from all nodes, and the links are idle. It is
 /// a multiple of the interval of their heartbeats.
 constexpr seconds quiet_after{9};
+static_assert(scale_node::linger < quiet_after);
 
 wired_options scale_options() {
   wired_options options;
@@ -119,8 +120,7 @@ node_cost scale_cluster::complete_within(seconds time) {
   return spent() - before;
 }
 
-node_cost scale_cluster::run(const scale_load& load, seconds length) {
-  tally_ = {};
+void scale_cluster::apply(const scale_load& load, seconds length) {
   schedule(load.connects, length, [this](std::size_t at) { act(at, &scale_node::connect); });
   schedule(load.moves, length, [this](std::size_t at) {
     std::optional<session_id> pid;
@@ -132,10 +132,16 @@ node_cost scale_cluster::run(const scale_load& load, seconds length) {
   schedule(load.notifications, length, [this](std::size_t at) {
     act(at, [to = other_than(at)](scale_node& n) { n.notify_user_of(to); });
   });
-  const seconds aftermath =
-      load.presence_joins == 0 ? quiet_after : scale_node::linger + seconds(1);
-  const node_cost all =
-      complete_within(length + aftermath) - idle_ * static_cast<double>(aftermath.count());
+  world_.run_for(length);
+}
+
+node_cost scale_cluster::run(const scale_load& load, seconds length) {
+  tally_ = {};
+  apply(load, seconds(1));
+  const node_cost before = spent();
+  apply(load, length);
+  const node_cost all = spent() - before;
+  (void)complete_within(quiet_after);
   return all * (1 / static_cast<double>(length.count()));
 }
 
@@ -174,7 +180,7 @@ std::string cost_cells(const char* name, std::size_t node_count, const node_cost
 std::string load_row(scale_cluster& nodes, const named_load& load) {
   const scale_load& r = load.rates;
   // A small cluster needs longer for enough operations.
-  const seconds length(std::max<std::size_t>(2, 60 / nodes.sim().size()));
+  const seconds length(3 * std::max<std::size_t>(1, 21 / nodes.sim().size()));
   const node_cost all = nodes.run(r, length);
   const auto rate = static_cast<double>(r.connects + r.moves + r.presence_joins + r.notifications);
   const node_cost each = (all - nodes.idle()) * (1 / rate);

@@ -53,7 +53,8 @@ class scale_cluster {
 
   /// Returns the cost of a second without operations.
   [[nodiscard]] const node_cost& idle() const { return idle_; }
-  /// Returns the cost of a second of this load, with the work that follows its end.
+  /// Returns the cost of a second of this load, after a first second in which the nodes adapt to
+  /// it. `length` should be a multiple of the idle links' 3 s.
   [[nodiscard]] node_cost run(const scale_load& load, seconds length);
   /// Returns the longest virtual time that a client of the last run has waited for its admission.
   [[nodiscard]] duration longest_wait() const { return tally_.longest_wait; }
@@ -69,6 +70,7 @@ class scale_cluster {
   void act(std::size_t machine, const std::function<void(scale_node&)>& what);
   [[nodiscard]] std::size_t other_than(std::size_t machine);
   void schedule(std::size_t rate, seconds length, const std::function<void(std::size_t)>& what);
+  void apply(const scale_load& load, seconds length);
   [[nodiscard]] node_cost spent();
   [[nodiscard]] node_cost complete_within(seconds time);
 
