@@ -124,6 +124,46 @@ describe('one client\'s ticks and microtasks finish before the next client\'s ev
   });
 });
 
+describe('an event that arrives alone', () => {
+  const stages = {
+    'its handler': (step) => step(),
+    'a tick': (step) => process.nextTick(step),
+    'a microtask': (step) => queueMicrotask(step),
+    'a tick after a microtask': (step) => queueMicrotask(() => process.nextTick(step)),
+    'a microtask after such a tick': (step) => queueMicrotask(() => process.nextTick(() => queueMicrotask(step))),
+    'an immediate': (step) => setImmediate(step),
+  };
+
+  it('runs its ticks, microtasks and immediates in the order of ws', async (t) => {
+    const { io, connect } = await serve(t);
+    io.on('connection', (socket) => socket.on('go', async (ack) => {
+      const order = [];
+      await Promise.all(Object.entries(stages).reverse()
+        .map(([name, plan]) => new Promise((resolve) => { plan(() => resolve(order.push(name))); })));
+      ack(order);
+    }));
+    const socket = await connect(websocket);
+    for (const round of range(3)) assert.deepEqual(await ask(socket, 'go'), Object.keys(stages), `round ${round}`);
+  });
+
+  for (const [name, plan] of Object.entries(stages)) {
+    it(`gets the answers from ${name} without further traffic`, async (t) => {
+      const { io, connect } = await serve(t);
+      io.on('connection', (socket) => socket.on('go', (ack) => plan(() => {
+        for (const number of range(3)) socket.emit('step', number);
+        ack();
+      })));
+      const socket = await connect(websocket);
+      const steps = [];
+      socket.on('step', (number) => steps.push(number));
+      for (const round of range(3)) {
+        await ask(socket, 'go');
+        assert.deepEqual(steps.splice(0), range(3), `round ${round}`);
+      }
+    });
+  }
+});
+
 describe('async context', () => {
   const userOf = (request) => new URL(request.url, 'http://localhost').searchParams.get('user');
   const none = { connection: undefined, event: undefined, ack: undefined, disconnect: undefined };
