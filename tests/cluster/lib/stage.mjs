@@ -81,8 +81,17 @@ export class Stage {
     return fleet;
   }
 
-  /** The output of each process, or so many of its last characters. */
-  logs(length = Infinity) { return this.#processes.map((one) => `${one.name}: ${one.output.slice(-length)}`).join('\n'); }
+  /** The output of each process. */
+  logs() { return this.#processes.map((one) => `${one.name}: ${one.output}`).join('\n'); }
+
+  /** The end of each process's output. A busy machine logs so many blocked lanes that only their number is given. */
+  failureLogs() {
+    return this.#processes.map(({ name, output }) => {
+      const lines = output.split('\n');
+      const others = lines.filter((line) => !/warn .*(blocked|blocks) /.test(line));
+      return `${name} (${lines.length - others.length} warnings of blocked lanes): ${others.join('\n').slice(-10000)}`;
+    }).join('\n');
+  }
 
   async end() {
     while (this.#ends.length > 0) await this.#ends.shift()();
@@ -100,7 +109,7 @@ export async function runOnStage(name, stage, body) {
     console.log(`ok   ${name} (${seconds} s)${typeof figures === 'string' ? `: ${figures}` : ''}`);
     return true;
   } catch (error) {
-    console.log(`FAIL ${name}: ${error.stack}\n${stage.logs(3000)}`);
+    console.log(`FAIL ${name}: ${error.stack}\n${stage.failureLogs()}`);
     stage.failed = true;
     await stage.end();
     return false;

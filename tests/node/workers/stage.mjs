@@ -74,7 +74,7 @@ export class NodeStage extends Stage {
     try {
       await body(this);
     } catch (failure) {
-      console.error(this.logs(5000));
+      console.error(this.failureLogs());
       throw failure;
     }
   }
