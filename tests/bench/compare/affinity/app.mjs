@@ -34,7 +34,7 @@ const rules = {
   handshake: { request: (url) => countIfForwarded(foreignKeyOf(url.searchParams.get('client'))) },
   move: { event: (name, room) => name === 'join' && foreignKeyOf(room) },
   known: { request: (url) => countIfForwarded(url.searchParams.get('game')) },
-  new: { request: (url) => `${url.searchParams.get('game')} ${index} ${++lastKey}` },
+  new: { request: (url) => url.searchParams.has('game') && `${url.searchParams.get('game')} ${index} ${++lastKey}` },
 };
 
 const server = http.createServer(express());
