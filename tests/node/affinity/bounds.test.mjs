@@ -45,7 +45,8 @@ describe('bounds', { concurrency: 4 }, () => {
     const client = await movingClient(arena, front, holder);
     arena.stage.pause(holder.pid);
     let status;
-    arena.begin(front, `/?game=${key}`, { method: 'POST' }).end().on('response', (response) => {
+    const signal = AbortSignal.timeout(60_000 + patience_ms);
+    arena.begin(front, `/?game=${key}`, { method: 'POST', signal }).end().on('response', (response) => {
       status = response.resume().statusCode;
     });
     assert.equal(await poll(() => status, 'the response', { patience_ms: 60_000 + patience_ms, pause_ms: 250 }), 503);
