@@ -22,9 +22,14 @@ struct recovery::lane_mover::waiter final : timer {
         number(wait_number),
         at_timeout(timeout_result),
         done(std::move(on_done)) {}
-  void on_timer(time_point) override {
+  void on_timer(time_point now) override {
     const callback_scope scope(mover.owner_.server_.lanes().at(home));
-    if (at_timeout == claim_result::no) mover.count_unknown();
+    if (at_timeout == claim_result::no) {
+      mover.count_unknown();
+      server_core& server = mover.owner_.server_;
+      if (server.limiter().allows("recovery: late lane", now))
+        server.log().warn("recovery: a session's lane is blocked, so its client starts anew");
+    }
     mover.end_wait(home, number, at_timeout);  // This call destroys the waiter.
   }
   lane_mover& mover;
@@ -152,8 +157,9 @@ void recovery::lane_mover::claim_once(nsp_core& nsp, lane_index current_lane,
   moving->ticket = ticket;
   moving->nsp = &nsp;
   moving->nsp_name = nsp.name();
+  // A move takes several turns of both lanes, and a deploy makes those turns long.
   moving->wait_number =
-      begin_wait(current_lane, timeouts::lane_answer(), claim_result::no, std::move(done));
+      begin_wait(current_lane, timeouts::fetch(), claim_result::no, std::move(done));
   post_step(moving);
 }
 

@@ -16,7 +16,7 @@
 // runtime/recovery/lane_move.hpp decides the order of these steps.
 //
 // Runs on: the lane that is named, in a callback scope.
-// Limits: a client waits `timeouts::lane_answer` for another lane, and then begins a new session.
+// Limits: a client waits `timeouts::fetch` for another lane, and then begins a new session.
 #pragma once
 
 #include "actors/recovery/recovery_parts.hpp"

@@ -306,6 +306,9 @@ void recovery::node_side::fetched(std::uint64_t waiter, fetch_result outcome) {
   if (outcome == fetch_result::unanswered &&
       home_.now() < client->second.since + timeouts::search())
     outcome = fetch_result::try_later;
+  if (outcome == fetch_result::unanswered &&
+      owner_.server_.limiter().allows("recovery: silent node", home_.now()))
+    home_.log().warn("recovery: a node has not answered a search, so a client starts anew");
   if (outcome != fetch_result::try_later) {
     fetched_.emplace_back(waiter, outcome);
     return;
@@ -335,7 +338,11 @@ void recovery::node_side::finish_turn() {
     std::exchange(on_left_, nullptr)();
   }
   auto due = std::min({core_.wake(), try_again_at_, expire_received_at_});
-  if (!clients_.empty()) due = std::min(due, clients_.begin()->second.since + timeouts::fetch());
+  if (!clients_.empty()) {
+    // A client that waits for another lane can be overdue, and must not make this lane spin.
+    due = std::min(due, std::max(clients_.begin()->second.since + timeouts::fetch(),
+                                 home_.now() + session_handover::retry_pause));
+  }
   if (due != time_point::max()) home_.arm(*this, due);
 }
 

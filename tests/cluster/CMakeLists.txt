@@ -46,7 +46,7 @@ gossamer_split_suite(cluster_launch EXTENDED roll killed hangs members_min
   COMMAND node launch.mjs ENVIRONMENT ${program} ${examples} ${several_nodes})
 set(moving ${program} MOVING_NODE=$<TARGET_FILE:moving_node>)
 gossamer_split_suite(cluster_handover EXTENDED round_robin tour roll roll_in_place kill kill_in_roll rebalance silent_member
-  COMMAND node handover.mjs ENVIRONMENT ${moving} ${several_nodes})
+  silent_source COMMAND node handover.mjs ENVIRONMENT ${moving} ${several_nodes})
 # With sanitizers its nodes fill two cores. Beside another suite, moves would run into their timeout.
 set_tests_properties(cluster_handover_extended PROPERTIES PROCESSORS 4)
 gossamer_long(handover PART moves COMMAND node handover.mjs round_robin roll kill --clients 3000 ENVIRONMENT ${moving})

@@ -137,6 +137,18 @@ const cases = {
     await hears(one, await speaker(stage, c));
   },
 
+  /** A client whose session is on a silent node starts anew, and the log says why. */
+  async silent_source(stage) {
+    const [a, b] = await stage.cluster(2);
+    const one = await listener(stage, a.url);
+    await one.goAway();
+    a.signal('SIGSTOP');
+    assert.equal(await one.returnTo(b.url), false);
+    a.signal('SIGCONT');
+    // With stretched timeouts, gossip may declare the node down before the search ends.
+    await until(() => /recovery: a node has not answered a search|member n0 .* is down/.test(b.log), 'the warning');
+  },
+
   /** The sessions of clients that are away survive two stops, also in a namespace that the next node does not have yet. */
   async away(stage) {
     const [a, b] = await stage.cluster(2);

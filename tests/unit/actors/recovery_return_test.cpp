@@ -1,5 +1,6 @@
 // Clients that return: on another lane, before the old connection has ended, several at once, under
 // load.
+#include "runtime/base/timeouts.hpp"
 #include "runtime/lanes/pollable.hpp"
 #include "tests/unit/actors/recovering.hpp"
 
@@ -157,16 +158,26 @@ TEST_F(ConnectionRecovery, ReadsTheOldConnectionBeforeReplacingIt) {
   EXPECT_THAT(old.received(), Not(Contains("41")));
 }
 
-TEST_F(ConnectionRecovery, DoesNotWaitForABlockedLane) {
+TEST_F(ConnectionRecovery, WaitsForASlowLane) {
+  run({}, lane_drive::threads);
+  const auto returning = dropped(0);
+  const auto block = [] { std::this_thread::sleep_for(timeouts::fetch() / 5); };
+  ASSERT_EQ(made->lanes().at(0).post(block), post_result::accepted);
+  EXPECT_EQ(field(returns(1, returning).back(), "pid"), returning.pid);
+  EXPECT_EQ(recovered, 1);
+}
+
+TEST_F(ConnectionRecovery, GivesUpOnABlockedLaneAndSaysSo) {
   run({}, lane_drive::threads);
   const auto who = dropped(0);
   std::promise<void> released;
   ASSERT_EQ(made->lanes().at(0).post([&] { released.get_future().wait(); }), post_result::accepted);
   auto& client = made->open(1);
   client.says(who.ticket());
-  while (client.received().empty()) made->on_lane(1, [] {});
+  while (client.received().empty()) std::this_thread::sleep_for(milliseconds(10));
   released.set_value();
   made->settle();
+  EXPECT_THAT(made->log_lines(), Contains(testing::HasSubstr("a session's lane is blocked")));
   EXPECT_THAT(client.received(), ElementsAre(StartsWith("40{\"sid\":")));
   EXPECT_NE(field(client.received()[0], "pid"), who.pid);
   EXPECT_EQ(recovered, 0);
