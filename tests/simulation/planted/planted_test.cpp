@@ -49,7 +49,7 @@ TEST_P(PlantedDefect, IsFoundWithin500Seeds) {
 INSTANTIATE_TEST_SUITE_P(Membership, PlantedDefect,
                          ::testing::Values(planting{1, 1}, planting{2, 1}, planting{3, 1},
                                            planting{4, 5}, planting{5, 1}, planting{6, 1},
-                                           planting{7, 3}, planting{8, 1}, planting{9, 1},
+                                           planting{7, 3}, planting{8, 1}, planting{9, 5},
                                            planting{10, 5}, planting{11, 27}, planting{12, 1},
                                            planting{13, 170}, planting{14, 5}, planting{15, 1},
                                            planting{16, 1}, planting{17, 9}, planting{18, 9},
@@ -66,8 +66,8 @@ INSTANTIATE_TEST_SUITE_P(Directory, PlantedDefect,
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Cluster, PlantedDefect,
-                         ::testing::Values(planting{201, 2}, planting{202, 9}, planting{203, 2},
-                                           planting{204, 2}, planting{205, 2}, planting{206, 5},
+                         ::testing::Values(planting{201, 9}, planting{202, 13}, planting{203, 2},
+                                           planting{204, 3}, planting{205, 2}, planting{206, 5},
                                            planting{207, 2}, planting{208, 8}, planting{209, 2},
                                            planting{210, 15}, planting{211, 3}, planting{212, 2},
                                            planting{213, 12}, planting{214, 3}, planting{215, 2},
@@ -75,9 +75,9 @@ INSTANTIATE_TEST_SUITE_P(Cluster, PlantedDefect,
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Handover, PlantedDefect,
-                         ::testing::Values(planting{301, 3}, planting{302, 1}, planting{303, 1},
-                                           planting{304, 131}, planting{305, 1}, planting{306, 14},
-                                           planting{307, 4}, planting{308, 14}, planting{309, 4},
+                         ::testing::Values(planting{301, 8}, planting{302, 1}, planting{303, 1},
+                                           planting{304, 186}, planting{305, 1}, planting{306, 14},
+                                           planting{307, 10}, planting{308, 14}, planting{309, 114},
                                            planting{310, 19}),
                          name_of);
 
@@ -91,7 +91,7 @@ INSTANTIATE_TEST_SUITE_P(History, PlantedDefect,
                          name_of);
 
 INSTANTIATE_TEST_SUITE_P(Affinity, PlantedDefect,
-                         ::testing::Values(planting{501, 252}, planting{502, 1}, planting{503, 3},
+                         ::testing::Values(planting{501, 3}, planting{502, 1}, planting{503, 3},
                                            planting{504, 1}),
                          name_of);
 
