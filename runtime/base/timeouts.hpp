@@ -64,11 +64,9 @@ static_assert(2 * transfer_step.ms + living_answer.ms < transfer.ms,
 
 // -- clients that return --------------------------------------------------------------------------
 
-/// The wait of a returning client for the lane (thread) that has its session.
-inline constexpr fixed lane_answer{1'000};
 /// The wait of a returning client for nodes that do not answer the search for its session.
 inline constexpr fixed search{2'900};
-/// The wait of a returning client for a session that may be moving.
+/// The wait of a returning client for a session that may be moving, between nodes or lanes.
 inline constexpr fixed fetch{8'000};
 static_assert(node_answer.ms < search.ms && search.ms < 2 * node_answer.ms,
               "a search has two attempts");

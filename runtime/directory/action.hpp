@@ -75,8 +75,7 @@ struct counters {
   std::uint64_t parts_sent = 0;
   std::uint64_t syncs_sent = 0;
   std::uint64_t asked = 0;
-  std::uint64_t filter_changes =
-      0;  // How often this node has begun or ceased to filter for a peer.
+  std::uint64_t filter_changes = 0;  // The times that filtering for a peer has begun or ended.
   std::uint64_t gaps = 0;
   std::uint64_t mismatches = 0;
   std::uint64_t overflows = 0;
