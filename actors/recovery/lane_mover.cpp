@@ -22,13 +22,11 @@ struct recovery::lane_mover::waiter final : timer {
         number(wait_number),
         at_timeout(timeout_result),
         done(std::move(on_done)) {}
-  void on_timer(time_point now) override {
+  void on_timer(time_point) override {
     const callback_scope scope(mover.owner_.server_.lanes().at(home));
     if (at_timeout == claim_result::no) {
       mover.count_unknown();
-      server_core& server = mover.owner_.server_;
-      if (server.limiter().allows("recovery: late lane", now))
-        server.log().warn("recovery: a session's lane is blocked, so its client starts anew");
+      mover.owner_.warn("a session's lane is blocked, so its client starts anew");
     }
     mover.end_wait(home, number, at_timeout);  // This call destroys the waiter.
   }

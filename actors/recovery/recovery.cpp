@@ -13,6 +13,7 @@
 #include "runtime/base/random.hpp"
 
 #include <algorithm>
+#include <fmt/format.h>
 #include <utility>
 
 namespace gossamer::detail {
@@ -404,10 +405,14 @@ std::size_t recovery::sessions_max_of(const lane_part& lane_state) const {
   return base_session_count / parts_.size() + 2 * lane_state.sockets.size();
 }
 
+void recovery::warn(std::string_view text) const {
+  if (server_.limiter().allows(text, server_.lanes().now()))
+    server_.log().warn("recovery: {}", text);
+}
+
 void recovery::warn_of_limit(std::string_view option) const {
-  if (!server_.limiter().allows(option, server_.lanes().now())) return;
-  server_.log().warn(
-      "recovery: connection_state_recovery_{} is reached, so some clients may not recover", option);
+  warn(fmt::format("connection_state_recovery_{} is reached, so some clients may not recover",
+                   option));
 }
 
 void recovery::evict_surplus(lane_part& lane_state, const session_id& arriving) {

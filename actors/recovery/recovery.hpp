@@ -234,6 +234,8 @@ class recovery {
   void put_away(lane_index current_lane, session_ptr session);
   /// Returns how many sessions may be away on the lane.
   [[nodiscard]] std::size_t sessions_max_of(const lane_part& lane_state) const;
+  /// Logs each text at most once a minute. Any thread.
+  void warn(std::string_view text) const;
   void warn_of_limit(std::string_view option) const;
   /// Ends the sessions that are away beyond `sessions_max_of` the lane, but not `arriving`.
   void evict_surplus(lane_part& lane_state, const session_id& arriving = {});

@@ -306,9 +306,8 @@ void recovery::node_side::fetched(std::uint64_t waiter, fetch_result outcome) {
   if (outcome == fetch_result::unanswered &&
       home_.now() < client->second.since + timeouts::search())
     outcome = fetch_result::try_later;
-  if (outcome == fetch_result::unanswered &&
-      owner_.server_.limiter().allows("recovery: silent node", home_.now()))
-    home_.log().warn("recovery: a node has not answered a search, so a client starts anew");
+  if (outcome == fetch_result::unanswered)
+    owner_.warn("a node has not answered a search, so a client starts anew");
   if (outcome != fetch_result::try_later) {
     fetched_.emplace_back(waiter, outcome);
     return;
