@@ -2,9 +2,11 @@
 //
 // Limits: a session recovers only in this process if its data exceeds `dataBytesMax` or cannot be copied.
 'use strict';
+const { performance } = require('node:perf_hooks');
 const { clearTimeout, setTimeout } = require('node:timers');
 const { guard } = require('../base/faults.cjs');
 const { asFrame } = require('../child/fields.cjs');
+const { ClaimBatches } = require('./claim_batches.cjs');
 const { mirrorOf } = require('./mirror.cjs');
 const { clamp } = require('../child/settings.cjs');
 const { nameOfRoom, namesOfRooms, pack, roomOfName, unpack } = require('../base/values.cjs');
@@ -26,6 +28,7 @@ class Recovery {
    */
   #localSessions = new Map();
   #peakSocketCount = 0;
+  #batches = new ClaimBatches();
 
   /** @param {unknown} durationMs */
   constructor(durationMs) {
@@ -66,46 +69,56 @@ class Recovery {
    * @returns {Promise<{ number: number, user: string, session: object, repeats?: Repeats } | undefined>}
    */
   claim(conn, namespace, pid, ticket) {
-    const { child, router, number: sessionNumber } = conn;
-    return new Promise((resolve) => {
-      const number = child.expect((/** @type {import('../server/child.cjs').Claim | undefined} */ claim) => guard(conn, () => {
-        if (!claim?.id) return resolve(undefined);
-        const saved = claim.data.toString();
-        const local = this.#localSessions.get(pid);
-        const { id, data, stays, key, keySinceUs, repeats = local?.repeats, user = '', rooms: formerRooms = [id] }
-          = unpack(Buffer.from(saved, 'base64'));
-        // A key that has been lost and claimed again has other state than the session has seen.
-        const lacksKey = key !== undefined && router?.affinity.keys.held.get(key)?.tenure.sinceUs !== keySinceUs;
-        if (lacksKey || (stays && local?.saved !== saved)) {
-          child.link.toChild.detach(number, 0);
-          return resolve(undefined);
-        }
-        // The child knows which rooms the session has now, but not their order.
-        const names = new Set(formerRooms.includes(id) ? [id, ...claim.rooms] : claim.rooms);
-        const roomsByName = new Map(local?.rooms.map((room) => [nameOfRoom(room), room]));
-        const rooms = [...new Set([...formerRooms.filter((/** @type {string} */ name) => names.has(name)), ...names])]
-          .map((name) => (roomsByName.has(name) ? roomsByName.get(name) : roomOfName(name)));
-        const session = { sid: id, pid, rooms, data: local?.saved === saved ? local.data : data, missedPackets: [] };
-        resolve({ number, user, session, repeats });
-      }));
-      child.link.toChild.claim(number, sessionNumber, namespace, ticket);
+    return this.#ask(conn, namespace, ticket, (claim, number) => {
+      const saved = claim.data.toString();
+      const local = this.#localSessions.get(pid);
+      const { id, data, stays, key, keySinceUs, repeats = local?.repeats, user = '', rooms: formerRooms = [id] }
+        = unpack(Buffer.from(saved, 'base64'));
+      // A key that has been lost and claimed again has other state than the session has seen.
+      const lacksKey = key !== undefined && conn.router?.affinity.keys.held.get(key)?.tenure.sinceUs !== keySinceUs;
+      if (lacksKey || (stays && local?.saved !== saved)) {
+        conn.child.link.toChild.detach(number, 0);
+        return undefined;
+      }
+      // The child knows which rooms the session has now, but not their order.
+      const names = new Set(formerRooms.includes(id) ? [id, ...claim.rooms] : claim.rooms);
+      const roomsByName = new Map(local?.rooms.map((room) => [nameOfRoom(room), room]));
+      const rooms = [...new Set([...formerRooms.filter((/** @type {string} */ name) => names.has(name)), ...names])]
+        .map((name) => (roomsByName.has(name) ? roomsByName.get(name) : roomOfName(name)));
+      const session = { sid: id, pid, rooms, data: local?.saved === saved ? local.data : data, missedPackets: [] };
+      return { number, user, session, repeats };
     });
   }
 
   /**
    * Reads the key of affinity that a saved session has used, and leaves the session to a later claim.
-   * @type {(conn: import('../engine/connection.cjs').Connection, namespace: string, ticket: string) => Promise<string>}
+   * @type {(conn: import('../engine/connection.cjs').Connection, namespace: string, ticket: string) => Promise<string | undefined>}
    */
   findKey(conn, namespace, ticket) {
+    return this.#ask(conn, namespace, ticket, (claim, number) => {
+      conn.child.link.toChild.detach(number, 0);
+      return unpack(Buffer.from(claim.data.toString(), 'base64')).key;
+    });
+  }
+
+  /**
+   * Asks the child for a session, and returns `undefined` if there is none.
+   * @template Result
+   * @param {import('../engine/connection.cjs').Connection} conn
+   * @param {string} namespace
+   * @param {string} ticket
+   * @param {(claim: import('../server/child.cjs').Claim, number: number) => Result} read runs in the turn of the answer
+   * @returns {Promise<Result | undefined>}
+   */
+  #ask(conn, namespace, ticket, read) {
     const { child, number: sessionNumber } = conn;
-    return new Promise((resolve) => {
-      const number = child.expect((/** @type {import('../server/child.cjs').Claim | undefined} */ claim) => guard(conn, () => {
-        if (!claim?.id) return resolve('');
-        child.link.toChild.detach(number, 0);
-        resolve(unpack(Buffer.from(claim.data.toString(), 'base64')).key ?? '');
-      }));
+    /** @type {() => Promise<Result | undefined>} */
+    const send = () => new Promise((resolve) => {
+      const number = child.expect((/** @type {import('../server/child.cjs').Claim | undefined} */ claim) =>
+        guard(conn, () => resolve(claim?.id ? read(claim, number) : undefined)));
       child.link.toChild.claim(number, sessionNumber, namespace, ticket);
     });
+    return this.#batches.join(performance.now())?.then(send) ?? send();
   }
 
   /**
