@@ -3,6 +3,7 @@
 #include <cstddef>
 #include <cstring>
 #include <netinet/in.h>
+#include <sys/un.h>
 
 namespace gossamer {
 
@@ -13,6 +14,15 @@ void socket_address::set_port(std::uint16_t port) {
   const std::uint16_t wire = htons(port);
   std::memcpy(reinterpret_cast<char*>(&storage) + offsetof(sockaddr_in, sin_port), &wire,
               sizeof wire);
+}
+
+socket_address socket_address::abstract(std::string_view name) {
+  socket_address address;
+  auto& local = reinterpret_cast<sockaddr_un&>(address.storage);
+  local.sun_family = AF_UNIX;
+  const std::size_t name_bytes = name.copy(local.sun_path + 1, sizeof local.sun_path - 1);
+  address.size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name_bytes);
+  return address;
 }
 
 }  // namespace gossamer

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <string_view>
 #include <sys/socket.h>
 
 namespace gossamer {
@@ -14,6 +15,8 @@ struct socket_address {
   [[nodiscard]] int family() const { return storage.ss_family; }
   /// Sets the port of an IPv4 or IPv6 address. Does nothing for a Unix socket.
   void set_port(std::uint16_t port);
+  /// Returns the address of a Unix socket without a file. It keeps 107 bytes of the name.
+  [[nodiscard]] static socket_address abstract(std::string_view name);
 };
 
 }  // namespace gossamer

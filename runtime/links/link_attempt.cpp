@@ -24,8 +24,10 @@ link_attempt::~link_attempt() {
   unwatch();
 }
 
-void link_attempt::dial(const membership::address& peer, const membership::address& own_address) {
+void link_attempt::dial(const membership::address& peer, const membership::address& route,
+                        const membership::address& own_address) {
   address_ = peer;
+  route_ = route;
   own_address_ = own_address;
   self_.info.dialled = peer;
   connect();
@@ -39,7 +41,7 @@ void link_attempt::connect() {
   ++connection_count_;
   dialer_.emplace(home_, static_cast<net::link_dialer::owner&>(*this));
   home_.arm(*this, handshake::timeout);
-  if (const auto begun = dialer_->dial(address_, own_address_); !begun) fail(begun.error());
+  if (const auto begun = dialer_->dial(route_, own_address_); !begun) fail(begun.error());
 }
 
 void link_attempt::on_dialled(net::link_dialer&, result<unique_fd> connection) {

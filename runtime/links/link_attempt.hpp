@@ -57,7 +57,9 @@ class link_attempt final : private pollable, private timer, private net::link_di
   link_attempt& operator=(const link_attempt&) = delete;
 
   /// Call either `dial` or `take`, once. They may call `on_failed` before they return.
-  void dial(const membership::address& peer, const membership::address& own_address);
+  /// `route` is the address at which this machine reaches `peer`.
+  void dial(const membership::address& peer, const membership::address& route,
+            const membership::address& own_address);
   void take(unique_fd accepted, const membership::address& source);
 
   /// Lengthens the wait for an answer to `drop_time`. Call it before `dial`.
@@ -115,6 +117,7 @@ class link_attempt final : private pollable, private timer, private net::link_di
   owner& owner_;
   identity self_;
   membership::address address_;
+  membership::address route_;
   membership::address own_address_;
   bool uses_tls_;
   std::size_t key_index_ = 0;

@@ -257,7 +257,7 @@ void node_links::dial(const address& destination) {
   const auto* const member = unlinked_member_at(destination);
   if (member != nullptr && end_evidence_.follows_from_drop(*member)) attempts_.back()->await_drop();
   // Behind a port mapping or NAT, the advertised address belongs to another machine.
-  attempts_.back()->dial(destination,
+  attempts_.back()->dial(destination, owner_.route_to(destination),
                          net::is_own_address(own_address_) ? own_address_ : listener_->local());
 }
 

@@ -62,6 +62,8 @@ class link_events {
   /// Returns the last member that had this address, living or not, or else null.
   [[nodiscard]] virtual const membership::member_record* member_at(
       const membership::address& endpoint) const = 0;
+  /// Returns the address at which this machine reaches the node that advertises `endpoint`.
+  [[nodiscard]] virtual membership::address route_to(const membership::address& endpoint) = 0;
   /// Reports progress on a link. `incoming` says that bytes have arrived lately, or that congestion
   /// explains why none have. `outgoing` says that the peer's machine has acknowledged more than
   /// heartbeats.

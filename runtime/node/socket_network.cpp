@@ -68,6 +68,7 @@ std::optional<net::setup_error> socket_network::bind(const links::carrier_factor
     const auto own_address = net::advertised(gossip_->local(), settings_.advertise, machine);
     if (!own_address) return own_address.error();
     first_address_ = *own_address;
+    routes_.emplace(first_address_, gossip_->local());
     links::link_events& events = *this;
     links_ = std::make_unique<links::node_links>(home_, events, *own_address, make_carrier,
                                                  [this] { return identity(); });
@@ -185,6 +186,10 @@ const member_record* socket_network::member_at(const address& endpoint) const {
   return holder == nullptr ? nullptr : &holder->record;
 }
 
+address socket_network::route_to(const address& endpoint) {
+  return routes_->route_to(endpoint);
+}
+
 void socket_network::on_transfer(const address& endpoint, bool incoming, bool outgoing) {
   node_->core().link_transferred(home_.now(), endpoint, incoming, outgoing);
 }
@@ -194,7 +199,7 @@ void socket_network::on_transfer(const address& endpoint, bool incoming, bool ou
 void socket_network::transmit(const membership::actions& orders) {
   if (has_lost_address_) return;
   for (const auto& datagram : orders.datagrams)
-    gossip_->send(datagram.destination, envelope_.seal(datagram.payload));
+    gossip_->send(route_to(datagram.destination), envelope_.seal(datagram.payload));
   for (const auto& packet : orders.reliables)
     links_->send_packet(packet.destination, packet.payload);
 }

@@ -14,6 +14,7 @@
 #include "runtime/links/node_links.hpp"
 #include "runtime/membership/envelope.hpp"
 #include "runtime/net/gossip_socket.hpp"
+#include "runtime/net/local_routes.hpp"
 #include "runtime/node/node_network.hpp"
 #include "runtime/node/reach_watch.hpp"
 
@@ -73,6 +74,7 @@ class socket_network final : public node_network,
   void on_vacated(const membership::address& endpoint) override;
   [[nodiscard]] const membership::member_record* member_at(
       const membership::address& endpoint) const override;
+  [[nodiscard]] membership::address route_to(const membership::address& endpoint) override;
   void on_transfer(const membership::address& endpoint, bool incoming, bool outgoing) override;
   void set_address(const membership::address& endpoint) override;
   void set_address_lost(bool is_lost) override;
@@ -94,6 +96,7 @@ class socket_network final : public node_network,
   membership::envelope envelope_;
   std::unique_ptr<discovery::peer_store> store_;
   std::unique_ptr<net::gossip_socket> gossip_;
+  std::optional<net::local_routes> routes_;
   std::unique_ptr<links::node_links> links_;
   std::unique_ptr<discovery::discovery> discovery_;
   std::optional<reach_watch> reach_;

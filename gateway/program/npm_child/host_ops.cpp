@@ -16,7 +16,6 @@
 #include <netinet/in.h>
 #include <poll.h>
 #include <stdexcept>
-#include <sys/un.h>
 
 namespace gossamer::npm_child {
 namespace {
@@ -62,13 +61,7 @@ unique_fd bind_shared(const std::string& text) {
 }
 
 socket_address report_address(const std::string& shared_address, unsigned worker) {
-  socket_address address;
-  auto& local = reinterpret_cast<sockaddr_un&>(address.storage);
-  local.sun_family = AF_UNIX;
-  const std::string name = fmt::format("gossamer-ops/{}/{}", worker, shared_address);
-  const std::size_t name_bytes = name.copy(local.sun_path + 1, sizeof local.sun_path - 1);
-  address.size = static_cast<socklen_t>(offsetof(sockaddr_un, sun_path) + 1 + name_bytes);
-  return address;
+  return socket_address::abstract(fmt::format("gossamer-ops/{}/{}", worker, shared_address));
 }
 
 /// Returns true if the peer is this user or root. The check is needed because any user can take an

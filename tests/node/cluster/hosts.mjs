@@ -2,10 +2,11 @@
 import { execFileSync } from 'node:child_process';
 import http from 'node:http';
 import net from 'node:net';
-import { temporaryFolder } from '../../cluster/lib/launcher.mjs';
+import { runToExit, temporaryFolder } from '../../cluster/lib/launcher.mjs';
 import { secret } from '../../cluster/lib/stage.mjs';
 import { each, range } from '../workers/application.mjs';
 import { folderVariables } from '../workers/stage.mjs';
+import { fileAt } from './lib.mjs';
 
 export const router = '10.7.0.254';
 const env = { ...process.env, PATH: `${process.env.PATH}:/usr/sbin:/sbin` };
@@ -81,6 +82,12 @@ class Host {
     return this.client;
   }
 
+  /** Returns the members as `gossamer members --json` prints them on this host. */
+  members() {
+    const command = [process.execPath, fileAt('../../../gateway/npm_package/cli.cjs'), 'members', '--json'];
+    return JSON.parse(runToExit(command, { ...this.stage.env, ...folderVariables(this.folder) }).stdout).members;
+  }
+
   readiness() {
     return this.workers[0].run(async () => {
       const response = await fetch('http://127.0.0.1:9464/readyz');
@@ -126,17 +133,26 @@ export class Site {
 
   /**
    * Gives a host its own network behind the router, which translates between that and an outer address, as Docker does.
-   * Returns the host's inner address.
+   * With `firstPort`, only four outer ports lead to the host, the first to 7946. Returns the host's inner address.
    */
-  mapPorts({ number, prefix }, outerAddress) {
+  mapPorts({ number, prefix }, outerAddress, firstPort) {
     const inner = `10.6.${number}`;
+    const inward = firstPort === undefined ? `ip daddr ${outerAddress} dnat to ${inner}.2;` : range(4).map((index) =>
+      `ip daddr ${outerAddress} meta l4proto { tcp, udp } th dport ${firstPort + index} dnat to ${inner}.2:${7946 + index};`).join(' ');
     shell(`ip addr flush dev eth0; ip addr add ${inner}.2/24 dev eth0; ip route replace default via ${inner}.1`, prefix);
     shell(`ip link set port${number} nomaster; ip addr add ${inner}.1/24 dev port${number}
       unshare -pf --mount-proc sysctl -qw net.ipv4.ip_forward=1
       nft 'table ip mapping {
-        chain inward { type nat hook prerouting priority -100; ip daddr ${outerAddress} dnat to ${inner}.2; }
+        chain inward { type nat hook prerouting priority -100; ${inward} }
         chain outward { type nat hook postrouting priority 100; ip saddr ${inner}.2 snat to ${outerAddress}; }
       }'`);
     return `${inner}.2`;
+  }
+
+  /** Lets the router drop what a host sends to its own outer address, as a router without hairpin NAT does. */
+  dropHairpin({ number }) {
+    shell(`nft 'table ip mapping {
+      chain through { type filter hook forward priority 0; iif port${number} oif port${number} drop; }
+    }'`);
   }
 }

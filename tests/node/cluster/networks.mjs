@@ -77,6 +77,22 @@ const cases = {
     await assertOneServer(hosts);
   },
 
+  /** Two containers have adjacent port ranges on one machine, and neither reaches its own range. */
+  async port_mapping_without_hairpin(site) {
+    const hosts = await site.addHosts(2);
+    const firstPorts = [17946, 17950];
+    const addresses = firstPorts.map((port) => `10.9.0.1:${port}`);
+    await each(hosts, (host, index) => {
+      site.mapPorts(host, '10.9.0.1', firstPorts[index]);
+      site.dropHairpin(host);
+      return host.start({ GOSSAMER_CLUSTER_ADVERTISE: addresses[index], GOSSAMER_CLUSTER_JOIN: addresses.join() }, 3);
+    });
+    await assertOneServer(hosts);
+    // Only datagrams measure a round trip.
+    await each(hosts, (host) => waitFor(() => host.members().filter(({ round_trip_us }) => round_trip_us > 0).length === 5,
+      'round trips to all other workers'));
+  },
+
   async private_network(site) {
     const hosts = await site.addHosts(4, { hasPublicRoute: true });
     const choices = ['auto', 'auto', 'eth0', '10.7.0.0/16'];
