@@ -297,6 +297,10 @@ class Integration {
     const isOwn = this.owns(nsp.adapter) && conn.protocol === 4;
     const ticket = (isOwn && !nsp.adapter.isWrapped && this.recovery?.ticketOf(auth)) || '';
     const claim = ticket ? await this.recovery?.claim(conn, this.nameOf(nsp), auth.pid, ticket) : undefined;
+    if (claim === 'superseded') {
+      route?.onFailedConnect();
+      return new Promise(() => {}); // The later CONNECT answers the client.
+    }
     this.claimedSession = claim?.session ?? null;
     const pendingSocket = create(claim ? { offset: '', pid: auth.pid } : auth);
     this.claimedSession = null;

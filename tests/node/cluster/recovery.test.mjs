@@ -5,7 +5,7 @@ import net from 'node:net';
 import { test } from 'node:test';
 import { Loops } from '../../cluster/lib/loops.mjs';
 import { waitFor } from '../../cluster/lib/wait.mjs';
-import { assertNoGaps, barrier, each, isControl, itOnGossamer, linked, range, staged, websocket } from './lib.mjs';
+import { assertNoGaps, barrier, each, isControl, itOnGossamer, linked, polling, range, staged, websocket } from './lib.mjs';
 import { stickyPortOf } from '../workers/plain.cjs';
 
 const options = { connectionStateRecovery: {} };
@@ -147,4 +147,27 @@ test('after kill -9 of its worker, a client gets a new session', staged(async (s
   assert.notEqual(victim.id, id);
   assert.deepEqual(await stateOf(victim), { id: victim.id, data: {}, rooms: new Set([victim.id]), recovered: false });
   assert.deepEqual([victim.connects, bystander.connects], [[false, false], [false]]);
+}));
+
+itOnGossamer('a client that repeats its CONNECT while its session is claimed gets one socket', staged(async (stage) => {
+  const app = await stage.app({ workers: 2, options });
+  const client = await app.client(polling);
+  const state = await equip(client);
+  await barrier(app.workers, [client]);
+  // A second call of connect() repeats the CONNECT. Both share one request here, so that no answer comes between them.
+  client.socket.auth = (send) => {
+    const { engine } = client.socket.io;
+    engine.transport.writable = false;
+    send({});
+    send({});
+    engine.transport.writable = true;
+    engine.flush();
+  };
+  client.socket.io.engine.close();
+  await client.connected(2);
+  await client.worker.synced();
+  await barrier(app.workers, [client]);
+  assert.deepEqual(await stateOf(client), state);
+  assert.deepEqual(await client.worker.fetchIds([]), [state.id]);
+  assert.deepEqual(client.connects, [false, true]);
 }));

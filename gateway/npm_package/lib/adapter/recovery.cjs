@@ -12,7 +12,11 @@ const { clamp } = require('../child/settings.cjs');
 const { nameOfRoom, namesOfRooms, pack, roomOfName, unpack } = require('../base/values.cjs');
 const { warn, warnOnce } = require('../base/warnings.cjs');
 
-/** @typedef {import('../affinity/socket_route.cjs').SocketRoute['repeats']} Repeats */
+/**
+ * @typedef {import('../engine/connection.cjs').Connection} Connection
+ * @typedef {import('../affinity/socket_route.cjs').SocketRoute['repeats']} Repeats
+ * @typedef {{ number: number, user: string, session: object, repeats?: Repeats }} ClaimedSession
+ */
 
 /** The child replaces this last argument of an event by its offset, with leading zeros. */
 const offsetMarker = 'gossamer-offs';
@@ -29,6 +33,8 @@ class Recovery {
   #localSessions = new Map();
   #peakSocketCount = 0;
   #batches = new ClaimBatches();
+  /** @type {WeakMap<Connection, Map<string, { answer: Promise<ClaimedSession | undefined> }>>} by namespace and ticket */
+  #openClaims = new WeakMap();
 
   /** @param {unknown} durationMs */
   constructor(durationMs) {
@@ -62,13 +68,27 @@ class Recovery {
   }
 
   /**
-   * @param {import('../engine/connection.cjs').Connection} conn
+   * A client repeats its CONNECT if the application calls `connect()` before the answer. Only the latest gets the session.
+   * @param {Connection} conn
    * @param {string} namespace
    * @param {string} pid
    * @param {string} ticket
-   * @returns {Promise<{ number: number, user: string, session: object, repeats?: Repeats } | undefined>}
+   * @returns {Promise<ClaimedSession | 'superseded' | undefined>}
    */
-  claim(conn, namespace, pid, ticket) {
+  async claim(conn, namespace, pid, ticket) {
+    const openClaims = this.#openClaims.get(conn) ?? new Map();
+    const name = `${namespace} ${ticket}`;
+    const openClaim = { answer: openClaims.get(name)?.answer ?? this.#fetch(conn, namespace, pid, ticket) };
+    this.#openClaims.set(conn, openClaims.set(name, openClaim));
+    const claim = await openClaim.answer;
+    if (openClaims.get(name) !== openClaim) return 'superseded';
+    openClaims.delete(name);
+    if (openClaims.size === 0) this.#openClaims.delete(conn);
+    return claim;
+  }
+
+  /** @type {(conn: Connection, namespace: string, pid: string, ticket: string) => Promise<ClaimedSession | undefined>} */
+  #fetch(conn, namespace, pid, ticket) {
     return this.#ask(conn, namespace, ticket, (claim, number) => {
       const saved = claim.data.toString();
       const local = this.#localSessions.get(pid);
@@ -92,7 +112,7 @@ class Recovery {
 
   /**
    * Reads the key of affinity that a saved session has used, and leaves the session to a later claim.
-   * @type {(conn: import('../engine/connection.cjs').Connection, namespace: string, ticket: string) => Promise<string | undefined>}
+   * @type {(conn: Connection, namespace: string, ticket: string) => Promise<string | undefined>}
    */
   findKey(conn, namespace, ticket) {
     return this.#ask(conn, namespace, ticket, (claim, number) => {
@@ -104,7 +124,7 @@ class Recovery {
   /**
    * Asks the child for a session, and returns `undefined` if there is none.
    * @template Result
-   * @param {import('../engine/connection.cjs').Connection} conn
+   * @param {Connection} conn
    * @param {string} namespace
    * @param {string} ticket
    * @param {(claim: import('../server/child.cjs').Claim, number: number) => Result} read runs in the turn of the answer

@@ -455,6 +455,12 @@ class SocketRoute {
     this.#noteProgress();
   }
 
+  /** Call it for each CONNECT that gets no socket. */
+  onFailedConnect() {
+    this.#state.onVerdict(false);
+    this.#noteProgress();
+  }
+
   /** @type {(packet: Packet) => boolean} returns false if the client must not get this packet of the server */
   allowsOutput(packet) {
     const { type, id, data } = packet;
@@ -470,8 +476,7 @@ class SocketRoute {
       if (affinity.rules.sent) affinity.onSent([this.#openAcks.get(Number(id)), ...data], () => [this]);
       this.#endAck(Number(id));
     } else if (type === packetTypes.connectError && packet !== this.#ownRefusal) {
-      this.#state.onVerdict(false);
-      this.#noteProgress();
+      this.onFailedConnect();
     }
     return !this.identity || (type !== packetTypes.connect && type !== packetTypes.connectError);
   }
