@@ -185,7 +185,13 @@ void worker_group::configure(cluster_options& options, bool only_emits) {
   if (!options.state_dir.empty()) options.state_dir += fmt::format("/{}", own_address.port);
   if (auto advertised = net::parse_host_and_port(options.advertise, shared_port);
       advertised && advertised->endpoint) {
-    advertised->endpoint->port += own_address.port - shared_port;
+    const int port = advertised->endpoint->port + own_address.port - shared_port;
+    if (port > UINT16_MAX) {
+      throw std::runtime_error(fmt::format(
+          "cluster_advertise: \"{}\" leaves no port up to 65535 for the worker that listens on {}",
+          options.advertise, own_address.port));
+    }
+    advertised->endpoint->port = static_cast<std::uint16_t>(port);
     options.advertise = advertised->endpoint->text();
   }
 }

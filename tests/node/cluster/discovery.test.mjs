@@ -124,3 +124,10 @@ itOnGossamer('workers with a port each do not say that they are one server, unti
   await deployment.app.process.says('the workers are one server (2 so far)');
   assert.equal((await deployment.warnings(workers[1])).length, 1);
 }));
+
+itOnGossamer('a worker whose advertised port would exceed 65535 names that cause', staged(async (stage) => {
+  const app = await stage.launchApp({ workers: 2 }, {
+    ...secret, GOSSAMER_CLUSTER_LISTEN: `127.0.0.1:${await freePorts(2)}`, GOSSAMER_CLUSTER_ADVERTISE: '127.0.0.1:65535',
+  });
+  await app.process.says('cluster_advertise: "127.0.0.1:65535" leaves no port up to 65535');
+}));
