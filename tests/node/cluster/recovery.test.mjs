@@ -154,15 +154,7 @@ itOnGossamer('a client that repeats its CONNECT while its session is claimed get
   const client = await app.client(polling);
   const state = await equip(client);
   await barrier(app.workers, [client]);
-  // A second call of connect() repeats the CONNECT. Both share one request here, so that no answer comes between them.
-  client.socket.auth = (send) => {
-    const { engine } = client.socket.io;
-    engine.transport.writable = false;
-    send({});
-    send({});
-    engine.transport.writable = true;
-    engine.flush();
-  };
+  client.repeatConnects();
   client.socket.io.engine.close();
   await client.connected(2);
   await client.worker.synced();

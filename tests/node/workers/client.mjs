@@ -42,6 +42,18 @@ export class Client {
 
   ask(...event) { return this.socket.timeout(patience_ms).emitWithAck(...event); }
 
+  /** Sends each later CONNECT twice, as a second call of `connect()` does. With polling, both share one request. */
+  repeatConnects() {
+    const { auth = {}, io } = this.socket;
+    this.socket.auth = (send) => {
+      io.engine.transport.writable = false;
+      send(auth);
+      send(auth);
+      io.engine.transport.writable = true;
+      io.engine.flush();
+    };
+  }
+
   /** The first argument of each event of this name. */
   got(name) { return this.events.filter((event) => event[0] === name).map((event) => event[1]); }
 
