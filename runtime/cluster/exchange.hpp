@@ -162,6 +162,8 @@ class exchange {
   [[nodiscard]] time_point next_round() const { return context_->pacer.opens_at(); }
   /// Reports how many operations wait for confirmations of the peers. Many make the rounds longer.
   void set_waiting(std::size_t count, time_point now) { context_->pacer.set_waiting(count, now); }
+  /// Reports a join that waits for no peer. Many make the rounds longer too.
+  void note_join(time_point now) { context_->pacer.note_operation(now); }
 
   /// Returns the sending end of the link to a peer, and the link's state, or null or nothing if
   /// that node is no member.

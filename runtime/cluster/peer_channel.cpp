@@ -162,7 +162,7 @@ void peer_channel::dispatch(numbered_message& numbered, time_point now) {
   if (auto* const skipped = std::get_if<rooms_skipped>(&numbered.content)) {
     for (auto& room : skipped->rooms) room.issued_at = remote_clock_.to_local(room.issued_at, now);
   }
-  if (std::holds_alternative<barrier_request>(numbered.content)) context_.pacer.note_move(now);
+  if (std::holds_alternative<barrier_request>(numbered.content)) context_.pacer.note_operation(now);
   // Answers are consumed here. All other messages go to the owner, which reports when it has
   // consumed them.
   if (context_.tracker.take_answer(identity_.id, numbered.content, numbered.size_bytes)) {

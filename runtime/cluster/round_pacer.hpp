@@ -39,14 +39,14 @@ class round_pacer {
     if (count >= storm_operations_min) storm_until_ = now + storm_time;
   }
 
-  /// Reports that a peer has asked for a barrier, to move sessions. The moves that begin within one
-  /// round count as operations that wait together.
-  void note_move(time_point now) {
-    if (now - moves_since_ > settings_.round_time_max) {
-      moves_since_ = now;
-      move_count_ = 0;
+  /// Reports an operation that does not wait here: a peer's move of sessions, or a join that needs
+  /// no confirmation. Those that begin within one round count as operations that wait together.
+  void note_operation(time_point now) {
+    if (now - operations_since_ > settings_.round_time_max) {
+      operations_since_ = now;
+      operation_count_ = 0;
     }
-    set_waiting(++move_count_, now);
+    set_waiting(++operation_count_, now);
   }
 
   /// Counts the batches that were sent only for paced messages, and delays the next round for them.
@@ -64,8 +64,8 @@ class round_pacer {
   link_settings settings_;
   time_point opens_at_ = time_point::min();
   time_point storm_until_ = time_point::min();
-  time_point moves_since_{};
-  std::size_t move_count_ = 0;
+  time_point operations_since_{};
+  std::size_t operation_count_ = 0;
 };
 
 }  // namespace gossamer::cluster

@@ -437,7 +437,10 @@ void node_core::when_published(time_point now,
 
 void node_core::when_joined(time_point now, std::span<const directory::room_key> rooms,
                             cluster::requester<std::vector<std::string>> caller) {
+  const std::size_t waiting_count = confirmations_.size();
   confirmations_.add(now, rooms, std::move(caller));
+  // Such a join may still change presence, which goes to all peers.
+  if (confirmations_.size() == waiting_count) exchange_.note_join(now);
   exchange_.set_waiting(confirmations_.size(), now);
 }
 

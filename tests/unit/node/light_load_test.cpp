@@ -72,6 +72,24 @@ TEST_F(LightLoad, ConnectsNeitherWaitNorWriteWhileNoPeerBroadcasts) {
   EXPECT_TRUE(has_count(2, 300, milliseconds(4100)));
 }
 
+// The paced messages stand for the changes of presence that such joins cause.
+TEST_F(LightLoad, AStormOfJoinsLengthensTheRoundsAlthoughNoJoinWaits) {
+  start(12);
+  std::uint64_t room = 0;
+  const auto batches_with = [&](int joins_per_step) {
+    net_.node(1).batch_count = 0;
+    for (int step = 0; step < 300; ++step) {
+      for (int i = 0; i < joins_per_step; ++i) EXPECT_EQ(wait_of_join(1, ++room), duration::zero());
+      EXPECT_FALSE(core(1).send(net_.now, core(1).others(), cluster::barrier{"/", 1},
+                                cluster::priority::paced));
+      net_.pass(milliseconds(10));
+    }
+    return net_.node(1).batch_count;
+  };
+  const std::size_t calm_count = batches_with(0);
+  EXPECT_LT(batches_with(3), calm_count / 2);
+}
+
 TEST_F(LightLoad, CountsArePromptForThoseWhoNeedThem) {
   net_.adjust = [](core_settings& settings) {
     settings.rooms.needs_prompt_counts = settings.membership.name == "2";
