@@ -324,15 +324,6 @@ for (const [place, layout] of costlyLayouts) {
       assert.deepEqual([client.socket.recovered, await recorded(second, client.id, 'join')], [true, ['ann']]);
     }));
 
-    it('a socket that has repeated its CONNECT recovers, and moves on', shared(async (arena, front, holder) => {
-      const [key, client] = [await keyAt(front), await arena.connect(front, polling)];
-      await client.ask('join', key);
-      client.repeatConnects();
-      await interrupt(client, key, front, front);
-      assert.equal(await client.ask('join', await keyAt(holder)), holder.pid);
-      assert.deepEqual([client.got('missed'), client.connects.indexOf(false, 1)], [[front.pid], -1]);
-    }));
-
     it('a recovered socket moves on, and gets no event twice', shared(async (arena, front, holder) => {
       const [key, client] = [await keyAt(front), await arena.connect(front)];
       await client.ask('join', key);

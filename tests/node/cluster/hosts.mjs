@@ -137,8 +137,9 @@ export class Site {
    */
   mapPorts({ number, prefix }, outerAddress, firstPort) {
     const inner = `10.6.${number}`;
-    const inward = firstPort === undefined ? `ip daddr ${outerAddress} dnat to ${inner}.2;` : range(4).map((index) =>
-      `ip daddr ${outerAddress} meta l4proto { tcp, udp } th dport ${firstPort + index} dnat to ${inner}.2:${7946 + index};`).join(' ');
+    const ruleOf = (index) =>
+      `ip daddr ${outerAddress} meta l4proto { tcp, udp } th dport ${firstPort + index} dnat to ${inner}.2:${7946 + index};`;
+    const inward = firstPort === undefined ? `ip daddr ${outerAddress} dnat to ${inner}.2;` : range(4).map(ruleOf).join(' ');
     shell(`ip addr flush dev eth0; ip addr add ${inner}.2/24 dev eth0; ip route replace default via ${inner}.1`, prefix);
     shell(`ip link set port${number} nomaster; ip addr add ${inner}.1/24 dev port${number}
       unshare -pf --mount-proc sysctl -qw net.ipv4.ip_forward=1
