@@ -149,6 +149,7 @@ test('after kill -9 of its worker, a client gets a new session', staged(async (s
   assert.deepEqual([victim.connects, bystander.connects], [[false, false], [false]]);
 }));
 
+// Socket.IO with Redis gives such a client two sockets.
 itOnGossamer('a client that repeats its CONNECT while its session is claimed gets one socket', staged(async (stage) => {
   const app = await stage.app({ workers: 2, options });
   const client = await app.client(polling);
