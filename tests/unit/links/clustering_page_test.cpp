@@ -41,7 +41,9 @@ const std::vector<row>& rows() {
       {notice_kind::udp_blocked, "open UDP as well as TCP; or the nodes have different keys"},
       {notice_kind::name_conflict, "as it says"},
       {notice_kind::name_taken, "as it says, or stop the other node"},
-      {notice_kind::address_contest, "as it says"},
+      {notice_kind::address_contest,
+       "give each node its own. Behind a port mapping, "
+       "[set it to the host's address](../cluster.md#the-address-of-a-node)"},
       {notice_kind::refused, "start NTP; the node joins by itself", refusal::clock},
       {notice_kind::refused, "as it says, then start the node again", refusal::epoch},
       {notice_kind::refused, "as it says", refusal::versions},
