@@ -3,6 +3,7 @@
 #include "runtime/net/ip_socket.hpp"
 #include "runtime/net/node_address.hpp"
 
+#include <cerrno>
 #include <fmt/format.h>
 #include <netinet/in.h>
 #include <sys/socket.h>
@@ -36,7 +37,8 @@ local_routes::local_routes(const address& advertised, const address& bound)
   if (is_own_address(advertised)) return;
   name_ = open_unix_socket();
   const socket_address name = name_of(advertised_, local_);
-  (void)::bind(name_.get(), name.get(), name.size);
+  if (!name_ || ::bind(name_.get(), name.get(), name.size) != 0)
+    error_.assign(errno, boost::system::system_category());
 }
 
 address local_routes::route_to(const address& peer) {

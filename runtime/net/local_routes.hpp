@@ -6,9 +6,10 @@
 // IP address are told apart. Whoever answers at a local address must still prove the cluster's key.
 //
 // Runs on: one thread.
-// Errors: none. A node that cannot use Unix sockets uses the advertised addresses.
+// Errors: see `error`.
 #pragma once
 
+#include "gossamer/result.hpp"
 #include "runtime/base/unique_fd.hpp"
 #include "runtime/membership/address.hpp"
 
@@ -26,12 +27,16 @@ class local_routes {
   /// Returns the address at which this machine reaches the node that advertises `peer`. A route
   /// outlasts its node, so that a refused connection still proves the node's end.
   [[nodiscard]] membership::address route_to(const membership::address& peer);
+  /// Returns why the other nodes of this machine cannot find this one, if they cannot. They then
+  /// use its advertised address.
+  [[nodiscard]] error_code error() const { return error_; }
 
  private:
   const membership::address advertised_;
   const membership::address local_;
   unique_fd name_;                       // Empty unless this node is behind a mapping.
   std::set<std::uint16_t> known_ports_;  // The advertised ports that lead to this machine.
+  error_code error_;
 };
 
 }  // namespace gossamer::net

@@ -98,6 +98,12 @@ void socket_network::complete(core_settings& settings) {
 
 void socket_network::start(cluster_node& owner) {
   node_ = &owner;
+  if (const error_code error = routes_->error()) {
+    home_.log().warn(
+        "cluster: cannot bind an abstract Unix socket: {}; the nodes behind this port mapping may "
+        "need hairpin NAT to reach each other",
+        error.message());
+  }
   discovery::discovery_settings search;
   search.sources = settings_.join;
   if (settings_.predecessor) search.sources.push_back(predecessor_seed(*settings_.predecessor));
