@@ -46,8 +46,10 @@ time_point entity_copies::turn(time_point now) {
         name, key, calls);
   }
   const std::uint64_t emptied = core_.copies().emptied_count();
+  // One failure may empty shards in several turns, but a later failure needs a line of its own.
   if (emptied_count.exchange(emptied) != emptied && !is_leaving_ &&
-      limiter_.allows("emptied", now)) {
+      now >= emptied_logged_at_ + seconds(1)) {
+    emptied_logged_at_ = now;
     service_lane().log().warn(
         "entities {}: shards begin empty, because all their holders have failed or are cut off",
         name);

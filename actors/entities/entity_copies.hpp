@@ -56,6 +56,7 @@ class entity_copies final : public node::service_driver, private entities::recor
   entity_driver* type_;  // Null after `close`.
   entities::record_node core_;
   log_limiter limiter_;
+  time_point emptied_logged_at_ = time_point::min();
   bool is_leaving_ = false;
   bool has_roster_changed_ = false;
 };
