@@ -103,6 +103,11 @@ const pause = fault('pause', ['n2'], ['n0', 'n1']);
 const laterCut = fault('cut', ['n2'], ['n0', 'n1'], 15_000);
 const leavesOther = (more) => command('leave', 9000, { room: 'other', ...more });
 const strangersLeave = all(silentSender, lateStart, leavesOther({ user: 'bob' }));
+const aloneFor = (wait_ms) => (history) =>
+  history.boots.push({ id: 'n3.1', slot: 'n3', startedAt: 8000 - wait_ms, readyAt: 8000 });
+const seedsStart = (history) =>
+  history.boots.slice(0, 2).forEach((seed) => Object.assign(seed, { startedAt: 8500, readyAt: 9000 }));
+const meetsLoner = logs('n0.1', 'cluster: member n3 at 10.0.0.4:7946 is up', 8900);
 const uses = (fields) => (history) => Object.assign(history.usage[0], fields);
 const onNode = (history) => { history.isNode = true; };
 const syncs = (time) => all(onNode, connection({ askedAt: 9400, from: 9500, sync: { isComplete: true, at: time } }));
@@ -115,6 +120,7 @@ const accepted = {
   'a loss with a gap after the hold': [cut, shortHold, gets(0, 2), gap()],
   'a loss with a gap after an overflow': [cut, flood(20 << 20), gets(2), gap({ cause: 'overflow' })],
   'a gap for a node that started in a partition': [cut, lateStart, gets(), gap()],
+  'a gap for a seed that has joined a node without seeds': [aloneFor(5000), seedsStart, meetsLoner, gets(), gap({ at: 13_000 })],
   'a gap for a node that stopped in a partition': [cut, stop, gets(), gap({ cause: 'unreachable' })],
   'the loss of the last events of a crashed node': [crash, gets(0, 1)],
   'the loss of the last event of a child, although its successor delivers': [onNode, ends(true, 11_500), gets(0, 2)],
@@ -227,6 +233,9 @@ const refused = {
     'a gap after a short pause': [pause, gap()],
     'a gap at a bystander': [cut, shortHold, gap({ boot: 'n1.1' })],
     'a gap after an orderly start': [lateStart, gap()],
+    'a gap for a seed that has not met the node without seeds': [aloneFor(5000), seedsStart, gap({ at: 13_000 })],
+    'a gap for a seed that has met a node with a cluster': [aloneFor(1000), seedsStart, meetsLoner, gap({ at: 13_000 })],
+    'a gap long after a seed has joined a node without seeds': [aloneFor(5000), seedsStart, meetsLoner, gap()],
     'a gap after a crash': [crash, gap()],
     'a gap for the fault of an earlier round': [cut, shortHold, gap({ at: 50_000 })],
     'an overflow within the bound': [cut, flood(12 << 20), gap({ cause: 'overflow' })],

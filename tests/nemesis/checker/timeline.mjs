@@ -31,7 +31,9 @@ export class Timeline {
       };
     });
     this.#outages = this.faults.map((fault) => ({ ...fault, ...this.#untilHealed(fault.from, this.#settledAt(fault)) }));
-    this.#searches = this.rounds.flatMap(({ started }) => started).flatMap((boot) => this.#searchOf(boot) ?? []);
+    const started = this.rounds.flatMap((round) => round.started);
+    const searches = started.flatMap((boot) => this.#searchOf(boot) ?? []);
+    this.#searches = [...searches, ...searches.flatMap((search) => this.#sharedSearches(search, started))];
   }
 
   #untilHealed(from, to) {
@@ -53,7 +55,17 @@ export class Timeline {
     const guidedAt = boot.isSeed ? 0 : Math.min(...seeds.map((seed) => seed.readyAt ?? Infinity));
     const gaveUp = guidedAt > startedAt && readyAt - startedAt >= this.join_ms;
     if (!gaveUp && !this.isShaken(startedAt, readyAt)) return null;
-    return { boot, ...this.#untilHealed(startedAt, endOf(this.#outages, Math.max(readyAt, guidedAt + this.relink_ms))) };
+    const foundAt = endOf(this.#outages, Math.max(readyAt, guidedAt + this.relink_ms));
+    return { boot, gaveUp, ...this.#untilHealed(startedAt, foundAt) };
+  }
+
+  /** A node that has given up serves as a cluster of its own. A boot that meets it first joins it, and serves at once. */
+  #sharedSearches({ boot: loner, gaveUp, to }, started) {
+    const hasMet = (boot) => this.logged('backend', new RegExp(`member ${loner.slot} .* is up`), boot.startedAt, boot.readyAt)
+      .some((line) => line.boot === boot.id);
+    return started
+      .filter((boot) => gaveUp && loner.startedAt + this.join_ms < boot.readyAt && boot.readyAt < to && hasMet(boot))
+      .map((boot) => ({ boot, from: boot.startedAt, to }));
   }
 
   boot(id) { return this.boots.find((boot) => boot.id === id); }

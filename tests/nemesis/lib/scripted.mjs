@@ -88,4 +88,17 @@ export const scripted = {
     await trial.begin(three);
     await withoutThird(trial, 'cut', { meanwhile: () => trial.stop('n0') });
   },
+
+  /** n3 finds no seed and serves alone. The seeds may then join it before n2 has found them again. */
+  async dead_seeds(trial) {
+    await trial.begin(three);
+    for (let i = 0; i < 3; i++) {
+      await trial.round(async () => {
+        if (i > 0) await trial.stop('n3');
+        await Promise.all(seeds.map((slot) => trial.kill(slot)));
+        await trial.start('n3');
+        await trial.start(...seeds);
+      });
+    }
+  },
 };
