@@ -314,10 +314,13 @@ export class Trial {
     for (const boot of this.living) this.workload.attach(boot);
   }
 
-  /** A gap for a node that has ended in a partition, and the release of its queue, may take the whole hold time. */
+  /**
+   * An application hears of gaps once a second. A gap for a node that has ended in a partition, and the release of its queue, may
+   * take the whole hold time.
+   */
   async finish() {
     const limit_ms = this.history.hold_ms + patience_ms;
-    if (this.history.faults.length > 0) await this.converge(losses, () => {}, limit_ms);
+    await this.converge(losses, () => {}, limit_ms);
     this.workload.close();
     await this.converge(leaks, async () => { this.history.usage = await this.usage(); }, limit_ms);
     this.history.rounds.push({ from: performance.now() });
