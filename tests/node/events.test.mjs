@@ -263,19 +263,30 @@ describe('async context', () => {
       conn.on('data', () => storage.enterWith(userOf(conn.request)));
     }),
   };
+  // An event that arrives alone runs in the callback of its read, whose resource all clients share.
+  const paces = {
+    together: (items, action) => Promise.all(items.map(action)),
+    async 'one by one'(items, action) {
+      const results = [];
+      for (const [i, item] of items.entries()) results.push(await action(item, i));
+      return results;
+    },
+  };
   for (const [source, setUp] of Object.entries(sources)) {
-    it(`a context from ${source} reaches no other client's handler`, async (t) => {
-      const storage = makeStorage(t);
-      const served = await serve(t);
-      const visit = observe(served.io, storage);
-      setUp(served, storage);
-      const optionsList = [...Object.values(ways), ...Object.values(ways)];
-      const clients = await Promise.all(optionsList.map((options, i) => served.connect({ ...options, query: { user: i } })));
-      (await Promise.all(clients.map(visit))).forEach((stores, user) => {
-        const foreign = Object.entries(stores).filter(([, store]) => ![undefined, String(user)].includes(store));
-        assert.deepEqual(foreign, [], `the handlers of the user ${user}`);
+    for (const [pace, map] of Object.entries(paces)) {
+      it(`a context from ${source} reaches no other client's handler, if the clients come ${pace}`, async (t) => {
+        const storage = makeStorage(t);
+        const served = await serve(t);
+        const visit = observe(served.io, storage);
+        setUp(served, storage);
+        const optionsList = [...Object.values(ways), ...Object.values(ways)];
+        const clients = await map(optionsList, (options, i) => served.connect({ ...options, query: { user: i } }));
+        (await map(clients, visit)).forEach((stores, user) => {
+          const foreign = Object.entries(stores).filter(([, store]) => ![undefined, String(user)].includes(store));
+          assert.deepEqual(foreign, [], `the handlers of the user ${user}`);
+        });
       });
-    });
+    }
   }
 
   it('the context of a middleware reaches the handler that follows it', async (t) => {

@@ -6,6 +6,7 @@
 // another client. A *lone* run, before and after which nothing waits, uses the callback of its read.
 'use strict';
 const { setImmediate } = require('node:timers');
+const { captureContext } = require('../base/context.cjs');
 const { guard, isForeign, onFault } = require('../base/faults.cjs');
 const { read } = require('../child/from_child.cjs');
 const { fromChild, reasons } = require('../child/messages.cjs');
@@ -121,7 +122,8 @@ class Inbox {
     if (!hasOwnCallback) this.#scheduleLoneRun();
     const run = this.#loneRun;
     this.#loneRun = undefined;
-    if (run) this.#execute(run);
+    // All reads share one async resource, on which `enterWith` would leave a client's store before Node 24.
+    if (run) captureContext().runInAsyncScope(this.#execute, null, run);
     return run !== undefined;
   };
 
