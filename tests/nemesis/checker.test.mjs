@@ -162,6 +162,8 @@ const accepted = {
   'a leave from a node that started in a partition': [cut, lateStart, command('leave', 10_500), gap()],
   'an answer that names the silent node': [cut, answers({ count: 0, ...without('n2') })],
   'a node that is gone behind a rejecting firewall': [fault('reject', ['n2'], ['n0']), answers({ count: 0, gone: ['n2'] })],
+  'a silent node that is gone, because it rejects a third':
+    [cut, fault('reject', ['n2'], ['n1']), answers({ count: 0, gone: ['n2'] })],
   'counted calls that a merge drops': [cut, keeps('memory', 1), counted],
   'an entity that ends with its node': [crash, keeps('memory'), round({ entities: { 'n0.1': 1 } })],
   'an applied call with an unknown outcome': [cut, fails('outcome_unknown')],
@@ -271,6 +273,10 @@ const refused = {
     'a list without a connected user': [answers({ sockets: ['bob'] })],
     'a complete answer with a missing node': [cut, answers({ missing: ['n2'] })],
     'a silent node that is called gone': [cut, answers({ count: 0, gone: ['n2'] })],
+    'a silent node that is called gone, while two others reject each other':
+      [cut, fault('reject', ['n3'], ['n1']), answers({ count: 0, gone: ['n2'] })],
+    'a reachable node that is called gone, because it rejects a third':
+      [fault('reject', ['n2'], ['n1']), answers({ count: 0, gone: ['n2'] })],
   },
   misappliedCalls: {
     'a call that is applied twice': [keeps('store', 1, 2, 2)],

@@ -12,9 +12,10 @@ export function* refusedCalls(timeline) {
   }
 }
 
-/** A living node looks gone only behind a firewall that rejects. */
+/** A living node looks gone only if the asker does not reach it, and its firewall rejects the asker or a node that reports so. */
 function mayLookGone(timeline, asker, other, from, to) {
-  const rejects = (outage) => outage.kind === 'reject' && separates(outage, asker, other) && from <= timeline.dueAt(outage.from);
+  const rejects = (outage) => outage.kind === 'reject' && from <= timeline.dueAt(outage.from) &&
+    timeline.boots.some((witness) => separates(outage, witness, other));
   return timeline.mayBeCutOff(asker, other, from, to) && timeline.outages(0, to).some(rejects);
 }
 

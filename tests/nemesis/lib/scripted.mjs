@@ -1,9 +1,10 @@
 // Plans that each aim at one situation. The checker judges them by the same rules as the seeded plans.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { waitFor } from '../../cluster/lib/wait.mjs';
 import { seeds } from './boot.mjs';
 import { allBut } from './slots.mjs';
-import { allKeys, keys } from './workload.mjs';
+import { allKeys, keys, rooms } from './workload.mjs';
 
 const three = ['n0', 'n1', 'n2'];
 
@@ -100,5 +101,14 @@ export const scripted = {
         await trial.start(...seeds);
       });
     }
+  },
+
+  /** n2 hears nothing from n1, and n0 tells it that n1 refuses connections. */
+  async reported_refusal(trial) {
+    await trial.begin(three);
+    await trial.round(() => trial.disturb('cut', ['n1'], ['n2'], () => trial.disturb('reject', ['n1'], ['n0'], async () => {
+      const { inquirer } = trial.workload.callers.get(trial.boot('n2'));
+      await waitFor(async () => (await inquirer.query('sockets', rooms.team))?.complete, 'a complete answer without n1');
+    })));
   },
 };
