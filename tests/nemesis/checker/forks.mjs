@@ -35,14 +35,24 @@ function isRestored(timeline, app, { slot, endingAt }, time) {
 }
 
 /**
+ * Whether new nodes may have had a quorum before they met the remaining ones, which lacked it and so took over nothing. The new
+ * nodes then take their empty shards for those of a new cluster.
+ */
+function mayBeginAnew(timeline, app, round) {
+  const newcomers = round.started.filter(({ startedAt, readyAt }) => timeline.isUnsettled(startedAt, readyAt));
+  return app === 'copied' && newcomers.length >= timeline.quorum &&
+    timeline.serving(round.from, Math.max(...newcomers.map(({ readyAt }) => readyAt))).length < timeline.quorum;
+}
+
+/**
  * Whether a node has taken copies with it before those of such a node on another host were restored. Some node must log the
- * emptied shards. `matters` gets the period of the second takeover.
+ * emptied shards, if any can know of them. `matters` gets the period of the second takeover.
  */
 export function hasDoubleCrash(timeline, app, round, matters = () => true) {
   const ends = round.ended.filter((boot) => takesCopies(timeline, app, boot));
   const interrupts = (second, first) => first.host !== second.host &&
     overlaps(timeline.takeoverOf(app, first), second.endingAt) && !isRestored(timeline, app, first, second.endingAt);
-  return timeline.logged(app, emptiedLine, round.from, round.to).length > 0 &&
+  return (timeline.logged(app, emptiedLine, round.from, round.to).length > 0 || mayBeginAnew(timeline, app, round)) &&
     ends.some((end) => ends.some((first) => interrupts(end, first)) && matters(timeline.takeoverOf(app, end)));
 }
 

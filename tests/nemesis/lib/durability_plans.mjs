@@ -1,4 +1,4 @@
-// Plans for what logs and entities with copies survive: faults of whole hosts and of single links. Two plans exceed that promise.
+// Plans for what logs and entities with copies survive: faults of whole hosts and of single links. Three plans exceed that.
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { lostChanges } from '../checker/copied_entities.mjs';
@@ -109,6 +109,17 @@ export const durabilityPlans = {
       const metrics = await Promise.all(trial.living.map((boot) => boot[app].metrics()));
       assert.ok(metrics.some((metric) => metric(name) > 0), `${name} has counted nothing`);
     }
+  },
+
+  /** Three nodes stop as the last ones. Their successors have a quorum, and serve as a new cluster before they meet n2. */
+  async replaced_quorum(trial) {
+    const replaced = [...seeds, 'n3'];
+    await trial.begin([...three, 'n3'], { quorum: majority });
+    await trial.round(() => trial.disturb('reject', ['n2'], replaced, async () => {
+      await trial.stop(...replaced);
+      await trial.start(...replaced);
+      await trial.together(replaced);
+    }));
   },
 
   async lone_stop(trial) {
