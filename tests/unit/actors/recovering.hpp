@@ -101,10 +101,10 @@ class ConnectionRecovery : public testing::Test {
   }
   const detail::recovery_counts& counts() { return made->core().recovering->counts(); }
 
-  std::unique_ptr<world> made;
   int recovered = 0;
   strings rooms;
   boost::json::object data;
+  std::unique_ptr<world> made;  // It ends first, because its threads write the other members.
 };
 
 }  // namespace gossamer::test
