@@ -201,7 +201,10 @@ it('after io.engine.close(), polling goes on, and WebSockets get 503 until the s
   assert.equal(await ask(poller, 'echo', 1), 1);
   await within(patience_ms, everywhere(async ({ server }) => {
     const { port } = server.address();
-    await new Promise((resolve) => { server.close(resolve).closeAllConnections(); });
+    await new Promise((resolve) => {
+      server.close(resolve);
+      server.closeAllConnections();
+    });
     await new Promise((resolve) => { server.listen(port, '127.0.0.1', resolve); });
   }), 'the restart');
   await front?.linked();
