@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
 import { within } from '../../clients/lib/poll.mjs';
-import { patience_ms } from '../../cluster/lib/wait.mjs';
+import { patience_ms, waitFor } from '../../cluster/lib/wait.mjs';
 import { each } from '../cluster/lib.mjs';
 import {
   claim, handOver, keyAt, layouts, metricBecomes, metricOf, nameOf, newKey, release, sharing, startTrace,
@@ -36,7 +36,10 @@ for (const [place, layout] of layouts) {
       }
       const names = await each(workers, nameOf);
       for (const [index, holder] of workers.entries()) {
-        const { code, output } = await locate(await keyAt(holder));
+        const key = await keyAt(holder);
+        // The asked worker hears of another holder a moment after the claim has resolved there.
+        await waitFor(async () => (await locate(key)).code !== 1, 'the news of the holder');
+        const { code, output } = await locate(key);
         assert.deepEqual([code, names.filter((name) => output.includes(name))], [0, [names[index]]], output);
       }
       assert.deepEqual([(await locate('unknown')).code, await arena.holdersOf('unknown')], [1, []]);
