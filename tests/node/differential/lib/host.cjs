@@ -108,7 +108,13 @@ class Instance {
   }
 
   /** A moved socket's packets take another way than those of `/barrier`, so this fence goes through the socket's namespace. */
-  fenceIn({ namespaces, number }) { for (const name of namespaces) this.#io.of(name).emit('fence', worker, number); }
+  fenceIn({ namespaces, number }) {
+    for (const name of namespaces) {
+      // In socket.io 4.6.0, `of` would create a dynamic namespace without its parent's handlers.
+      if (!this.#io._nsps.has(name)) this.#io._checkNamespace(name, {}, () => {});
+      this.#io.of(name).emit('fence', worker, number);
+    }
+  }
 
   takeBatches() { return this.#batches.splice(0); }
 
