@@ -20,12 +20,14 @@ const range = (count) => Array.from({ length: count }, (_, i) => i);
 const socketOf = (io, { id }) => io.sockets.sockets.get(id);
 const block = (ms) => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 
-/** Connects one client after the other, so the server has them in this order. */
-async function connectEach(connect, optionsList) {
-  const clients = [];
-  for (const options of optionsList) clients.push(await connect(options));
-  return clients;
+async function mapInTurn(items, action) {
+  const results = [];
+  for (const [i, item] of items.entries()) results.push(await action(item, i));
+  return results;
 }
+
+/** Connects one client after the other, so the server has them in this order. */
+const connectEach = (connect, optionsList) => mapInTurn(optionsList, (options) => connect(options));
 
 describe('one client\'s ticks and microtasks finish before the next client\'s event', () => {
   const fourWebSockets = Array(4).fill(websocket);
@@ -264,14 +266,7 @@ describe('async context', () => {
     }),
   };
   // An event that arrives alone runs in the callback of its read, whose resource all clients share.
-  const paces = {
-    together: (items, action) => Promise.all(items.map(action)),
-    async 'one by one'(items, action) {
-      const results = [];
-      for (const [i, item] of items.entries()) results.push(await action(item, i));
-      return results;
-    },
-  };
+  const paces = { together: (items, action) => Promise.all(items.map(action)), 'one by one': mapInTurn };
   for (const [source, setUp] of Object.entries(sources)) {
     for (const [pace, map] of Object.entries(paces)) {
       it(`a context from ${source} reaches no other client's handler, if the clients come ${pace}`, async (t) => {

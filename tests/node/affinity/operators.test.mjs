@@ -38,8 +38,10 @@ for (const [place, layout] of layouts) {
       for (const [index, holder] of workers.entries()) {
         const key = await keyAt(holder);
         // The asked worker hears of another holder a moment after the claim has resolved there.
-        await waitFor(async () => (await locate(key)).code !== 1, 'the news of the holder');
-        const { code, output } = await locate(key);
+        const { code, output } = await waitFor(async () => {
+          const result = await locate(key);
+          return result.code !== 1 && result;
+        }, 'the news of the holder');
         assert.deepEqual([code, names.filter((name) => output.includes(name))], [0, [names[index]]], output);
       }
       assert.deepEqual([(await locate('unknown')).code, await arena.holdersOf('unknown')], [1, []]);
