@@ -445,6 +445,12 @@ std::size_t shard_replication::underreplicated_count() const {
   }));
 }
 
+std::size_t shard_replication::unreachable_count() const {
+  if (blocked_.none()) return 0;
+  return static_cast<std::size_t>(std::ranges::count_if(
+      all_shards, [this](shard_index i) { return blocked_[i] && shards_[i].is_lost; }));
+}
+
 std::size_t shard_replication::confined_count() const {
   return static_cast<std::size_t>(std::ranges::count_if(
       all_shards, [this](shard_index i) { return term_of(i) != 0 && placement_.is_confined(i); }));

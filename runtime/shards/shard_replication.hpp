@@ -163,6 +163,9 @@ class shard_replication {
   [[nodiscard]] std::size_t underreplicated_count() const;
   /// How often this node has found no copy of a shard that had been served.
   [[nodiscard]] std::uint64_t emptied_count() const { return emptied_count_; }
+  /// Counts the shards that had been served, of which no copy is reachable, and whose takeover
+  /// waits for the quorum or for a held member.
+  [[nodiscard]] std::size_t unreachable_count() const;
   /// The served shards whose copies are all on one of several hosts.
   [[nodiscard]] std::size_t confined_count() const;
   /// Checks the invariants, and aborts if one is broken. O(shards).

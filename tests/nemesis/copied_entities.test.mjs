@@ -1,8 +1,8 @@
 // Each case changes a made-up history of one document with copies, and names the rule that must then object.
 import { emptyHistory } from './checker/history.mjs';
 import {
-  all, brokenLink, crash, cut, declareCases, doubleCrash, ends, fourBoots, grows, linkBreaks, longAgo, nextCrash, nothingLogged,
-  oneHost, pause, readyAgain, stop, tangle,
+  all, brokenLink, crash, cut, declareCases, doubleCrash, ends, fourBoots, grows, linkBreaks, logs, longAgo, nextCrash,
+  nothingLogged, oneHost, pause, readyAgain, stop, tangle,
 } from './lib/made_up.mjs';
 
 const callOf = (boot, sentAt, fields) => ({ app: 'copied', key: 'doc', boot, sentAt, answeredAt: sentAt + 10, ...fields });
@@ -35,6 +35,7 @@ const loneSideLoses = all(cut, changes(1, { boot: 'n2.1' }), changes(2, { boot: 
 const quorum = (history) => { history.quorum = 3; };
 const twoStop = all(stop, ends(3, 13_000, false));
 const noTimer = keeps('old', 'new');
+const unreachable = logs('n2.1', 'entities doc: 128 shards have no reachable copy', 9000);
 /** Kills these nodes, and starts their next boots. */
 const replaces = (...indexes) => (history) => indexes.forEach((index) => {
   const boot = fourBoots()[index];
@@ -54,7 +55,7 @@ declareCases(flawless, {
   ...inEach('no loss', all()),
   'a loss in a double crash': [doubleCrash, keeps(), reads(16_000)],
   'a loss after a restart without the quorum': [quorum, doubleCrash, readyAgain(14_000, { lackedQuorum: true }), keeps()],
-  'a loss that no node logs, because new nodes have a quorum without the old one': [quorum, cut, replaces(0, 1, 3), keeps()],
+  'a loss that the old node logs, while new nodes have a quorum': [quorum, cut, replaces(0, 1, 3), unreachable, keeps()],
   'the loss of the changes of a side that crashes': [loneSideLoses, counts(0), ends(2, 15_000, true)],
   'a refusal on a side below the quorum': [quorum, cut, fails('entity_unavailable'), changes(2, { boot: 'n2.1' }), noTimer],
   'a read before a node has noticed that it lacks the quorum': [quorum, cut, reads(6000, 'old')],
@@ -79,8 +80,9 @@ declareCases(flawless, {
     'a loss long after several cuts': [tangle, longAgo, keeps('old')],
     'a loss in cuts in which no member was down': [tangle, nothingLogged, keeps('old')],
     'a loss in a double crash that no node logs': [crash, nextCrash, keeps()],
-    'a loss that no node logs, although the new nodes need an old one': [quorum, cut, replaces(0, 3), keeps()],
-    'a loss that no node logs, although the old node needs no quorum': [cut, replaces(0, 1, 3), keeps()],
+    'a loss that no node logs, while new nodes have a quorum': [quorum, cut, replaces(0, 1, 3), keeps()],
+    'a loss without emptied shards, although the new nodes need an old one': [quorum, cut, replaces(0, 3), unreachable, keeps()],
+    'a loss without emptied shards, although the old node needs no quorum': [cut, replaces(0, 1, 3), unreachable, keeps()],
     'a loss long after a double crash': [doubleCrash, changes(2, { sentAt: 35_000, answeredAt: 35_010 }), noTimer],
     ...inEach('a lost append', keeps('old', 'timed')),
     ...inEach('a lost timer', noTimer),

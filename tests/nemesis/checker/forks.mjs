@@ -36,12 +36,13 @@ function isRestored(timeline, app, { slot, endingAt }, time) {
 
 /**
  * Whether new nodes may have had a quorum before they met the remaining ones, which lacked it and so took over nothing. The new
- * nodes then take their empty shards for those of a new cluster.
+ * nodes then take their empty shards for those of a new cluster. If a node remains, it must log the shards that it cannot reach.
  */
 function mayBeginAnew(timeline, app, round) {
   const newcomers = round.started.filter(({ startedAt, readyAt }) => timeline.isUnsettled(startedAt, readyAt));
-  return app === 'copied' && newcomers.length >= timeline.quorum &&
-    timeline.serving(round.from, Math.max(...newcomers.map(({ readyAt }) => readyAt))).length < timeline.quorum;
+  const remaining = timeline.serving(round.from, Math.max(...newcomers.map(({ readyAt }) => readyAt)));
+  return app === 'copied' && newcomers.length >= timeline.quorum && remaining.length < timeline.quorum &&
+    (remaining.length === 0 || timeline.logged(app, /shards have no reachable copy/, round.from, round.to).length > 0);
 }
 
 /**
