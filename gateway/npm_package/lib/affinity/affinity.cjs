@@ -14,6 +14,7 @@ const { currentCause } = require('./causes.cjs');
 const { CommandLog } = require('./command_log.cjs');
 const { Closing } = require('./closing.cjs');
 const { Collisions } = require('./collisions.cjs');
+const { DelayedClose } = require('./delayed_close.cjs');
 const { Dependents } = require('./dependents.cjs');
 const { Entrance, hasRules } = require('./entrance.cjs');
 const { Handover } = require('./handover.cjs');
@@ -72,6 +73,7 @@ class Affinity {
   #entrances = [];
   /** @type {WeakSet<import('./keys.cjs').HeldKey>} the keys of whose use the child is known to have heard */
   #confirmedEntries = new WeakSet();
+  #delayedClose = new DelayedClose();
   #integration;
   #onLoss;
 
@@ -98,7 +100,7 @@ class Affinity {
     this.workers.handlers.set('kick', (note) => onKick(this, note));
     this.workers.handlers.set('kicked', (note) => onKicked(this, note));
     for (const [engine, server] of lifetime.engines) this.serve(engine, server);
-    wrap(io, 'close', (_, close, args) => this.handover.beforeStop()?.then(() => close.apply(io, args)) ?? close.apply(io, args));
+    wrap(io, 'close', (_, close, args) => this.#delayedClose.after(this.handover.beforeStop(), () => close.apply(io, args)));
     delayStops();
   }
 
@@ -138,6 +140,7 @@ class Affinity {
       entrance.onServerClose();
       return close.apply(server, args);
     });
+    this.#delayedClose.watch(server);
     wrap(server, 'emit', (_, emit, args) => {
       if (args[0] === 'listening' && this.keys.isStopping) this.closing.cancel();
       if (args[0] !== 'close') return emit.apply(server, args);
