@@ -99,7 +99,13 @@ class Instance {
     this.#barrier.emit('fence', worker, number);
   }
 
-  mark(namespaces) { for (const name of namespaces) this.#io.of(name).emit('mark', worker); }
+  /** In socket.io 4.6.0, `of` alone would create a dynamic namespace without its parent's handlers. */
+  #namespace(name) {
+    if (!this.#io._nsps.has(name)) this.#io._checkNamespace(name, {}, () => {});
+    return this.#io.of(name);
+  }
+
+  mark(namespaces) { for (const name of namespaces) this.#namespace(name).emit('mark', worker); }
 
   act({ name, argument }) { return this.#scope.names.actions[name](argument); }
 
@@ -108,13 +114,7 @@ class Instance {
   }
 
   /** A moved socket's packets take another way than those of `/barrier`, so this fence goes through the socket's namespace. */
-  fenceIn({ namespaces, number }) {
-    for (const name of namespaces) {
-      // In socket.io 4.6.0, `of` would create a dynamic namespace without its parent's handlers.
-      if (!this.#io._nsps.has(name)) this.#io._checkNamespace(name, {}, () => {});
-      this.#io.of(name).emit('fence', worker, number);
-    }
-  }
+  fenceIn({ namespaces, number }) { for (const name of namespaces) this.#namespace(name).emit('fence', worker, number); }
 
   takeBatches() { return this.#batches.splice(0); }
 
