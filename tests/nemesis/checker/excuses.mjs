@@ -1,5 +1,5 @@
 // A rule yields a finding for each observation that a cluster without faults would not allow. A finding is the sentence of a
-// violation, or { excuse }. README.md explains each excuse.
+// violation, or { excuse }. The rule's comments or README.md explain each excuse.
 
 export const excusesOfRules = {
   refusedCalls: ['starting', 'ending'],
