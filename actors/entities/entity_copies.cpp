@@ -54,9 +54,10 @@ time_point entity_copies::turn(time_point now) {
         "entities {}: shards begin empty, because all their holders have failed or are cut off",
         name);
   }
-  // New nodes may reach a quorum without this node, and cannot know that the shards had content.
-  const std::size_t unreachable = core_.copies().unreachable_count();
-  if (!std::exchange(has_unreachable_shards_, unreachable != 0) && unreachable != 0 && !is_leaving_)
+  // New nodes may serve before they meet this node, and cannot know that the shards had content.
+  const std::uint64_t unreachable = core_.copies().unreachable_count() - logged_unreachable_count_;
+  logged_unreachable_count_ += unreachable;
+  if (unreachable != 0 && !is_leaving_)
     service_lane().log().warn(
         "entities {}: {} shards have no reachable copy, and lose their entities unless a node with "
         "a copy remains",

@@ -57,7 +57,7 @@ class entity_copies final : public node::service_driver, private entities::recor
   entities::record_node core_;
   log_limiter limiter_;
   time_point emptied_logged_at_ = time_point::min();
-  bool has_unreachable_shards_ = false;
+  std::uint64_t logged_unreachable_count_ = 0;
   bool is_leaving_ = false;
   bool has_roster_changed_ = false;
 };

@@ -40,6 +40,7 @@ void shard_replication::set_roster(const cluster::roster& members) {
     forget(id);
   }
   failed_count_ -= std::min(failed_count_, new_providers.size());
+  count_unreachable();
   if (is_renewed || !members.has_joined) {
     for (const shard_index i : all_shards) end_term(i);
   }
@@ -56,6 +57,23 @@ void shard_replication::set_roster(const cluster::roster& members) {
   if (!members.has_quorum || old_roster.has_quorum) return;
   // The quorum is back. Ending the terms makes the callers repeat their unconfirmed writes.
   for (const shard_index i : all_shards) end_term(i);
+}
+
+// A holder that leaves gives its copy to another node, so its end shows nothing.
+void shard_replication::count_unreachable() {
+  const auto is_member = [this](const node_id& id) { return roster_.find(id) != nullptr; };
+  const auto leaves = [this](const node_id& id) {
+    const auto* const peer = roster_.find(id);
+    return peer != nullptr && peer->state == service_state::leaving;
+  };
+  for (shard_state& state : shards_) {
+    if (std::ranges::any_of(state.holders, leaves)) state.holders.clear();
+    if (state.holders.empty() || is_whole(state.own_copy.term) ||
+        std::ranges::any_of(state.holders, is_member))
+      continue;
+    state.holders.clear();
+    ++unreachable_count_;
+  }
 }
 
 void shard_replication::leave() {
@@ -117,6 +135,7 @@ void shard_replication::end_term(shard_index shard) {
 
 void shard_replication::set_route(shard_index shard, const route& new_route) {
   shards_[shard].was_served |= is_whole(new_route.term);
+  if (is_whole(new_route.term)) shards_[shard].holders = placement_.holders_of(shard);
   if (new_route.term != 0 && new_route != route_of(shard)) note_progress();
   if (std::exchange(shards_[shard].served_at, new_route) != new_route) driver_.on_route(shard);
 }
@@ -443,12 +462,6 @@ std::size_t shard_replication::underreplicated_count() const {
     if (state.stage != phase::serving) return state.stage != phase::foreign;
     return failed_count_ != 0 && state.replicas.size() + 1 < copies_;
   }));
-}
-
-std::size_t shard_replication::unreachable_count() const {
-  if (blocked_.none()) return 0;
-  return static_cast<std::size_t>(std::ranges::count_if(
-      all_shards, [this](shard_index i) { return blocked_[i] && shards_[i].is_lost; }));
 }
 
 std::size_t shard_replication::confined_count() const {

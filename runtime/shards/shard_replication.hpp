@@ -163,9 +163,8 @@ class shard_replication {
   [[nodiscard]] std::size_t underreplicated_count() const;
   /// How often this node has found no copy of a shard that had been served.
   [[nodiscard]] std::uint64_t emptied_count() const { return emptied_count_; }
-  /// Counts the shards that had been served, of which no copy is reachable, and whose takeover
-  /// waits for the quorum or for a held member.
-  [[nodiscard]] std::size_t unreachable_count() const;
+  /// How often all nodes that last held a shard have gone from the roster without leaving.
+  [[nodiscard]] std::uint64_t unreachable_count() const { return unreachable_count_; }
   /// The served shards whose copies are all on one of several hosts.
   [[nodiscard]] std::size_t confined_count() const;
   /// Checks the invariants, and aborts if one is broken. O(shards).
@@ -180,6 +179,7 @@ class shard_replication {
     bool was_served = false;
     bool has_lone_writes = false;   // This node has answered writes before it met another node.
     std::vector<node_id> partners;  // The owner and replicas at this copy's last write.
+    std::vector<node_id> holders;   // The owner and replicas when the shard was last announced.
     phase stage = phase::foreign;
     // Only the shard's owner uses the members below.
     std::uint64_t term = 0;
@@ -195,6 +195,7 @@ class shard_replication {
 
   void change_view(const std::set<node_id>& after_loss);
   void forget(const node_id& peer_id);
+  void count_unreachable();
   void end_term(shard_index shard);
   void set_route(shard_index shard, const route& new_route);
   void start_survey(survey_cause cause, const std::set<node_id>& after_loss = {});
@@ -249,6 +250,7 @@ class shard_replication {
   start_wait start_;
   std::size_t takeover_count_ = 0;
   std::uint64_t emptied_count_ = 0;
+  std::uint64_t unreachable_count_ = 0;
   std::vector<shard_index> unannounced_;
   /// The peers that have sent a survey, and still need an announcement of all shards.
   std::set<node_id> uninformed_;

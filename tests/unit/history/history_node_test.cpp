@@ -72,6 +72,18 @@ TEST_F(HistoryNodes, CountTheShardsThatHaveLostAllCopies) {
   EXPECT_EQ(a.core.copies().emptied_count(), b.core.copies().served_count());
 }
 
+TEST_F(HistoryNodes, CountTheShardsWhoseHoldersAreReplacedAtOnce) {
+  EXPECT_EQ(a.core.copies().unreachable_count(), 0U);
+  a.meet(paired_node(3, {}));
+  EXPECT_EQ(a.core.copies().unreachable_count(), b.core.copies().served_count());
+}
+
+TEST_F(HistoryNodes, CountNoShardAsUnreachableWhoseHolderHasLeft) {
+  a.core.set_roster({a.id, true, {{b.id, cluster::service_state::leaving}}});
+  a.core.set_roster({a.id, true});
+  EXPECT_EQ(a.core.copies().unreachable_count(), 0U);
+}
+
 TEST_F(HistoryNodes, ApplyNoRequestFromBeforeAPauseWithoutASurvey) {
   publish_to_twenty_rooms();
   run();
