@@ -69,6 +69,30 @@ for (const [what, source, children] of [
   });
 }
 
+const abruptEnds = {
+  'closeAllConnections()': 'io.close(); server.closeAllConnections();',
+  "the destruction of the poll's connection": 'poll.req.socket.destroy(); io.close();',
+  'process.exit()': 'process.exit();',
+};
+for (const [name, source] of Object.entries(abruptEnds)) {
+  it(`a waiting poll gets the event before ${name}`, async (t) => {
+    const app = run(t, `
+      let poll;
+      server.prependListener('request', ({ method }, response) => { if (method === 'GET') poll = response; });
+      io.on('connection', (socket) => socket.on('act', function end() {
+        if (poll.writableEnded) return setImmediate(end);
+        io.emit('bye');
+        ${source}
+      }));
+      server.listen(0, '127.0.0.1', () => console.log('listening http://127.0.0.1:' + server.address().port));`);
+    const socket = await connected(t, await urlOf(app), { transports: ['polling'] });
+    socket.emit('act');
+    await assertExit(app);
+    await until(() => !socket.connected, 'the disconnect');
+    assert.deepEqual(socket.heard, [['bye']]);
+  });
+}
+
 it('the last events before process.exit() arrive', async (t) => {
   const { app, socket, child } = await act(t, 'socket.emit("direct"); io.emit("large", "x".repeat(500000)); process.exit(3);');
   await assertExit(app, child, { code: 3, signal: null });

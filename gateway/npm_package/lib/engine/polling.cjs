@@ -65,12 +65,18 @@ class RelayedRequest {
     if (transportClassesOf(engine).polling?.dropsResponse) /** @type {{ res: unknown }} */ (request).res = null;
     const context = captureContext();
     this.#number = child.expect((/** @type {Response | undefined} */ answer) => {
-      if (this.#session && answer?.status === 200) this.#heldResponse = answer;
-      else context.runInAsyncScope(() => this.#guard(() => this.#respond(answer)));
+      if (this.#session && answer?.status === 200) return void (this.#heldResponse = answer);
+      try {
+        context.runInAsyncScope(() => this.#guard(() => this.#respond(answer)));
+      } finally {
+        child.waitingPolls.delete(this.#number);
+      }
     });
     if (!request._query.sid) {
       this.#session = child.expectSession(handshake, (_, id) => this.#guard(() => this.#respond(this.#heldResponse, id)),
         () => this.#guard(() => this.#respond()));
+    } else if (request.method === 'GET') {
+      child.waitingPolls.add(this.#number, request);
     }
   }
 

@@ -18,6 +18,7 @@ const { isAlive, programEnvironment, socketPair } = require('../child/program.cj
 const { isEnding, updateListeners } = require('../process/shutdown.cjs');
 const { UnsentResponses } = require('../engine/unsent_responses.cjs');
 const { Upgrades } = require('../engine/upgrades.cjs');
+const { WaitingPolls } = require('../engine/waiting_polls.cjs');
 const { pack } = require('../base/values.cjs');
 const { adapterListeners } = require('../adapter/wrapped_adapter.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
@@ -56,8 +57,8 @@ const exitWaitMs = 10_000;
 const readersWaitMs = 15_000;
 /** Keeps a silent node from delaying the next child, which waits until the earlier events have arrived. */
 const deliveryWaitMs = 2000;
-/** Keeps a busy child from delaying the exit, which waits for the last events of piped WebSockets. */
-const pipedOutputWaitMs = 500;
+/** Keeps a busy child from delaying the exit, which waits for the last events of polls and piped WebSockets. */
+const lastOutputWaitMs = 500;
 /** A job may emit to the workers of a pm2 application to which it does not belong. */
 const anyApplication = '*';
 const sleeper = new Int32Array(new SharedArrayBuffer(4));
@@ -96,6 +97,7 @@ class Child {
   newestSession;
   commands = new Commands(this.sockets);
   unsentResponses = new UnsentResponses();
+  waitingPolls = new WaitingPolls(this);
   isRunning = true;
   isReady = false;
   /** True if the child is ready, and subscribes to Redis. */
@@ -250,7 +252,7 @@ class Child {
   /** Blocks until the child needs this process no more, and closes the link. */
   closeAtExit() {
     this.listener.exiting();
-    if (this.pipes.count > 0) this.#awaitPipedOutput();
+    if (this.pipes.count + this.waitingPolls.count > 0) this.#awaitLastOutput();
     if (this.#needsTranslations) {
       this.retire();
       this.awaitAtExit(Number(this.#retireNumber), exitWaitMs);
@@ -258,9 +260,9 @@ class Child {
     this.link.close();
   }
 
-  /** The last events for clients whose TLS ends here come back at the end of the child's turn, behind the first round trip. */
-  #awaitPipedOutput() {
-    for (let round = 0; round < 2; round++) this.awaitAtExit(this.afterRoundTrip(() => {}), pipedOutputWaitMs);
+  /** The last events that pass through this process come back at the end of the child's turn, behind the first round trip. */
+  #awaitLastOutput() {
+    for (let round = 0; round < 2; round++) this.awaitAtExit(this.afterRoundTrip(() => {}), lastOutputWaitMs);
     this.pipes.readAtExit();
   }
 

@@ -53,7 +53,7 @@ function deliver(conn, packets) {
 }
 
 class Inbox {
-  /** While the process exits, messages are still read and translated, but no handler of the application runs. */
+  /** While the process exits, messages are still read and translated, but only the responses to polls are executed. */
   isExiting = false;
   /** @type {Map<number, import('./child.cjs').Outcome>} the outcomes that have been read, by the number of their request */
   unsettledOutcomes = new Map();
@@ -215,7 +215,9 @@ class Inbox {
       case fromChild.settled: return child.settle.bind(child, read.settled(fields).session);
       case fromChild.response: {
         const response = read.response(fields);
-        return () => child.settle(response.number, response);
+        const execute = () => child.settle(response.number, response);
+        if (this.isExiting && child.waitingPolls.has(response.number)) execute();
+        return execute;
       }
       case fromChild.claimed: {
         const claim = read.claimed(fields);
