@@ -211,24 +211,27 @@ describe('stops', () => {
     assert.deepEqual([await arena.exitOf(leaver), await gameAt(holder, code)], [3, ['slow']]);
   }));
 
-  it('closeAllConnections() after io.close() also ends what arrives during the handover', alone(pair, async (arena, leaver) => {
-    const key = await keyAt(leaver, ['move']);
-    await holdUp(leaver, 'save');
-    await leaver.run(({ io, server }) => {
-      io.close(() => process.exit(3));
-      server.closeAllConnections();
-    });
-    await atGate(leaver, key);
-    const [agent, code] = [new http.Agent(), newKey()];
-    arena.stage.after(() => agent.destroy());
-    // Only connections to the shared port delay a server's close, and the primary chooses their worker.
-    await waitFor(() => {
-      http.get({ host: '127.0.0.1', port: leaver.app.port, path: `/slow?code=${code}`, agent }).on('error', () => {});
-      return leaver.run(({ gates }, code) => gates.has(code), code);
-    }, 'a request at the leaver');
-    await leaver.run(({ gate }, key) => void setImmediate(gate(key).open), key);
-    assert.equal(await arena.exitOf(leaver), 3);
-  }));
+  for (const order of ['before', 'after']) {
+    it(`closeAllConnections() ${order} io.close() also ends what arrives in the handover`, alone(pair, async (arena, leaver) => {
+      const key = await keyAt(leaver, ['move']);
+      await holdUp(leaver, 'save');
+      await leaver.run(({ io, server }, order) => {
+        if (order === 'before') server.closeAllConnections();
+        io.close(() => process.exit(3));
+        if (order === 'after') server.closeAllConnections();
+      }, order);
+      await atGate(leaver, key);
+      const [agent, code] = [new http.Agent(), newKey()];
+      arena.stage.after(() => agent.destroy());
+      // Only connections to the shared port delay a server's close, and the primary chooses their worker.
+      await waitFor(() => {
+        http.get({ host: '127.0.0.1', port: leaver.app.port, path: `/slow?code=${code}`, agent }).on('error', () => {});
+        return leaver.run(({ gates }, code) => gates.has(code), code);
+      }, 'a request at the leaver');
+      await leaver.run(({ gate }, key) => void setImmediate(gate(key).open), key);
+      assert.equal(await arena.exitOf(leaver), 3);
+    }));
+  }
 
   it('a holder finishes its requests after io.close(), and takes no more', alone({ count: 2 }, async (arena, front, holder) => {
     const game = await keyAt(holder);

@@ -1,8 +1,9 @@
 // Delays `io.close()` until a handover or a drain has ended.
 //
-// The server accepts connections meanwhile. An application that closes its connections right after `io.close()` expects that
+// The server accepts connections meanwhile. An application that closes its connections together with `io.close()` expects that
 // none remains, so those calls are repeated when the server stops listening.
 'use strict';
+const { setImmediate } = require('node:timers');
 const { wrap } = require('../base/internals.cjs');
 
 const repeatedMethods = ['closeAllConnections', 'closeIdleConnections'];
@@ -28,7 +29,8 @@ class DelayedClose {
     const calledMethods = new Set();
     for (const name of repeatedMethods.filter((candidate) => candidate in server)) {
       wrap(server, name, (_, method, args) => {
-        if (this.#pendingCount > 0 && server.listening) calledMethods.add(method);
+        if (server.listening) calledMethods.add(method);
+        setImmediate(() => this.#pendingCount > 0 || calledMethods.delete(method));
         return method.apply(server, args);
       });
     }
