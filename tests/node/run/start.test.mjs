@@ -1,5 +1,6 @@
 // How `gossamer run` starts and replaces its workers.
 import assert from 'node:assert/strict';
+import { createRequire } from 'node:module';
 import { it } from 'node:test';
 import { usableCores } from '../../../gateway/npm_package/lib/run/cores.cjs';
 import { get } from '../../cluster/lib/launcher.mjs';
@@ -21,6 +22,13 @@ it('leaves the processes and threads of the application alone', async (t) => {
       new (require('node:worker_threads').Worker)('./job.cjs', { argv: ['thread'] });`),
   }).run(['--workers=1', 'app.cjs']);
   for (const kind of ['process', 'thread']) await app.says(`${kind} has 0 listeners`);
+});
+
+it('says that the cluster adapter cannot work', async (t) => {
+  const adapterPath = JSON.stringify(createRequire(import.meta.url).resolve('@socket.io/cluster-adapter'));
+  const site = await new Site(t, { 'app.cjs': source(1, `io.adapter(require(${adapterPath}).createAdapter());`) }).run();
+  await ask(await site.connect(), 'io.emit("news")');
+  await site.app.says('the application sets @socket.io/cluster-adapter');
 });
 
 for (const [name, env] of Object.entries({

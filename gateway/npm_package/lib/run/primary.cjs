@@ -61,6 +61,7 @@ class Primary {
   #answers = new WeakMap();
   #steppedAt = performance.now();
   #obstacle = whyNoProgram();
+  #hasSeenClusterAdapter = false;
   #options;
   #folder;
   #supervisor;
@@ -155,6 +156,13 @@ class Primary {
     return { cwd: location.cwd, exec: location.exec, args, execArgv };
   }
 
+  /** @param {any} message is one of the application. This primary passes none of them on. */
+  #noteClusterAdapter(message) {
+    if (message?.source !== '_sio_adapter' || this.#hasSeenClusterAdapter) return;
+    this.#hasSeenClusterAdapter = true;
+    log('the application sets @socket.io/cluster-adapter, so its events do not reach the clients of other workers. Remove it');
+  }
+
   /** @type {(id: number, generation: number) => void} */
   #fork(id, generation) {
     let output = '';
@@ -171,6 +179,7 @@ class Primary {
       if (!worker.pid) return;
       this.#processes.set(id, worker.once('exit', (code, signal) => onEnd(signal ?? `code ${code}`)));
       closeUnansweredConnections(worker);
+      worker.on('message', (message) => this.#noteClusterAdapter(message));
       this.#supervisor.onStatus(id, { hasDebugger: this.#options.flags.some((flag) => /^--inspect-(brk|wait)/.test(flag)) });
       receive(worker, (message) => {
         if (message.type === 'output') output = message.text;
