@@ -113,12 +113,12 @@ class cluster_handle {
   /// Returns this node's actor with the name, or else an actor of another node. The choice is
   /// stable while the same nodes have the name. The handle is empty if no node has the name.
   ///
-  /// A handle to an actor of another node can be sent to, asked, monitored, and passed on in
-  /// messages, like any other handle; it cannot be linked to. What one actor sends to another
-  /// arrives in order. A request that does not arrive gets its timeout, or an error of category
-  /// `gossamer` (`unknown_message_type`, `message_too_large`, `link_full`). Other lost messages are
-  /// counted in `/metrics`, and the log says why. Register the types of messages in both programs,
-  /// with `options::actor_system`.
+  /// A handle to an actor of another node can be sent to, asked, monitored, linked to, and passed
+  /// on in messages, like any other handle. What one actor sends to another arrives in order. A
+  /// request that does not arrive gets its timeout, or an error of category `gossamer`
+  /// (`unknown_message_type`, `message_too_large`, `link_full`). Other lost messages are counted in
+  /// `/metrics`, and the log says why. Register the types of messages in both programs, with
+  /// `options::actor_system`.
   [[nodiscard]] caf::actor find(std::string_view name) const;
   /// Returns the actors with this name on all nodes.
   [[nodiscard]] std::vector<caf::actor> find_all(std::string_view name) const;
