@@ -64,19 +64,17 @@ class RelayedRequest {
     // A session keeps its first request, so newer releases free the response. Applications on older ones pass it to middleware.
     if (transportClassesOf(engine).polling?.dropsResponse) /** @type {{ res: unknown }} */ (request).res = null;
     const context = captureContext();
+    const respond = (/** @type {Response | undefined} */ answer) =>
+      context.runInAsyncScope(() => this.#guard(() => this.#respond(answer)));
     this.#number = child.expect((/** @type {Response | undefined} */ answer) => {
-      if (this.#session && answer?.status === 200) return void (this.#heldResponse = answer);
-      try {
-        context.runInAsyncScope(() => this.#guard(() => this.#respond(answer)));
-      } finally {
-        child.waitingPolls.delete(this.#number);
-      }
+      if (this.#session && answer?.status === 200) this.#heldResponse = answer;
+      else child.waitingRequests.answer(this.#number, () => respond(answer));
     });
     if (!request._query.sid) {
       this.#session = child.expectSession(handshake, (_, id) => this.#guard(() => this.#respond(this.#heldResponse, id)),
         () => this.#guard(() => this.#respond()));
     } else if (request.method === 'GET') {
-      child.waitingPolls.add(this.#number, request);
+      child.waitingRequests.add(this.#number, request);
     }
   }
 
@@ -127,6 +125,7 @@ class RelayedRequest {
       // As in Engine.IO, the handlers of its packets run in the context of the request.
       this.#conn = this.#isDone ? undefined : sessionOf(engine, sid);
       if (this.#conn) this.#conn.context = captureContext();
+      if (!this.#isDone) this.#child.waitingRequests.add(this.#number, request);
       this.#guard(() => this.#send(Buffer.concat(chunks.splice(0))));
     });
     // The session must learn of a slow POST before a WebSocket can overtake it.

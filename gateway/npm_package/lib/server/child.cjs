@@ -18,7 +18,7 @@ const { isAlive, programEnvironment, socketPair } = require('../child/program.cj
 const { isEnding, updateListeners } = require('../process/shutdown.cjs');
 const { UnsentResponses } = require('../engine/unsent_responses.cjs');
 const { Upgrades } = require('../engine/upgrades.cjs');
-const { WaitingPolls } = require('../engine/waiting_polls.cjs');
+const { WaitingRequests } = require('../engine/waiting_requests.cjs');
 const { pack } = require('../base/values.cjs');
 const { adapterListeners } = require('../adapter/wrapped_adapter.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
@@ -97,7 +97,7 @@ class Child {
   newestSession;
   commands = new Commands(this.sockets);
   unsentResponses = new UnsentResponses();
-  waitingPolls = new WaitingPolls(this);
+  waitingRequests = new WaitingRequests(this);
   isRunning = true;
   isReady = false;
   /** True if the child is ready, and subscribes to Redis. */
@@ -252,7 +252,7 @@ class Child {
   /** Blocks until the child needs this process no more, and closes the link. */
   closeAtExit() {
     this.listener.exiting();
-    if (this.pipes.count + this.waitingPolls.count > 0) this.#awaitLastOutput();
+    if (this.pipes.count + this.waitingRequests.count > 0) this.#awaitLastOutput();
     if (this.#needsTranslations) {
       this.retire();
       this.awaitAtExit(Number(this.#retireNumber), exitWaitMs);

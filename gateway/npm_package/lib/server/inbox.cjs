@@ -53,7 +53,7 @@ function deliver(conn, packets) {
 }
 
 class Inbox {
-  /** While the process exits, messages are still read and translated, but only the responses to polls are executed. */
+  /** While the process exits, messages are still read and translated, but only the responses to polling clients are executed. */
   isExiting = false;
   /** @type {Map<number, import('./child.cjs').Outcome>} the outcomes that have been read, by the number of their request */
   unsettledOutcomes = new Map();
@@ -216,7 +216,7 @@ class Inbox {
       case fromChild.response: {
         const response = read.response(fields);
         const execute = () => child.settle(response.number, response);
-        if (this.isExiting && child.waitingPolls.has(response.number)) execute();
+        if (this.isExiting && child.waitingRequests.has(response.number)) execute();
         return execute;
       }
       case fromChild.claimed: {
