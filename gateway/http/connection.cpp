@@ -142,7 +142,16 @@ void connection::close_after_flush(milliseconds timeout, errc reason) {
 }
 
 bool connection::has_delivered(milliseconds period) const {
-  return is_delivering(fd_, period);
+  return time_since_delivery(fd_).value_or(period) < period;
+}
+
+time_point connection::last_delivery() const {
+  const auto age = blocked_ ? time_since_delivery(fd_) : std::nullopt;
+  return age ? std::max<time_point>(last_progress_, home().now() - *age) : last_progress_;
+}
+
+void connection::retry_write() {
+  if (blocked_ && state_ != state::closed) write_some();
 }
 
 bool connection::is_being_read() const {
@@ -236,6 +245,8 @@ void connection::on_timer(time_point now) {
 // Ends a closing connection whose time is over. A client that takes no bytes does not get the whole
 // time if much is queued.
 void connection::check_flush(time_point now) {
+  retry_write();
+  if (state_ != state::flushing) return;
   const bool is_stalled =
       queued_bytes() > limits::send_hard_bytes && now - last_progress_ >= stall_time;
   if ((rounds_ == 0 || is_stalled) && (protocol_ == nullptr || !protocol_->keeps_flushing(now))) {

@@ -92,6 +92,12 @@ class connection final : public pollable, private timer, public flushable {
   [[nodiscard]] time_point last_progress() const { return last_progress_; }
   /// True if the client has taken bytes from the kernel's buffer within the last `period`.
   [[nodiscard]] bool has_delivered(milliseconds period) const;
+  /// Like `last_progress`, but bytes that the client has taken from the kernel's buffer count too.
+  /// The kernel asks for further bytes only when a third of that buffer is free, which can take a
+  /// slow client many seconds. Costs two system calls while the buffer is full.
+  [[nodiscard]] time_point last_delivery() const;
+  /// Fills the room in the kernel's buffer before the kernel asks for that.
+  void retry_write();
   /// True if output still waits for the client, which has taken some within send_stall_ms, or if a
   /// slow client has got the end and has not closed its side yet.
   [[nodiscard]] bool is_being_read() const;

@@ -47,13 +47,14 @@ ssize_t send_frames(int fd, std::span<iovec> frames, std::size_t total_bytes) {
 }
 
 // The kernel also sends to a peer that has vanished, so the last acknowledgement counts too.
-bool is_delivering(int fd, duration period) {
+std::optional<milliseconds> time_since_delivery(int fd) {
   int unsent_bytes = 0;  // The kernel counts a FIN as one byte.
   tcp_info state{};
   socklen_t size = sizeof state;
-  return ::ioctl(fd, TIOCOUTQ, &unsent_bytes) == 0 && unsent_bytes > 1 &&
-         ::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &state, &size) == 0 &&
-         milliseconds(std::max(state.tcpi_last_data_sent, state.tcpi_last_ack_recv)) < period;
+  if (::ioctl(fd, TIOCOUTQ, &unsent_bytes) != 0 || unsent_bytes <= 1 ||
+      ::getsockopt(fd, IPPROTO_TCP, TCP_INFO, &state, &size) != 0)
+    return std::nullopt;
+  return milliseconds(std::max(state.tcpi_last_data_sent, state.tcpi_last_ack_recv));
 }
 
 }  // namespace gossamer::http

@@ -7,6 +7,7 @@
 #include "runtime/base/time.hpp"
 
 #include <cstddef>
+#include <optional>
 #include <span>
 #include <string_view>
 #include <sys/types.h>
@@ -21,9 +22,8 @@ namespace gossamer::http {
 /// Sends the frames with one system call. The result and `errno` are those of sendmsg(2).
 [[nodiscard]] ssize_t send_frames(int fd, std::span<iovec> frames, std::size_t total_bytes);
 
-/// True while the kernel has bytes for a TCP peer, and that peer has taken some within the last
-/// `period`. After a close, any byte from the peer would reset the connection and discard the
-/// unsent bytes.
-[[nodiscard]] bool is_delivering(int fd, duration period);
+/// Returns how long ago a TCP peer has last taken bytes, or nothing if the kernel has none for it.
+/// After a close, any byte from the peer would reset the connection and discard the unsent bytes.
+[[nodiscard]] std::optional<milliseconds> time_since_delivery(int fd);
 
 }  // namespace gossamer::http

@@ -106,6 +106,7 @@ void relay_front::on_timer(time_point now) {
   if (now >= ends_at_) return end(/*at_once=*/false);
   wake_by(ends_at_);
   pace_reading();
+  connection_.retry_write();
   report_sent(connection_.queued_bytes() == 0 ? stream_step_bytes : 1);
 }
 

@@ -217,7 +217,8 @@ http::buffer_usage session_driver::measure_buffers() {
   };
   if (outbox_ != nullptr) add_output(outbox_->waiting(), outbox_->since);
   if (websocket_ != nullptr) {
-    add_output(websocket_->waiting_frames(), websocket_->last_progress());
+    if (const auto frames = websocket_->waiting_frames(); !frames.empty())
+      add_output(frames, websocket_->last_progress());
     usage.input_bytes += websocket_->input_bytes();
   }
   if (unread_ != nullptr) {

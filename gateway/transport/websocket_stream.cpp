@@ -119,7 +119,7 @@ bool plain_websocket::unsent_from_earlier_turn() const {
 }
 
 time_point plain_websocket::last_progress() const {
-  return connection_.last_progress();
+  return connection_.last_delivery();
 }
 
 void plain_websocket::charge_to(account_id account) {

@@ -9,7 +9,7 @@ import { ended, itOnGossamer, polling, staged, websocket } from './lib.mjs';
 
 const eventBytes = 20e6;
 const handshakeBytes = 10_000;
-const cutMessage = /cut off/;
+const cutMessage = /cut off|has not read its last output/;
 
 /** A slow line to `line.target`. It passes `line.bytesPerMs` to its clients, and nothing if that is 0. */
 async function startLine(stage, target) {
@@ -93,10 +93,11 @@ itOnGossamer('a poll at another worker gets its last event after io.close()', st
   await assertArrives(scene);
 }));
 
-for (const [name, transport, bytesPerMs] of [
-  ['a WebSocket that does not read', websocket, 0],
-  ['a WebSocket that reads too slowly', websocket, 300],
-  ['a poll that is read too slowly', polling, 300],
+// For a client that does not read, the time of its connection ends together with that of the stop.
+for (const [name, transport, bytesPerMs, message] of [
+  ['a WebSocket that does not read', websocket, 0, cutMessage],
+  ['a WebSocket that reads too slowly', websocket, 200, /cut off/],
+  ['a poll that is read too slowly', polling, 300, /cut off/],
 ]) {
   itOnGossamer(`io.close() cuts off ${name}, and logs that`, staged(async (stage) => {
     const { app, line, client, child } = await start(stage, {}, transport);
@@ -104,7 +105,7 @@ for (const [name, transport, bytesPerMs] of [
     await emitLarge(client);
     await hasBegun(line);
     await client.worker.run(close);
-    await app.process.says(cutMessage);
+    await app.process.says(message);
     await ended([client.worker.pid, child]);
   }));
 }

@@ -1,7 +1,9 @@
 #include "test_server.hpp"
+#include <array>
 #include <atomic>
 #include <cstdint>
 #include <future>
+#include <thread>
 
 namespace gossamer::test {
 namespace {
@@ -296,6 +298,42 @@ TEST(TransportBudget, ClosesAStalledClientWithoutFurtherMessages) {
   EXPECT_EQ(server.app.notes.next(), "closed: transport error");
   const auto& closed = server.stats().closed;
   EXPECT_EQ(closed[static_cast<std::size_t>(engineio::close_cause::slow_client)], 1U);
+}
+
+// The kernel asks for further bytes only when a third of its buffer is free, which takes these
+// clients longer than `send_stall`.
+TEST(TransportBudget, KeepsClientsThatReadSlowly) {
+  auto options = small_budget();
+  options.send_cap_bytes = 64U << 20U;
+  options.send_stall = 2s;
+  test_server server(options);
+  server.app.orders = [](engine_session& session, std::string_view) {
+    const auto frame = shared_frame::make(frame_kind::text, {"4", std::string(100'000, 'x')});
+    for (int i = 0; i < 300; ++i) session.send({&frame, 1});
+    session.check_budget();
+  };
+  auto opener = server.connect();
+  const std::string sid = open_polling(opener);
+  auto relayed = server.connect();
+  relayed.send("GET /other/ HTTP/1.1\r\nHost: a\r\n\r\n" +
+               test_client::upgrade_request(url("websocket", sid)));
+  for (const unsigned status : {404U, 101U}) ASSERT_EQ(relayed.answer().status, status);
+  ASSERT_EQ(server.stats().websockets_relayed, 1U);
+  relayed.text("2probe");
+  ASSERT_EQ(relayed.frame(), "text:3probe");
+  relayed.text("5");
+  auto direct = server.connect();
+  open_websocket(direct);
+  for (test_client* client : {&relayed, &direct}) client->text("4!flood");
+
+  std::array<char, 8192> piece{};
+  for (int i = 0; i < 200; ++i) {
+    for (const test_client* client : {&relayed, &direct})
+      ASSERT_GT(::recv(client->fd(), piece.data(), piece.size(), MSG_WAITALL), 0);
+    std::this_thread::sleep_for(25ms);  // This paces the readers.
+  }
+  const auto& closed = server.stats().closed;
+  EXPECT_EQ(closed[static_cast<std::size_t>(engineio::close_cause::slow_client)], 0U);
 }
 
 TEST(TransportBudget, AcceptsOneLargeMessageOnAnEmptyQueue) {
