@@ -74,7 +74,7 @@ class RelayedRequest {
       this.#session = child.expectSession(handshake, (_, id) => this.#guard(() => this.#respond(this.#heldResponse, id)),
         () => this.#guard(() => this.#respond()));
     } else if (request.method === 'GET') {
-      child.waitingRequests.add(this.#number, request);
+      child.waitingRequests.add(this.#number, request, this.#response);
     }
   }
 
@@ -125,7 +125,7 @@ class RelayedRequest {
       // As in Engine.IO, the handlers of its packets run in the context of the request.
       this.#conn = this.#isDone ? undefined : sessionOf(engine, sid);
       if (this.#conn) this.#conn.context = captureContext();
-      if (!this.#isDone) this.#child.waitingRequests.add(this.#number, request);
+      if (!this.#isDone) this.#child.waitingRequests.add(this.#number, request, this.#response);
       this.#guard(() => this.#send(Buffer.concat(chunks.splice(0))));
     });
     // The session must learn of a slow POST before a WebSocket can overtake it.

@@ -14,6 +14,7 @@ const destroyDelayMsMax = 500;
 /**
  * @typedef {object} WaitingRequest
  * @property {net.Socket} socket
+ * @property {import('node:http').ServerResponse} response
  * @property {import('../server/child.cjs').Child} child
  * @property {() => void} [finishDestroy] exists while a `destroy` is delayed
  */
@@ -24,7 +25,7 @@ const requestsBySocket = new WeakMap();
 /** @type {(socket: net.Socket, destroy: Function, args: any[]) => unknown} */
 function destroyAfterOutput(socket, destroy, args) {
   const request = requestsBySocket.get(socket);
-  if (!request || args[0] || !socket.writable) return destroy.apply(socket, args);
+  if (!request || args[0] || !socket.writable || request.response.destroyed) return destroy.apply(socket, args);
   if (request.finishDestroy) return socket;
   const finishDestroy = (request.finishDestroy = () => {
     clearTimeout(timer);
@@ -56,9 +57,9 @@ class WaitingRequests {
     return this.#requests.has(number);
   }
 
-  /** @type {(number: number, message: import('node:http').IncomingMessage) => void} */
-  add(number, { socket, httpVersionMajor }) {
-    const request = { socket, child: this.#child };
+  /** @type {(number: number, message: import('node:http').IncomingMessage, response: WaitingRequest['response']) => void} */
+  add(number, { socket, httpVersionMajor }, response) {
+    const request = { socket, response, child: this.#child };
     this.#requests.set(number, request);
     if (httpVersionMajor !== 1 || !(socket instanceof net.Socket)) return;
     if (!requestsBySocket.has(socket)) wrap(socket, 'destroy', destroyAfterOutput);
