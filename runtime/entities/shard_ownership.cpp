@@ -181,7 +181,7 @@ void shard_ownership::advance(time_point now) {
       state.is_doubted |= state.is_held || state.holders.size() > 1;
       driver_.send(state.holders.front(), shard_pull{static_cast<shard_index>(i)});
     } else if (std::exchange(state.may_serve, false)) {
-      if (served.shards.empty()) clock_ = std::max(clock_ + 1, driver_.wall_microseconds());
+      if (served.shards.empty()) clock_ = next_term();
       if (std::exchange(state.is_doubted, false)) driver_.reload(static_cast<shard_index>(i));
       state.is_held = state.is_settled = true;
       state.term = clock_;
@@ -193,6 +193,15 @@ void shard_ownership::advance(time_point now) {
   if (served.shards.empty()) return;
   driver_.send(roster_.self, served);
   for (const node_id& id : other_providers()) driver_.send(id, served);
+}
+
+// A store accepts the saves of both sides of a partition if their terms are equal. They would be if
+// the sides' timers coincide, or if both count on from a term that is ahead of their clocks. So the
+// last bits of a term come from the node's random id.
+std::uint64_t shard_ownership::next_term() {
+  constexpr std::uint64_t spacing_us = 1024;
+  const std::uint64_t earliest = std::max(clock_ + 1, driver_.wall_microseconds());
+  return earliest + (roster_.self.low - earliest) % spacing_us;
 }
 
 void shard_ownership::announce_served(const node_id& target, bool includes_target_shards) {

@@ -134,6 +134,7 @@ class shard_ownership {
   void claim(time_point now);
   void end_round(time_point now);
   void advance(time_point now);
+  [[nodiscard]] std::uint64_t next_term();
   /// Tells a node the terms of the shards served here. With `includes_target_shards`, a node in
   /// `unchecked_` also learns which of its own shards are served here.
   void announce_served(const node_id& target, bool includes_target_shards = false);

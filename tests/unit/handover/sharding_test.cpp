@@ -80,6 +80,18 @@ TEST_F(Sharding, TellsAMemberThatReturnsWhatItHasTakenOver) {
   for (const auto& one : told) EXPECT_EQ(core.owners().owner_of(one.shard), there);
 }
 
+// A store would accept the saves of both sides.
+TEST_F(Sharding, ServesInAnotherTermThanANodeThatIsCutOffAtTheSameTime) {
+  sharding other_side{*this, limits};
+
+  core.set_roster(roster_with({}), t0);
+  other_side.set_roster({there, true}, t0);
+
+  EXPECT_GE(core.owners().term_of(0), wall_microseconds());
+  EXPECT_GE(other_side.owners().term_of(0), wall_microseconds());
+  EXPECT_NE(core.owners().term_of(0), other_side.owners().term_of(0));
+}
+
 TEST_F(Sharding, AnnouncesAShardThatItHasServedAloneOnlyAfterTheMerge) {
   core.set_roster(roster_with({}), t0);
   sent.clear();
