@@ -82,6 +82,8 @@ struct roster {
   bool has_held = false;
   /// True if messages wait for an absent member that may be alive, and was not leaving.
   bool has_silent = false;
+  /// The members in `absent` whose hold is over, sorted by id.
+  std::vector<node_id> given_up{};
 
   /// Returns the peer with this id, or null if the roster does not have it.
   [[nodiscard]] const peer* find(const node_id& id) const {

@@ -16,7 +16,9 @@ void gap_detector::report(const node_id& source, gap_cause cause) {
 
 bool gap_detector::receive(time_point now, const node_id& sender, const cluster::message& message) {
   if (const auto* const earlier = std::get_if<cluster::earlier_events>(&message)) {
-    if (first_client_at_ <= earlier->issued_at) report(sender, gap_cause::partition);
+    // While a node joins, it meets the members that the sources of its sessions know.
+    if (first_client_at_ <= earlier->issued_at || (has_moved_sessions_ && core_.has_joined()))
+      report(sender, gap_cause::partition);
   } else if (const auto* const skipped = std::get_if<cluster::rooms_skipped>(&message)) {
     if (had_joined(now, sender, *skipped)) report(sender, gap_cause::unreachable);
   } else if (const auto* const ended = std::get_if<cluster::source_ended>(&message)) {
@@ -28,6 +30,7 @@ bool gap_detector::receive(time_point now, const node_id& sender, const cluster:
   } else if (const auto* const query = std::get_if<cluster::cursor_query>(&message)) {
     (void)core_.exchange().send(sender, answer(sender, *query), priority::control, now);
   } else {
+    has_moved_sessions_ |= std::holds_alternative<cluster::barrier>(message);
     return false;
   }
   return true;
@@ -37,7 +40,8 @@ bool gap_detector::receive(time_point now, const node_id& sender, const cluster:
 
 void gap_detector::met(time_point now, const node_id& peer_id) {
   complete_after_.try_emplace(peer_id, serial_);
-  if (!known_until_.try_emplace(peer_id, now).second || published_at_ == time_point::min()) return;
+  if (!known_until_.try_emplace(peer_id, now).second) return skipped_confirmation(now, peer_id);
+  if (published_at_ == time_point::min()) return;
   (void)core_.exchange().send(peer_id, cluster::earlier_events{published_at_}, priority::control,
                               now);
 }

@@ -3,7 +3,7 @@
 // broadcasts and removals; see runtime/cluster/message.hpp.
 //
 // - Two nodes meet late. Each says when it last published (`earlier_events`), which is a gap for a
-//   node that had clients by then.
+//   node that had clients by then, or may have taken over the sessions of such clients.
 // - A source filters by rooms while a peer's join is delayed. It reports what it has skipped
 //   (`rooms_skipped`), which is a gap if the peer had joined such a room.
 // - A source ends while it holds messages. Its gossip names their targets, and each member passes
@@ -57,6 +57,7 @@ class gap_detector {
 
   // What happens to peers.
   /// Call it when a peer is new, or was down. A new peer is told when this node last published.
+  /// Sockets have not waited for a peer that was down, so they rely on all their joins so far.
   void met(time_point now, const node_id& peer_id);
   /// Records that messages for the peer were given up.
   void discarded(const node_id& target);
@@ -104,6 +105,7 @@ class gap_detector {
 
   node_core& core_;
   time_point first_client_at_ = time_point::max();
+  bool has_moved_sessions_ = false;  // A session may be older than this node's first client.
   time_point published_at_ = time_point::min();
   std::deque<filtered_event> filtered_;
   time_point forgotten_until_ = time_point::min();

@@ -457,9 +457,8 @@ std::vector<std::string> node_core::go_on_without(time_point now,
                                                   std::span<const node_id> unconfirmed) {
   std::vector<std::string> names = missing();
   for (const node_id& id : unconfirmed) {
-    if (exchange_.is_held(id)) continue;
     gaps_.skipped_confirmation(now, id);
-    names.push_back(name_of(id));
+    if (!exchange_.is_held(id)) names.push_back(name_of(id));
   }
   return names;
 }

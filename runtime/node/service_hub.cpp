@@ -7,6 +7,7 @@
 #include "runtime/node/node_metadata.hpp"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 namespace gossamer::node {
@@ -120,6 +121,7 @@ cluster::roster service_hub::roster_for(const std::string& name) const {
     roster.has_silent |= member != nullptr && !member->record.leaving && !core_.has_ended(*member);
   };
   for (const node_id& id : core_.taken_over()) note_held(core_.swim().find(id));
+  std::ranges::set_difference(absent_, core_.taken_over(), std::back_inserter(roster.given_up));
   const cluster::service* const service = find(name);
   for (const auto& [id, peer_state] : peers_) {
     const auto* const member = core_.swim().find(id);

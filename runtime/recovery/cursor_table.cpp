@@ -96,10 +96,6 @@ void cursor_table::set_roster(const cluster::roster& members, time_point now) {
       return place.after < peer.missed_removal ? cursor_state::lacks_removals : cursor_state::open;
     });
   }
-  for (const node_id& id : members.ended_holding) {
-    if (members.find(id) != nullptr) continue;
-    review(id, [](const cursor_place&) { return cursor_state::lacks_events; });
-  }
   for (auto entry = last_serials_.begin(); entry != last_serials_.end();) {
     const node_id id = (entry++)->first;
     if (id == members.self || members.find(id) != nullptr ||
@@ -107,20 +103,27 @@ void cursor_table::set_roster(const cluster::roster& members, time_point now) {
       gone_since_.erase(id);
       continue;
     }
-    origin_ended(id);
     if (now - gone_since_.try_emplace(id, now).first->second < remember_gone_for) continue;
     gone_since_.erase(id);
     last_serials_.erase(id);
     removals_.erase(id);
   }
+  for (auto entry = open_.begin(); entry != open_.end();)
+    close_unanswered(node_id((entry++)->first));
 }
 
-// Closes the cursors of an origin that has gone. A node that crashes may lose its last events
-// anyway, so missing events are a gap only if later events have arrived.
-void cursor_table::origin_ended(const node_id& origin) {
+// Closes the cursors of an origin that has gone or is given up. A node that crashes may lose its
+// last events anyway, so missing events are a gap only if it held some, or later ones have arrived.
+// The other cursors of an origin that is given up stay open, because it may return.
+void cursor_table::close_unanswered(const node_id& origin) {
+  if (roster_.find(origin) != nullptr) return;
+  const bool has_gone = gone_since_.contains(origin);
+  const bool held_events = std::ranges::count(roster_.ended_holding, origin) != 0;
+  if (!has_gone && !held_events && !std::ranges::binary_search(roster_.given_up, origin)) return;
   review(origin, [&](const cursor_place& place) {
-    const bool has_later = place.had_later || last_serials_.at(origin) > place.through;
-    return has_later ? cursor_state::lacks_events : cursor_state::complete;
+    if (held_events || place.had_later || last_serials_.at(origin) > place.through)
+      return cursor_state::lacks_events;
+    return has_gone ? cursor_state::complete : cursor_state::open;
   });
 }
 
@@ -147,6 +150,7 @@ cursor_list cursor_table::open(const std::string& nsp, const offered_session& se
     cursor->rooms.emplace(session.id.text());
     cursor->rooms.insert(session.rooms.begin(), session.rooms.end());
     cursors.push_back(std::move(cursor));
+    close_unanswered(place.origin);  // The origin may have ended while the session was under way.
   };
   for (const origin_cut& cut : cuts.source_cuts) {
     const auto earlier = std::ranges::find(carried, cut.origin, &cursor_place::origin);

@@ -8,7 +8,8 @@
 //
 // When the origin can be reached again, this node asks it whether any later message has not come
 // here, or has come before the session. A lost event is reported as a gap. A lost removal ends the
-// sessions that it may have selected.
+// sessions that it may have selected. If the origin has ended, or its hold is over, this node
+// decides by the serials that it has heard.
 //
 // A session that moves again before the answer takes its cursor along.
 //
@@ -132,7 +133,7 @@ class cursor_table {
   void review(const node_id& origin, StateOf state_of);
   [[nodiscard]] bool lacks_removal(const cursor_place& place, std::string_view nsp,
                                    const offered_session& session) const;
-  void origin_ended(const node_id& origin);
+  void close_unanswered(const node_id& origin);
 
   cluster::roster roster_;
   origin_serials last_serials_;

@@ -521,6 +521,12 @@ void session_handover::install_if_ready(transfers::iterator incoming, time_point
     cut.has_barrier = cut.has_barrier && has_come;
     if (!cut.has_barrier) handover.stamps.erase(cut.origin);
   }
+  // A member that the source did not know may have broadcast before it met this node.
+  for (const auto& peer : roster_.peers) {
+    if (handover.peer_supports_cursors && peer.first_serial != 0 &&
+        std::ranges::count(handover.cuts, peer.id, &origin_cut::origin) == 0)
+      handover.cuts.push_back({peer.id, 0, /*has_barrier=*/false});
+  }
   // If the source does not hear the origin without serials, all its events here are new to the
   // sessions. A cursor would make them skip those events.
   std::erase_if(handover.cuts, [this](const origin_cut& cut) {

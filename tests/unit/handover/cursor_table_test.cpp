@@ -76,11 +76,34 @@ TEST_F(CursorTable, AsksFromTheFirstCutAfterASecondMove) {
 
 TEST_F(CursorTable, ReportsAnOriginThatEndsOnlyIfLaterEventsHaveCome) {
   for (const std::uint64_t serial : {7U, 8U}) {
+    table.set_roster({here, true, {}, 0, {third}}, t0);
     const auto cursors = arrive("a");
     table.hear(third, serial);
     table.set_roster(roster_with({}), t0);
     EXPECT_EQ(table.take().gaps.size(), serial - 7);
   }
+}
+
+TEST_F(CursorTable, ReportsAnOriginThatHasEndedWhileTheSessionWasUnderWay) {
+  table.hear(third, 8);
+  table.set_roster(roster_with({}), t0);
+
+  EXPECT_EQ(arrive("a").at(0)->state, cursor_state::lacks_events);
+  EXPECT_EQ(table.take().gaps, std::set{third});
+}
+
+TEST_F(CursorTable, ReportsAnOriginWhoseHoldIsOverOnlyIfLaterEventsHaveCome) {
+  cluster::roster roster{here, true, {}, 0, {third}};
+  roster.given_up = {third};
+  const auto cursors = arrive("a");
+  table.set_roster(roster, t0);
+  EXPECT_EQ(cursors.at(0)->state, cursor_state::open) << "The origin may return.";
+
+  table.hear(third, 8);
+  table.set_roster(roster, t0);
+
+  EXPECT_EQ(cursors.at(0)->state, cursor_state::lacks_events);
+  EXPECT_EQ(table.take().gaps, std::set{third});
 }
 
 TEST_F(CursorTable, ReportsAnOriginThatEndsWhileItHoldsMessagesForAnotherNode) {

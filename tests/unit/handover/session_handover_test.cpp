@@ -284,6 +284,19 @@ TEST_F(SessionHandover, OpensNoCursorForAnOriginWithoutSerials) {
   EXPECT_EQ(installed.source_cuts, (std::vector<origin_cut>{{there, 4, true}}));
 }
 
+TEST_F(SessionHandover, OpensACursorForAnOriginThatItMeetsDuringTheTransferIfThatHasBroadcast) {
+  const auto number = begin_to_take();
+  for (const node_id& origin : {here, there}) core.barrier(origin, number, 1, t0);
+  const auto state = service_state::present;
+  const node_id fresh{4, 4};
+  core.set_roster(roster_with({{there, state}, {third, state, 9}, {fresh, state, 0}}), t0);
+  const std::vector<origin_cut> cuts{{there, 4, true}};
+
+  core.receive(there, transfer_committed{number, *states, cuts}, t0);
+
+  EXPECT_EQ(installed.source_cuts, (std::vector<origin_cut>{{there, 4, true}, {third, 0, false}}));
+}
+
 TEST_F(SessionHandover, WaitsLongerForAnOriginThatTheTargetHears) {
   core.set_roster(roster_with({{there, service_state::present}, {third}}), t0);
   const auto number = begin_to_give({here, there, third}, true);

@@ -195,6 +195,22 @@ TEST_F(ThreeNodes, ReportALateMeetingOnlyWhereClientsHaveMissedEvents) {
   EXPECT_EQ(node(4).gaps, causes{});
 }
 
+// A session that has moved to node 4 is older than that node's first client.
+TEST_F(ThreeNodes, ReportALateMeetingWhereSessionsHaveArrivedSinceTheEvents) {
+  cut_off = {4, 5};
+  start(4, {1});
+  start(5, {4});
+  ASSERT_TRUE(joins(4, 6s) && joins(5, 6s));
+  node(1).emit(lobby, "a");
+  pass(1s);
+  ASSERT_FALSE(node(5).core.exchange().send(node(4).core.self().id, cluster::barrier{"/", 1},
+                                            cluster::priority::control, now));
+  pass(1s);
+  heal();
+  EXPECT_EQ(node(4).gaps, causes{gap_cause::partition});
+  EXPECT_EQ(node(5).gaps, causes{});
+}
+
 TEST_F(ThreeNodes, LoseNothingInAPartitionWithinTheHold) {
   filter();
   cut_off_third(2s);
@@ -222,6 +238,29 @@ TEST_F(ThreeNodes, ReportARoomThatWasFilteredAfterAnUnheardJoin) {
   heal();
   EXPECT_EQ(node(3).gaps, causes{gap_cause::unreachable});
   EXPECT_EQ(node(2).gaps, causes{});
+}
+
+// The join is too young to be late, but no socket has waited for the member.
+TEST_F(ThreeNodes, ReportARoomThatAMemberHasFilteredJustBeforeItsReturn) {
+  const node_id third = node(3).core.self().id;
+  filter();
+  cut_off_third(20s);
+  ASSERT_FALSE(node(1).core.exchange().is_up(third));
+  cut_off.clear();
+  ASSERT_TRUE(pass(5s, [&] {
+    if (node(1).core.exchange().is_up(third)) return true;
+    node(1).join(static_cast<std::uint64_t>(now.time_since_epoch().count()));
+    node(1).core.flush_interest(now);
+    return false;
+  }));
+  const time_point joined_at = now - 10ms;
+  const cluster::rooms_skipped skipped{
+      {{static_cast<std::uint64_t>(joined_at.time_since_epoch().count()), now}}};
+
+  ASSERT_TRUE(node(1).core.gaps().receive(now, third, skipped));
+
+  pass(10ms);
+  EXPECT_EQ(node(1).gaps, causes{gap_cause::unreachable});
 }
 
 TEST_F(ThreeNodes, ReportNoRoomThatWasFilteredBeforeTheJoin) {
