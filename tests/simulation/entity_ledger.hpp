@@ -36,6 +36,7 @@ class entity_ledger {
 
   /// From now on each call must succeed, and no state may be lost.
   void expect_no_loss() { may_lose_ = may_fail_ = false; }
+  void allow_loss() { may_lose_ = may_fail_ = true; }
   /// From now on each call must succeed.
   void expect_done() { may_fail_ = false; }
   /// Clocks differ, so a term that no living node has heard of may be used again.

@@ -51,6 +51,7 @@ void handover_node::leave(time_point now) {
   begin_turn(now);
   stage_ = stage::handing_over;
   stage_until_ = now + leave_time_max;
+  heard_.leaves();
   own_core().drain(now);
   entities_->leave();
   sessions_->leave();

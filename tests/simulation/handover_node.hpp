@@ -28,6 +28,8 @@ class handover_node final : public service_node {
     std::function<void(const handover_node&, const cluster::link_notice&)> link;
     /// It is about to serve shards in a new term.
     std::function<void(const handover_node&)> serves;
+    /// It has begun to leave.
+    std::function<void()> leaves;
     /// The process ends.
     std::function<void(const handover_node&)> ends;
     std::function<void(const handover_node&, const std::string&)> wrong;

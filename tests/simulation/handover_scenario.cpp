@@ -66,6 +66,7 @@ std::unique_ptr<node> handover_scenario::make(environment& env, const boot_info&
   heard.member = [this](const auto& who, const auto& n) { heard_member(who, n); };
   heard.link = [this](const auto& who, const auto& n) { heard_link(who, n); };
   heard.serves = [this](const auto& who) { serves(who); };
+  heard.leaves = [this] { leaves(); };
   heard.ends = [this](const auto& who) { ends(who); };
   heard.wrong = [this](const auto& who, const std::string& what) {
     wrong(fmt::format("n{} {}", who.boot().machine, what));
@@ -202,6 +203,16 @@ void handover_scenario::serves(const handover_node& who) {
           fmt::format("n{} serves without n{}", who.boot().machine, other->boot().machine));
     }
   }
+}
+
+/// A plan does not wait for restarted nodes to be ready, as a real roll does. If it stops the last
+/// node that is ready, nobody can take over.
+void handover_scenario::leaves() {
+  if (!is_rolling_ || std::ranges::any_of(all(), &handover_node::takes_clients)) return;
+  world_->trace("no ready node is left, so this is no roll any more");
+  is_rolling_ = false;
+  clients_.allow_loss();
+  calls_.allow_loss();
 }
 
 void handover_scenario::ends(const handover_node& who) {

@@ -72,6 +72,7 @@ class handover_scenario final : public scenario {
   void heard_member(const handover_node& who, const membership::notice& n);
   void heard_link(const handover_node& who, const cluster::link_notice& n);
   void serves(const handover_node& who);
+  void leaves();
   void ends(const handover_node& who);
   [[nodiscard]] bool may_be_stale(const std::string& key) const;
   void check_stored(const handover_node& who);

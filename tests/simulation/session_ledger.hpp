@@ -44,6 +44,7 @@ class session_ledger {
 
   /// From now on a session that ends is a failure.
   void expect_no_loss() { may_lose_ = false; }
+  void allow_loss() { may_lose_ = true; }
 
   void connected(const session_id& pid, const std::string& room, std::size_t machine);
   void disconnected(const session_id& pid);

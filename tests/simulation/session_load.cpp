@@ -29,6 +29,12 @@ std::size_t lane_in(std::uint64_t number) {
   return number % model_lanes::count;
 }
 
+/// A node's own events have no serial there, and no cursor skips them.
+bool is_skipped(const session_recovery::cursor_list& cursors, const node_id& origin,
+                std::uint64_t serial) {
+  return serial != 0 && skips(cursors, origin, serial);
+}
+
 }  // namespace
 
 session_load::session_load(wired_node& owner, gossamer::node::service_hub& hub,
@@ -104,7 +110,8 @@ void session_load::record(const node_id& origin, const std::string& room, std::u
                           std::uint64_t serial) {
   post_to_all([this, origin, room, number, serial, stamp = ++stamp_] {
     for (auto& [pid, one] : sessions_) {
-      if (one.lane != lane_ || one.room != room || skips(one.cursors, origin, serial)) continue;
+      if (one.lane != lane_ || one.room != room || is_skipped(one.cursors, origin, serial))
+        continue;
       if (one.is == stage::connected) {
         clients_.received(pid, origin, number, !one.cursors.empty());
       } else {
@@ -424,8 +431,13 @@ void session_load::install(const session_batch& batch, session_states states,
     }
     auto cursors = cursors_.open(batch.nsp, batch.sessions[i], states.sessions[i].cursors, cuts);
     for (const event& e : one.tail) {
-      if (skips(cursors, e.origin, e.serial)) continue;
+      if (is_skipped(cursors, e.origin, e.serial)) continue;
       if (!stamps.contains(e.origin) || e.stamp >= stamps.at(e.origin)) tail.push_back(e);
+    }
+    // Short faults of one link can add up, so that even a roll has a silent member.
+    for (const auto& cursor : cursors) {
+      if (node_.exchange().is_silent_since(cursor->place.origin, node_.now() - seconds(1)))
+        clients_.excuse(batch.sessions[i].pid);
     }
     ++(one.is_unasked ? clients_.counted.given : clients_.counted.fetched);
     one = {one.room,

@@ -29,16 +29,6 @@ std::uint64_t sequence_of(const cluster::batch_parts& batch) {
   return sequence;
 }
 
-/// The number of the last change in this frame that adds a room.
-std::optional<std::uint64_t> last_join_in(const bytes& frame) {
-  const auto read = directory::decode(frame.view());
-  const auto* const changes = read ? std::get_if<directory::update>(&*read) : nullptr;
-  for (std::size_t i = changes == nullptr ? 0 : changes->ops.size(); i-- > 0;) {
-    if (changes->ops[i].kind == directory::op_kind::room_on) return changes->first + i;
-  }
-  return std::nullopt;
-}
-
 void put_id(std::string& out, const node_id& id) {
   wire::put_fixed(out, id.high, 8);
   wire::put_fixed(out, id.low, 8);
@@ -203,10 +193,14 @@ void wired_node::on_directory(const directory::actions& done) {
     if (!options_.is_audited) break;
     murmurs_[s.to] = now_;
     if (const auto* out = exchange().outgoing(s.to)) written_[s.to].emplace_back(out->end(), now_);
-    const auto join = last_join_in(s.frame);
-    const directory::peer* const reader = directory().find(s.to);
-    if (join && (*join < reader->deferred_from || *join > reader->deferred_through))
-      unconfirmed_joins_[s.to].emplace_back(*join, now_);
+  }
+  // A join also waits while a broken link keeps the directory from sending it.
+  const std::uint64_t join = directory().last_join();
+  if (std::exchange(last_join_, join) != join && options_.is_audited) {
+    for (const auto& [id, reader] : directory().peers()) {
+      if (join < reader.deferred_from || join > reader.deferred_through)
+        unconfirmed_joins_[id].emplace_back(join, now_);
+    }
   }
   for (auto& [id, joins] : unconfirmed_joins_) {
     const directory::peer* const known = directory().find(id);

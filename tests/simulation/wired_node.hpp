@@ -135,8 +135,9 @@ class wired_node : public node,
   std::set<address> closing_;  // until the world reports the loss
   /// By peer: the end of the link after frames of the directory, and when they were written.
   std::map<node_id, std::deque<std::pair<std::uint64_t, time_point>>> written_;
-  /// By peer: the changes that have added rooms, and when they were written.
+  /// By peer: the changes that have added rooms, and when they were published.
   std::map<node_id, std::deque<std::pair<std::uint64_t, time_point>>> unconfirmed_joins_;
+  std::uint64_t last_join_ = 0;
   std::map<node_id, time_point> murmurs_;
   std::map<node_id, time_point> late_at_;  // when a late join was last confirmed
   bool unwell_ = false;
