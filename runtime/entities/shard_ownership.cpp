@@ -4,6 +4,8 @@
 
 #include "runtime/base/check.hpp"
 
+#include <bitset>
+#include <set>
 #include <utility>
 
 namespace gossamer::entities {
@@ -197,11 +199,23 @@ void shard_ownership::advance(time_point now) {
 
 // A store accepts the saves of both sides of a partition if their terms are equal. They would be if
 // the sides' timers coincide, or if both count on from a term that is ahead of their clocks. So the
-// last bits of a term come from the node's random id.
+// last bits of a term come from the node's random id. Both sides know the same members, and in the
+// order of their ids each member takes the next value that is still free.
 std::uint64_t shard_ownership::next_term() {
   constexpr std::uint64_t spacing_us = 1024;
+  std::set<node_id> members(roster_.absent.begin(), roster_.absent.end());
+  for (const auto& peer : roster_.peers) members.insert(peer.id);
+  members.insert(roster_.self);
+  std::bitset<spacing_us> taken;
+  std::uint64_t last_bits = 0;
+  for (const node_id& id : members) {
+    last_bits = id.low % spacing_us;
+    while (taken[last_bits] && !taken.all()) last_bits = (last_bits + 1) % spacing_us;
+    if (id == roster_.self) break;
+    taken.set(last_bits);
+  }
   const std::uint64_t earliest = std::max(clock_ + 1, driver_.wall_microseconds());
-  return earliest + (roster_.self.low - earliest) % spacing_us;
+  return earliest + (last_bits - earliest) % spacing_us;
 }
 
 void shard_ownership::announce_served(const node_id& target, bool includes_target_shards) {

@@ -92,6 +92,18 @@ TEST_F(Sharding, ServesInAnotherTermThanANodeThatIsCutOffAtTheSameTime) {
   EXPECT_NE(core.owners().term_of(0), other_side.owners().term_of(0));
 }
 
+TEST_F(Sharding, ServesInAnotherTermThanAnAbsentMemberWhoseIdHasTheSameLastBits) {
+  const node_id similar{2, here.low + 1024};
+  sharding other_side{*this, limits};
+
+  core.set_roster({here, true, {}, 0, {similar}}, t0);
+  other_side.set_roster({similar, true, {}, 0, {here}}, t0);
+
+  EXPECT_GE(core.owners().term_of(0), wall_microseconds());
+  EXPECT_GE(other_side.owners().term_of(0), wall_microseconds());
+  EXPECT_NE(core.owners().term_of(0), other_side.owners().term_of(0));
+}
+
 TEST_F(Sharding, AnnouncesAShardThatItHasServedAloneOnlyAfterTheMerge) {
   core.set_roster(roster_with({}), t0);
   sent.clear();
