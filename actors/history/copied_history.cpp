@@ -65,11 +65,13 @@ bool copied_history::log_losses(time_point now) {
         "bytes");
   const std::uint64_t lost = core_.counts().lost - logged_lost_;
   const std::uint64_t emptied = core_.copies().emptied_count() - logged_emptied_;
-  if (lost == 0 && emptied == 0) return true;
+  const std::uint64_t unreachable = core_.copies().unreachable_count() - logged_unreachable_;
+  if (lost == 0 && emptied == 0 && unreachable == 0) return true;
   if (now < logged_at_ + seconds(1)) return false;
   logged_at_ = now;
   logged_lost_ += lost;
   logged_emptied_ += emptied;
+  logged_unreachable_ += unreachable;
   if (lost != 0)
     log.warn(
         "history: discarded {} answered entries of a partition, because their rooms have passed "
@@ -78,6 +80,12 @@ bool copied_history::log_losses(time_point now) {
   if (emptied != 0)
     log.warn("history: {} shards begin empty, because all their holders have failed or are cut off",
              emptied);
+  // New nodes may serve before they meet this node, and cannot know that the shards had content.
+  if (unreachable != 0)
+    log.warn(
+        "history: {} shards have no reachable copy, and lose their entries unless a node with a "
+        "copy remains",
+        unreachable);
   return true;
 }
 

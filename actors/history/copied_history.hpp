@@ -56,6 +56,7 @@ class copied_history final : public history_driver, private room_history::histor
   room_history::history_node core_;
   std::uint64_t logged_lost_ = 0;
   std::uint64_t logged_emptied_ = 0;
+  std::uint64_t logged_unreachable_ = 0;
   bool has_logged_eviction_ = false;
   time_point logged_at_{};
   bool have_shards_changed_ = false;

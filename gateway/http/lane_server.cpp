@@ -65,6 +65,14 @@ void lane_server::turn_away(detached_connection&& detached) {
   protocol.refuse(refusal::server_full);
 }
 
+void lane_server::count(refusal reason) {
+  refusals_[static_cast<std::size_t>(reason)].fetch_add(1, std::memory_order_relaxed);
+  if (reason == refusal::server_full && log_limiter_.allows("full", home().read_clock())) {
+    options_.log.warn("connections are used up: refusing new ones capacity={}",
+                      options_.connections_max);
+  }
+}
+
 void lane_server::stop(milliseconds timeout, std::function<void()> done) {
   stopping_ = true;
   on_stopped_ = std::move(done);

@@ -61,9 +61,8 @@ class lane_server final : private timer {
   void count_request() { requests_.fetch_add(1, std::memory_order_relaxed); }
   void count_accept_pause() { accept_pauses_.fetch_add(1, std::memory_order_relaxed); }
   void count_idle() { idle_closed_.fetch_add(1, std::memory_order_relaxed); }
-  void count(refusal reason) {
-    refusals_[static_cast<std::size_t>(reason)].fetch_add(1, std::memory_order_relaxed);
-  }
+  /// Counts a refusal, and warns once a minute if the server is full. Runs on: any thread.
+  void count(refusal reason);
   /// Returns a new number for an exchange (a request with its answer).
   [[nodiscard]] std::uint64_t next_number() { return ++last_number_; }
   /// Adds this lane's counters to `sum`. Runs on: any thread.

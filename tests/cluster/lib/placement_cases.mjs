@@ -75,6 +75,7 @@ export async function onlyCopyDies(hosts) {
 
   await ledger.fill(a);
   await a.stop();
+  assert.match(a.output, new RegExp(`history: ${served} shards have no reachable copy`));
   const incomplete = (await ledger.readAll(successor)).filter(({ complete }) => !complete);
   assert.deepEqual(incomplete.map(({ key, reason }) => [key, reason]), emptied.map(({ key }) => [key, 'entries_removed']));
   const room = emptied[0].key;

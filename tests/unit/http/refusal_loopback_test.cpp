@@ -1,5 +1,6 @@
 // The requests that the HTTP server refuses by itself: status, close without a reset, counter.
 #include "tests/unit/http/test_server.hpp"
+#include "tests/unit/lanes/waiting.hpp"
 
 #include <gtest/gtest.h>
 
@@ -184,12 +185,15 @@ TEST_F(HttpRefusal, KeepsAClientThatReadsItsAnswerSlowly) {
 TEST_F(HttpRefusal, RefusesConnectionsOverTheLimit) {
   server_options options;
   options.connections_max = 1;
+  gossamer::testing::log_lines log;
+  options.log = log.make();
   start(echo, options);
   client first(port);
   first.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
   EXPECT_EQ(first.read_answer().status(), 200U);
   client second(port);
   expect_refused(second, refusal::server_full);
+  EXPECT_NE(log.wait_for("connections are used up: refusing new ones capacity=1"), "");
   first.write("GET / HTTP/1.1\r\nHost: x\r\n\r\n");
   EXPECT_EQ(first.read_answer().status(), 200U);
 }
