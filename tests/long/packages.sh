@@ -44,7 +44,7 @@ cmake --preset package -B build/shared -DBUILD_SHARED_LIBS=ON > /dev/null
 cmake --build build/shared -j "$(deploy/build-jobs.sh)"
 cmake -D way=find_package -D source="$PWD/tests/consumer" -D gossamer_source="$PWD" -D gossamer_build="$PWD/build/shared" \
   -D build="$PWD/build/shared/consumer" -P tests/consumer/use.cmake
-[[ -e build/shared/libgossamer.so.0.7 ]]  # a program notes this name
+[[ -e build/shared/libgossamer.so.0.8 ]]  # a program notes this name
 echo "the shared library works"
 
 GOSSAMER_CHROOT=$(mktemp -d)
