@@ -1,4 +1,4 @@
-// A cluster of a release from 0.2 to 0.6 is replaced node by node with this version while clients talk.
+// A cluster of a release from 0.2 to 0.7 is replaced node by node with this version while clients talk.
 //
 //   node roll.mjs [CASE...] [--repeat N]
 //
@@ -98,6 +98,8 @@ const cases = {
   '0.5_roll_descending': roll([2, 1, 0]),
   '0.6_roll_ascending': roll([0, 1, 2]),
   '0.6_roll_descending': roll([2, 1, 0]),
+  '0.7_roll_ascending': roll([0, 1, 2]),
+  '0.7_roll_descending': roll([2, 1, 0]),
 };
 
 const { values, positionals } = parseArgs({ allowPositionals: true, options: { repeat: { type: 'string', default: '1' } } });

@@ -1,9 +1,9 @@
 // A cluster of a release in backend mode is rolled to this version under API traffic, hooks, presence and recovering clients.
 // The cases `history_beside_*` turn on room history in a roll.
 //
-//   [RELEASE=0.3|0.4|0.5] node roll_backend.mjs [CASE...] [--repeat N]
+//   [RELEASE=0.3|0.4|0.5|0.6] node roll_backend.mjs [CASE...] [--repeat N]
 //
-// GOSSAMER_PROGRAM is the new program. roll_releases.mjs finds the old one, by default that of 0.6.
+// GOSSAMER_PROGRAM is the new program. roll_releases.mjs finds the old one, by default that of 0.7.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
@@ -21,7 +21,7 @@ import { Loops } from './lib/loops.mjs';
 import { runCases } from './lib/stage.mjs';
 import { programOf } from './roll_releases.mjs';
 
-const release = process.env.RELEASE ?? '0.6';
+const release = process.env.RELEASE ?? '0.7';
 const oldProgram = programOf(release, 'gossamer');
 const room = 'team:7';
 const users = Array.from({ length: 12 }, (_, i) => `user ${i}`).sort();
@@ -587,6 +587,7 @@ const casesOfRelease = {
   '0.4': { history_beside_unset: historyBeside(newProgram, [400, 'no_history']), history_and_revocations: stateBeside },
   '0.5': casesSince05,
   '0.6': casesSince05,
+  '0.7': casesSince05,
 };
 
 await runCases(oldProgram, {

@@ -1,14 +1,14 @@
 // Three hosts with two nodes of a release each are rolled to this version under traffic. Then a host dies.
 //
-//   [RELEASE=0.4|0.5] node roll_copies.mjs [CASE...] [--small] [--repeat N] [--jobs N]
+//   [RELEASE=0.4|0.5|0.6] node roll_copies.mjs [CASE...] [--small] [--repeat N] [--jobs N]
 //
-// The new programs are those of copies.mjs, and roll_releases.mjs finds the old ones, by default those of 0.6.
+// The new programs are those of copies.mjs, and roll_releases.mjs finds the old ones, by default those of 0.7.
 import assert from 'node:assert/strict';
 import { runOnHosts, threeHosts, totalReaches } from './lib/hosts.mjs';
 import { Documents, Rooms, errorsOf } from './lib/ledger.mjs';
 import { programOf } from './roll_releases.mjs';
 
-const release = process.env.RELEASE ?? '0.6';
+const release = process.env.RELEASE ?? '0.7';
 
 /** With `grows`, the new nodes of a host start beside the old ones, which then stop together, as under a supervisor. */
 const roll = (oldProgram, { grows }) => async (hosts) => {

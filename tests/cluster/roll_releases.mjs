@@ -16,6 +16,9 @@ const releases = {
   '0.6': {
     commit: '527b02d', conformance: 'OLD_SERVER_BIN_0_6', gossamer: 'OLD_PROGRAM_0_6', documents: 'OLD_DOCUMENTS_BIN_0_6',
   },
+  '0.7': {
+    commit: '9f0c881', conformance: 'OLD_SERVER_BIN_0_7', gossamer: 'OLD_PROGRAM_0_7', documents: 'OLD_DOCUMENTS_BIN_0_7',
+  },
 };
 
 export const commitOf = (release) => releases[release].commit;

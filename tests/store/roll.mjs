@@ -1,4 +1,4 @@
-// Nodes of releases 0.5 and 0.6 share a store with today's. The first run builds those releases.
+// Nodes of releases 0.5 to 0.7 share a store with today's. The first run builds those releases.
 import assert from 'node:assert/strict';
 import { programOf } from '../cluster/roll_releases.mjs';
 import {
@@ -6,7 +6,7 @@ import {
 } from './lib/calls.mjs';
 import { both, runDeclared } from './lib/runner.mjs';
 
-const oldPrograms = { '0.5': programOf('0.5', 'gossamer'), '0.6': programOf('0.6', 'gossamer') };
+const oldPrograms = Object.fromEntries(['0.5', '0.6', '0.7'].map((release) => [release, programOf(release, 'gossamer')]));
 
 function startOldNode(stage, database, release) {
   const { program } = stage;
@@ -32,8 +32,8 @@ both('long', 'nodes of release 0.5 work through a roll and back', async (stage, 
   assert.deepEqual(await accessOf(stage, returned, ['banned']), ['token_revoked']);
 });
 
-both('long', 'nodes of release 0.6 share deletions through a roll and back', async (stage, database) => {
-  const old = await startOldNode(stage, database, '0.6');
+const shareDeletions = (release) => async (stage, database) => {
+  const old = await startOldNode(stage, database, release);
   const client = await reader(stage, old, room);
   const positions = await publish(old, room, 0, 1, 2, 3);
   const [node] = await Promise.all([startNode(stage, database, unlimited), publish(old, 'chat:busy', ...range(300))]);
@@ -45,10 +45,14 @@ both('long', 'nodes of release 0.6 share deletions through a roll and back', asy
   for (const source of [old, node]) assert.deepEqual(await read(source, room), [3, 'edited']);
   assert.deepEqual(await read(node, 'chat:busy', { last: 999 }), range(300));
   await stopAll(stage);
-  const returned = await startOldNode(stage, database, '0.6');
+  const returned = await startOldNode(stage, database, release);
   await publishMany(returned, room, [4, 5]);
   assert.deepEqual(await read(returned, room), [3, 'edited', 4, 5]);
   assert.deepEqual(await accessOf(stage, returned, ['banned']), ['token_revoked']);
-});
+};
+
+for (const release of ['0.6', '0.7']) {
+  both('long', `nodes of release ${release} share deletions through a roll and back`, shareDeletions(release));
+}
 
 await runDeclared();
