@@ -1,28 +1,29 @@
-// The Node application of release 0.6 on several workers, with the npm package of this tree and GOSSAMER_PROGRAM.
+// The Node applications of releases 0.6 and 0.7 on several workers, with the npm package of this tree and GOSSAMER_PROGRAM.
 //
 //   node games.mjs [CASE...] [--repeat N]
 import assert from 'node:assert/strict';
-import fs from 'node:fs';
 import { createRequire } from 'node:module';
 import { within } from '../clients/lib/poll.mjs';
 import { freePorts } from '../clients/lib/ports.mjs';
 import { Process, get, program, runToExit, sumIn } from '../cluster/lib/launcher.mjs';
 import { runCases, secret } from '../cluster/lib/stage.mjs';
 import { endless_ms, patience_ms, waitFor } from '../cluster/lib/wait.mjs';
-import { Application, Project, each, fromRoot, holderOf, linked, outputOf, preload, spawnNode } from './node_project.mjs';
+import {
+  Application, Project, each, fromRoot, holderOf, linesOf, linked, outputOf, preload, spawnNode,
+} from './node_project.mjs';
 
 const require = createRequire(fromRoot('tests/node/'));
 const project = new Project();
 project.install(project.pack(fromRoot('gateway/npm_package')));
 project.installProgram(program);
-const bin = `${project.folder}/node_modules/.bin/gossamer`;
+const { bin } = project;
 
 const withOptions = (options) => ({ OPTIONS: JSON.stringify(options) });
 const clientAt = async (application, worker) => (await application.spread([worker])).at(-1);
 
-async function start(stage, env, count = 2) {
+async function start(stage, env, count = 2, script = 'games.cjs') {
   const application = await Application.prepare(stage, { GOSSAMER_AFFINITY: './rules.cjs', ...env });
-  await application.start(project, [...preload, 'primary.cjs', 'games.cjs', String(count)], count);
+  await application.start(project, [...preload, 'primary.cjs', script, String(count)], count);
   await linked(application.workers);
   return application;
 }
@@ -174,7 +175,7 @@ async function hostHasMetrics(stage) {
   }
   await waitFor(async () => sumIn((await get(port, '/metrics')).body, 'affinity_keys') === 2, 'the keys of both workers');
   const { body } = await get(port, '/metrics');
-  for (const line of fs.readFileSync(fromRoot('tests/compat/527b02d/worker_metrics.txt'), 'utf8').trim().split('\n')) {
+  for (const line of linesOf('527b02d/worker_metrics.txt')) {
     const [name, type, ...labels] = line.split(' ');
     assert.ok(body.includes(`# TYPE ${name} ${type}\n`), name);
     const sample = body.split('\n').find((candidate) => candidate.startsWith(`${name}{`));
@@ -218,6 +219,49 @@ const redisEmitter = (env) => async (stage) => {
   await assertNews(clients, 'from Redis');
 };
 
+const startLobby = (stage, env) => start(stage, { GOSSAMER_AFFINITY: undefined, ...env }, 2, 'lobby.cjs');
+
+async function hasFreesKeys(stage) {
+  const application = await startLobby(stage);
+  const [holder] = application.workers;
+  const [keptKeys, freedKeys] = [['live', 'stored-live'], ['ended', 'stored-ended']];
+  for (const key of [...keptKeys, ...freedKeys]) {
+    assert.equal(await holder.call('begin', key), true);
+    await assertRouted(application, holder, `/?game=${key}`);
+  }
+  await each(freedKeys, (key) => holder.call('forget', key));
+  await waitFor(async () => new Set(await holder.call('questions')).size === 4, 'a question about each key');
+  await waitFor(async () => !(await holder.call('keys')).some((key) => freedKeys.includes(key)), 'the end of the empty keys');
+  assert.deepEqual((await holder.call('keys')).sort(), keptKeys);
+}
+
+async function dataFollowsMove(stage) {
+  const application = await startLobby(stage);
+  const [front, holder] = application.workers;
+  assert.equal(await holder.call('begin', 'chess'), true);
+  const client = await clientAt(application, front);
+  await client.ask('login', 'Ada');
+  assert.deepEqual(await client.ask('play', 'chess'), { pid: holder.pid, count: 1 });
+  assert.deepEqual(await client.ask('profile'), { name: 'Ada', hasBadge: true });
+}
+
+async function warningsHaveCodes(stage) {
+  const application = await startLobby(stage, { GOSSAMER_PING_INTERVAL: '20s' });
+  const client = await application.client();
+  const { worker } = client;
+  client.socket.emit('name user', { id: 42 });
+  await client.ask('play', ['two', 'names']);
+  const codes = ['setting_ignored', 'invalid_user', 'rule_failed'];
+  const { on, once, off } = await waitFor(async () => {
+    const warnings = await worker.call('warnings');
+    return codes.every((code) => warnings.on.some((warning) => warning.code === code)) && warnings;
+  }, `the warnings ${codes}`);
+  assert.deepEqual([once, off], [on.slice(0, 1), []]);
+  for (const { isError, message } of on) assert.deepEqual([isError, application.process.log.includes(message)], [true, false]);
+  assert.equal(await worker.call('codeOfFailure', 'claim', {}), 'invalid_argument');
+  assert.equal(await worker.call('codeOfFailure', 'delivered'), 'not_a_job');
+}
+
 await runCases(program, {
   request_and_connect: requestAndConnectRules,
   event_and_repeat: eventAndRepeatRules,
@@ -230,6 +274,9 @@ await runCases(program, {
   save_and_restore: saveAndRestore,
   drain: drainWaitsForClients,
   keys_max: keysAreLimitedByUser,
+  has: hasFreesKeys,
+  keep_data: dataFollowsMove,
+  warnings: warningsHaveCodes,
   commands: commandsFindKeysAndUsers,
   host_metrics: hostHasMetrics,
   job: jobDelivers,

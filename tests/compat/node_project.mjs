@@ -16,6 +16,7 @@ import { patience_ms, waitFor } from '../cluster/lib/wait.mjs';
 
 export const fromRoot = (name) => fileURLToPath(new URL(`../../${name}`, import.meta.url));
 export const releasedPackages = JSON.parse(fs.readFileSync(fromRoot('tests/compat/2d59a98/packages.json'), 'utf8'));
+export const linesOf = (name) => fs.readFileSync(fromRoot(`tests/compat/${name}`), 'utf8').trim().split('\n');
 export const preload = ['-r', 'socket.io-gossamer/register'];
 export const each = (list, action) => Promise.all(list.map(action));
 export const idsOf = (sockets) => sockets.map(({ id }) => id).sort();
@@ -33,12 +34,13 @@ export class Project {
   #outer = temporaryFolder();
   #npmFlags = ['--offline', '--no-update-notifier', '--loglevel=error', `--cache=${this.#outer}/cache`];
   folder = path.join(this.#outer, 'project');
+  bin = `${this.folder}/node_modules/.bin/gossamer`;
   /** The preload as pm2 needs it. */
   preloadByPath = ['-r', `${this.folder}/node_modules/socket.io-gossamer/register.cjs`];
 
   constructor() {
     fs.symlinkSync(fromRoot('tests/node/node_modules'), `${this.#outer}/node_modules`);
-    for (const commit of ['2d59a98', '527b02d']) {
+    for (const commit of ['2d59a98', '527b02d', '9f0c881']) {
       fs.cpSync(fromRoot(`tests/compat/${commit}/node`), this.folder, { recursive: true, force: false, errorOnExist: true });
     }
     fs.writeFileSync(`${this.folder}/package.json`, '{}');
@@ -81,7 +83,7 @@ class Worker {
     this.pid = pid;
   }
 
-  /** Runs a command of 2d59a98/node/app.cjs or 527b02d/node/games.cjs, and returns its result. */
+  /** Runs a command of 2d59a98/node/app.cjs, 527b02d/node/games.cjs or 9f0c881/node/lobby.cjs, and returns its result. */
   async call(...command) {
     const options = { socketPath: this.socketPath, method: 'POST', agent: false, signal: AbortSignal.timeout(2 * patience_ms) };
     const [response] = await once(http.request(options).end(JSON.stringify(command)), 'response');
@@ -161,6 +163,21 @@ export class Application {
     this.process = spawnNode(this.stage, args, { name: `port ${this.port}`, cwd: project.folder, env: this.env });
     await this.listening(count);
     return this;
+  }
+
+  /** Starts `gossamer run` with these arguments. */
+  run(project, args, folder = project.folder) {
+    const options = { name: `run on port ${this.port}`, cwd: folder, env: this.env };
+    this.process = spawnNode(this.stage, [project.bin, 'run', ...args], options, 'SIGTERM');
+  }
+
+  /** Runs the package's command to its end, while the clients keep running. */
+  async command(project, args, { folder = project.folder, env } = {}) {
+    const command = spawnNode(this.stage, [project.bin, ...args], { name: args[0], cwd: folder, env: { ...this.env, ...env } });
+    let stdout = '';
+    command.child.stdout.on('data', (part) => { stdout += part; });
+    const { code } = await within(patience_ms, command.ended, `gossamer ${args.join(' ')}`);
+    return { code, stdout, stderr: command.log };
   }
 
   listening(count) { return this.process.waitFor(() => this.workers.length === count, `${count} workers`); }

@@ -10,14 +10,14 @@ import { get, program, runToExit, sumIn } from '../cluster/lib/launcher.mjs';
 import { runCases } from '../cluster/lib/stage.mjs';
 import { patience_ms, waitFor } from '../cluster/lib/wait.mjs';
 import {
-  Application, Project, assertOneServer, each, fromRoot, linked, outputOf, preload, releasedPackages,
+  Application, Project, assertOneServer, each, fromRoot, linesOf, linked, outputOf, preload, releasedPackages,
 } from './node_project.mjs';
 
 const project = new Project();
 const library = project.pack(fromRoot('gateway/npm_package'));
 project.install(library, outputOf([fromRoot('deploy/client/pack.sh'), `${project.folder}/vendor`]));
 project.installProgram(program);
-const bin = `${project.folder}/node_modules/.bin/gossamer`;
+const { bin } = project;
 
 const start = async (stage, args, count, env) => (await Application.prepare(stage, env)).start(project, args, count);
 
@@ -46,6 +46,13 @@ async function exportsStay() {
   }
 }
 
+/** Few of the faults can be caused here, so this looks for each code in the package's sources. */
+async function codesStay() {
+  const folder = `${project.folder}/node_modules/socket.io-gossamer`;
+  const sources = outputOf(['find', folder, '-name', '*.cjs']).split('\n').map((file) => fs.readFileSync(file, 'utf8')).join('');
+  assert.deepEqual(linesOf('9f0c881/codes.txt').filter((code) => !sources.includes(`'${code}'`)), []);
+}
+
 async function typesCompile() {
   const compile = (module, ...names) => outputOf([
     process.execPath, fromRoot('tests/node/node_modules/typescript/bin/tsc'), '--strict', '--noEmit', '--skipLibCheck',
@@ -53,8 +60,9 @@ async function typesCompile() {
     '--module', module, ...names.map((name) => `${project.folder}/${name}`),
   ]);
   fs.copyFileSync(`${project.folder}/server_types.ts`, `${project.folder}/server_types.mts`);
-  compile('node16', 'server_types.ts', 'server_types.mts', 'client_types.mts', 'games_types.ts', 'page_types.mts');
-  compile('commonjs', 'server_types.ts', 'games_types.ts');
+  const serverPrograms = ['server_types.ts', 'games_types.ts', 'lobby_types.ts'];
+  compile('node16', ...serverPrograms, 'server_types.mts', 'client_types.mts', 'page_types.mts');
+  compile('commonjs', ...serverPrograms);
 }
 
 async function preloadServes(stage) {
@@ -160,6 +168,7 @@ async function monitoringVariables(stage) {
 
 await runCases(program, {
   exports: exportsStay,
+  codes: codesStay,
   types: typesCompile,
   preload: preloadServes,
   attach: attachServes,

@@ -15,7 +15,7 @@ from program import PATIENCE_S, POLLING, Case, Running, open_session, run, wait_
 
 HERE = Path(__file__).resolve().parent
 ROOT = HERE.parents[1]
-RELEASES = ("0668357", "994e7de", "be50522", "355c749", "2d59a98", "527b02d")
+RELEASES = ("0668357", "994e7de", "be50522", "355c749", "2d59a98", "527b02d", "9f0c881")
 VERSION = re.search(r"project\(gossamer VERSION (\S+)", (ROOT / "CMakeLists.txt").read_text())[1]
 ONLY_AFTER_EVENTS = {"gossamer_slow_handlers_total"}  # metrics without a sample on an idle node
 
@@ -40,7 +40,7 @@ def text_of(value):
 
 def in_current_names(options):
     current = {re.sub("^recovery_", "connection_state_recovery_", name): value for name, value in options.items()}
-    if isinstance(current["cookie"], str):
+    if isinstance(current.get("cookie"), str):
         current |= {"cookie": True, "cookie_name": current["cookie"]}
     return current
 
@@ -77,6 +77,13 @@ class Settings(Case):
         self.assertIn("must be a name", self.refused("--cookie", "a b"))
         for word in ("off", "No"):
             self.assertIn("must be true or false", self.refused(GOSSAMER_COOKIE=word))
+
+    def test_named_values_work_in_any_letter_case(self):
+        got = self.effective("--log-level=WARN", "--transports=WebSocket", GOSSAMER_SERVE_CLIENT="FALSE")
+        self.assertEqual((got["log_level"], got["transports"], got["serve_client"]), ("warn", ["websocket"], False))
+
+    def test_the_advertised_address_may_be_an_interface(self):
+        self.assertEqual(self.effective("--cluster-advertise=lo")["cluster_advertise"], "lo")
 
     def test_a_file_with_both_names_of_an_option_is_refused(self):
         both = self.file("both.toml", "recovery_bytes_max = 5\nconnection_state_recovery_bytes_max = 6\n")

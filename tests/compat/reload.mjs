@@ -1,6 +1,6 @@
 // The workers of a Node application are replaced under traffic, from the npm packages of a release to those of this tree.
 //
-//   [RELEASE=0.5] node reload.mjs [CASE...] [--repeat N]
+//   [RELEASE=0.5|0.6] node reload.mjs [CASE...] [--repeat N]
 //
 // GOSSAMER_PROGRAM is the new program. ../cluster/roll_releases.mjs finds the old one, and the old package comes from git.
 import assert from 'node:assert/strict';
@@ -16,7 +16,7 @@ import {
   Application, Project, assertOneServer, each, fromRoot, holderOf, linked, outputOf, preload, spawnNode,
 } from './node_project.mjs';
 
-const release = process.env.RELEASE ?? '0.6';
+const release = process.env.RELEASE ?? '0.7';
 const packageFolder = release === '0.5' ? 'gateway/node' : 'gateway/npm_package';
 const workerCount = 3;
 const movePause_ms = 50; // This only limits the players' traffic.
@@ -90,6 +90,17 @@ async function underPm2(application, project, script, settings = {}) {
     if (workers.length === workerCount) return command('reload', 'shop');
     const instances = JSON.parse(/^\[\{.*/m.exec(await command('jlist'))[0]);
     return command('reload', String(instances.find(({ pid }) => pid === workers[0].pid).pm_id));
+  };
+}
+
+/** The same under the release's `gossamer run`, which stays. The new package's `reload` makes it replace all workers. */
+async function underRun(application, project, script) {
+  application.run(project, ['--workers', String(workerCount), script]);
+  await application.process.says(`${workerCount} workers serve`);
+  await application.listening(workerCount);
+  return async () => {
+    const { code, stderr } = await application.command(project, ['reload']);
+    assert.equal(code, 0, stderr);
   };
 }
 
@@ -312,6 +323,12 @@ const casesOfAffinity = {
   keys_pm2: reloadGames(underPm2, { stride: workerCount }),
 };
 
+const casesOfRun = {
+  run_one_host: reload(underRun, { stride: workerCount }),
+  run_cluster_listen: reload(underRun, { isConfigured: true, stride: workerCount }),
+  keys_run: reloadGames(underRun, { stride: workerCount }),
+};
+
 await runCases(newProgram, {
   primary_one_host: reload(underPrimary),
   primary_cluster_listen: reload(underPrimary, { isConfigured: true }),
@@ -319,4 +336,5 @@ await runCases(newProgram, {
   pm2_cluster_listen: reload(underPm2, { isConfigured: true }),
   pm2_all_at_once: reload(underPm2, { stride: workerCount }),
   ...release !== '0.5' && casesOfAffinity,
+  ...!['0.5', '0.6'].includes(release) && casesOfRun,
 }, {});
