@@ -19,6 +19,7 @@ const defects = {
   shared_context: { needs: /first visitor/, fits: ({ actual }) => /first visitor/.test(actual) },
   lost_replay: { needs: /connectionStateRecovery/, fits: ({ title }) => title.includes('returns') },
   ignored_except: { workerCount: 3, needs: /nsp\.except\('a'\)\.emit/, fits: ({ actual }) => /EVENT|onAnyOutgoing/.test(actual) },
+  unannounced_join: { workerCount: 3, fits: ({ title }) => title.includes('side channel') },
 };
 
 function scenariosFor({ needs = /./, workerCount = 1 }) {

@@ -31,6 +31,22 @@ const recoveryGuards = {
   middleware: 'if (socket.recovered) return next();',
 };
 
+// A handler changes its socket's rooms, and hands the emit to another worker through the side channel.
+const taskHandler = fixed(statement(
+  `socket.on('delegate', ({ change, compute_ms, ...order }) => {`,
+  '  socket[change](order.room);',
+  '  delegate({ ...order, nsp: nsp.name });',
+  '  compute(compute_ms);',
+  '});',
+));
+const taskListener = fixed(statement(
+  'actions.perform = task(({ nsp, room, asks }) => {',
+  `  if (!asks) return io.of(nsp).to(room).emit('report', origin(), room);`,
+  `  io.of(nsp).to(room).timeout(never).emit('poll', origin(), room,`,
+  `    (error, answers) => seeAnswer('poll', error, sorted(answers)));`,
+  '});',
+));
+
 export class Application {
   /** The names of the events whose handlers end within the ticks and microtasks of their event, and disconnect nobody. */
   atomicEvents = ['atomic 1', 'atomic 2', 'atomic 3'];
@@ -62,6 +78,7 @@ export class Application {
       ])),
       fixed(`[io.of('/'), io.of('/chat')].forEach(prepare);`),
       fixed(`io.on('new_namespace', prepare);`),
+      ...this.#isCluster ? [taskListener] : [],
     ];
   }
 
@@ -190,6 +207,7 @@ export class Application {
       statement(`socket.on('note', (other, value) => see('note', socket.id, value));`),
       fixed(`socket.on('enter', (room, value, ack) => ack(void socket.join(room)));`),
       statement(`socket.on('tell', (room, value) => nsp.to(room).emit('told', origin(), value));`),
+      ...this.#isCluster ? [taskHandler] : [],
     ];
   }
 

@@ -8,6 +8,7 @@ const { setImmediate: nextTurn, setTimeout: sleep } = require('node:timers/promi
 const { socketIoPackage } = require('../../variant.cjs');
 const { answerPid, attach, offer, settings } = require('../../workers/control.cjs');
 const { runInWorkers } = require('../../workers/primary.cjs');
+const { openSideChannel } = require('../../workers/side_channel.cjs');
 const { Scope } = require('./scope.cjs');
 
 const { port, forks, redisUrl, isGossamer } = settings;
@@ -19,6 +20,7 @@ class Instance {
   #io;
   #barrier;
   #subscriber;
+  #sideChannel;
   #server = http.createServer((request, response) => (
     request.url.startsWith('/games') ? this.#scope.route(request, response) : answerPid(request, response)));
   /** What is known about each connection, by the key in its query. */
@@ -109,6 +111,21 @@ class Instance {
 
   act({ name, argument }) { return this.#scope.names.actions[name](argument); }
 
+  async #openSideChannel() {
+    return (this.#sideChannel ??= await openSideChannel((task) => this.act({ name: 'perform', argument: task })));
+  }
+
+  /** Returns the port at which this worker takes the tasks for a namespace. */
+  async expectTasks(nsp) {
+    this.#namespace(nsp);
+    return (await this.#openSideChannel()).port;
+  }
+
+  async delegateTo(targetPort) {
+    const { send } = await this.#openSideChannel();
+    this.#scope.delegate = (task) => send(targetPort, task);
+  }
+
   census() {
     return { taskCount: this.#scope.taskCount, ids: [...this.#io._nsps.values()].flatMap((nsp) => [...nsp.sockets.keys()]) };
   }
@@ -122,6 +139,7 @@ class Instance {
 
   async stop() {
     this.#hasStopped = true;
+    this.#sideChannel?.close();
     const closed = new Promise((resolve) => { this.#io.close(resolve); });
     this.#server.closeAllConnections();
     await closed;

@@ -191,6 +191,20 @@ class Run {
     await this.#finish(`${client} joins a room, and ${teller} emits to it`);
   }
 
+  /** For each task, the client's handler joins or leaves a room, and has another worker emit to it through the side channel. */
+  async #delegate({ client, nsp, emitter, tasks }) {
+    const { side } = this;
+    const connection = await this.#connect(client, nsp);
+    if (!connection) return;
+    const port = await side.call(side.workers[emitter], 'expectTasks', nsp);
+    await side.call(side.workers[connection.client.worker], 'delegateTo', port);
+    await this.#settle(); // The Redis adapter of a new namespace must have subscribed before it counts acks.
+    for (const task of tasks) {
+      connection.emit(nsp, [{ data: ['delegate', task, 1] }]);
+      await this.#finish(`${client} ${task.change}s '${task.room}', and worker ${emitter} hears of it through the side channel`);
+    }
+  }
+
   async #disconnect({ client, nsp }) {
     (await this.#connect(client, nsp))?.disconnect(nsp);
     await this.#finish(`${client} disconnects from ${nsp}`);
@@ -221,6 +235,7 @@ class Run {
       case 'send': return this.#send(step);
       case 'crowd': return this.#crowd(step);
       case 'relay': return this.#relay(step);
+      case 'delegate': return this.#delegate(step);
       case 'disconnect': return this.#disconnect(step);
       default: return this.#close(step);
     }

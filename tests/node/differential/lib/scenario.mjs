@@ -22,7 +22,7 @@ function generateClients(random, workerCount) {
   }));
 }
 
-function generateSteps(random, application, clients) {
+function generateSteps(random, application, clients, workerCount) {
   const { atomicEvents, otherEvents, hasRecovery } = application;
   const names = clients.map(({ name }) => name);
   const [mainNamespace, ...otherNamespaces] = random.shuffled(['/', '/', '/chat', '/team-red', '/team-blue']);
@@ -48,12 +48,23 @@ function generateSteps(random, application, clients) {
     return { kind: 'crowd', nsp: namespace(), senders };
   }
 
-  const steps = random.several(stepCount, stepCount, () => random.weighted([
+  /** The room is one that other sockets may be in, or a new one. The socket's two changes come in either order. */
+  function delegation(index) {
+    const { name, worker } = random.pick(clients);
+    const room = random.pick(['a', 'b', `task ${index}`, `task ${index}`]);
+    const tasks = random.pick([['join', 'leave'], ['join', 'leave'], ['leave', 'join']])
+      .map((change) => ({ change, room, asks: random.chance(30), compute_ms: random.pick([0, 3, 10]) }));
+    const emitter = (worker + random.between(1, workerCount - 1)) % workerCount;
+    return { kind: 'delegate', client: name, nsp: namespace(), emitter, tasks };
+  }
+
+  const steps = random.several(stepCount, stepCount, (index) => random.weighted([
     [14, () => ({ kind: 'send', ...socket(), messages: [message([...atomicEvents, ...otherEvents, ...otherEvents])] })],
     [1, () => ({ kind: 'send', ...socket(), messages: random.chance(70) ? farewell() : [message(['leave'])] })],
     [2, burst],
     [3, crowd],
     [1, () => ({ kind: 'relay', ...socket(), teller: random.pick(names) })],
+    [workerCount > 1 ? 3 : 0, () => delegation(index)],
     [3, () => ({ kind: 'connect', ...socket() })],
     [1, () => ({ kind: 'disconnect', ...socket() })],
     [hasRecovery ? 5 : 1, () => ({ kind: 'close', client: random.pick(names) })],
@@ -67,7 +78,7 @@ export function generate(seed, workerCount) {
   const random = new Choices(`${seed} of ${workerCount}`);
   const clients = generateClients(random, workerCount);
   const application = new Application(random, workerCount, clients.map(({ name }) => name));
-  const steps = generateSteps(random, application, clients);
+  const steps = generateSteps(random, application, clients, workerCount);
   const watcher = { name: 'watcher', transport: 'websocket', worker: random.between(0, workerCount - 1) };
   return { clients, watcher, steps, nodes: application.nodes, hasRecovery: application.hasRecovery };
 }

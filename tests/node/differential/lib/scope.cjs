@@ -4,6 +4,7 @@ const { AsyncLocalStorage } = require('node:async_hooks');
 const { inspect } = require('node:util');
 const { gzipSync } = require('node:zlib');
 const { release } = require('../../variant.cjs');
+const { compute } = require('../../workers/side_channel.cjs');
 
 // An enabled storage is never freed, so all applications of a process share one.
 const storage = new AsyncLocalStorage();
@@ -27,6 +28,8 @@ class Scope {
   route;
   /** The handle of a server that has rules of affinity. */
   gossamer;
+  /** Hands a task to another worker through the side channel. */
+  delegate;
 
   constructor(worker, usesRedis, serve) {
     this.worker = worker;
@@ -37,10 +40,11 @@ class Scope {
     };
     const seeAnswer = (...values) => this.record(`answers at worker ${worker}`, values);
     this.names = {
-      storage, never, workerRoom, serve, origin, seeAnswer, gzipSync,
+      storage, never, workerRoom, serve, origin, seeAnswer, gzipSync, compute,
       rules: {},
       actions: {},
       gossamer: () => this.gossamer,
+      delegate: (task) => this.delegate(task),
       route: (listener) => { this.route = listener; },
       seeIn: (track, ...values) => this.record(track, values),
       see: (...values) => this.record(workerRoom, values),
