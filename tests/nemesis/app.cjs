@@ -1,10 +1,11 @@
 // The Socket.IO application that `nemesis.mjs --node` runs under the preload. Its routes are those that the nemesis calls in
-// backend mode. It trusts its clients and callers.
+// backend mode, and its side channel has the same port for UDP. It trusts its clients and callers.
 'use strict';
 const { createServer } = require('node:http');
 const { json } = require('node:stream/consumers');
 const { attach } = require('../../gateway/npm_package/index.cjs');
 const { Server } = require('../clients/node_modules/socket.io');
+const { compute, openSideChannel } = require('../node/workers/side_channel.cjs');
 
 const [port, pingTimeout] = process.argv.slice(2).map(Number);
 const server = createServer({ keepAliveTimeout: 0 }, (request, response) => {
@@ -15,15 +16,42 @@ const gossamer = attach(io);
 const isSynced = () => gossamer.synced().then(() => true, () => false);
 /** Resolves when the current child serves. */
 let started;
+let channel;
+const filtersByRoom = process.env.GOSSAMER_CLUSTER_FILTER_BY_ROOM === 'true';
+/** All processes of a machine share this clock. */
+const now = () => Number(process.hrtime.bigint()) / 1e6;
+const note = (kind, fields) => console.log(`${kind} ${JSON.stringify(fields)}`);
+
+/** A client may send a task late, when it has a new session. */
+function changeAndDelegate(socket, task) {
+  if (task.socketId !== socket.id) return;
+  socket[task.change](task.room);
+  channel.send(task.port, { ...task, changedAt: now() });
+  compute(task.compute_ms);
+}
+
+async function perform({ id, room, asks, timeout_ms, changedAt }) {
+  const sentAt = now();
+  const settle = (error, answers) => note('task', { id, settledAt: now(), error: error?.message, answerCount: answers?.length });
+  if (asks) io.to(room).timeout(timeout_ms).emit('report', id, settle);
+  else io.to(room).emit('report', id);
+  note('task', { id, changedAt, sentAt });
+  await started;
+  note('task', { id, answeredAt: now() });
+}
 
 io.on('connection', (socket) => {
   socket.on('sync', async (ack) => ack(await isSynced()));
+  socket.on('task', (task) => changeAndDelegate(socket, task));
   if (socket.recovered) return;
   const { user, rooms } = socket.handshake.auth;
   socket.data.user = user;
   socket.join([...rooms, `user:${user}`]);
 });
-io.on('confirm', async (joins, ack) => ack(!joins || await isSynced()));
+io.sockets.adapter.on('join-room', (room, id) => {
+  if (room.startsWith('secret:')) note('joined', { user: io.sockets.sockets.get(id)?.data.user, room, appliedAt: now() });
+});
+io.on('confirm', async (syncs, ack) => ack(!syncs || await isSynced()));
 
 gossamer.on('gap', (gap) => {
   console.log(`heard ${JSON.stringify(gap)}`);
@@ -39,9 +67,9 @@ function incomplete(failure) {
 }
 
 /** Socket.IO's commands have no result. A command is complete when each member has answered a request that follows it. */
-async function confirm({ joins = false } = {}) {
+async function confirm({ syncs = false } = {}) {
   const [members, own, others] =
-    await Promise.all([gossamer.members(), !joins || isSynced(), io.serverSideEmitWithAck('confirm', joins)]);
+    await Promise.all([gossamer.members(), !syncs || isSynced(), io.serverSideEmitWithAck('confirm', syncs)]);
   const confirmed = [own, ...others];
   return { complete: confirmed.every(Boolean) && confirmed.length >= members.filter(({ state }) => state !== 'left').length };
 }
@@ -53,7 +81,7 @@ const calls = {
   },
   join({ to, rooms }) {
     io.in(to).socketsJoin(rooms);
-    return confirm({ joins: true });
+    return confirm({ syncs: filtersByRoom });
   },
   leave({ to, rooms }) {
     io.in(to).socketsLeave(rooms);
@@ -75,4 +103,7 @@ async function answer(request) {
   return JSON.stringify({ complete: true, missing: [], gone: [], ...result });
 }
 
-server.listen(port, '127.0.0.1', () => { started = gossamer.members(); });
+server.listen(port, '127.0.0.1', async () => {
+  started = gossamer.members();
+  channel = await openSideChannel(perform, port);
+});

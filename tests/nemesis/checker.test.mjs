@@ -23,7 +23,8 @@ function flawless() {
     }, { from: 40_000 }],
     events,
     sessions: [{
-      user: 'ada', rooms: ['team'], notices: [], received: events.map(({ id, answeredAt }) => ({ id, at: answeredAt })),
+      user: 'ada', rooms: ['team'], notices: [], reports: [],
+      received: events.map(({ id, answeredAt }) => ({ id, at: answeredAt })),
       connections: [{ boot: 'n2.1', askedAt: 1100, from: 1200, presence: [{ count: 1, users: ['ada'], at: 1300 }] }],
     }],
     queries: [{ op: 'count', room: 'team', ...at(10_000), answer: { count: 1, ...complete } }],
@@ -110,12 +111,40 @@ const seedsStart = (history) =>
 const meetsLoner = logs('n0.1', 'cluster: member n3 at 10.0.0.4:7946 is up', 8900);
 const uses = (fields) => (history) => Object.assign(history.usage[0], fields);
 const onNode = (history) => { history.isNode = true; };
-const syncs = (time) => all(onNode, connection({ askedAt: 9400, from: 9500, sync: { isComplete: true, at: time } }));
+const filters = all(onNode, (history) => { history.filtersByRoom = true; });
+const syncs = (time) => all(filters, connection({ askedAt: 9400, from: 9500, sync: { isComplete: true, at: time } }));
+const heldJoin = (more) => all(cut, outside, command('join', 9000, { ...elsewhere, ...more }), gets());
+const handsOver = all(cut, stop, gap({ boot: 'n1.1', peer: 'n2', cause: 'unreachable' }));
+/** Ada's application changes a room, and n0 emits to it a millisecond later. By default, that is after its three events. */
+const task = (change, time = 12_500, more = {}) => all(onNode, (history) => history.tasks.push(
+  { id: 0, change, room: 'task:0', sessionIndex: 0, connectionIndex: 0, changedAt: time - 1, ...at(time), ...more }));
+const reported = (...times) => (history) => { history.sessions[0].reports = times.map((time) => ({ id: 0, at: time })); };
+const asks = (outcome) => task('join', 12_500, { asks: true, settledAt: 12_600, ...outcome });
+const [countsNobody, timesOut] = [asks({ answerCount: 0 }), asks({ error: 'operation has timed out', settledAt: 17_500 })];
+const thirdIsSilent = fault('cut', ['n1'], ['n0', 'n2']);
 
 const accepted = {
   'a flawless history': [],
   'a partition that loses nothing': [cut],
-  'the loss of an event before a Node application has synced the join': [syncs(10_100), gets(1, 2)],
+  'the loss of an event before an application that filters has synced the join': [syncs(10_100), gets(1, 2)],
+  'a gap for a join of an application that filters':
+    [filters, cut, connection({ joinedAt: 5100 }), gap({ cause: 'unreachable' })],
+  'the loss of events while a cut holds the socketsJoin of a third application': [onNode, heldJoin({ appliedAt: 20_500 })],
+  'a task that reaches a fresh member': [task('join'), reported(12_510)],
+  'a task that a cut delays': [cut, task('join'), reported(21_000)],
+  'a task that no application has performed':
+    [task('join', 12_500, { boot: undefined, sentAt: undefined, answeredAt: undefined })],
+  'a lost task with a gap': [cut, shortHold, task('join'), gap()],
+  'a task that is lost with its emitter': [task('join'), crash],
+  'a task that a crashed emitter held': [cut, task('join'), ends(true, 19_000)],
+  'a task that is lost with its session': [cut, task('join'), startsAnew],
+  'a task that misses a former member': [task('leave')],
+  'an emit with acks that counts a fresh member': [asks({ answerCount: 1 }), reported(12_510)],
+  'an emit with acks that misses a client which moves': [countsNobody, returns(true, 'n1.1', 12_505)],
+  'an emit with acks whose child is killed': [timesOut, crash],
+  'an emit with acks that a cut keeps from the member': [cut, timesOut],
+  'an emit with acks that reaches the member, and waits for a silent node': [thirdIsSilent, timesOut, reported(12_510)],
+  'an emit with acks that waits for a host without power': [hostDies, timesOut, reported(12_510)],
   'a count of a Node application without a node that rejects': [onNode, fault('reject'), answers({ count: 0 })],
   'a loss with a gap after the hold': [cut, shortHold, gets(0, 2), gap()],
   'a loss with a gap after an overflow': [cut, flood(20 << 20), gets(2), gap({ cause: 'overflow' })],
@@ -151,7 +180,7 @@ const accepted = {
     [fault('reject', ['n0'], ['n1', 'n2']), stopsAsLast, logs('n0.1', 'peer n1 cannot be reached: Connection refused', 13_000)],
   'a hole after a move, with a notice': [silentSender, moves, gets(0, 2), gap({ boot: 'n1.1' })],
   'a gap for a move that ends after its client has started anew': [silentSender, cut, startsAnew, gaveUpMove, lateGap],
-  'a gap for the rooms of sessions that a stop hands over': [cut, stop, gap({ boot: 'n1.1', peer: 'n2', cause: 'unreachable' })],
+  'a gap for the rooms of sessions that a stop hands over': [handsOver],
   'a new session behind a cut': [cut, startsAnew],
   'a new session after an absence during a gap': [silentSender, shortHold, startsAnew, gap({ at: 15_050 }), told()],
   'the end of a moved session that may lack a removal': [silentSender, leavesOther(), moves, isClosed],
@@ -194,7 +223,10 @@ const refused = {
   },
   losses: {
     'a hole among the events that a child has sent before its crash': [onNode, ends(true, 12_005), gets(0, 2)],
-    'the loss of an event just after a Node application has synced the join': [syncs(9900), gets(1, 2)],
+    'the loss of an event just after an application that filters has synced the join': [syncs(9900), gets(1, 2)],
+    'the loss of an event just after the connect to a Node application': [onNode, connection({ from: 9990 }), gets(1, 2)],
+    'the same in a cut': [onNode, cut, connection({ from: 9990 }), gets(1, 2)],
+    'a loss after a Node application has applied an incomplete socketsJoin': [onNode, heldJoin({ appliedAt: 9500 })],
     'the loss of all events of a sender that dies 17 s later': [ends(true, 29_000), gets()],
     'a loss with a sender that dies after the partition has settled': [cut, ends(true, 29_000), gets()],
     'a loss with a sender that held events only for another node': [fault('cut', ['n0'], ['n1']), ends(true, 19_000), gets()],
@@ -214,6 +246,33 @@ const refused = {
     'a join that is never applied': [cut, outside, command('join', 10_500), gets()],
     'a leave that overtakes an event of its sender': [cut, command('leave', 10_500), gets()],
   },
+  missedJoins: {
+    'a task that misses a fresh member': [task('join')],
+    'a task that a cut loses without a gap': [cut, task('join')],
+    'a lost task with a gap for another peer': [cut, shortHold, task('join'), gap({ peer: 'n1' })],
+    'a lost task with a gap of which the client is not told': [cut, shortHold, task('join'), gap(), told()],
+    'a lost task of an emitter that delivers a later event before its crash': [task('join', 11_900), crash],
+    'a lost task long before the crash of its emitter': [task('join'), ends(true, 29_000)],
+    'a task that is lost when its session moves': [task('join'), returns(true, 'n1.1', 12_505)],
+    'a task that comes twice': [task('join'), reported(12_510, 12_520)],
+    'a task that a later event of its emitter overtakes': [task('join', 11_990), reported(12_020)],
+  },
+  missedLeaves: {
+    'a task that reaches a former member': [task('leave'), reported(12_510)],
+    'the same with acks': [task('leave', 12_500, { asks: true, settledAt: 12_600, answerCount: 1 }), reported(12_510)],
+    'a task that reaches a former member after a gap': [cut, shortHold, task('leave'), gap(), reported(21_000)],
+  },
+  uncountedMembers: {
+    'an emit with acks that misses a fresh member': [countsNobody],
+    'an emit with acks that does not wait for the answer': [countsNobody, reported(12_510)],
+    'an answer that is counted twice': [asks({ answerCount: 2 }), reported(12_510)],
+    'an emit with acks that times out without a fault': [timesOut, reported(12_510)],
+    'an emit with acks that times out long after a cut': [thirdIsSilent, longAgo, timesOut, reported(12_510)],
+    'an emit with acks that misses the member, because a third node is silent': [thirdIsSilent, timesOut],
+    'an emit with acks that succeeds without the answer, because a third node is silent':
+      [thirdIsSilent, countsNobody, reported(12_510)],
+    'an emit with acks that misses a client which moves later': [countsNobody, moves],
+  },
   failedRecoveries: {
     'a new session over 10 s after a brief cut': [cut, longAgo, startsAnew],
     'a new session long after a leave': [leavesOther({ answer: complete }), startsAnew],
@@ -224,6 +283,9 @@ const refused = {
     'a new session after a gap of which the client was told': [silentSender, shortHold, gap({ at: 9000 }), startsAnew],
   },
   falseGaps: {
+    'a gap for a join of a Node application in a partition':
+      [onNode, cut, connection({ from: 5100 }), gap({ cause: 'unreachable' })],
+    'a gap for the rooms of sessions that a Node application hands over': [onNode, handsOver],
     'a gap for a late move that the node has not logged': [silentSender, cut, startsAnew, afterLongWait, lateGap],
     'a gap for a move long after a cut': [silentSender, longAgo, moves, gap({ boot: 'n1.1' })],
     'a gap for a hold that has outlasted its cut': [cut, (history) => { history.hold_ms = 25_000; }, gap({ at: 35_000 })],
@@ -263,6 +325,9 @@ const refused = {
     'a client that a healthy node closes': [(history) => { connectionOf(history).to = 35_000; }],
   },
   dishonestAnswers: {
+    'a join of a Node application that names a node which it reaches': [onNode, brokenLink, command('join', 9000)],
+    'a count of a Node application without a client that has just connected':
+      [onNode, connection({ from: 9990 }), answers({ count: 0 })],
     'a count of a Node application without the silent node': [onNode, cut, answers({ count: 0 })],
     'a count that neither covers nor names a node that rejects': [fault('reject'), answers({ count: 0 })],
     'a leave that names a node which it reaches': [brokenLink, leavesOther()],

@@ -1,7 +1,7 @@
 // Disturbs clusters of real processes, each plan in a network namespace of its own, and checks what their clients have seen.
 //
 //   node nemesis.mjs [PLAN...] [--seeds N] [--first-seed N] [--minutes N] [--rounds N] [--repeat N] [--jobs N] [--keep]
-//                    [--no-history] [--no-copies] [--node] [--affinity] [--store postgres|sqlite]
+//                    [--no-history] [--no-copies] [--node [--filter-by-room]] [--affinity] [--store postgres|sqlite]
 //   node nemesis.mjs --check [--affinity] FOLDER...
 //
 // GOSSAMER_PROGRAM is the `gossamer` program, and DOCUMENTS_BIN is tests/cluster/documents, which --node and --affinity do not
@@ -41,6 +41,7 @@ const { values, positionals } = parseArgs({
     seeds: number(20), 'first-seed': number(1), minutes: number(Infinity), rounds: number(7), repeat: number(1), jobs: number(3),
     keep: { type: 'boolean' }, check: { type: 'boolean' }, inside: { type: 'string' }, affinity: { type: 'boolean' },
     'no-history': { type: 'boolean' }, 'no-copies': { type: 'boolean' }, node: { type: 'boolean' }, store: { type: 'string' },
+    'filter-by-room': { type: 'boolean' },
   },
 });
 const hasAffinity = Boolean(values.affinity);
@@ -49,6 +50,11 @@ const hasLogs = !isNode && !values['no-history'];
 const { store } = values;
 if (store !== undefined && !(Object.hasOwn(storePlans, store) && hasLogs)) {
   console.error('--store takes postgres or sqlite, and excludes --node, --affinity and --no-history');
+  process.exit(2);
+}
+const filtersByRoom = Boolean(values['filter-by-room']);
+if (filtersByRoom && !values.node) {
+  console.error('--filter-by-room needs --node');
   process.exit(2);
 }
 const hasCopies = !isNode && !store && !values['no-copies'];
@@ -65,13 +71,13 @@ for (let seed = firstSeed; seed < firstSeed + Number(values.seeds); seed++) {
 }
 const plan_ms = (5 + 2 * Number(values.rounds)) * patience_ms;
 
-function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps, publishes, streams }) {
+function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps, publishes, streams, tasks }) {
   const deliveries = sessions.flatMap((session) => session.received);
   const recoveries = sessions.flatMap((session) => session.connections.slice(1));
   const got = streams.flatMap((stream) => stream.got);
   const lists = {
     'cuts and pauses': faults, boots, deliveries, recoveries, commands, queries, 'entity calls': calls, gaps, publishes,
-    timers: calls.filter(({ isSet }) => isSet),
+    tasks: tasks.filter(({ sentAt }) => sentAt), timers: calls.filter(({ isSet }) => isSet),
     'entries read': got.filter(({ isReset }) => !isReset), resets: got.filter(({ isReset }) => isReset),
   };
   return Object.entries(lists).map(([name, list]) => `${list.length} ${name}`).join(', ');
@@ -80,7 +86,7 @@ function summaryOf({ faults, boots, sessions, commands, queries, calls, gaps, pu
 async function runHere(name) {
   const folder = mkdtempSync(path.join(tmpdir(), `gossamer-nemesis-${name}-`));
   const trial = store ? new StoreTrial(name, folder, store) : new (hasAffinity ? AffinityTrial : Trial)(name, folder);
-  Object.assign(trial.history, { isNode, hasLogs, hasCopies });
+  Object.assign(trial.history, { isNode, filtersByRoom, hasLogs, hasCopies });
   const problems = [];
   await within(plan_ms, plans[name](trial).then(() => trial.finish()), name).catch((error) => {
     problems.push(error instanceof AssertionError ? `violation: ${name}: ${error.message}` : `  ${error.message}`);

@@ -46,12 +46,12 @@ function* wrongNames(timeline, call) {
     const named = timeline.boots.find((one) => one.slot === slot && one.readyAt < sentAt && !(one.endingAt < answeredAt));
     if (!named) continue;
     const isCutOff = timeline.mayBeCutOff(asker, named, sentAt, answeredAt);
-    // A join is complete only when its node has told all others, so that their emits reach the socket.
+    // Where nodes filter, a join is complete only when its node has told all others, so that their emits reach the socket.
     const lacksPeer = timeline.crashed('backend', sentAt, answeredAt).length > 0 ||
       timeline.boots.some((third) => timeline.mayBeCutOff(named, third, sentAt, answeredAt));
     yield unless({
       silent: !gone.includes(slot) && isCutOff,
-      unpublishedJoin: !gone.includes(slot) && call.op === 'join' && lacksPeer,
+      unpublishedJoin: timeline.mayFilter && !gone.includes(slot) && call.op === 'join' && lacksPeer,
       rejected: mayLookGone(timeline, asker, named, sentAt, answeredAt),
       restarted: timeline.boots.some((one) => one.slot === slot && one.endingAt < sentAt) &&
         (sentAt < named.readyAt + timeline.grace_ms || timeline.mayBeStrangers(asker, named, sentAt, answeredAt)),

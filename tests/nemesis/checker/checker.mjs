@@ -10,9 +10,12 @@ import * as processes from './processes.mjs';
 import * as recovery from './recovery.mjs';
 import * as roomLogs from './room_logs.mjs';
 import * as store from './store.mjs';
+import * as tasks from './tasks.mjs';
 import { Timeline } from './timeline.mjs';
 
-const rules = { ...processes, ...delivery, ...recovery, ...answers, ...entities, ...copiedEntities, ...presence, ...roomLogs };
+const rules = {
+  ...processes, ...delivery, ...tasks, ...recovery, ...answers, ...entities, ...copiedEntities, ...presence, ...roomLogs,
+};
 
 /** `violations` has the sentences of each broken rule by its name. `excuses` has a count for each `rule.excuse` that applied. */
 export function judge(history) {

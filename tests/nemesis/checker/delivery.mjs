@@ -1,6 +1,7 @@
 // The promises of docs/delivery.md. Each rule takes a Timeline, and yields the findings that excuses.mjs describes.
 import { anyApplies, unless } from './excuses.mjs';
 import { seconds } from './history.mjs';
+import { mayBeMissed } from './losses.mjs';
 
 const describe = (event) => `event ${event.id} (${event.room}, from ${event.boot} at ${seconds(event.sentAt)})`;
 const nameOf = (session) => `${session.user} on ${session.connections.map(({ boot }) => boot).join(', ')}`;
@@ -51,28 +52,13 @@ function mayBeOutside(timeline, session, commands, event) {
   const [[first], isGranted] = [session.connections, session.rooms.includes(event.room)];
   if (event.sentAt <= first.from || !(isGranted || joins.length > 0)) return null;
   if (removals.some(({ sentAt }) => sentAt <= event.sentAt)) return null;
+  const mayBeLate = !isGranted && joins.every((join) => anyApplies(mayBeUnapplied(timeline, session, join, event)));
   return {
     recentJoin: isGranted && event.sentAt <= timeline.knownAt(first),
-    lateJoin: !isGranted && joins.every((join) => anyApplies(mayBeUnapplied(timeline, session, join, event))),
+    lateJoin: timeline.mayFilter && mayBeLate,
+    // Even without filtering, a command that a fault keeps from the socket's node has made no member yet.
+    heldJoin: !timeline.mayFilter && mayBeLate && !joins.some(({ appliedAt }) => appliedAt < event.sentAt),
     overtaken: removals.some(({ sender, sentAt }) => sender !== event.sender && timeline.mayBeOnItsWay(event, session, sentAt)),
-  };
-}
-
-/** `skippedAt` is when the session got a later message of the event's sender, or Infinity. */
-function mayBeMissed(timeline, session, event, skippedAt) {
-  const { grace_ms } = timeline;
-  const { to = Infinity, boot } = session.connections.at(-1);
-  const end = Math.min(to, timeline.boot(boot).endingAt ?? Infinity);
-  const gaps = timeline.gapsFor(session, event);
-  const isLast = skippedAt === Infinity;
-  return {
-    ...isLast && timeline.mayHaveDiedWith(event, session),
-    // The log and the notice reach the test on different ways, so either may come first.
-    told: gaps.some((gap) => session.notices.some((at) => at > Math.max(event.sentAt, gap.at - grace_ms))),
-    sessionEnded: (isLast && end < timeline.roundAt(event.sentAt).flushedAt && timeline.mayBeOnItsWay(event, session, end)) ||
-      gaps.some((gap) => end < gap.at + grace_ms) ||
-      (end < skippedAt + grace_ms && end < timeline.dueAt(event.sentAt) + grace_ms &&
-        timeline.mayBeHeld(event, session) && anyApplies(timeline.mayLackRemoval(session, end))),
   };
 }
 
@@ -135,8 +121,10 @@ function mayHaveDiscarded(timeline, sender, { boot, cause, at }) {
   const endedHolding = sender.endingAt < at && timeline.endedHolding(sender) && since < timeline.endKnownAt(sender);
   const round = timeline.roundAt(timeline.outages(since, at)[0]?.from ?? at);
   if (!round || sender.startedAt > at || sender.endedAt < round.from) return { endedHolding };
-  const hasSent = [...timeline.events, ...timeline.publishes].some((one) => one.boot === sender.id && round.has(one.sentAt));
+  const hasSent = [...timeline.events, ...timeline.publishes, ...timeline.tasks]
+    .some((one) => one.boot === sender.id && round.has(one.sentAt));
   const mayMissMove = cause === 'partition' && hasSent;
+  const mayMissRoom = cause === 'unreachable' && timeline.mayFilter;
   const wasUnheard = ([from, to]) => timeline.follows(at, from, to) && timeline.mayBeCutOff(sender, receiver, from, to);
   // A node that stops hands its sessions, with their rooms, to any other.
   const handedOver = (one) => !one.killed && timeline.follows(at, one.endingAt, one.endedAt) &&
@@ -150,8 +138,8 @@ function mayHaveDiscarded(timeline, sender, { boot, cause, at }) {
     blindMove: mayMissMove && timeline.sessions.flatMap((session) => timeline.blindMoves(session, sender))
       .some((move) => move.boot === boot && timeline.follows(at, move.askedAt, move.from)),
     lateMove: mayMissMove && hasLateMove(timeline, receiver, at),
-    filteredJoin: cause === 'unreachable' && unconfirmedJoins(timeline, receiver).some(wasUnheard),
-    handover: (mayMissMove || cause === 'unreachable') && round.ended.some((one) => one !== sender && handedOver(one)),
+    filteredJoin: mayMissRoom && unconfirmedJoins(timeline, receiver).some(wasUnheard),
+    handover: (mayMissMove || mayMissRoom) && round.ended.some((one) => one !== sender && handedOver(one)),
   };
 }
 

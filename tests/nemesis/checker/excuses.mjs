@@ -3,7 +3,9 @@
 
 export const excusesOfRules = {
   refusedCalls: ['starting', 'ending'],
-  losses: ['recentJoin', 'lateJoin', 'overtaken', 'diedInFlight', 'diedHeld', 'told', 'sessionEnded'],
+  losses: ['recentJoin', 'lateJoin', 'heldJoin', 'overtaken', 'diedInFlight', 'diedHeld', 'told', 'sessionEnded'],
+  missedJoins: ['diedInFlight', 'diedHeld', 'told', 'sessionEnded'],
+  uncountedMembers: ['connectionEnded', 'askerEnded', 'cutOff', 'silentMember'],
   ignoredRemovals: ['onItsWay', 'senderDied', 'gap'],
   falseGaps: ['holdEnded', 'overflow', 'strangers', 'blindMove', 'lateMove', 'filteredJoin', 'handover', 'endedHolding'],
   closedBystanders: ['pausedPoll', 'missedRemoval', 'unknownRemoval'],

@@ -13,6 +13,8 @@ export function emptyHistory(slowness = 1) {
     growth_bytes: (slowness > 1 ? 64 : 8) << 20,
     /** The nodes are Node applications. Their `gaps` are those that the applications have heard. */
     isNode: false,
+    /** These applications have the option `cluster_filter_by_room`. */
+    filtersByRoom: false,
     /** `postgres` or `sqlite` if the nodes have the option `store`. The rules of store.mjs then judge the history. */
     store: undefined,
     /** The nodes run games_app.cjs. The rules of affinity.mjs then judge the history. */
@@ -31,10 +33,14 @@ export function emptyHistory(slowness = 1) {
     floods: [], // { boot, bytes, at }
     // `notices` has the times of `gossamer:gap`. A connection is { boot, askedAt, from, to, reason, closedByClient, presence }.
     // Its `triedBefore` lists the boots at which the client has failed to connect since its last connection.
-    // Its `joinedAt` is the time of the last ack of a join. With a Node application, its `sync` is { isComplete, at }.
-    sessions: [], // { user, transport, isQuiet, startsAnew, rooms, received, notices, connections }
+    // Its `joinedAt` is the time of the last ack of a join. With `filtersByRoom`, its `sync` is { isComplete, at }.
+    sessions: [], // { user, transport, isQuiet, startsAnew, rooms, received, reports, notices, connections }
     events: [], // { id, room, boot, sender, sentAt, answeredAt, answer }
-    commands: [], // { op, user, room, boot, sender, sentAt, answeredAt, answer }
+    // A join's `appliedAt` is when a Node application has seen its socket enter the room.
+    commands: [], // { op, user, room, boot, sender, sentAt, answeredAt, answer, appliedAt }
+    // A task's `change` is a join or leave, and has returned at `changedAt`. Then `boot` has emitted to the room. The session's
+    // `reports` has { id, at } for each such event. A task that `asks` for acks gets `settledAt`, `answerCount` and `error`.
+    tasks: [], // { id, change, room, asks, sessionIndex, connectionIndex, changedAt, boot, sentAt, answeredAt }
     queries: [], // { op, room, boot, sentAt, answeredAt, answer }
     calls: [], // { app, op, key, line, boot, sender, sentAt, answeredAt, position, isSet, lines, error }
     publishes: [], // { id, room, hasKey, boot, sentAt, answeredAt, position, error }. A repeat has the same id.

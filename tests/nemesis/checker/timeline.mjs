@@ -172,9 +172,13 @@ export class Timeline {
     return (this.isNode ? sync?.isComplete : from - askedAt < 1000) && !this.isShaken(askedAt, sync?.at ?? from);
   }
 
-  /** From when all nodes must know the rooms of this connection. */
+  /** Whether a sender may leave out the nodes on which it knows no member of a room. Only then does a join need confirmations. */
+  get mayFilter() { return !this.isNode || this.filtersByRoom; }
+
+  /** From when the events and requests of all nodes must reach the rooms of this connection. */
   knownAt(connection) {
     const { from, sync } = connection;
+    if (!this.mayFilter) return from;
     return Math.min(from + this.grace_ms, this.isConfirmed(connection) ? sync?.at ?? from : Infinity);
   }
 

@@ -41,10 +41,14 @@ export class Client {
     // The client hands out the events that it has recovered before it reports the connection.
     this.socket.onAny(() => this.#opened());
     this.socket.on('connect', () => this.#opened());
-    if (history.isNode) this.socket.on('connect', () => this.#sync(this.connection));
+    if (history.filtersByRoom) this.socket.on('connect', () => this.#sync(this.connection));
     if (reads) this.reader = new Reader(this, reads);
     if (startsAnew) this.socket.on('connect', () => this.reader.join(this.connection));
     this.socket.on('numbered', (id) => this.session.received.push({ id, at: performance.now() }));
+    this.socket.on('report', (id, ack) => {
+      this.session.reports.push({ id, at: performance.now() });
+      if (typeof ack === 'function') ack(); // An event without an ack has its offset here.
+    });
     this.socket.on('gossamer:gap', () => this.session.notices.push(performance.now()));
     this.socket.on('barrier', (name) => this.barriers.add(name));
     this.socket.on('gossamer:presence', ({ count, users }) => {
@@ -59,7 +63,7 @@ export class Client {
     this.#connect(boot);
   }
 
-  get isAdmitted() { return Boolean(this.history.isNode ? this.connection?.sync : this.connection); }
+  get isAdmitted() { return Boolean(this.history.filtersByRoom ? this.connection?.sync : this.connection); }
 
   /** Asks for the result of `synced()`. An ack has no offset, so a quiet client stays without one. */
   #sync(connection) {
@@ -82,7 +86,7 @@ export class Client {
     if (!this.socket.recovered) {
       const { user, transport, isQuiet, startsAnew } = this;
       const rooms = [...this.rooms, `user:${user}`];
-      this.session = { user, transport, isQuiet, startsAnew, rooms, connections: [], received: [], notices: [] };
+      this.session = { user, transport, isQuiet, startsAnew, rooms, connections: [], received: [], reports: [], notices: [] };
       this.history.sessions.push(this.session);
     }
     this.connection = { boot: this.boot.id, askedAt: this.#askedAt, from: performance.now(), presence: [] };

@@ -29,6 +29,7 @@ class Application extends Node {
       ...environmentOf(this, { history, folder }, (slot) => `${layout[slot]}:${7000 + 10 * numberOf(slot)}`),
       GOSSAMER_PROGRAM: process.env.GOSSAMER_PROGRAM,
       GOSSAMER_LOG_LEVEL: 'info', // The checker takes its evidence from the log.
+      ...history.filtersByRoom && { GOSSAMER_CLUSTER_FILTER_BY_ROOM: 'true' },
       TMPDIR: path.join(folder, layout[boot.slot]),
       ...history.hasAffinity && history.quorum > 0 && { GOSSAMER_CLUSTER_MEMBERS_MIN: history.quorum },
     };
@@ -39,6 +40,7 @@ class Application extends Node {
       log(`${this.name}: ${withSlotNames(line)}`);
       const note = JSON.parse(/^game (.*)/.exec(line)?.[1] ?? 'null');
       if (note) history.gameChanges.push({ ...note, at: testTimeOf(note.at) });
+      this.#noteRoomChange(history, line);
       const { cause, node: peer, affectsClients } = JSON.parse(/^heard (.*)/.exec(withSlotNames(line))?.[1] ?? '{}');
       if (affectsClients) history.gaps.push({ boot: this.boot.id, peer, cause, at: performance.now() });
       if (cause !== 'restart') return;
@@ -52,6 +54,16 @@ class Application extends Node {
     this.ended = this.process.ended.then(({ code, signal }) => {
       noteExit(signal === 'SIGTERM' && this.process.log.includes('stopped clean=') ? 0 : code ?? signal);
     });
+  }
+
+  /** Records what app.cjs logs of a task, or of a socket that enters a room. */
+  #noteRoomChange({ tasks, commands }, line) {
+    const [, kind, text] = /^(task|joined) (\{.*)/.exec(line) ?? [];
+    if (!kind) return;
+    const note = JSON.parse(text, (key, value) => (key.endsWith('At') ? testTimeOf(value) : value));
+    if (kind === 'task') return void Object.assign(tasks[note.id], note, note.sentAt && { boot: this.boot.id });
+    const join = commands.findLast(({ op, user, room }) => op === 'join' && user === note.user && room === note.room);
+    if (join) join.appliedAt ??= note.appliedAt;
   }
 
   /** The pid of the child. */

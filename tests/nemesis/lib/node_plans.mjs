@@ -25,6 +25,11 @@ async function crashes(trial, victim) {
   }));
 }
 
+function assertAllKindsOfTasks({ history }) {
+  const kinds = new Set(history.tasks.filter(({ answeredAt }) => answeredAt).map(({ change, asks }) => `${change} ${asks}`));
+  assert.equal(kinds.size, history.filtersByRoom ? 0 : 4, 'the side channel must carry joins and leaves, with and without acks');
+}
+
 export const nodePlans = {
   async mixed_faults(trial) {
     await trial.begin(three);
@@ -41,6 +46,7 @@ export const nodePlans = {
       await trial.stop('n0');
     }));
     assert.notEqual(trial.history.gaps.length, 0, 'no application has heard of the messages that n0 held');
+    assertAllKindsOfTasks(trial);
   },
 
   child_dies: (trial) => crashes(trial, 'child'),

@@ -12,6 +12,7 @@ import { emptyHistory } from '../checker/history.mjs';
 import { wrongLists } from '../checker/presence.mjs';
 import { leaks } from '../checker/processes.mjs';
 import { divergedLogs, laggingReaders } from '../checker/room_logs.mjs';
+import { missedJoins } from '../checker/tasks.mjs';
 import { Timeline } from '../checker/timeline.mjs';
 import { Boot, belowMinimum } from './boot.mjs';
 import { Firewall } from './firewall.mjs';
@@ -320,7 +321,7 @@ export class Trial {
    */
   async finish() {
     const limit_ms = this.history.hold_ms + patience_ms;
-    await this.converge(losses, () => {}, limit_ms);
+    for (const rule of [losses, missedJoins]) await this.converge(rule, () => {}, limit_ms);
     this.workload.close();
     await this.converge(leaks, async () => { this.history.usage = await this.usage(); }, limit_ms);
     this.history.rounds.push({ from: performance.now() });

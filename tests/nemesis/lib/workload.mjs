@@ -4,6 +4,7 @@ import { slowness, waitFor } from '../../cluster/lib/wait.mjs';
 import { Caller } from './caller.mjs';
 import { Client } from './client.mjs';
 import { Editor } from './editor.mjs';
+import { delegate } from './tasks.mjs';
 
 /** All but the quiet clients are in `team`, which has presence. Commands give and take `secret`. Newcomers are in `news`. */
 export const rooms = { team: 'team:1', secret: 'secret:1', news: 'news:1' };
@@ -68,6 +69,7 @@ export class Workload {
     const anyRoom = () => random.pick([rooms.team, ...Object.values(rooms), `user:${anyUser()}`]);
     this.track(this.repeat(boot, 100, () => publisher.emit(anyRoom())));
     this.track(this.repeat(boot, 700, () => inquirer.query(random.pick(['count', 'sockets']), rooms.team)));
+    if (this.history.isNode && !this.history.filtersByRoom) this.track(this.repeat(boot, 150, () => delegate(this, boot)));
     if (trial.logs) this.track(this.repeat(boot, 200, () => this.track(trial.logs.step(boot))));
     for (const editor of [memory, store].filter(Boolean)) {
       // The calls overlap, so that one shard without an owner does not hold up the others.
