@@ -28,7 +28,10 @@ using entities::moved_entity;
 class entity_home {
  public:
   struct shard_status {
-    std::uint64_t term = 0;      // 0 while this node does not serve the shard.
+    std::uint64_t term = 0;  // 0 while this node does not serve the shard.
+    /// The highest fence that the built-in store may have issued to this node. A later load must
+    /// not propose less, or the store would take it for that of an earlier owner.
+    std::uint64_t issued_fence = 0;
     bool is_restored = false;    // The shard's states have been read from its copies.
     bool is_blocked = false;     // The shard's copies cannot be reached, so calls fail.
     bool is_reassigned = false;  // The shard will move, so only nested calls start.

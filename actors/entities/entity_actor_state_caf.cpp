@@ -153,20 +153,26 @@ void entity_actor::load(std::uint64_t fence) {
   GOSSAMER_CHECK(!state_.exists());  // A load must not overwrite a state.
   if (fence <= state_.fence())
     return refuse_waiting();  // A failed save with the old fence may still reach the store.
-  const auto work = [this, type = type_, fence]() -> std::function<void()> {
+  const std::uint64_t proposal = std::max(fence, shard().issued_fence);
+  const auto work = [this, type = type_, proposal]() -> std::function<void()> {
+    std::uint64_t issued = proposal;
     try {
       const socketio::lossless_scope lossless;  // `to_json` in `save` has written NaN as null.
       std::string text;
-      const auto loaded = type->definition().load(key_, fence, text);
+      const auto loaded = type->definition().load(key_, issued, text);
       const auto timers = entities::entity_timers::from_text(text);
       if (!timers) throw std::runtime_error("its timers are not a text that save_with_timers got");
-      return [this, fence, loaded, timers] {
+      return [this, issued, loaded, timers] {
+        shard().issued_fence = std::max(shard().issued_fence, issued);
         value_ = loaded;
-        state_.set_loaded(fence, *timers);
+        state_.set_loaded(issued, *timers);
         start_cause_ = entity_start::loaded;
       };
     } catch (...) {
-      return [this, error = text_of(std::current_exception())] {
+      return [this, proposal, error = text_of(std::current_exception())] {
+        // The store may have raised the fence before the load failed.
+        if (this->type().limits.uses_store)
+          shard().issued_fence = std::max(shard().issued_fence, proposal + 1);
         warn("was not loaded", error);
         refuse_waiting();
       };

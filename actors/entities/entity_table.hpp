@@ -4,8 +4,8 @@
 //     call ──> [load] ──> handlers of all waiting calls ──> [save or copy] ──> answers ──> idle
 //
 // An entity's *fence* is the term in which it was loaded, by which the store refuses an earlier
-// owner's saves. The entity keeps its fence when it moves: the old node has stopped it before, so
-// the store sees one writer.
+// owner's saves. The built-in store raises it for each further load. The entity keeps its fence
+// when it moves: the old node has stopped it before, so the store sees one writer.
 //
 // Runs on: its lane.
 // Limits: `entities_max` in all lanes together. `sharding` bounds the calls that wait.

@@ -21,7 +21,7 @@ void add_store_hooks(entity_definition& type, const std::shared_ptr<store_servic
   };
   type.stores_timers = true;
   type.load = [store, name, make = type.make, read_state = type.read](
-                  const std::string& key, std::uint64_t fence, std::string& timers) {
+                  const std::string& key, std::uint64_t& fence, std::string& timers) {
     if (key.size() > storage::name_bytes_max)
       throw std::runtime_error("the store takes keys of at most 1024 bytes");
     storage::entity_row row;

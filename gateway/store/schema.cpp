@@ -271,11 +271,14 @@ std::vector<routine> removal_routines() {
 
 // An entity's state may be large, so `load` reads it only after `claim` has committed. `claim`
 // raises the fence, the number by which `save` refuses an earlier owner.
+// Each claim that succeeds raises the fence, so no two get the same one. A claim below the stored
+// fence fails, because it may be the delayed query of an earlier owner.
 std::vector<routine> entity_routines() {
   return {
-      {"claim", /*writes=*/true, "bbi", "i", {{change, 0, R"(
+      {"claim", /*writes=*/true, "bbi", "i", {{result, 0, R"(
           INSERT INTO gossamer.entities AS e (type, key, fence) VALUES (?1, ?2, ?3)
-          ON CONFLICT (type, key) DO UPDATE SET fence = ?3 WHERE e.fence < ?3)"}}},
+          ON CONFLICT (type, key) DO UPDATE SET fence = greatest(e.fence + 1, ?3)
+          WHERE e.fence <= ?3 RETURNING fence)"}}},
       {"load",
        /*writes=*/false,
        "bb",

@@ -156,8 +156,9 @@ class sql_session final : public session {
     run("record_rules", arguments);
   }
 
-  entity_row load(std::string_view type, std::string_view key, std::uint64_t fence) override {
-    run_once("claim", {bytes(type), bytes(key), fence});
+  entity_row load(std::string_view type, std::string_view key, std::uint64_t& fence) override {
+    const auto claimed = run_once("claim", {bytes(type), bytes(key), fence});
+    if (!claimed.empty()) fence = claimed[0][0].number;
     const auto rows = run_once("load", {bytes(type), bytes(key)});
     if (rows.empty()) return {};
     return {rows[0][0].data,

@@ -128,9 +128,10 @@ class session {
   /// Writes the rules. Each row replaces the stored row with the same `pattern` and `is_rule`.
   virtual void record_rules(std::string_view nsp, std::span<const rule_row> rows) = 0;
 
-  /// `load`, `save` and `due_keys` follow the rules of their namesakes in `entity_options`.
+  /// `load`, `save` and `due_keys` follow the rules of their namesakes in `entity_options`, but the
+  /// store issues the fence: if it equals the stored fence, `load` raises both by one.
   [[nodiscard]] virtual entity_row load(std::string_view type, std::string_view key,
-                                        std::uint64_t fence) = 0;
+                                        std::uint64_t& fence) = 0;
   [[nodiscard]] virtual bool save(std::string_view type, std::string_view key, std::uint64_t fence,
                                   const entity_row& row) = 0;
   [[nodiscard]] virtual std::vector<std::string> due_keys(std::string_view type,

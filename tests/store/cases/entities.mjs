@@ -51,6 +51,15 @@ both('extended', 'the fence stops an earlier owner of entities, also after erasi
   assert.deepEqual(await ask(next, 'open', 'erased'), { lines: [] });
 });
 
+both('extended', 'the store gives two owners with the same term different fences', async (stage, database) => {
+  const [editor] = await editors(stage, database);
+  assert.equal(await ask(editor, 'append', 'first', 'line'), 1);
+  const term = BigInt(await database.sql('SELECT fence FROM @entities'));
+  await database.sql('INSERT INTO @entities (type, key, fence) SELECT type, substr(key, 1, 1), fence FROM @entities');
+  assert.equal(await ask(editor, 'append', 'f', 'line'), 1);
+  assert.equal(BigInt(await database.sql('SELECT fence FROM @entities WHERE length(key) = 1')), term + 1n);
+});
+
 both('extended', 'entities answer no change while the database is locked, and then resume', async (stage, database) => {
   const [editor] = await editors(stage, database);
   assert.equal(await ask(editor, 'append', 'doc', 'before'), 1);

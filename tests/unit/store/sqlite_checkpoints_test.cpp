@@ -35,7 +35,8 @@ TEST(SqliteCheckpoints, NoOtherConnectionCanCommitDuringACheckpoint) {
     system->xSetSystemCall(system, name, reinterpret_cast<sqlite3_syscall_ptr>(write_beside_rival));
 
   for (int i = 0; i < 12; ++i) {
-    (void)writer->load("type", std::to_string(i), 1);
+    std::uint64_t fence = 1;
+    (void)writer->load("type", std::to_string(i), fence);
     EXPECT_TRUE(writer->save("type", std::to_string(i), 1, {bytes(std::string(1 << 20, 'x'))}));
   }
 

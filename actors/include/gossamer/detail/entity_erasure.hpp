@@ -37,7 +37,8 @@ struct entity_definition {
   std::shared_ptr<void> (*make)();
   std::string (*write)(const void* state, std::vector<bytes>& attachments);
   converted<std::shared_ptr<void>> (*read)(std::string_view json, std::span<const bytes>);
-  std::function<std::shared_ptr<void>(const std::string& key, std::uint64_t fence,
+  /// The built-in store may raise `fence`, which the saves must then carry.
+  std::function<std::shared_ptr<void>(const std::string& key, std::uint64_t& fence,
                                       std::string& timers)>
       load{};
   std::function<bool(const std::string& key, const void* state, std::uint64_t fence,
