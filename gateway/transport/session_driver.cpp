@@ -170,10 +170,13 @@ void session_driver::check_budget() {
   rearm();  // The timer detects a stalled client even if nothing more is sent.
 }
 
-// Returns the time at which to close a client that is over its byte budget and takes no bytes.
+// Returns the time at which to close a client that is over its byte budget and takes no bytes. A
+// poll's answer may be on its way in a proxy or another process, so only its size tells how long
+// the client can be reading it.
 time_point session_driver::stalled_at() const {
   if (queued_bytes() <= budget()) return time_point::max();
-  const time_point progress = on_websocket() ? websocket_->last_progress() : outbox_->since;
+  const time_point progress =
+      on_websocket() ? websocket_->last_progress() : outbox_->since + seconds(reading_seconds_);
   return progress + owner_.options().send_stall;
 }
 
@@ -181,7 +184,9 @@ time_point session_driver::stalled_at() const {
 void session_driver::flush() {
   if (session_.closed()) return;
   if (outbox_ != nullptr && !on_websocket()) execute(session_.outbox_filled(), {});
-  if (std::exchange(drained_, false) && outbox_ == nullptr) drained();
+  const bool has_drained = drained_ && outbox_ == nullptr;
+  drained_ = false;
+  if (has_drained) drained();
   rearm();
 }
 
@@ -628,6 +633,8 @@ void session_driver::answer_poll(effect action) {
 }
 
 void session_driver::respond(std::string payload, payload_form form, bool compressible) {
+  reading_seconds_ = static_cast<std::uint8_t>(
+      std::min<std::size_t>(payload.size() / limits::poll_bytes_per_second_min, UINT8_MAX));
   if (jsonp_) {
     const auto query = engineio::query_of(handshake_->url());
     const auto index = engineio::find_parameter(query, "j", engineio::occurrence::last);

@@ -178,8 +178,9 @@ class session_driver final : public websocket_session, private timer, private fl
   [[no_unique_address]] request_key post_;
   disconnect_reason close_as_ = disconnect_reason::forced_close;
   std::uint16_t open_pings_ = 0;       // Unanswered pings. There are several only while throttled.
-  bool drained_ = false;               // A call of the client's on_drain is due.
-  bool started_ = false;               // The acceptor's on_session has returned.
+  std::uint8_t reading_seconds_ = 0;   // The time that the client gets to read the last answer.
+  bool drained_ : 1 = false;           // A call of the client's on_drain is due.
+  bool started_ : 1 = false;           // The acceptor's on_session has returned.
   const bool jsonp_ : 1;               // Polls are answered with scripts.
   const bool base64_ : 1;              // In revision 3, polls take no binary data.
   bool websocket_base64_ : 1 = false;  // In revision 3, the WebSocket takes no binary data.

@@ -58,6 +58,8 @@ inline constexpr std::size_t send_soft_bytes = 256U << 10U;
 inline constexpr std::size_t send_hard_bytes = 4U << 20U;
 inline constexpr std::size_t send_cap_bytes = 64U << 20U;
 inline constexpr std::uint32_t send_stall_ms = 5'000;
+// A polling client counts as reading the last answer for as long as that takes at this rate.
+inline constexpr std::size_t poll_bytes_per_second_min = 16U << 10U;
 
 // The limits for the buffers of all clients together. Over the soft limit, the users or addresses
 // that hold most lose their connections that have made no progress for `buffer_stall_ms`. Over the
