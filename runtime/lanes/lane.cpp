@@ -145,6 +145,11 @@ void lane::end_slice() noexcept {
   core_->slice_has_ended = true;
 }
 
+void lane::hold_deliveries(bool holds) noexcept {
+  core_->holds_deliveries = holds;
+  core_->slice_has_ended |= holds;
+}
+
 bool lane::congested() const noexcept {
   return core_->box.congested();
 }

@@ -103,6 +103,9 @@ class lane : public std::enable_shared_from_this<lane> {
   /// Leaves all further deliveries to the next turn. Call it in a delivery that takes milliseconds,
   /// because the lane checks its time only after several deliveries.
   void end_slice() noexcept;
+  /// While this is set, the deliveries wait in their order, and the lane serves only its fds and
+  /// timers. Hold them for less than a second, after which the lane counts as stalled.
+  void hold_deliveries(bool holds) noexcept;
 
   /// True if the queue is full now. Any thread.
   [[nodiscard]] bool congested() const noexcept;

@@ -18,6 +18,12 @@ std::string label_of(const lane& home) {
   return fmt::format("lane {}", static_cast<unsigned>(home.index()));
 }
 
+// The lanes of all processes on a host tick together. So the messages that their timers send to one
+// node share its wake-up.
+time_point last_common_tick(time_point now) {
+  return now - now.time_since_epoch() % timer_wheel::tick;
+}
+
 }  // namespace
 
 lane_core::lane_core(lane& owner, const lane_options& options)
@@ -27,7 +33,7 @@ lane_core::lane_core(lane& owner, const lane_options& options)
       slow_handler(options.slow_handler),
       label(label_of(owner)),
       box(options.lane_inbox_bytes_max),
-      wheel(read_clock()),
+      wheel(virtual_time != nullptr ? read_clock() : last_common_tick(read_clock())),
       read_buffer(read_buffer_bytes),
       random(random_of(owner, options)) {}
 
@@ -100,7 +106,7 @@ std::optional<time_point> lane_core::next_due() noexcept {
 
 // Returns true if work is due now. Otherwise it sets the timer fd for the next timer.
 bool lane_core::has_work() noexcept {
-  if (!backlog.empty() || !dirty.empty()) return true;
+  if ((!backlog.empty() && !holds_deliveries) || !dirty.empty()) return true;
   if (silence.has_waiting() && paused_on == 0) return true;
   const auto due = next_due();
   if (!due) return false;
@@ -167,7 +173,7 @@ void lane_core::run_deliveries() {
   backlog.append(box.take());
   const auto stop_at = self.now() + delivery_slice;
   std::size_t cost = 0;
-  slice_has_ended = false;
+  slice_has_ended = holds_deliveries;
   std::size_t checked_at = 0;
   for (slice_count = 0; slice_count < deliveries_per_turn && !slice_has_ended; ++slice_count) {
     if (slice_count >= checked_at + 15) {

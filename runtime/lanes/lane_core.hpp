@@ -108,6 +108,7 @@ struct lane_core {
   inbox box;
   delivery_list backlog;  // The deliveries that were taken from `box` and have not run.
   bool slice_has_ended = false;
+  bool holds_deliveries = false;
   std::size_t slice_count = 0;  // The number of deliveries in this turn.
   lane_jobs* jobs = nullptr;
   void* jobs_owner = nullptr;  // The lane's caf::execution_unit.

@@ -55,6 +55,25 @@ TEST(Lane, KeepsTheOrderOfEveryProducer) {
   lanes.finish();
 }
 
+TEST(Lane, ServesItsFdsWhileItHoldsDeliveries) {
+  started_group lanes(1);
+  const pipe_fd source;
+  std::string order;
+  reader releaser([&](std::uint32_t) {
+    source.empty();
+    order += 'r';
+    lanes[0].hold_deliveries(false);
+  });
+  on_lane(lanes[0], [&] {
+    EXPECT_TRUE(lanes[0].watch(source.ends[0], releaser, EPOLLIN));
+    for (const char name : {'a', 'b'}) (void)lanes[0].post([&order, name] { order += name; });
+    lanes[0].hold_deliveries(true);
+  });
+  source.fill();
+  EXPECT_EQ(on_lane(lanes[0], [&] { return order; }), "rab");
+  lanes.finish();
+}
+
 TEST(Lane, NeedsOneWakeUpPerBatch) {
   started_group lanes(1);
   std::promise<void> entered;
