@@ -14,6 +14,7 @@
 
 #include <algorithm>
 #include <fmt/format.h>
+#include <unordered_set>
 #include <utility>
 
 namespace gossamer::detail {
@@ -288,13 +289,33 @@ void recovery::discard(lane_index current_lane, const session_id& pid) {
 }
 
 // Destroying many sessions takes long. So all are marked at once, and destroyed over several turns.
-void recovery::discard(lane_index current_lane, const selection_job& job) {
+void recovery::discard(lane_index current_lane, const selection_job& job,
+                       const std::optional<std::vector<std::string>>& left_rooms) {
   auto& lane_state = part(current_lane);
   if (lane_state.away.size() == 0) return;
+  std::unordered_set<std::string_view> names;
+  if (left_rooms) names.insert(left_rooms->begin(), left_rooms->end());
+  const auto is_left = [&names](const rooms::room_ptr& room) {
+    return names.contains(room->name());
+  };
   lane_state.away.select(resolved_selection(job).selection, [&](recovery_session& session) {
+    if (left_rooms && !names.contains(session.id.text()) &&
+        std::ranges::none_of(away_state::of(session).rooms, is_left))
+      return;
     if (!std::exchange(session.is_revoked, true)) lane_state.revoked.push_back(session.pid);
   });
   lane_state.discard_due();
+  lane_state.arm();
+}
+
+void recovery::revoke_all(lane_index current_lane) {
+  auto& lane_state = part(current_lane);
+  for (const auto& [pid, socket] : lane_state.connected)
+    lane_state.slot_of(*socket).session->is_revoked = true;
+  lane_state.away.each([&](recovery_session& session) {
+    if (!std::exchange(session.is_revoked, true)) lane_state.revoked.push_back(session.pid);
+    return true;
+  });
   lane_state.arm();
 }
 
@@ -364,7 +385,7 @@ bool recovery::leave(const socket_core& socket, disconnect_reason reason) {
   session_ptr session = std::exchange(lane_state.slot_of(socket), {}).session;
   if (session == nullptr) return false;
   lane_state.connected.erase(session->pid);
-  if (!is_recoverable(reason)) {
+  if (!is_recoverable(reason) || session->is_revoked) {
     router_.forget(session->pid, socket.id);
     return false;
   }

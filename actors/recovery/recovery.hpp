@@ -188,8 +188,12 @@ class recovery {
 
   /// Ends a session that is away, even if it is claimed.
   void discard(lane_index current_lane, const session_id& pid);
-  /// Ends all selected sessions that are away.
-  void discard(lane_index current_lane, const selection_job& job);
+  /// Ends the selected sessions that are away. With `left_rooms`, it ends only those that are in
+  /// one of these rooms.
+  void discard(lane_index current_lane, const selection_job& job,
+               const std::optional<std::vector<std::string>>& left_rooms);
+  /// Ends all sessions that are away, and keeps those that are connected from recovering later.
+  void revoke_all(lane_index current_lane);
 
   /// Puts the selected sessions that are away into the rooms `joined`. A session that is not in all
   /// of these rooms yet ends instead if it is moving. It also ends if the command `is_late`,

@@ -124,7 +124,8 @@ error_code remove_access(const nsp_ref& nsp, const recipients& selection,
   const dated_command timing = dated(server, source);
   if (auto* const log = server.removals()) log->add(nsp.core->name(), removal, timing.source);
   const auto choose = [&]() -> receivers {
-    if (auto* const nodes = nodes_to_tell(*nsp.core, selection)) {
+    // A node that is alone keeps its removals too, for the nodes that it meets later.
+    if (const auto& nodes = server.nodes; nodes != nullptr && !selection.local) {
       command.nsp = nsp.core->name();
       command.receivers = std::move(selected);
       command.issued_at = timing.source.issued_at;
@@ -137,7 +138,8 @@ error_code remove_access(const nsp_ref& nsp, const recipients& selection,
   return on_receivers(server, revoking, delivery_cost, post_kind::control, choose,
                       [revoking, removal, timing, action](const selection_job& job,
                                                           lane_index current_lane, std::uint64_t) {
-                        if (revoking != nullptr) revoking->discard(current_lane, job);
+                        if (revoking != nullptr)
+                          revoking->discard(current_lane, job, removal->rooms);
                         if (const auto& announce = job.nsp.server().on_command)
                           announce(job.nsp, removal->to);
                         const auto sockets = refs_of(job, current_lane);

@@ -90,9 +90,9 @@ struct connection_state_recovery_options {
   std::size_t sessions_max = 0;
   /// The most stored events of one client.
   std::size_t session_events_max = 10'000;
-  /// If true, `sockets_leave`, `disconnect_sockets` and `close_connections` end the sessions of the
-  /// selected clients that are kept for recovery, and `sockets_join` applies to them. If false,
-  /// such clients recover with their old rooms, as in Node.
+  /// If true, `disconnect_sockets` and `close_connections` end the selected sessions that are kept
+  /// for recovery, `sockets_leave` ends those that lose a room, and `sockets_join` applies to them.
+  /// If false, their clients recover with their old rooms, as with Socket.IO.
   bool revoke_when_away = false;
 };
 
