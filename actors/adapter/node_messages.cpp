@@ -49,10 +49,15 @@ constexpr bool is_handled_elsewhere =
     is_one_of<Kind, cluster::gap_marker, cluster::earlier_events, cluster::rooms_skipped,
               cluster::source_ended> ||
     // The node handles these messages itself, because they need no socket.
-    is_one_of<Kind, cluster::member_list, cluster::member_ended, cluster::room_watched,
-              cluster::barrier_request, cluster::cursor_query> ||
+    is_one_of<Kind, cluster::member_list, cluster::member_ended, cluster::removal_report,
+              cluster::room_watched, cluster::barrier_request, cluster::cursor_query> ||
     // These messages belong to the link, and never leave runtime/cluster.
     is_one_of<Kind, cluster::credit, cluster::heartbeat, cluster::directory_head>;
+
+bool selects_sockets(const cluster::message& message) {
+  return selection_of(message) != nullptr || removal_selection_of(message) != nullptr ||
+         std::holds_alternative<cluster::count_sockets>(message);
+}
 
 bytes as_array(const args& values) {
   std::string text("[");
@@ -193,25 +198,89 @@ void node_messages::receive(const cluster::receipt& receipt, cluster::message&& 
     return receive_events({&arrival, 1});
   }
   const auto guard = std::make_shared<const receipt_guard>(adapter_, receipt);
-  const std::string* const name = scoped_name_of(message);
-  const request incoming{name == nullptr ? nsp_ref() : server_.find_ref(*name), receipt, guard};
   std::unique_lock<std::mutex> order_lock;
   if (server_.recovering != nullptr) server_.recovering->hear(receipt.from, message, order_lock);
+  // The handlers of server-side events may broadcast on this node, so they need the catch-up too.
+  const bool is_unresolved = must_catch_up() && selects_sockets(message);
   const bool is_watched = server_.on_removal && removal_selection_of(message) != nullptr;
   if (is_watched) server_.on_removal(&message);
+  if (is_unresolved) {
+    post_unresolved(guard, std::move(message));
+  } else {
+    const std::string* const name = scoped_name_of(message);
+    dispatch({name == nullptr ? nsp_ref() : server_.find_ref(*name), receipt, guard}, message);
+  }
+  if (is_watched) server_.on_removal(nullptr);
+}
+
+void node_messages::dispatch(const request& incoming, cluster::message& message) {
   std::visit(
       [&](auto& content) {
         if constexpr (!is_handled_elsewhere<std::decay_t<decltype(content)>>)
           execute(incoming, content);
       },
       message);
-  if (is_watched) server_.on_removal(nullptr);
+}
+
+// -- unresolved messages --------------------------------------------------------------------------
+
+bool node_messages::must_catch_up() {
+  room_writer* const writer = server_.writer;
+  if (writer == nullptr || (unresolved_count_ == 0 && !writer->is_ahead())) return false;
+  // A call that has not begun yet serves the later messages too.
+  if (will_catch_up_.exchange(true)) return true;
+  (void)post_unresolved(delivery_cost, [this, writer] {
+    will_catch_up_ = false;
+    writer->catch_up();
+  });
+  return true;
+}
+
+template <class Action>
+post_result node_messages::post_unresolved(std::size_t cost_bytes, Action action) {
+  ++unresolved_count_;
+  return server_.lanes()
+      .at(lane_index{})
+      .post(
+          [this, action = std::move(action)](lane& current_lane) mutable {
+            const callback_scope scope(current_lane);
+            try {
+              action();
+            } catch (...) {
+              current_lane.report_exception();
+            }
+            --unresolved_count_;
+          },
+          cost_bytes);
+}
+
+void node_messages::post_unresolved(const held_ptr& guard, cluster::message message) {
+  const auto* const event = std::get_if<cluster::broadcast_ack>(&message);
+  if (event != nullptr && assign_lanes(guard->receipt, cluster::set_of({}), priority::data) == 0)
+    return adapter_->send_to(guard->receipt.from, cluster::ack_expect{event->request, 1});
+  const time_point arrived_at = server_.lanes().now();
+  (void)post_unresolved(
+      delivery_cost, [this, guard, arrived_at, message = std::move(message)]() mutable {
+        // The wait for the writer must not make a command count as late.
+        time_point* const issued_at = issue_time_of(message);
+        if (issued_at != nullptr && *issued_at != time_point{})
+          *issued_at += server_.lanes().now() - arrived_at;
+        if (const auto* const question = std::get_if<cluster::broadcast_ack>(&message))
+          server_.writer->on_event(question->to.rooms);
+        dispatch({server_.find_ref(*scoped_name_of(message)), guard->receipt, guard,
+                  /*is_assigned=*/true},
+                 message);
+      });
 }
 
 // -- gaps -----------------------------------------------------------------------------------------
 
 void node_messages::missed(const gap& loss) {
   report_gap(loss, ~cluster::lane_set{0} >> (lane_count_max - server_.lanes().size()));
+}
+
+void node_messages::missed_removals() {
+  if (server_.on_missed_removals) server_.on_missed_removals();
 }
 
 void node_messages::report_gap(const gap& loss, cluster::lane_set lanes) {
@@ -244,21 +313,37 @@ struct node_messages::event_group {
   static constexpr std::size_t bytes_max = 64U << 10U;
 
   struct event {
-    event(cluster::broadcast& message, nsp_core& nsp, const recipients& selection)
-        : content(std::move(message.image), std::move(message.from)),
-          job(nsp, selection),
+    event(cluster::broadcast& message, nsp_core& nsp)
+        : job(nsp, selection_in(message)),
+          content(std::move(message.image), std::move(message.from)),
           serial(message.serial) {}
-    const arrived_event content;
+    static recipients selection_in(cluster::broadcast& message) {
+      auto selection = on_this_node(std::move(message.to));
+      selection.flags.is_volatile = message.image.is_volatile;
+      return selection;
+    }
     const selection_job job;
+    const arrived_event content;
     const std::uint64_t serial;
   };
 
   event_group(std::shared_ptr<cluster::adapter> adapter, const cluster::receipt& first)
       : guard(std::move(adapter), {first.from, first.place, 0, 0}) {}
 
-  [[nodiscard]] bool accepts(const event& next, cluster::lane_set next_lanes) const {
-    return cost_bytes < bytes_max && next_lanes == lanes &&
-           next.job.flags.is_volatile == events.front()->job.flags.is_volatile;
+  [[nodiscard]] bool accepts(bool is_next_volatile, cluster::lane_set next_lanes) const {
+    return cost_bytes < bytes_max && next_lanes == lanes && is_next_volatile == is_volatile;
+  }
+
+  /// Selects the receivers of the `unresolved` events, and delivers them. Runs on: the only lane.
+  void resolve(server_core& server, lane& current_lane) {
+    const nsp_ref nsp = server.find_ref(unresolved.front().image.nsp);
+    const nsp_use pinned_nsp(nsp);
+    for (cluster::broadcast& message : unresolved) {
+      if (!is_volatile) server.writer->on_event(message.to.rooms);
+      if (pinned_nsp) events.push_back(std::make_unique<const event>(message, *nsp.core));
+    }
+    deliver(current_lane);
+    events.clear();  // Their rooms must not outlive the namespace.
   }
 
   void deliver(const event& entry, lane_index current_lane) const {
@@ -279,19 +364,22 @@ struct node_messages::event_group {
         current_lane.report_exception();
       }
     }
-    current_lane.count_deliveries(events.size() - 1);
+    current_lane.count_deliveries(guard.receipt.count - 1);
     guard.adapter->handled(guard.receipt, cluster::set_of(current_lane.index()));
   }
 
   receipt_guard guard;
   boost::container::static_vector<std::unique_ptr<const event>, events_max> events;
+  std::vector<cluster::broadcast> unresolved;
   std::size_t cost_bytes = 0;
   cluster::lane_set lanes = 0;
+  bool is_volatile = false;
   recovery* recovering = nullptr;  // Null if the events are not stored for recovery.
   std::uint64_t stamp = 0;
 };
 
 void node_messages::receive_events(std::span<cluster::arrived_message> events) {
+  const bool is_unresolved = must_catch_up();
   const nsp_ref nsp = server_.find_ref(*scoped_name_of(events.front().content));
   // Only a few events are posted at a time, because a moving session waits for the same locks.
   while (!events.empty()) {
@@ -303,32 +391,42 @@ void node_messages::receive_events(std::span<cluster::arrived_message> events) {
         server_.recovering->hear(arrival.from, arrival.content, order_lock);
     }
     // The order of locks is that of `receive`: first `order_lock`, then the namespace.
-    if (const nsp_use pinned_nsp(nsp); pinned_nsp) {
-      post_events(*nsp.core, part);
+    if (is_unresolved) {
+      post_events(nullptr, part);
+    } else if (const nsp_use pinned_nsp(nsp); pinned_nsp) {
+      post_events(nsp.core, part);
     } else {
-      for (const auto& arrival : part) adapter_->handled(cluster::receipt_of(arrival));
+      for (const auto& arrival : part) {
+        (void)adapter_->assign(cluster::receipt_of(arrival), /*lanes=*/0, priority::data);
+        adapter_->handled(cluster::receipt_of(arrival));
+      }
     }
   }
 }
 
-void node_messages::post_events(nsp_core& nsp, std::span<cluster::arrived_message> events) {
+void node_messages::post_events(nsp_core* nsp, std::span<cluster::arrived_message> events) {
   stamped(server_.recovering, [&](std::uint64_t stamp) {
     std::shared_ptr<event_group> group;
     for (auto& arrival : events) {
       auto& message = std::get<cluster::broadcast>(arrival.content);
-      auto selection = on_this_node(std::move(message.to));
-      selection.flags.is_volatile = message.image.is_volatile;
+      const bool is_volatile = message.image.is_volatile;
       const std::size_t cost = delivery_cost + message.image.size_bytes();
-      auto next = std::make_unique<const event_group::event>(message, nsp, selection);
-      const cluster::lane_set lanes = next->job.lanes();
-      if (group == nullptr || !group->accepts(*next, lanes)) {
+      auto next =
+          nsp == nullptr ? nullptr : std::make_unique<const event_group::event>(message, *nsp);
+      const cluster::lane_set lanes = next == nullptr ? cluster::set_of({}) : next->job.lanes();
+      if (group == nullptr || !group->accepts(is_volatile, lanes)) {
         if (group != nullptr) post(group);
         group = std::make_shared<event_group>(adapter_, cluster::receipt_of(arrival));
         group->lanes = lanes;
-        group->recovering = selection.flags.is_volatile ? nullptr : server_.recovering;
+        group->is_volatile = is_volatile;
+        group->recovering = is_volatile ? nullptr : server_.recovering;
         group->stamp = stamp;
       }
-      group->events.push_back(std::move(next));
+      if (next == nullptr) {
+        group->unresolved.push_back(std::move(message));
+      } else {
+        group->events.push_back(std::move(next));
+      }
       group->cost_bytes += cost;
       group->guard.receipt.size_bytes += arrival.size_bytes;
       ++group->guard.receipt.count;
@@ -340,12 +438,19 @@ void node_messages::post_events(nsp_core& nsp, std::span<cluster::arrived_messag
 // The link's window already limits the bytes that wait for the lanes. So the group is posted as
 // `control`, which a full queue does not refuse.
 void node_messages::post(const std::shared_ptr<event_group>& group) {
-  const selection_job& first = group->events.front()->job;
-  const auto allowed_lanes =
-      assign_lanes(group->guard.receipt, group->lanes,
-                   first.flags.is_volatile ? priority::optional : priority::data);
+  const auto allowed_lanes = assign_lanes(group->guard.receipt, group->lanes,
+                                          group->is_volatile ? priority::optional : priority::data);
+  if (allowed_lanes == 0) return;
+  if (!group->unresolved.empty()) {
+    const auto posted = post_unresolved(
+        group->cost_bytes, [this, group] { group->resolve(server_, *lane::current()); });
+    if (posted != post_result::accepted && group->recovering != nullptr)
+      group->recovering->missed({});
+    return;
+  }
   (void)on_lanes(
-      job_ptr(group, &first), allowed_lanes, group->cost_bytes, post_kind::control,
+      job_ptr(group, &group->events.front()->job), allowed_lanes, group->cost_bytes,
+      post_kind::control,
       [group, &lanes = server_.lanes()](lane_index current_lane) {
         group->deliver(lanes.at(current_lane));
       },
@@ -374,7 +479,8 @@ void node_messages::execute(const request& incoming, cluster::broadcast_ack& mes
   }
   if (lanes == 0)
     return adapter_->send_to(incoming.receipt.from, cluster::ack_expect{message.request, 0});
-  const auto allowed_lanes = assign_lanes(incoming.receipt, lanes, priority::data);
+  const auto allowed_lanes =
+      incoming.is_assigned ? lanes : assign_lanes(incoming.receipt, lanes, priority::data);
   const auto unasked_count = static_cast<std::uint32_t>(std::popcount(lanes & ~allowed_lanes));
   if (allowed_lanes == 0)
     return adapter_->send_to(incoming.receipt.from,

@@ -6,6 +6,9 @@
 //
 // The adapter carries messages between nodes.
 //
+// While a `room_writer` is ahead of the lane, the service lane cannot tell who receives a message.
+// The message is then *unresolved*: it goes to the lane, which catches up and selects the sockets.
+//
 // Runs on: the service lane, which only finds the lanes with receivers and posts the work to them.
 // Messages of one node reach each lane in their order.
 // Errors: a message for a namespace that this server does not have selects no socket. An event that
@@ -15,6 +18,7 @@
 #include "actors/table/server_core.hpp"
 #include "runtime/cluster/adapter.hpp"
 
+#include <atomic>
 #include <memory>
 #include <optional>
 #include <span>
@@ -36,6 +40,7 @@ class node_messages final : public cluster::adapter::receiver {
   void receive(const cluster::receipt& receipt, cluster::message&& message) override;
   void receive_events(std::span<cluster::arrived_message> events) override;
   void missed(const gap& loss) override;
+  void missed_removals() override;
   [[nodiscard]] std::size_t room_size(std::string_view nsp, std::string_view room) override;
 
   // Returns a message's receipt to the adapter when all lanes are done with the message.
@@ -46,10 +51,19 @@ class node_messages final : public cluster::adapter::receiver {
     nsp_ref nsp;
     const cluster::receipt& receipt;
     held_ptr guard;
+    bool is_assigned = false;  // The link has already let the message go to the only lane.
   };
   struct event_group;
-  /// Groups consecutive broadcasts for the same lanes, and posts each group.
-  void post_events(nsp_core& nsp, std::span<cluster::arrived_message> events);
+  /// Returns true if messages that arrive now are unresolved. The lane then catches up before them.
+  [[nodiscard]] bool must_catch_up();
+  /// Runs `action()` on the only lane. Later messages are unresolved too until it has run.
+  template <class Action>
+  post_result post_unresolved(std::size_t cost_bytes, Action action);
+  void post_unresolved(const held_ptr& guard, cluster::message message);
+  void dispatch(const request& incoming, cluster::message& message);
+  /// Groups consecutive broadcasts for the same lanes, and posts each group. Without `nsp`, they
+  /// are unresolved.
+  void post_events(nsp_core* nsp, std::span<cluster::arrived_message> events);
   void post(const std::shared_ptr<event_group>& group);
   void execute(const request& incoming, cluster::barrier& message);
   void execute(const request& incoming, cluster::cursor_answer& message);
@@ -79,6 +93,8 @@ class node_messages final : public cluster::adapter::receiver {
 
   server_core& server_;
   const std::shared_ptr<cluster::adapter> adapter_;
+  std::atomic<std::size_t> unresolved_count_{0};
+  std::atomic<bool> will_catch_up_{false};  // A call of `room_writer::catch_up` is in the queue.
 };
 
 }  // namespace gossamer::detail

@@ -14,6 +14,7 @@
 #include "actors/table/nsp_cell.hpp"
 #include "actors/table/nsp_core.hpp"
 #include "actors/table/removal_log.hpp"
+#include "actors/table/room_writer.hpp"
 #include "actors/table/socket_tracer.hpp"
 #include "gossamer/detail/operations.hpp"
 #include "gossamer/log.hpp"
@@ -195,6 +196,8 @@ class server_core {
   /// Gets each *gap*, a possible loss of messages from other nodes, with the lanes whose clients
   /// may be affected. Runs on: the service lane.
   std::function<void(const gap&, cluster::lane_set)> on_gap;
+  /// Ends all sessions, because a removal of another node is lost. Runs on: the service lane.
+  std::function<void()> on_missed_removals;
   /// Returns true from a call of `on_gap` until the application's gap handlers have run. Any
   /// thread.
   std::function<bool()> has_untold_gaps;
@@ -212,7 +215,7 @@ class server_core {
   /// Runs on: the service lane.
   std::function<std::size_t()> own_count;
   /// Reads the ack id of another node's event, for a parser that cannot write a new one into it.
-  /// Runs on: the service lane.
+  /// Runs on: any lane.
   std::function<std::uint32_t(const cluster::event_image&)> ack_id_in;
   /// Gets the rooms that a command selects, before the command changes the sockets of a lane.
   /// Runs on: that lane.
@@ -221,6 +224,8 @@ class server_core {
   /// called again with null once the command is posted to the lanes.
   /// Runs on: the service lane.
   std::function<void(const cluster::message*)> on_removal;
+  /// Null unless another process changes the rooms of this server, which then has one lane.
+  room_writer* writer = nullptr;
   /// True if a socket can leave the room that is named after its id, as in Node.
   bool lets_leave_own_room = false;
 

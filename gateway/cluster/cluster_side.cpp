@@ -44,7 +44,7 @@ cluster_status cluster_handle::status() const {
   if (view == nullptr) return {};
   return {view->is_joining,
           view->is_below_minimum() || !view->name_holder.empty() || view->has_lost_address,
-          view->missing};
+          view->missing, view->unreached_seeds};
 }
 
 void cluster_handle::on_member(const plain_function<void(const member&)>& handler) {

@@ -47,6 +47,10 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   void mark_as_emitter() {
     if (node_ != nullptr) node_->mark_as_emitter();
   }
+  /// Tells the other nodes a `node::server_metadata`. Call it before `join`.
+  void mark_server(std::string metadata) {
+    if (node_ != nullptr) node_->mark_server(std::move(metadata));
+  }
   /// Lets the other nodes' counts of sockets wait for another write, for up to 4 s. Call it before
   /// `join`, and only if nothing uses `nsp::cluster_socket_count` or a shared port.
   void let_counts_wait() {

@@ -126,6 +126,7 @@ result<void> shared_node::start() {
   std::optional<setup_error> error;
   if (settings) {
     settings->only_emits = only_emits_;
+    settings->server_mark = server_mark_;
     settings->rooms.needs_prompt_counts = needs_prompt_counts_;
     const auto done = std::make_shared<outcome>();
     auto opened = done->get_future();

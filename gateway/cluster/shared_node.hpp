@@ -63,6 +63,11 @@ class shared_node final : private timer,
 
   /// Makes this a node that only emits; see `node::emitter_metadata`. Call it before `start`.
   void mark_as_emitter() { only_emits_ = true; }
+  /// Announces a `node::server_metadata`. Call it before `start`.
+  void mark_server(std::string metadata) {
+    const std::lock_guard lock(starting_);
+    server_mark_ = std::move(metadata);
+  }
   /// See `cluster_side::let_counts_wait`. Call it before `start`.
   void let_counts_wait() { needs_prompt_counts_ = false; }
 
@@ -114,6 +119,7 @@ class shared_node final : private timer,
   const network_choice network_;
   std::atomic<bool> only_emits_{false};
   std::atomic<bool> needs_prompt_counts_{true};
+  std::string server_mark_;  // `starting_` guards it.
   const std::shared_ptr<remote_actors> actors_;
   const std::shared_ptr<node::node_signals> signals_;
 

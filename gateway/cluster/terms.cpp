@@ -117,6 +117,7 @@ net::checked<node::cluster_settings> settings_of(const cluster_options& options)
   settings.host = options.machine;
   settings.link = link_settings_of(options);
   settings.legacy_links = options.legacy_links;
+  settings.filters_by_room = options.filter_by_room;
   return settings;
 }
 

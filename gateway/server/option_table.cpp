@@ -247,7 +247,8 @@ rows recovery_rows(connection_state_recovery_options& settings) {
       {group + "skip_middlewares", &settings.skip_middlewares, yes_or_no,
        "clients that come back are not asked by middleware again"},
       {group + "revoke_when_away", &settings.revoke_when_away, yes_or_no,
-       "a leave or disconnect ends the sessions of selected clients that are away"},
+       "a leave or disconnect ends the sessions of selected clients that are away; true under "
+       "Node"},
       {group + "bytes_max", &settings.bytes_max, byte_counts, "bound of stored events"},
       {group + "sessions_max", &settings.sessions_max, count_or_none,
        "clients that are away at once; 0 follows the number of clients"},
@@ -331,6 +332,8 @@ rows cluster_rows(cluster_options& settings) {
        "how long messages wait for a member that cannot be reached"},
       {group + "write_interval", &settings.write_interval, write_intervals,
        "events for other nodes wait up to this time, to share their writes; 0: they never wait"},
+      {group + "filter_by_room", &settings.filter_by_room, yes_or_no,
+       "events go only to nodes with known receivers, and may miss a new member; false under Node"},
       {group + "members_min", &settings.members_min, count,
        "a node that reaches fewer members, with itself, is unready"},
       {group + "join_time", &settings.join_time, times,

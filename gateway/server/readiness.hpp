@@ -56,7 +56,7 @@ class readiness {
   [[nodiscard]] bool awaits_copies() const { return not_ready().starts_with(copies_reason); }
   /// Returns when the other nodes know this node, or when the server drains.
   /// Runs on: a thread that is not a lane.
-  /// Limits: it waits at most 2 s longer than `cluster_options::join_time`.
+  /// Limits: it waits at most 2 s longer than the node looks for its cluster.
   void await_others() const;
 
  private:

@@ -3,6 +3,7 @@
 #include "gateway/server/server_parts.hpp"
 
 #include "actors/entities/entity_driver.hpp"
+#include "actors/recovery/recovery.hpp"
 #include "gateway/cluster/terms.hpp"
 #include "gateway/control/server_inventory.hpp"
 #include "gateway/http/cors.hpp"
@@ -157,6 +158,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options server_
   core.table().on_gap = [reporter = gaps](const gap& event_gap, auto lanes) {
     reporter->report(event_gap, lanes);
   };
+  core.table().on_missed_removals = [this] { end_all_sessions(); };
   core.table().has_untold_gaps = [reporter = gaps] { return reporter->has_untold(); };
   core.table().gaps_end_sessions = settings.cluster.on_gap == "reconnect";
   core.table().own_count = [this] {
@@ -231,6 +233,20 @@ std::shared_ptr<detail::gap_reporter> server::parts::make_gap_reporter() {
         if (settings.cluster.on_gap != "reconnect" || !ready.serves()) return;
         for (const auto& engine : engines) engine->reconnect(lanes);
       });
+}
+
+// Makes all clients pass the middleware again. Each lane revokes its sessions before it begins to
+// close them.
+void server::parts::end_all_sessions() {
+  for (std::size_t i = 0; core.table().recovering != nullptr && i < runtime->lanes().size(); ++i) {
+    (void)runtime->lanes().at(i).post([sessions = core.table().recovering](lane& current_lane) {
+      sessions->revoke_all(current_lane.index());
+    });
+  }
+  const detail::foreign_scope on_the_first_lane;
+  (void)delayed->add(runtime->lanes(), milliseconds(0), [this] {
+    for (const auto& engine : engines) engine->reconnect(~std::uint64_t{0});
+  });
 }
 
 void server::parts::enter_cluster() {

@@ -127,6 +127,7 @@ struct server::parts {
 
  private:
   void enter_cluster();
+  void end_all_sessions();
   [[nodiscard]] control::inventory inventory();
   [[nodiscard]] std::shared_ptr<detail::gap_reporter> make_gap_reporter();
   /// Returns the adapter `nodes`, which may be null, wrapped in the Redis bridge if Redis is set.

@@ -2,16 +2,25 @@
 // that the caller gets its result as soon as no ack is outstanding.
 #include "runtime/cluster/ack_gatherer.hpp"
 
+#include <algorithm>
+
 namespace gossamer::cluster {
 
 error_code ack_gatherer::start(request_id id, std::span<const member> targets, duration timeout,
-                               time_point now, requester<ack_outcome> caller) {
-  const auto opened =
-      open_.open(id, now + timeout, request_bytes(targets.size()), std::move(caller));
+                               time_point now, requester<ack_outcome> caller,
+                               std::span<const member> unlikely) {
+  const duration first_wait =
+      unlikely.empty() ? timeout : std::min<duration>(timeout, unlikely_wait);
+  const auto opened = open_.open(
+      id, now + first_wait, request_bytes(targets.size() + unlikely.size()), std::move(caller));
   if (!opened) return opened.error();
   collection& request = (*opened)->second;
   request.result.id = id;
   for (const member& target : targets) request.nodes[target.id].identity = target;
+  for (const member& target : unlikely)
+    request.nodes.try_emplace(
+        target.id, asked_node{.identity = target, .expected{}, .settled{}, .is_unlikely = true});
+  request.timeout_at = now + timeout;
   request.open_nodes = request.nodes.size();
   if (request.open_nodes == 0) finish(*opened, /*timed_out=*/false);
   return {};
@@ -34,6 +43,7 @@ ack_gatherer::asked_node* ack_gatherer::awaited_node(const place& entry, const n
     ++counters_.duplicates;
     return nullptr;
   }
+  node_entry->second.is_unlikely = false;
   return &node_entry->second;
 }
 
@@ -97,6 +107,11 @@ bool ack_gatherer::refuse(request_id id, const node_id& sender, error_code limit
   auto& nodes = (*entry)->second.nodes;
   const auto node_entry = nodes.find(sender);
   if (node_entry == nodes.end() || node_entry->second.done()) return false;
+  if (node_entry->second.is_unlikely && !limit) {
+    forget_unlikely(*entry, sender);
+    return true;
+  }
+  node_entry->second.is_unlikely = false;
   if (limit) (*entry)->second.limit = limit;
   node_entry->second.is_refused = true;
   check_done(*entry, node_entry->second);
@@ -107,6 +122,7 @@ void ack_gatherer::member_gone(const node_id& peer_id, std::optional<request_id>
   open_.for_each(only_request, [&](open_set::place entry) {
     const auto node_entry = entry->second.nodes.find(peer_id);
     if (node_entry != entry->second.nodes.end() && !node_entry->second.done()) {
+      if (node_entry->second.is_unlikely) return forget_unlikely(entry, peer_id);
       node_entry->second.is_gone = true;
       entry->second.result.has_lost_node |= !only_request;
       check_done(entry, node_entry->second);
@@ -119,7 +135,21 @@ void ack_gatherer::member_silent(const node_id& peer_id) {
 }
 
 void ack_gatherer::expire(time_point now) {
-  while (const auto entry = open_.overdue(now)) finish(*entry, /*timed_out=*/true);
+  while (const auto entry = open_.overdue(now)) {
+    collection& request = (*entry)->second;
+    request.open_nodes -=
+        std::erase_if(request.nodes, [](const auto& node) { return node.second.is_unlikely; });
+    if (request.open_nodes != 0 && now < request.timeout_at) {
+      open_.set_deadline(*entry, request.timeout_at);
+    } else {
+      finish(*entry, /*timed_out=*/request.open_nodes != 0);
+    }
+  }
+}
+
+void ack_gatherer::forget_unlikely(open_set::place entry, const node_id& peer_id) {
+  entry->second.nodes.erase(peer_id);
+  if (--entry->second.open_nodes == 0) finish(entry, /*timed_out=*/false);
 }
 
 /// Finishes the request if `node` was the last open node. `node` must not have been done before.

@@ -6,6 +6,10 @@
 // dead node. After the timeout the result contains the acks that arrived, and the nodes that still
 // owe some.
 //
+// A node is *unlikely* if it has no known receivers. It is asked because a socket may just have
+// joined there. Until it has reported anything, its silence or its end fails no collection, and it
+// is awaited for at most `unlikely_wait`.
+//
 // Limits: the memory of collections, and the bytes of stored acks (64 more for each socket). If
 // there is no space for an ack, it is dropped, and the result is not complete. Unexpected, repeated
 // and late acks are ignored and counted.
@@ -55,12 +59,15 @@ struct ack_outcome {
 
 class ack_gatherer {
  public:
+  static constexpr seconds unlikely_wait{1};
+
   explicit ack_gatherer(request_limits limits = {}) : open_(limits) {}
 
   /// Begins to gather acks. `targets` are the nodes that get the event, including this node if it
   /// has selected sockets.
   [[nodiscard]] error_code start(request_id id, std::span<const member> targets, duration timeout,
-                                 time_point now, requester<ack_outcome> caller = {});
+                                 time_point now, requester<ack_outcome> caller = {},
+                                 std::span<const member> unlikely = {});
   void expect(const ack_expect& report, const node_id& sender);
   void answer(ack_answer ack, const node_id& sender);
   void left(const ack_left& report, const node_id& sender);
@@ -95,6 +102,7 @@ class ack_gatherer {
     std::unordered_set<socket_id, short_id_hash> settled;
     bool is_gone = false;
     bool is_refused = false;
+    bool is_unlikely = false;
     [[nodiscard]] bool done() const {
       return is_gone || is_refused || (expected && settled.size() >= *expected);
     }
@@ -102,6 +110,7 @@ class ack_gatherer {
   struct collection : open_request<ack_outcome> {
     std::map<node_id, asked_node> nodes;
     std::size_t open_nodes = 0;
+    time_point timeout_at;  // The deadline may be earlier, to end the wait for unlikely nodes.
     ack_outcome result;
   };
   using open_set = open_requests<collection, ack_outcome>;
@@ -110,6 +119,7 @@ class ack_gatherer {
   [[nodiscard]] asked_node* awaited_node(const place& entry, const node_id& sender);
   [[nodiscard]] bool settle(open_set::place entry, asked_node& node, const socket_id& socket);
   void check_done(open_set::place entry, const asked_node& node);
+  void forget_unlikely(open_set::place entry, const node_id& peer_id);
   void finish(open_set::place entry, bool timed_out);
 
   open_set open_;

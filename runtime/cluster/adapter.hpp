@@ -63,6 +63,9 @@ class adapter {
     }
     /// Reports that messages for this server are lost. Runs on: the service lane.
     virtual void missed(const gap& loss) = 0;
+    /// Reports that a leave or disconnect will never arrive, so that any session may have access
+    /// which it should have lost. Runs on: the service lane.
+    virtual void missed_removals() {}
     /// Returns the number of this node's sockets in a room. Runs on: the service lane.
     [[nodiscard]] virtual std::size_t room_size(std::string_view nsp, std::string_view room) = 0;
 

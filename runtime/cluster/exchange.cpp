@@ -102,7 +102,7 @@ void exchange::set_ended(const node_id& peer_id, bool has_ended) {
 void exchange::renewed(time_point now) {
   context_->head = 0;
   for (auto& [id, peer] : peers_) {
-    peer.discard(gap_cause::partition);
+    peer.renewed();
     connection_lost(id, now);
   }
 }
@@ -245,13 +245,13 @@ error_code exchange::send(const node_id& target, const message& content, priorit
 
 std::vector<std::pair<node_id, error_code>> exchange::send(std::span<const node_id> targets,
                                                            const message& content, priority urgency,
-                                                           time_point now) {
+                                                           time_point now, postponement later) {
   std::vector<std::pair<node_id, error_code>> failures;
   encoded_once records(content);
   const retention kind =
       urgency == priority::optional ? retention::transient : retention_of(content);
   const std::uint64_t removal = removal_serial_of(content);
-  if (removal > context_->last_removal && !peers_.empty()) {
+  if (removal > context_->last_removal) {
     if (const auto& record = records.as(version_max)) context_->removals.add(removal, *record);
   }
   context_->last_removal = std::max(context_->last_removal, removal);
@@ -269,8 +269,12 @@ std::vector<std::pair<node_id, error_code>> exchange::send(std::span<const node_
       failures.emplace_back(id, record.error());
     } else {
       touch(peer);
-      if (const error_code error = peer.push(*record, urgency, kind, removal, now))
+      const bool may_wait = static_cast<std::size_t>(&id - targets.data()) >= later.first_index &&
+                            !(urgency == priority::optional && peer.outgoing().drops_optional());
+      if (const error_code error =
+              peer.push(*record, may_wait ? priority::deferred : urgency, kind, removal, now))
         failures.emplace_back(id, error);
+      if (may_wait) peer.outgoing().flush_by(later.deadline);
     }
   }
   return failures;
@@ -354,14 +358,25 @@ result<request_id> exchange::request(std::span<const node_id> targets, message q
 }
 
 result<request_id> exchange::request_acks(std::span<const node_id> targets, broadcast_ack event,
-                                          time_point now, requester<ack_outcome> caller) {
+                                          time_point now, requester<ack_outcome> caller,
+                                          std::span<const node_id> unlikely) {
   const request_id id = event.request = context_->tracker.next_id();
   const auto members = members_to_ask(targets);
+  std::vector<member> responsive;
+  for (const node_id& peer_id : unlikely) {
+    const peer_channel* const peer = living(peer_id);
+    if (peer != nullptr && peer->heard_at() >= now - context_->settings.link.silent_after())
+      responsive.push_back(peer->identity());
+  }
   ack_gatherer& waiting = context_->tracker.acks();
-  if (const auto error = waiting.start(id, members, event.timeout, now, std::move(caller))) {
+  if (const auto error =
+          waiting.start(id, members, event.timeout, now, std::move(caller), responsive)) {
     return error;
   }
-  send_request(waiting, id, members, message(std::move(event)), priority::data, now);
+  const message content(std::move(event));
+  send_request(waiting, id, members, content, priority::data, now);
+  for (const auto& [peer_id, error] : send(unlikely, content, priority::data, now))
+    (void)waiting.refuse(id, peer_id, limit_behind(error));
   return id;
 }
 

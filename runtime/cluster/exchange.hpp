@@ -48,6 +48,12 @@ struct exchange_counters {
   std::uint64_t refused_batches = 0;
 };
 
+/// Lets a message for the targets from `first_index` on wait for another write, up to `deadline`.
+struct postponement {
+  std::size_t first_index = SIZE_MAX;
+  time_point deadline{};
+};
+
 class exchange {
  public:
   explicit exchange(const exchange_settings& settings)
@@ -102,7 +108,7 @@ class exchange {
   /// could not be sent, with the reason.
   std::vector<std::pair<node_id, error_code>> send(std::span<const node_id> targets,
                                                    const message& content, priority urgency,
-                                                   time_point now);
+                                                   time_point now, postponement later = {});
   /// Sends a message with the next batch to that peer, and causes no write for it before
   /// `deadline`. The next heartbeat takes the message along at the latest.
   [[nodiscard]] error_code send_by(const node_id& target, const message& content,
@@ -115,10 +121,13 @@ class exchange {
   [[nodiscard]] result<request_id> request(std::span<const node_id> targets, message query,
                                            duration timeout, time_point now,
                                            requester<request_outcome> caller = {});
-  /// Emits to the sockets of each of `targets`, and gathers their acks.
+  /// Emits to the sockets of each of `targets`, and gathers their acks. The `unlikely` members have
+  /// no known receivers. They get the event too, and their acks count, but their silence is no
+  /// failure; see ack_gatherer.hpp.
   [[nodiscard]] result<request_id> request_acks(std::span<const node_id> targets,
                                                 broadcast_ack event, time_point now,
-                                                requester<ack_outcome> caller = {});
+                                                requester<ack_outcome> caller = {},
+                                                std::span<const node_id> unlikely = {});
   /// Ends the requests of this owner without an outcome.
   void abandon(const void* owner) { context_->tracker.abandon(owner); }
   /// Returns the longest queue of a peer that makes progress, in bytes, at the last `take`. The

@@ -298,6 +298,17 @@ void serialize(Archive& io, member_ended& body) {
 }
 
 template <class Archive>
+void serialize(Archive& io, removal_report::entry& body) {
+  io(node_field{body.source}, body.serial, time_field{body.issued_at}, body.state);
+  io.check(body.state <= removal_report::source_state::ended);
+}
+
+template <class Archive>
+void serialize(Archive& io, removal_report& body) {
+  io(list_of(body.entries, 2 * bounds::members_max, 33), body.has_lost_own);
+}
+
+template <class Archive>
 void serialize(Archive& io, cursor_query& body) {
   io(name_field(body.nsp), body.number, body.after, body.through,
      list_of(body.room_keys, bounds::message_bytes_max / 8, 8));

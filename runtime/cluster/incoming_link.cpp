@@ -75,8 +75,11 @@ result<incoming_link::arrival> incoming_link::accept(batch decoded, time_point n
   }
   const bool was_handed_over = assigned_ == expected_;
   const std::size_t outstanding_before = outstanding_bytes_;
+  bool needs_credit = decoded.skipped_count != 0 || accepted.lost != 0;
   for (const numbered_message& numbered : decoded.messages) {
     if (is_bookkeeping(numbered.content)) continue;
+    // `assign` decides whether a broadcast needs credit soon.
+    needs_credit |= !std::holds_alternative<broadcast>(numbered.content);
     outstanding_.emplace_hint(outstanding_.end(), numbered.sequence,
                               unhandled_message{numbered.size_bytes});
     outstanding_bytes_ += numbered.size_bytes;
@@ -86,10 +89,9 @@ result<incoming_link::arrival> incoming_link::accept(batch decoded, time_point n
   expected_bytes_ =
       std::max(expected_bytes_ + fresh_bytes, decoded.head.bytes_before + decoded.size_bytes);
   counters_.received += accepted.messages.size();
-  if (outstanding_bytes_ != outstanding_before || decoded.skipped_count != 0 ||
-      accepted.lost != 0) {
+  if (needs_credit) {
     report_by(now + settings_.report_after);
-  } else if (was_handed_over) {
+  } else if (was_handed_over && outstanding_bytes_ == outstanding_before) {
     handed_over();
   }
   if (outstanding_bytes_ > settings_.window_bytes / 2) {
@@ -160,6 +162,12 @@ lane_set incoming_link::assign(const message_place& place, lane_set lanes, prior
     unhandled.size_bytes += next->second.size_bytes;
     next = outstanding_.erase(next);
   }
+  if (lanes == 0) {
+    outstanding_bytes_ -= unhandled.size_bytes;
+    outstanding_.erase(entry);
+    return 0;
+  }
+  report_by(now + settings_.report_after);
   for_each_lane(lanes, [&](std::size_t lane) {
     if (urgency != priority::control && !has_space(lane, unhandled.size_bytes, now)) return;
     unhandled.lanes |= lane_set{1} << lane;
@@ -174,7 +182,6 @@ lane_set incoming_link::assign(const message_place& place, lane_set lanes, prior
   if (allowed != lanes) {
     dropped_ += count;
     counters_.dropped += count;
-    report_by(now + settings_.report_after);
   }
   if (allowed == 0) consumed(place, now);
   return allowed;

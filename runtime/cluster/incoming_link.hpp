@@ -93,7 +93,8 @@ class incoming_link {
   [[nodiscard]] bool is_stale(std::uint64_t sequence) const { return sequence < stale_before_; }
   /// Notes that the message is for `lanes`, and returns the lanes that may get it now. It is
   /// dropped for lanes that hold too much, unless it is a control message. `count` messages from
-  /// `place` on, none of them assigned yet, are treated as one message from now on.
+  /// `place` on, none of them assigned yet, are treated as one message from now on. A message for
+  /// no lane is consumed, and causes no credit of its own.
   [[nodiscard]] lane_set assign(const message_place& place, lane_set lanes, priority urgency,
                                 time_point now, std::size_t count = 1);
   /// Reports that these lanes have handled the message. By default all lanes have.

@@ -32,11 +32,14 @@ struct link_settings {
   /// the link has failed. Otherwise its end of the link is *idle*, and has fewer heartbeats.
   duration heartbeat_interval = seconds(1);
   duration idle_heartbeat_interval = seconds(3);
+  /// Returns the time without a batch after which the peer of a watched link counts as silent.
+  [[nodiscard]] constexpr duration silent_after() const { return heartbeat_interval * 3 / 2; }
   /// A watched connection on which nothing has arrived for this time is closed. An idle one gets
   /// the difference of the two intervals in addition, which is then taken from `reconnect_within`.
   duration silence_max = seconds(3);
   /// A receiver sends credit after a quarter of the window, or after this time. The credit for
-  /// messages that are `is_bookkeeping` waits for the next other credit, or for a heartbeat.
+  /// messages that are `is_bookkeeping`, and for broadcasts without receivers, waits for the next
+  /// other credit, or for a heartbeat.
   duration report_after = milliseconds(100);
   /// A lane that has messages and has handled none for this time is stalled. Until then it may
   /// fill the window, so that the sender waits and nothing is dropped.

@@ -427,6 +427,27 @@ struct member_ended {
   bool operator==(const member_ended&) const = default;
 };
 
+/// The last removal of each node, as far as the sender knows; see runtime/node/removal_ledger.hpp.
+/// Releases up to 0.7 skip this message.
+struct removal_report {
+  enum class source_state : std::uint8_t {
+    living,
+    silent,  // The source has been down for the whole hold time.
+    ended,
+  };
+  struct entry {
+    node_id source;
+    std::uint64_t serial = 0;
+    time_point issued_at{};
+    source_state state = source_state::living;
+    bool operator==(const entry&) const = default;
+  };
+  std::vector<entry> entries{};
+  /// True if the sender has given up removals of its own that the receiver lacks.
+  bool has_lost_own = false;
+  bool operator==(const removal_report&) const = default;
+};
+
 /// A message of the link itself. All messages before number `position` of this link session have
 /// arrived or are lost. `lost` of them never arrived, and `dropped` did not reach all their lanes.
 /// `free_bytes` of all messages of the session no longer use the window. It always has the newest
@@ -486,7 +507,7 @@ using message_variant =
                  layer_message, fetch_rooms, rooms_found, room_watched, gap_marker, forward_frames,
                  service_list, service_data, barrier_request, barrier, sockets_close, member_list,
                  earlier_events, rooms_skipped, source_ended, cursor_query, cursor_answer,
-                 member_ended, credit, heartbeat, directory_head>;
+                 member_ended, removal_report, credit, heartbeat, directory_head>;
 
 /// Any message. Copies and moves are not inline, because for so large a variant they take seconds
 /// to compile in each translation unit.

@@ -76,6 +76,7 @@ constexpr std::tuple message_rules{
     message_rule<cursor_query>{addressee::nsp, routing::plain, retention::transient},
     message_rule<cursor_answer>{addressee::nsp, routing::plain, retention::transient},
     message_rule<member_ended>{addressee::node, routing::plain, retention::transient},
+    message_rule<removal_report>{addressee::node, routing::plain, retention::transient},
     message_rule<credit>{addressee::node, routing::plain, retention::transient},
     message_rule<heartbeat>{addressee::node, routing::plain, retention::transient},
     message_rule<directory_head>{addressee::node, routing::plain, retention::transient},
@@ -180,6 +181,8 @@ retention retention_of(const message& content) {
           if (body.is_for_actor) return retention::actor;
         } else if constexpr (is_one_of<Kind, gap_marker>) {
           if (!body.affects_clients) return retention::actor;
+        } else if constexpr (is_one_of<Kind, removal_report>) {
+          if (body.has_lost_own) return retention::held;
         }
         return rule_for<Kind>.usual_retention;
       },

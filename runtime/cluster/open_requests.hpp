@@ -106,6 +106,10 @@ class open_requests {
     kept_bytes_ += size_bytes;
     return true;
   }
+  void set_deadline(place entry, time_point deadline) {
+    deadlines_.erase({std::exchange(entry->second.deadline, deadline), entry->first});
+    deadlines_.emplace(deadline, entry->first);
+  }
   void forget(place entry) {
     open_bytes_ -= entry->second.open_bytes;
     kept_bytes_ -= entry->second.kept_bytes;

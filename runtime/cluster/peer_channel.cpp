@@ -17,7 +17,8 @@ peer_channel::peer_channel(exchange_context& context, member identity, std::uint
       outgoing_(context.settings.link, context.settings.versions.newest, session),
       incoming_(context.settings.link),
       schedule_entry_{identity_.id},
-      was_apart_(was_apart) {
+      was_apart_(was_apart),
+      removal_before_meeting_(context.last_removal) {
   outgoing_.set_missed_removal(context_.last_removal);
 }
 
@@ -39,6 +40,11 @@ void peer_channel::member_down(time_point since) {
 
 void peer_channel::set_ended(bool has_ended) {
   if (link_.set_ended(has_ended)) context_.tracker.member_gone(identity_.id);
+}
+
+void peer_channel::renewed() {
+  was_apart_ = false;  // Otherwise the peer would send the removals again that this node has had.
+  discard(gap_cause::partition);
 }
 
 void peer_channel::connection_opened(time_point now) {
@@ -77,7 +83,7 @@ error_code peer_channel::push(const bytes& record, priority urgency, retention k
 error_code peer_channel::receive(std::string_view batch_bytes, time_point now) {
   link_.health().heard(now);
   heard_at_ = now;
-  if (is_hello(batch_bytes)) return meet(batch_bytes);
+  if (is_hello(batch_bytes)) return meet(batch_bytes, now);
   auto decoded = decode(batch_bytes);
   if (!decoded) return decoded.error();
   if (!context_.settings.versions.has(decoded->head.version)) return errc::wrong_version;
@@ -85,13 +91,14 @@ error_code peer_channel::receive(std::string_view batch_bytes, time_point now) {
 }
 
 /// Handles the peer's greeting, and opens the link with the newest common protocol version.
-error_code peer_channel::meet(std::string_view hello_bytes) {
+error_code peer_channel::meet(std::string_view hello_bytes, time_point now) {
   const auto greeting = decode_hello(hello_bytes);
   if (!greeting) return greeting.error();
   const bool is_first = link_.meet(*greeting);
   const auto version = common_version(context_.settings.versions, greeting->versions);
   if (!version) return errc::no_common_version;
   outgoing_.open(*version, greeting->window_bytes);
+  if (is_first && greeting->was_apart) send_earlier_removals(now);
   if (!is_first || *version >= version_holding) return {};
   if (was_apart_ && greeting->was_apart) report_gap(gap_cause::partition, /*affects_clients=*/true);
   if (outgoing_.was_reset()) discard(gap_cause::partition);
@@ -162,6 +169,9 @@ void peer_channel::dispatch(numbered_message& numbered, time_point now) {
   if (auto* const skipped = std::get_if<rooms_skipped>(&numbered.content)) {
     for (auto& room : skipped->rooms) room.issued_at = remote_clock_.to_local(room.issued_at, now);
   }
+  if (auto* const report = std::get_if<removal_report>(&numbered.content)) {
+    for (auto& last : report->entries) last.issued_at = remote_clock_.to_local(last.issued_at, now);
+  }
   if (std::holds_alternative<barrier_request>(numbered.content)) context_.pacer.note_operation(now);
   // Answers are consumed here. All other messages go to the owner, which reports when it has
   // consumed them.
@@ -191,11 +201,39 @@ void peer_channel::end_hold(gap_cause cause) {
 /// none, because it cannot tell a late command from a new one.
 void peer_channel::repeat_removals(time_point now) {
   if (outgoing_.version() < version_holding) return;
-  for (const message& removal : context_.removals.from(owed_removal_)) {
-    if (const auto record = encode(removal, outgoing_.version()))
-      (void)outgoing_.push(*record, /*head=*/0, priority::control, now, retention::held,
-                           removal_serial_of(removal));
+  if (context_.removals.last_forgotten() >= owed_removal_) report_lost_removals(now);
+  for (const message& removal : context_.removals.from(owed_removal_)) push_held(removal, now);
+}
+
+/// Queues the removals from before the two nodes met, because the peer may have had clients then.
+/// They lose their serials, since later removals may be ahead of them in the queue.
+void peer_channel::send_earlier_removals(time_point now) {
+  if (outgoing_.version() < version_holding) return;
+  for (message& removal : context_.removals.from(0)) {
+    if (std::exchange(*serial_of(removal), 0) > removal_before_meeting_) return;
+    push_held(removal, now);
   }
+}
+
+// The report counts as a removal, so that it outlasts a further overflow or hold.
+void peer_channel::report_lost_removals(time_point now) {
+  const auto record = encode(removal_report{.has_lost_own = true}, outgoing_.version());
+  (void)outgoing_.push(*record, /*head=*/0, priority::control, now, retention::held,
+                       std::max<std::uint64_t>(context_.removals.last_forgotten(), 1));
+}
+
+void peer_channel::push_held(const message& content, time_point now) {
+  if (const auto record = encode(content, outgoing_.version()))
+    (void)outgoing_.push(*record, /*head=*/0, priority::control, now, retention::held,
+                         removal_serial_of(content));
+}
+
+/// Discards a queue that has overflowed. Its removals stay unless they are too many.
+void peer_channel::discard_overflow(time_point now) {
+  const bool had_removals = outgoing_.first_removal().has_value();
+  discard(gap_cause::overflow);
+  if (had_removals && !outgoing_.first_removal() && outgoing_.version() >= version_holding)
+    report_lost_removals(now);
 }
 
 /// Voids the messages so far, except the held ones. For an older release, which knows no such
@@ -237,7 +275,7 @@ bool peer_channel::overflows(bool is_over_share, time_point now) const {
 /// Applies the timeouts and the queue's limit to the link of a member that is up.
 void peer_channel::check_link(bool is_over_share, time_point now) {
   if (link_.health().times_out(now)) notify(link_event::timed_out);
-  if (overflows(is_over_share, now)) discard(gap_cause::overflow);
+  if (overflows(is_over_share, now)) discard_overflow(now);
   if (link_.hold_expires(context_.settings.link, now)) {
     end_hold(gap_cause::unreachable);
     repeat_removals(now);
@@ -259,7 +297,7 @@ void peer_channel::greet(time_point now) {
 
 /// Serves a member that is down. Its pressure is 0, so that its queue slows no sender.
 peer_load peer_channel::serve_absent(bool is_over_share, time_point now) {
-  if (overflows(is_over_share, now)) discard(gap_cause::overflow);
+  if (overflows(is_over_share, now)) discard_overflow(now);
   if (link_.hold_expires(context_.settings.link, now)) end_hold(gap_cause::partition);
   time_point due = link_.wake();
   // The limit of all links applies from the moment when this link counts as stalled.
@@ -286,9 +324,10 @@ peer_load peer_channel::serve(bool is_over_share, time_point now) {
     }
     if (is_paced) ++context_.paced_batches;
   }
-  const time_point send_at = awaits_round
-                                 ? std::min(context_.pacer.opens_at(), outgoing_.heartbeat_at())
-                                 : outgoing_.wake();
+  const time_point send_at =
+      awaits_round
+          ? std::min({context_.pacer.opens_at(), outgoing_.heartbeat_at(), outgoing_.flush_at()})
+          : outgoing_.wake();
   const time_point due =
       std::min({link_.wake(), send_at, outgoing_.progress_deadline(now), incoming_.wake()});
   return {due, outgoing_.queued_bytes() + outgoing_.flying_bytes(), outgoing_.pressure(now),

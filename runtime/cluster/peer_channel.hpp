@@ -3,7 +3,8 @@
 //
 // While the peer is down or its link is missing, messages wait for it for a limited time, the
 // *hold*. A *removal* is a command that makes sockets leave rooms, disconnect or close. It has a
-// number, its *serial*, and is sent again after a hold has expired.
+// number, its *serial*, and is sent again after a hold has expired. A peer that has served without
+// this node also gets the removals from before their meeting.
 //
 // Pure. All results go to `exchange_context::effects`.
 #pragma once
@@ -58,6 +59,8 @@ class peer_channel {
   void member_down(time_point since);
   /// While the peer's process seems to have ended, requests name the peer as gone.
   void set_ended(bool has_ended);
+  /// See `exchange::renewed`.
+  void renewed();
 
   /// See `exchange::set_watched`.
   void set_watched(bool is_watched) { is_watched_ = is_watched; }
@@ -93,13 +96,17 @@ class peer_channel {
   [[nodiscard]] peer_schedule::entry& schedule_entry() { return schedule_entry_; }
 
  private:
-  [[nodiscard]] error_code meet(std::string_view hello_bytes);
+  [[nodiscard]] error_code meet(std::string_view hello_bytes, time_point now);
   [[nodiscard]] error_code take_batch(batch decoded, time_point now);
   void dispatch(numbered_message& numbered, time_point now);
 
   void begin_hold(time_point since);
   void end_hold(gap_cause cause);
   void repeat_removals(time_point now);
+  void send_earlier_removals(time_point now);
+  void report_lost_removals(time_point now);
+  void push_held(const message& content, time_point now);
+  void discard_overflow(time_point now);
   void reset(gap_cause cause);
   void notify(link_event kind, std::uint64_t count = 0, gap_cause cause = {});
   void report_missed(gap_cause cause, retention worst);
@@ -118,6 +125,7 @@ class peer_channel {
   peer_clock remote_clock_;
   peer_schedule::entry schedule_entry_;
   bool was_apart_;
+  std::uint64_t removal_before_meeting_;  // The serial of this node's last removal at that time.
   bool is_watched_ = true;
   time_point heard_at_{};
   std::uint64_t received_removal_ = 0;  // The serial of the last removal that the peer has sent.

@@ -1,13 +1,20 @@
 #include "runtime/cluster/sent_removals.hpp"
 
+#include <algorithm>
+
 namespace gossamer::cluster {
 
 void sent_removals::add(std::uint64_t serial, bytes record) {
-  if (record.size() + entry_bytes > bytes_max_) return;
+  if (record.size() + entry_bytes > bytes_max_) {
+    last_forgotten_ = serial;
+    return;
+  }
   size_bytes_ += record.size() + entry_bytes;
   records_.emplace_back(serial, std::move(record));
-  for (; size_bytes_ > bytes_max_; records_.pop_front())
+  for (; size_bytes_ > bytes_max_; records_.pop_front()) {
     size_bytes_ -= records_.front().second.size() + entry_bytes;
+    last_forgotten_ = std::max(last_forgotten_, records_.front().first);
+  }
 }
 
 std::vector<message> sent_removals::from(std::uint64_t serial) const {

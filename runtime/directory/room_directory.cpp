@@ -254,6 +254,18 @@ void room_directory::targets(std::span<const room_key> rooms, std::vector<node_i
   slots.for_each([&](std::size_t slot) { nodes.push_back(by_slot_[slot]->identity.id); });
 }
 
+void room_directory::known_targets(std::span<const room_key> rooms,
+                                   std::vector<node_id>& nodes) const {
+  const node_set wanting = interested_in(rooms);
+  nodes = slotless_;
+  node_set living = filtered_;
+  living |= everything_;
+  living.for_each([&](std::size_t slot) {
+    if (wanting.has(slot) || !by_slot_[slot]->reads.synced())
+      nodes.push_back(by_slot_[slot]->identity.id);
+  });
+}
+
 room_directory::cause room_directory::why(const node_id& id,
                                           std::span<const room_key> rooms) const {
   const peer* const peer_state = find(id);

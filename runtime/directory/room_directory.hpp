@@ -118,6 +118,9 @@ class room_directory {
   /// Replaces `nodes` by the other nodes that must get a message to any of `rooms`: each once, in
   /// any order.
   void targets(std::span<const room_key> rooms, std::vector<node_id>& nodes) const;
+  /// Works like `targets`, but leaves out the nodes that are there only because they are
+  /// unfiltered. Their latest joins may be missing.
+  void known_targets(std::span<const room_key> rooms, std::vector<node_id>& nodes) const;
   /// Why `targets` returns a node, or that it does not. Commands show this to the operator.
   enum class cause : std::uint8_t {
     none,        // The node has no members in these rooms.

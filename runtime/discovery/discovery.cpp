@@ -47,7 +47,8 @@ void discovery::on_timer(time_point now) {
   home_.arm(*this, has_files_ ? std::min(plan_.wake(now), check_files_at_) : plan_.wake(now));
   auto seeds = plan_.seeds(now);
   auto listed = plan_.listed_seeds();
-  if (seeds == reported_seeds_ && listed == listed_seeds_) return;
+  const bool has_named_first = std::exchange(had_lookup_, has_lookup()) != has_lookup();
+  if (seeds == reported_seeds_ && listed == listed_seeds_ && !has_named_first) return;
   listed_seeds_ = std::move(listed);
   reported_seeds_ = seeds;
   on_change_(std::move(seeds));

@@ -36,8 +36,8 @@ class discovery final : private timer {
   static constexpr duration file_interval = seconds(2);
 
   using changed = std::function<void(std::vector<membership::address>)>;
-  /// Calls `on_change` with all seeds whenever they change, for `swim::seeds_resolved`. The first
-  /// call comes in a later turn.
+  /// Calls `on_change` with all seeds whenever they or `has_lookup` change, for
+  /// `swim::seeds_resolved`. The first call comes in a later turn.
   discovery(lane& home, discovery_settings settings, changed on_change);
   discovery(const discovery&) = delete;
   discovery& operator=(const discovery&) = delete;
@@ -70,6 +70,7 @@ class discovery final : private timer {
   /// The last `file_stamp` of each source that is a file.
   std::vector<std::size_t> stamps_;
   bool has_files_ = false;
+  bool had_lookup_ = false;
   time_point check_files_at_;
   std::vector<membership::address> reported_seeds_;
   std::vector<membership::address> listed_seeds_;

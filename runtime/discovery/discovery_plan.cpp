@@ -15,7 +15,11 @@ using membership::address;
 discovery_plan::discovery_plan(std::span<const seed_source> sources, const address& self,
                                std::vector<address> remembered, random_source& random,
                                time_point now)
-    : self_(self), remembered_(std::move(remembered)), random_(random), alone_since_(now) {
+    : self_(self),
+      remembered_(std::move(remembered)),
+      random_(random),
+      alone_since_(now),
+      started_at_(now) {
   for (const seed_source& origin : sources) {
     source& state = sources_.emplace_back();
     state.due_at = now;
@@ -42,19 +46,20 @@ discovery_plan::health_change discovery_plan::answered(std::size_t source,
                                                        const seed_answer& answer, time_point now) {
   auto& state = sources_[source];
   state.is_pending = false;
-  // `due_at` is earlier if the source changed, or the last member left, during the lookup.
-  state.due_at = std::min(state.due_at, now + interval_after(state, answer));
   if (!answer.addresses.empty()) state.addresses = answer.addresses;
+  // `due_at` is earlier if the source changed, or the last member left, during the lookup.
+  state.due_at = std::min(state.due_at, now + interval_after(state, answer, now));
   const bool was_faulty = std::exchange(state.faulty, !answer.fault.empty());
   if (was_faulty == state.faulty) return health_change::none;
   return state.faulty ? health_change::faulty : health_change::works_again;
 }
 
-duration discovery_plan::interval_after(source& state, const seed_answer& answer) {
+duration discovery_plan::interval_after(source& state, const seed_answer& answer, time_point now) {
   duration base = refresh;
   if (asks_often_) {
     base = state.retry;
-    state.retry = std::min(2 * state.retry, retry_max);
+    if (has_lookup() || now >= started_at_ + first_address_wait)
+      state.retry = std::min(2 * state.retry, retry_max);
   } else if (answer.lifetime) {
     base = std::clamp<duration>(*answer.lifetime, retry_max, refresh);
   }

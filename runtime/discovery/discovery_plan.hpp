@@ -2,6 +2,7 @@
 // through which it joins, and merges the answers. A node is *alone* while it reaches no member,
 // and *searches* until it has found the other hosts.
 //
+//     without any address  each source every second, for the first 30 s
 //     alone or searching   each source at once, then after 1, 2, 4, 8 and every 10 s
 //     otherwise            each source every minute, or when the TTL of its DNS records ends, if
 //                          that is earlier; but at most every 10 s
@@ -35,6 +36,9 @@ class discovery_plan {
   static constexpr duration retry_max = seconds(10);
   static constexpr duration refresh = seconds(60);
   static constexpr duration remembered_after = seconds(5);
+  /// The time for which a starting node waits until a source names an address. With the default
+  /// `cluster_join_time` it stays within the supervisor's time for a start.
+  static constexpr duration first_address_wait = seconds(30);
   /// All intervals vary by up to this fraction, so that nodes do not ask at the same time.
   static constexpr double jitter = 0.2;
 
@@ -76,7 +80,7 @@ class discovery_plan {
     duration retry = retry_min;
     std::vector<membership::address> addresses;  // The last good answer.
   };
-  [[nodiscard]] duration interval_after(source& state, const seed_answer& answer);
+  [[nodiscard]] duration interval_after(source& state, const seed_answer& answer, time_point now);
   void update_pace(time_point now);
   void add(std::set<membership::address>& addresses, const membership::address& seed) const;
 
@@ -88,6 +92,7 @@ class discovery_plan {
   bool is_searching_ = false;
   bool asks_often_ = true;
   time_point alone_since_;
+  const time_point started_at_;
 };
 
 }  // namespace gossamer::discovery

@@ -1,7 +1,7 @@
 add_library(gossamer_node_core STATIC
   deferred_commands.cpp final_messages.cpp gap_detector.cpp join_rule.cpp membership_log.cpp metadata_publisher.cpp
   node_core.cpp node_metadata.cpp partial_partition.cpp port_scope.cpp service_hub.cpp service_hub_tunnels.cpp
-  service_tunnel.cpp interest_confirmations.cpp target_selector.cpp)
+  service_tunnel.cpp interest_confirmations.cpp removal_ledger.cpp target_selector.cpp)
 gossamer_library(gossamer_node_core)
 target_link_libraries(gossamer_node_core PUBLIC gossamer_cluster gossamer_directory gossamer_links_pure)
 

@@ -31,6 +31,8 @@ core_settings core_settings_of(const cluster_settings& settings, node_network& n
   gossip.metadata = gossip.is_replacement ? as_replacement(settings.version) : settings.version;
   gossip.metadata += domain_metadata(settings.zone, settings.host);
   if (settings.only_emits) gossip.metadata += emitter_metadata;
+  gossip.metadata += settings.server_mark;
+  config.routing = settings.filters_by_room ? room_routing::filtered : room_routing::postponed;
   config.members_min = settings.members_min;
   gossip.versions = settings.versions;
   config.rooms = settings.rooms;
@@ -247,6 +249,14 @@ void cluster_node::on_lost(const node_id& peer_id) {
   for (const auto& port : ports_) port->lose(peer_id);
 }
 
+void cluster_node::on_missed_removals(const node_id& source) {
+  home_.log().warn(
+      "cluster: a leave or disconnect of {} has not reached this node and is lost, so all clients "
+      "here must reconnect without recovery",
+      core_.name_of(source));
+  for (const auto& port : ports_) port->report_missed_removals();
+}
+
 void cluster_node::on_other_scope(const node_id& peer_id, std::string_view peer_scope) {
   if (!log_limiter_.allows(fmt::format("scope {}", peer_scope), home_.now())) return;
   home_.log().warn(
@@ -284,7 +294,8 @@ void cluster_node::on_events(std::span<cluster::arrived_message> events) {
 member_view cluster_node::view_of(const membership::member& peer) const {
   member_view description{peer.record, peer.state, peer.since, peer.round_trip};
   description.linked = core_.exchange().state_of(peer.record.id) == cluster::link_state::working;
-  description.is_unfiltered = !core_.directory().filters_for(peer.record.id);
+  description.is_unfiltered =
+      core_.routing() == room_routing::postponed || !core_.directory().filters_for(peer.record.id);
   description.queued_bytes = core_.exchange().queued_bytes(peer.record.id);
   if (const auto* const link = core_.exchange().outgoing(peer.record.id)) {
     description.credit_bytes = link->window_bytes() > link->flying_bytes()

@@ -96,6 +96,7 @@ class cluster_node final : private node_core::listener, private flushable, priva
   void on_directory(const directory::actions& orders) override;
   void on_link(const cluster::link_notice& notice) override;
   void on_lost(const node_id& peer_id) override;
+  void on_missed_removals(const node_id& source) override;
   void on_other_scope(const node_id& peer_id, std::string_view peer_scope) override;
   void on_message(cluster::exchange_effects::delivery delivery) override;
   void on_events(std::span<cluster::arrived_message> events) override;

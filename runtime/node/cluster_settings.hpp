@@ -60,6 +60,8 @@ struct cluster_settings {
   std::string zone;
   std::string host;
   bool only_emits = false;  // True for a node without clients; see `emitter_metadata`.
+  std::string server_mark;  // Follows the version in gossip; see `server_metadata`.
+  bool filters_by_room = true;
   cluster::link_settings link;
   directory::settings rooms;
 };

@@ -49,6 +49,8 @@ struct cluster_view {
   bool is_joining = false;
   /// The names of the members that are down or lack a link, but may be alive.
   std::vector<std::string> missing{};
+  /// The seeds of a new node that has reached no other host yet, for at most the hold time.
+  std::vector<std::string> unreached_seeds{};
   std::size_t reached_count = 1;  // How many nodes this node reaches, including itself.
   std::size_t members_min = 1;
   /// The secrets for TLS session tickets, one for each key, the key in use first. Never show them.

@@ -83,11 +83,12 @@ void command_executor::execute(commands::request& query) {
   // A count that only confirms earlier commands goes only to the nodes that have got those
   // commands.
   const auto* const count = std::get_if<cluster::count_sockets>(&query.content);
-  const std::vector<node_id> targets =
+  std::vector<node_id> targets =
       count != nullptr && count->only_confirms()
           ? node_->core().interested(service_.now(), scope_.keys_of(query.content),
                                      {.is_request = true})
           : node_->core().to_ask(service_.now(), scope_.keys_of(query.content), query.follows_join);
+  node_->core().add_unlikely(targets);
   (void)node_->core().exchange().request(targets, std::move(query.content), query.timeout,
                                          service_.now(), logging_limits(std::move(query.caller)));
 }
@@ -95,11 +96,14 @@ void command_executor::execute(commands::request& query) {
 void command_executor::execute(commands::request_with_acks& query) {
   pressure_.passed_on(query.admitted_bytes);
   if (has_ended_) return;
-  const std::vector<node_id> targets = node_->core().to_ask(
+  std::vector<node_id> targets = node_->core().to_ask(
       service_.now(), scope_.keys_of(query.content.image.nsp, query.content.to.rooms),
       query.follows_join);
-  (void)node_->core().exchange().request_acks(targets, std::move(query.content), service_.now(),
-                                              logging_limits(std::move(query.caller)));
+  const std::size_t likely_count = targets.size();
+  node_->core().add_unlikely(targets);
+  (void)node_->core().exchange().request_acks(
+      std::span(targets).first(likely_count), std::move(query.content), service_.now(),
+      logging_limits(std::move(query.caller)), std::span(targets).subspan(likely_count));
 }
 
 void command_executor::execute(commands::service_change& change) {

@@ -46,6 +46,10 @@ class gap_detector {
 
   // What happens on this node.
   void client_arrived(time_point now) { first_client_at_ = std::min(first_client_at_, now); }
+  /// Returns the earliest time at which a session of this node may have begun.
+  [[nodiscard]] time_point sessions_since() const {
+    return has_moved_sessions_ ? time_point::min() : first_client_at_;
+  }
   void published(time_point time) { published_at_ = std::max(published_at_, time); }
   /// Gives a message the next serial, if its type has one. `is_filtered` says that `filtered`
   /// follows. `removed` has the keys of the rooms that a removal selects.

@@ -7,19 +7,25 @@
 
 namespace gossamer::node {
 
+void join_rule::address_named(time_point now) {
+  apart_from_ = std::min(apart_from_, now + search_time_);
+  if (search_until_) search_until_ = std::min(*search_until_, now + search_time_);
+}
+
 void join_rule::hear(const node_id& sender, cluster::member_list list) {
-  if (!has_joined_) lists_[sender] = std::move(list);
+  if (!has_joined()) lists_[sender] = std::move(list);
 }
 
 void join_rule::update(const membership::swim& members, const cluster::exchange& links,
                        const std::set<node_id>& refusing, time_point now) {
   const bool has_name = !members.name_holder();
   if (has_name) {
-    if (has_joined_) return;
+    if (has_joined()) return;
     if (!search_until_) search_until_ = now + search_time_;
     if (now < *search_until_ && !is_linked_to_all(members, links, refusing)) return;
   }
-  has_joined_ = has_name;
+  joined_at_ = has_name ? now : time_point::max();
+  apart_from_ = std::min(apart_from_, now + search_time_);
   search_until_.reset();
   lists_.clear();
 }
@@ -52,8 +58,8 @@ bool join_rule::is_linked_to_all(const membership::swim& members, const cluster:
 // The list omits members that leave or are suspect, which may be gone before the receiver hears of
 // them.
 cluster::member_list join_rule::own_list(const membership::swim& members) const {
-  cluster::member_list list{has_joined_, {}};
-  if (!has_joined_) return list;
+  cluster::member_list list{has_joined(), {}};
+  if (!has_joined()) return list;
   for (const auto* peer : members.live()) {
     if (peer->state == membership::status::alive && !peer->record.leaving)
       list.members.push_back(peer->record.id);

@@ -7,9 +7,10 @@
 // the second, so the two are linked before both serve. New nodes that only find each other have not
 // joined, because the cluster may be elsewhere.
 //
-// After `search_time` a node serves with the members that it has. A node without seeds has joined
-// at once. A node whose name belongs to another one has not joined, and begins anew when it is
-// free.
+// After `search_time` a node serves with the members that it has. If its seeds must be looked up,
+// that time begins when a source names an address, or after `lookup_time`. A node without seeds has
+// joined at once. A node whose name belongs to another one has not joined, and begins anew when it
+// is free.
 //
 // Pure.
 #pragma once
@@ -26,8 +27,14 @@ namespace gossamer::node {
 
 class join_rule {
  public:
-  join_rule(bool has_seeds, duration search_time, time_point now)
-      : search_time_(search_time), search_until_(has_seeds ? now + search_time : now) {}
+  /// The search begins after `lookup_time` at the latest.
+  join_rule(bool has_seeds, duration search_time, time_point now, duration lookup_time = {})
+      : search_time_(search_time),
+        apart_from_(now + lookup_time + search_time),
+        search_until_(has_seeds ? apart_from_ : now) {}
+
+  /// Begins the search, because a source of seeds has named an address.
+  void address_named(time_point now);
 
   void hear(const node_id& sender, cluster::member_list list);
   /// Decides again whether the node has joined. Members in `refusing` refuse connections, and are
@@ -35,7 +42,11 @@ class join_rule {
   void update(const membership::swim& members, const cluster::exchange& links,
               const std::set<node_id>& refusing, time_point now);
 
-  [[nodiscard]] bool has_joined() const { return has_joined_; }
+  [[nodiscard]] bool has_joined() const { return joined_at_ != time_point::max(); }
+  /// Returns when the node has joined, or the maximum if it has not.
+  [[nodiscard]] time_point joined_at() const { return joined_at_; }
+  /// Returns the time after which the node may have served without a member that it then meets.
+  [[nodiscard]] time_point apart_from() const { return apart_from_; }
   /// Returns true while the node searches for its cluster, at most until the time that `wake`
   /// returns.
   [[nodiscard]] bool is_joining() const { return search_until_.has_value(); }
@@ -50,10 +61,11 @@ class join_rule {
                                       const std::set<node_id>& refusing) const;
 
   const duration search_time_;
+  time_point apart_from_;
   std::optional<time_point> search_until_;
+  time_point joined_at_ = time_point::max();
   /// The peers' lists, kept until this node has joined.
   std::map<node_id, cluster::member_list> lists_;
-  bool has_joined_ = false;
 };
 
 }  // namespace gossamer::node

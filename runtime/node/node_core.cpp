@@ -85,16 +85,19 @@ node_core::node_core(transport& network, listener& owner, const core_settings& s
     : transport_(network),
       listener_(owner),
       join_rule_(settings.expects_seeds || !settings.membership.seeds.empty(), settings.join_time,
-                 now),
+                 now, settings.lookup_time),
       metadata_(settings.membership),
-      apart_from_(now + settings.join_time),
+      started_at_(now),
       needs_quorum_(settings.members_min > 1),
       swim_(membership_settings(settings), random, now),
       directory_(directory_settings(settings), directory_member(swim_.self()), random, now),
       exchange_(settings.messages),
-      selector_(swim_, directory_, exchange_, settings.filters_by_room,
-                settings.messages.link.heartbeat_interval * 3 / 2),
+      selector_(swim_, directory_, exchange_, settings.routing,
+                settings.messages.link.silent_after()),
       services_(*this, settings.members_min, settings.messages.link.silence_max),
+      removals_([this](const node_id& id) {
+        return id == self().id || exchange_.state_of(id) == cluster::link_state::working;
+      }),
       confirmations_(directory_, exchange_, std::bind_front(&node_core::go_on_without, this)) {}
 
 // -- membership -----------------------------------------------------------------------------------
@@ -170,7 +173,7 @@ void node_core::execute(time_point now, const membership::actions& orders) {
 void node_core::on_member(time_point now, const membership::notice& notice) {
   const member_record& record = notice.subject;
   const bool is_met = notice.kind == notice_kind::up || notice.kind == notice_kind::found_down;
-  if (is_met) exchange_.member_up({record.id, record.name}, now, now >= apart_from_);
+  if (is_met) exchange_.member_up({record.id, record.name}, now, now >= join_rule_.apart_from());
   if (notice.kind == notice_kind::up) never_linked_.insert(record.id);
   if (notice.kind == notice_kind::suspected) exchange_.watch_all(trouble_time, now);
   if (const auto change = change_of(notice.kind)) {
@@ -232,7 +235,39 @@ void node_core::on_gone(time_point now, const membership::notice& notice) {
   metadata_.remove_unlinked(peer_id);
   refusing_.erase(peer_id);
   // A node whose name is taken forgets all members. They have not ended, so they leave no gap.
-  if (!swim_.name_holder()) gaps_.abandoned_by(now, notice.subject);
+  if (!swim_.name_holder()) abandoned_by(now, notice.subject, removal_ledger::source_state::ended);
+}
+
+/// Reports what a member will not send any more, here and to the other members.
+void node_core::abandoned_by(time_point now, const member_record& source,
+                             removal_ledger::source_state state) {
+  gaps_.abandoned_by(now, source);
+  // The report is nearly always needless, so it waits for another write.
+  if (const auto report = removals_.abandoned_by(now, source.id, state))
+    send(now, others(), *report, cluster::priority::control, {0, now + seconds(1)});
+}
+
+// A new node takes its sessions from members that have got the earlier removals, or that find out
+// by themselves. The last reports from the time of its join may still be on their way.
+void node_core::hear_removals(time_point now, const node_id& sender,
+                              const cluster::removal_report& report) {
+  constexpr seconds settling_time{10};
+  const time_point joined_at = join_rule_.joined_at();
+  removals_.hear(now, sender, report,
+                 now - settling_time < joined_at ? joined_at : time_point::min());
+  if (report.has_lost_own) listener_.on_missed_removals(sender);
+}
+
+void node_core::note_removal(const node_id& source, cluster::message& message) {
+  if (const std::uint64_t serial = removal_serial_of(message))
+    removals_.applied(source, serial, *issue_time_of(message));
+}
+
+/// Returns true for a removal from before the two nodes met that is also older than this node.
+bool node_core::predates_start(cluster::message& message) const {
+  if (removal_selection_of(message) == nullptr || removal_serial_of(message) != 0) return false;
+  const time_point issued_at = *issue_time_of(message);
+  return issued_at != time_point{} && issued_at < started_at_;
 }
 
 /// Tells requests and services whether the member's process seems to have ended, so that they need
@@ -294,6 +329,8 @@ void node_core::send_member_list(time_point now, std::span<const node_id> target
     const cluster::member_ended proof{id, peer->record.incarnation};
     (void)exchange_.send(targets, proof, cluster::priority::control, now);
   }
+  if (const cluster::removal_report report = removals_.report(); !report.entries.empty())
+    (void)exchange_.send(targets, report, cluster::priority::control, now);
   (void)exchange_.send(targets, join_rule_.own_list(swim_), cluster::priority::control, now);
 }
 
@@ -366,7 +403,7 @@ void node_core::on_link(time_point now, const cluster::link_notice& notice) {
       break;
     case link_event::restored: metadata_.remove_unlinked(notice.peer); break;
     case link_event::hold_ended:
-      if (peer != nullptr) gaps_.abandoned_by(now, peer->record);
+      if (peer != nullptr) abandoned_by(now, peer->record, removal_ledger::source_state::silent);
       if (is_live) break;
       taken_over_.erase(notice.peer);
       refusing_.erase(notice.peer);
@@ -470,7 +507,7 @@ std::vector<std::string> node_core::go_on_without(time_point now,
 bool node_core::prepare_message(time_point now, std::span<const directory::room_key> rooms,
                                 const directory::room_message& content) {
   flush_interest(now);
-  if (rooms.empty() || !selector_.filters_by_room()) return false;
+  if (rooms.empty() || routing() == room_routing::immediate) return false;
   const auto counted = directory_.count_message(now, rooms, content);
   execute(now, counted.orders);
   return counted.is_selective;
@@ -490,9 +527,10 @@ std::vector<node_id> node_core::to_ask(time_point now, std::span<const directory
 }
 
 error_code node_core::send(time_point now, std::span<const node_id> targets,
-                           const cluster::message& message, cluster::priority urgency) {
+                           const cluster::message& message, cluster::priority urgency,
+                           cluster::postponement later) {
   error_code unsent;
-  for (const auto& [id, error] : exchange_.send(targets, message, urgency, now)) {
+  for (const auto& [id, error] : exchange_.send(targets, message, urgency, now, later)) {
     if (error != cluster::errc::too_large && error != cluster::errc::malformed) continue;
     unsent = error;
     // A request or an answer needs no gap, because its requester gets a refusal instead.
@@ -508,17 +546,33 @@ result<std::vector<node_id>> node_core::publish(time_point now,
                                                 cluster::priority urgency,
                                                 std::span<const std::uint64_t> removed) {
   const auto* const event = std::get_if<cluster::broadcast>(&message);
-  const bool is_selective =
-      prepare_message(now, rooms, {.size_bytes = event == nullptr ? 0 : event->image.size_bytes()});
-  std::vector<node_id> targets = selector_.interested(rooms);
+  std::vector<node_id> targets;
+  std::size_t likely_count = SIZE_MAX;
+  bool is_selective = false;
+  if (routing() == room_routing::postponed && !rooms.empty()) {
+    // The directory does not count the message, because prompt joins would save no write.
+    flush_interest(now);
+    targets = selector_.likely(rooms);
+    likely_count = targets.size();
+    is_selective = likely_count < swim_.live().size();
+    selector_.add_unlikely(targets);
+  } else {
+    is_selective = prepare_message(
+        now, rooms, {.size_bytes = event == nullptr ? 0 : event->image.size_bytes()});
+    targets = selector_.interested(rooms);
+  }
   if (urgency != cluster::priority::optional && retention_of(message) == cluster::retention::held) {
     // The rooms of a selective message are recorded, so that it is a gap only for their members.
     const bool is_filtered = selector_.add_unheard(now, targets) || is_selective;
     gaps_.published(now);
     gaps_.count(message, is_filtered, removed);
+    note_removal(self().id, message);
     if (is_filtered) gaps_.filtered(now, rooms, targets);
   }
-  if (const error_code unsent = send(now, targets, message, urgency)) return unsent;
+  const cluster::postponement later{event == nullptr ? SIZE_MAX : likely_count,
+                                    now + postponed_for};
+  if (const error_code unsent = send(now, targets, message, urgency, later)) return unsent;
+  targets.resize(std::min(targets.size(), likely_count));
   return targets;
 }
 
@@ -591,6 +645,8 @@ void node_core::settle(time_point now) {
     services_.settle(now);
   } while (exchange_.wake() <= now);
   confirmations_.finish(now);
+  for (const node_id& source : removals_.take_missed(now, gaps_.sessions_since()))
+    listener_.on_missed_removals(source);
 }
 
 void node_core::settle_exchange(time_point now) {
@@ -644,8 +700,12 @@ void node_core::deliver(time_point now, cluster::exchange_effects::delivery deli
     const bool is_awaited = exchange_.is_up(proof->member) || exchange_.is_held(proof->member);
     if (proofs_.believes(now, delivery.from) && proofs_.add(*proof) && is_awaited)
       update_ended(now, proof->member);
-  } else if (!gaps_.receive(now, delivery.from, delivery.content) &&
+  } else if (const auto* const report = std::get_if<cluster::removal_report>(&delivery.content)) {
+    hear_removals(now, delivery.from, *report);
+  } else if (!predates_start(delivery.content) &&
+             !gaps_.receive(now, delivery.from, delivery.content) &&
              !services_.receive(delivery.from, delivery.content, now)) {
+    note_removal(delivery.from, delivery.content);
     report_gaps();  // A gap comes before the events that follow it.
     return listener_.on_message(std::move(delivery));
   }
@@ -654,7 +714,7 @@ void node_core::deliver(time_point now, cluster::exchange_effects::delivery deli
 
 time_point node_core::wake() const {
   return std::min({swim_wake_, directory_wake_, exchange_.wake(), leave_at_, reconcile_at_,
-                   join_rule_.wake(), services_.wake(),
+                   join_rule_.wake(), services_.wake(), removals_.wake(),
                    confirmations_.wake(exchange_.next_round())});
 }
 

@@ -29,6 +29,7 @@
 #include "runtime/node/interest_confirmations.hpp"
 #include "runtime/node/join_rule.hpp"
 #include "runtime/node/metadata_publisher.hpp"
+#include "runtime/node/removal_ledger.hpp"
 #include "runtime/node/service_hub.hpp"
 #include "runtime/node/target_selector.hpp"
 
@@ -49,10 +50,11 @@ struct core_settings {
   cluster::exchange_settings messages;
   /// True if seeds will come with `set_seeds`, even if `membership` has none.
   bool expects_seeds = false;
-  /// If false, every member gets every broadcast, whatever rooms it has published.
-  bool filters_by_room = true;
+  room_routing routing = room_routing::filtered;
   /// The longest search for the cluster; see join_rule.hpp.
   duration join_time = seconds(5);
+  /// The longest wait for `address_named`, before `join_time` begins.
+  duration lookup_time{};
   /// The services have a quorum while the node hears from this many members, including itself.
   std::size_t members_min = 1;
 };
@@ -87,6 +89,8 @@ class node_core {
     /// Reports that a member has gone, or that messages to or from it are lost. The client requests
     /// and WebSockets that are forwarded between the two nodes must then end.
     virtual void on_lost(const node_id& peer_id) = 0;
+    /// Reports that removals of that node will never arrive; see removal_ledger.hpp.
+    virtual void on_missed_removals(const node_id& /*source*/) {}
     /// Reports, once for each member, that none of its servers has the scope of a server here.
     virtual void on_other_scope(const node_id& /*peer_id*/, std::string_view /*peer_scope*/) {}
     /// Gets the messages that are neither for the directory nor for a service. Report each one to
@@ -108,6 +112,7 @@ class node_core {
   // Membership.
   void start(time_point now);
   void set_seeds(time_point now, std::vector<membership::address> seeds);
+  void address_named(time_point now) { join_rule_.address_named(now); }
   void contact(time_point now, const membership::address& endpoint);
   void move_to(time_point now, const membership::address& endpoint);
   void set_unwell(time_point now, bool is_unwell);
@@ -165,14 +170,18 @@ class node_core {
   [[nodiscard]] std::vector<node_id> to_ask(time_point now,
                                             std::span<const directory::room_key> rooms,
                                             bool follows_join);
+  /// Adds the members that get a request although they have no known receivers; see `room_routing`.
+  void add_unlikely(std::vector<node_id>& targets) const { selector_.add_unlikely(targets); }
+  [[nodiscard]] room_routing routing() const { return selector_.routing(); }
   /// Sends after everything that was sent to these members before.
   /// Errors: too_large, malformed. The members then get a gap, unless the message is optional or
   /// belongs to a request.
   error_code send(time_point now, std::span<const node_id> targets, const cluster::message& message,
-                  cluster::priority urgency);
-  /// Sends an event or a command to the `interested` members. A held message also goes to the
-  /// members that are silent or down, and gets its serial. Do not call it while the node
-  /// `is_joining`. Returns the receivers. Errors: those of `send`.
+                  cluster::priority urgency, cluster::postponement later = {});
+  /// Sends an event or a command as `room_routing` says. A held message also goes to the members
+  /// that are silent or down, and gets its serial. Do not call it while the node `is_joining`.
+  /// Returns the receivers, without those that have got it only because the routing is `postponed`.
+  /// Errors: those of `send`.
   /// `removed` has the keys of the rooms that a removal selects.
   result<std::vector<node_id>> publish(time_point now, std::span<const directory::room_key> rooms,
                                        cluster::message& message, cluster::priority urgency,
@@ -254,6 +263,11 @@ class node_core {
   void on_member(time_point now, const membership::notice& notice);
   void on_down(time_point now, const node_id& peer_id);
   void on_gone(time_point now, const membership::notice& notice);
+  void abandoned_by(time_point now, const membership::member_record& source,
+                    removal_ledger::source_state state);
+  void hear_removals(time_point now, const node_id& sender, const cluster::removal_report& report);
+  void note_removal(const node_id& source, cluster::message& message);
+  [[nodiscard]] bool predates_start(cluster::message& message) const;
   void update_ended(time_point now, const node_id& peer_id);
   void send_member_list(time_point now, std::span<const node_id> targets);
   void on_link(time_point now, const cluster::link_notice& notice);
@@ -274,7 +288,7 @@ class node_core {
   listener& listener_;
   join_rule join_rule_;
   metadata_publisher metadata_;
-  const time_point apart_from_;
+  const time_point started_at_;
   const bool needs_quorum_;
   membership::swim swim_;
   directory::room_directory directory_;
@@ -282,6 +296,7 @@ class node_core {
   target_selector selector_;
   service_hub services_;
   gap_detector gaps_{*this};
+  removal_ledger removals_;
 
   interest_confirmations confirmations_;
   time_point publishing_since_ = time_point::min();

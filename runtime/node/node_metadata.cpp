@@ -14,6 +14,7 @@ constexpr std::string_view unlinked_key = " unlinked=";
 constexpr std::string_view unsent_key = " unsent=";
 constexpr std::string_view replacement_key = " replacement";
 constexpr std::string_view domain_key = " at=";
+constexpr std::string_view server_key = " server=";
 constexpr std::string_view all_members = "*";
 
 std::uint32_t domain_hash(std::string_view name) {
@@ -31,6 +32,16 @@ std::string_view value_in(std::string_view metadata, std::string_view key) {
   return metadata.substr(0, metadata.find(' '));
 }
 
+std::string hash_pair(std::string_view key, std::string_view high, std::string_view low) {
+  return fmt::format("{}{:x}", key, std::uint64_t{domain_hash(high)} << 32U | domain_hash(low));
+}
+
+std::uint64_t hex_number(std::string_view digits) {
+  std::uint64_t number = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), number, 16);
+  return number;
+}
+
 }  // namespace
 
 std::string metadata_of(std::string_view version, std::size_t unlinked,
@@ -46,19 +57,28 @@ std::string metadata_of(std::string_view version, std::size_t unlinked,
 }
 
 std::string domain_metadata(std::string_view zone, std::string_view host) {
-  return fmt::format("{}{:x}", domain_key,
-                     std::uint64_t{domain_hash(zone)} << 32U | domain_hash(host));
+  return hash_pair(domain_key, zone, host);
 }
 
 cluster::failure_domain domain_of(const membership::member_record& node) {
   const std::string_view digits = value_in(node.metadata, domain_key);
-  std::uint64_t zone_and_host = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), zone_and_host, 16);
+  const std::uint64_t zone_and_host = hex_number(digits);
   auto host = static_cast<std::uint32_t>(zone_and_host);
   if (host == 0)
     host = domain_hash(
         {reinterpret_cast<const char*>(node.endpoint.ip.data()), node.endpoint.ip.size()});
   return {static_cast<std::uint32_t>(zone_and_host >> 32U), host, !digits.empty()};
+}
+
+std::string server_metadata(std::string_view group, std::string_view name) {
+  return hash_pair(server_key, group, name);
+}
+
+std::optional<server_mark> server_mark_of(const membership::member_record& node) {
+  const std::string_view digits = value_in(node.metadata, server_key);
+  if (digits.empty()) return std::nullopt;
+  const std::uint64_t hashes = hex_number(digits);
+  return server_mark{static_cast<std::uint32_t>(hashes >> 32U), static_cast<std::uint32_t>(hashes)};
 }
 
 std::string as_replacement(std::string_view version) {

@@ -9,6 +9,8 @@
 #include "runtime/membership/record.hpp"
 
 #include <cstddef>
+#include <cstdint>
+#include <optional>
 #include <span>
 #include <string>
 #include <string_view>
@@ -32,6 +34,16 @@ inline constexpr std::size_t unsent_named_max = 32;
 [[nodiscard]] std::size_t unlinked_in(std::string_view metadata);
 [[nodiscard]] bool has_unsent(std::string_view metadata);
 [[nodiscard]] bool has_unsent_for(std::string_view metadata, const node_id& peer_id);
+
+/// Tells apart the Socket.IO servers of Node applications, whose nodes all have the same scope.
+struct server_mark {
+  std::uint32_t group = 0;  // A hash that the workers at one address and port share.
+  std::uint32_t name = 0;   // A hash of the server's name, which follows from its path.
+};
+/// Returns what follows the `version` to announce a `server_mark`.
+[[nodiscard]] std::string server_metadata(std::string_view group, std::string_view name);
+/// Returns nothing for a node that is not the child of a worker, and for releases up to 0.7.
+[[nodiscard]] std::optional<server_mark> server_mark_of(const membership::member_record& node);
 
 /// Follows the `version` of a node that only emits, such as the child of a Node job. Such a node
 /// counts towards no minimum, gets no requests, and makes no other node unready.

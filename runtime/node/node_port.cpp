@@ -180,6 +180,8 @@ void node_port::send_to(const node_id& target, message content) {
 
 void node_port::handled(const cluster::receipt& receipt, cluster::lane_set lanes) {
   if (std::has_single_bit(lanes)) return reports_.add(lane_index(std::countr_zero(lanes)), receipt);
+  // A message without receivers is finished here, and needs no further turn.
+  if (service_->is_current() && node_ != nullptr) return finish(receipt);
   if (!reports_.add_finished(receipt)) return;
   (void)service_->post([self = shared_from_this()] { self->collect_reports(); });
 }
@@ -268,6 +270,11 @@ void node_port::report(const gap& loss) {
   if (receiver_ != nullptr) receiver_->missed(loss);
 }
 
+void node_port::report_missed_removals() {
+  const std::lock_guard lock(receiving_);
+  if (receiver_ != nullptr) receiver_->missed_removals();
+}
+
 std::string node_port::name_of(const node_id& peer_id) const {
   return node_ == nullptr ? peer_id.text() : node_->state().name_of(peer_id);
 }
@@ -300,10 +307,12 @@ void node_port::collect_reports() {
         node_->core().exchange().consumed_through(receipt.from, receipt.place, reporter,
                                                   service_->now());
       },
-      [this](const auto& receipt) {
-        node_->handled(receipt);
-        unhandled_ -= receipt.count;
-      });
+      [this](const auto& receipt) { finish(receipt); });
+}
+
+void node_port::finish(const cluster::receipt& receipt) {
+  node_->handled(receipt);
+  unhandled_ -= receipt.count;
 }
 
 void node_port::deliver(const cluster::receipt& receipt, message&& content) {
@@ -327,8 +336,9 @@ void node_port::deliver(const cluster::receipt& receipt, message&& content) {
     return;
   }
   if (receiver_ != nullptr) {
-    if (unhandled_++ == 0) arm_timer();
+    ++unhandled_;
     receiver_->receive(receipt, std::move(content));
+    if (unhandled_ != 0) arm_timer();
   } else if (node_ != nullptr) {
     node_->core().decline(service_->now(), receipt, content);
   }
@@ -338,8 +348,9 @@ void node_port::deliver(std::span<cluster::arrived_message> events) {
   for (auto& event : events) scope_.remove_from(event.content);
   const std::lock_guard lock(receiving_);
   if (receiver_ != nullptr) {
-    if (std::exchange(unhandled_, unhandled_ + events.size()) == 0) arm_timer();
+    unhandled_ += events.size();
     receiver_->receive_events(events);
+    if (unhandled_ != 0) arm_timer();
   } else if (node_ != nullptr) {
     for (const auto& event : events) node_->handled(cluster::receipt_of(event));
   }
@@ -424,7 +435,11 @@ std::vector<node_port::routing_reason> node_port::explain(
   if (node_ == nullptr) return reasons;
   const auto keys = scope_.keys_of(scope_.scoped(nsp), rooms);
   for (const auto* peer : node_->state().swim().live()) {
-    reasons.push_back({peer->record.name, node_->state().directory().why(peer->record.id, keys)});
+    using cause = directory::room_directory::cause;
+    cause reason = node_->state().directory().why(peer->record.id, keys);
+    if (reason == cause::none && node_->state().routing() == room_routing::postponed)
+      reason = cause::unfiltered;
+    reasons.push_back({peer->record.name, reason});
   }
   return reasons;
 }

@@ -110,6 +110,7 @@ class node_port final : public cluster::adapter,
   void lose(const node_id& peer_id);
   /// Tells the server that messages for it are lost. Runs on: the service lane.
   void report(const gap& loss);
+  void report_missed_removals();
 
   struct routing_reason {
     std::string name;
@@ -205,6 +206,7 @@ class node_port final : public cluster::adapter,
   void execute(commands::direct_message& direct);
   void execute(commands::server_ends);
   void collect_reports();
+  void finish(const cluster::receipt& receipt);
 
   [[nodiscard]] count track_count(std::uint64_t key, std::optional<cluster::room_watched> room);
   void announce_watched_rooms(std::span<const node_id> targets);

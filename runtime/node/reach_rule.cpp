@@ -19,11 +19,12 @@ std::string_view remedy_for(error_code error) {
 }  // namespace
 
 reach_rule::reach_rule(const machine& host, const address& bound, const address& advertised,
-                       std::string option, time_point now)
+                       std::string option, time_point now, std::vector<std::string> lookups)
     : machine_(host),
       bound_(bound),
       advertised_(advertised),
       option_(std::move(option)),
+      lookups_(std::move(lookups)),
       started_at_(now),
       owns_address_(net::kind_of(advertised) != net::address_kind::loopback &&
                     host.has(advertised)),
@@ -41,9 +42,23 @@ bool reach_rule::is_on_other_host(const address& endpoint) const {
 void reach_rule::set_reached(std::span<const address> members, time_point now) {
   is_isolated_ =
       std::ranges::none_of(members, [this](const address& peer) { return is_on_other_host(peer); });
+  has_reached_member_ |= !members.empty();
   if (is_isolated_) return;
+  has_reached_host_ = true;
   return_count_ = 0;
   reports_single_host_at_ = now + start_grace;
+}
+
+// Seeds of this host count until any member is reached, because a test or a demo runs its "hosts"
+// on one address.
+std::vector<std::string> reach_rule::unreached_seeds(std::span<const address> members) const {
+  const auto is_remote = [this](const address& peer) { return is_on_other_host(peer); };
+  if (has_reached_host_ || std::ranges::any_of(members, is_remote)) return {};
+  if (awaits_address()) return lookups_;
+  std::vector<std::string> texts;
+  for (const address& seed : has_reached_member_ || !members.empty() ? remote_seeds_ : seeds_)
+    texts.push_back(seed.text());
+  return texts;
 }
 
 void reach_rule::set_seeds(std::vector<address> seeds, bool has_lookup) {

@@ -4,6 +4,8 @@
 // - A node is *isolated* while it has no working link to a member on another host; the other
 //   workers of its own host do not count. It then keeps contacting its seeds, and warns of those
 //   that it cannot reach. If they only lead to its own host, it says so once.
+// - While its seeds must be looked up, and no source has named an address, a node *awaits* one. A
+//   fixed address of its own host does not count, because that is only another worker.
 // - A seed is *balanced* if a node with another address has answered there. The next dial may lead
 //   to another part of the cluster, so a new node keeps contacting it even if it is not isolated.
 // - With `cluster_advertise = auto`, the node moves to the address that leads to its seeds when it
@@ -59,10 +61,10 @@ class reach_rule {
     std::vector<address> contacts;  // The seeds that get the offer of a sync.
   };
 
-  /// `bound` is the address of the sockets, and `option` the value of `cluster_advertise`. `host`
-  /// must outlive the rule.
+  /// `bound` is the address of the sockets, and `option` the value of `cluster_advertise`.
+  /// `lookups` has the sources of seeds that are no addresses. `host` must outlive the rule.
   reach_rule(const machine& host, const address& bound, const address& advertised,
-             std::string option, time_point now);
+             std::string option, time_point now, std::vector<std::string> lookups = {});
 
   /// Takes the addresses of the members with a working link.
   void set_reached(std::span<const address> members, time_point now);
@@ -79,6 +81,13 @@ class reach_rule {
 
   [[nodiscard]] effects take() { return std::exchange(effects_, {}); }
   [[nodiscard]] bool has_lost_address() const { return has_lost_address_; }
+  [[nodiscard]] bool awaits_address() const {
+    return !lookups_.empty() && !has_lookup_ && remote_seeds_.empty();
+  }
+  /// Returns the seeds or sources behind which there may be hosts that this node has never reached.
+  /// `members` is as for `set_reached`. Returns nothing once it has reached another host.
+  [[nodiscard]] std::vector<std::string> unreached_seeds(std::span<const address> members) const;
+  [[nodiscard]] const std::vector<std::string>& lookups() const { return lookups_; }
   /// Returns true while the seeds should be looked up often.
   [[nodiscard]] bool is_searching(time_point now) const {
     return is_isolated_ || (!has_had_remote_seed_ && is_new(now));
@@ -97,6 +106,7 @@ class reach_rule {
   const address bound_;
   address advertised_;
   const std::string option_;
+  const std::vector<std::string> lookups_;
   const time_point started_at_;
   const bool owns_address_;  // False behind NAT, and for a loopback address, which always stays.
   std::vector<address> seeds_;
@@ -107,6 +117,8 @@ class reach_rule {
   unsigned return_count_ = 0;  // The dials in a row that have led back to this host.
   time_point reports_single_host_at_;
   bool is_isolated_ = true;
+  bool has_reached_member_ = false;
+  bool has_reached_host_ = false;
   bool has_lookup_ = false;
   bool has_had_remote_seed_ = false;
   bool lacked_address_ = false;  // True if the last check did not find the address.

@@ -4,6 +4,7 @@
 #include "runtime/node/cluster_node.hpp"
 #include "runtime/node/node_metadata.hpp"
 
+#include <fmt/ranges.h>
 #include <utility>
 
 namespace gossamer::node {
@@ -11,12 +12,14 @@ namespace gossamer::node {
 using membership::address;
 
 reach_watch::reach_watch(lane& home, cluster_node& owner, network& sockets,
-                         discovery::discovery& search, const address& bound, std::string option)
+                         discovery::discovery& search, const address& bound, std::string option,
+                         std::vector<std::string> lookups)
     : home_(home),
       node_(owner),
       network_(sockets),
       discovery_(search),
-      rule_(*this, bound, owner.self().endpoint, std::move(option), home.now()) {
+      rule_(*this, bound, owner.self().endpoint, std::move(option), home.now(),
+            std::move(lookups)) {
   home_.arm(*this, reach_rule::interval);
 }
 
@@ -28,30 +31,43 @@ net::machine_addresses reach_watch::survey(std::span<const address> seeds) const
   return net::survey_machine(seeds);
 }
 
-void reach_watch::members_changed() {
-  std::vector<address> reached;
+std::vector<address> reach_watch::reached() const {
+  std::vector<address> members;
   for (const auto* peer : node_.state().swim().live()) {
     if (node_.state().reaches(peer->record.id) && !only_emits(peer->record))
-      reached.push_back(peer->record.endpoint);
+      members.push_back(peer->record.endpoint);
   }
-  rule_.set_reached(reached, home_.now());
+  return members;
+}
+
+void reach_watch::members_changed() {
+  const std::vector<address> members = reached();
+  rule_.set_reached(members, home_.now());
   discovery_.set_searching(rule_.is_searching(home_.now()));
-  discovery_.set_alone(reached.empty());
+  discovery_.set_alone(members.empty());
 }
 
 void reach_watch::seeds_changed() {
   if (node_.self().leaving) return;
   members_changed();
   rule_.set_seeds(discovery_.listed_seeds(), discovery_.has_lookup());
+  if (!rule_.awaits_address() && node_.state().is_joining())
+    node_.core().address_named(home_.now());
   execute();
 }
 
-// The timer also notices what has no event: a link that begins to work or goes missing, and a
-// lookup that finds only this node.
+// The timer also notices what has no event: a link that begins to work or goes missing.
 void reach_watch::on_timer(time_point now) {
   home_.arm(*this, reach_rule::interval);
   if (node_.self().leaving) return;
   seeds_changed();
+  if (rule_.awaits_address() && node_.state().is_joining() &&
+      !std::exchange(has_reported_wait_, true)) {
+    home_.log().warn(
+        "cluster: this node waits for up to {} s until cluster_join names an address: {}",
+        discovery::discovery_plan::first_address_wait / seconds(1),
+        fmt::join(rule_.lookups(), ", "));
+  }
   rule_.tick(now);
   execute();
   network_.set_address_lost(rule_.has_lost_address());

@@ -28,10 +28,12 @@ class reach_watch final : private timer, private reach_rule::machine {
     ~network() = default;
   };
 
-  /// `bound` is the address of the sockets, and `option` the value of `cluster_advertise`. The
-  /// references must outlive the watch.
+  /// `bound` is the address of the sockets, and `option` the value of `cluster_advertise`.
+  /// `lookups` has the sources of seeds that are no addresses. The references must outlive the
+  /// watch.
   reach_watch(lane& home, cluster_node& owner, network& sockets, discovery::discovery& search,
-              const membership::address& bound, std::string option);
+              const membership::address& bound, std::string option,
+              std::vector<std::string> lookups);
   ~reach_watch() override = default;
 
   void seeds_changed();
@@ -39,12 +41,17 @@ class reach_watch final : private timer, private reach_rule::machine {
   void dial_answered(const membership::address& endpoint, const membership::address& peer);
   /// `reason` completes a sentence whose subject is the node at `endpoint`.
   void dial_failed(const membership::address& endpoint, error_code error, std::string_view reason);
+  /// See `reach_rule::unreached_seeds`.
+  [[nodiscard]] std::vector<std::string> unreached_seeds() const {
+    return rule_.unreached_seeds(reached());
+  }
 
  private:
   void on_timer(time_point now) override;
   [[nodiscard]] bool has(const membership::address& endpoint) const override;
   [[nodiscard]] net::machine_addresses survey(
       std::span<const membership::address> seeds) const override;
+  [[nodiscard]] std::vector<membership::address> reached() const;
   void execute();
 
   lane& home_;
@@ -52,6 +59,7 @@ class reach_watch final : private timer, private reach_rule::machine {
   network& network_;
   discovery::discovery& discovery_;
   reach_rule rule_;
+  bool has_reported_wait_ = false;
 };
 
 }  // namespace gossamer::node

@@ -27,6 +27,14 @@ discovery::seed_source predecessor_seed(address endpoint) {
                                               : endpoint.text());
 }
 
+std::vector<std::string> lookups_in(const std::vector<discovery::seed_source>& sources) {
+  std::vector<std::string> texts;
+  for (const auto& source : sources) {
+    if (!std::holds_alternative<address>(source.location)) texts.push_back(source.text);
+  }
+  return texts;
+}
+
 std::string machine_name() {
   std::array<char, 65> name{};
   if (::gethostname(name.data(), name.size() - 1) != 0) return "node";
@@ -94,6 +102,9 @@ void socket_network::complete(core_settings& settings) {
                         : membership::next_epoch(0, gossip.wall_microseconds);
   settings.expects_seeds = !settings_.join.empty() || settings_.predecessor.has_value() ||
                            (store_ && !store_->peers().empty());
+  // A node that only emits must not delay its process, and reports events that have reached nobody.
+  if (!lookups_in(settings_.join).empty() && !settings_.only_emits)
+    settings.lookup_time = discovery::discovery_plan::first_address_wait;
 }
 
 void socket_network::start(cluster_node& owner) {
@@ -115,7 +126,7 @@ void socket_network::start(cluster_node& owner) {
         node_->core().set_seeds(home_.now(), std::move(seeds));
       });
   reach_.emplace(home_, owner, static_cast<reach_watch::network&>(*this), *discovery_,
-                 gossip_->local(), settings_.advertise);
+                 gossip_->local(), settings_.advertise, lookups_in(settings_.join));
   if (const auto old = settings_.predecessor) {
     // This node takes the old address only when the predecessor is no longer a member. If the
     // predecessor crashes, refused connections must tell its peers that it is not just cut off.
@@ -262,6 +273,8 @@ void socket_network::set_address_lost(bool is_lost) {
 
 void socket_network::describe(cluster_view& view) const {
   view.has_lost_address = has_lost_address_ && has_had_member_;
+  if (home_.now() < opened_at_ + settings_.link.hold_time)
+    view.unreached_seeds = reach_->unreached_seeds();
   view.links = links_->counters();
   view.key_names = key_names();
   for (const auto& key : envelope_.keys().keys()) {

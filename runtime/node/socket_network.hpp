@@ -86,6 +86,7 @@ class socket_network final : public node_network,
   [[nodiscard]] links::link_attempt::identity identity() const;
 
   lane& home_;
+  const time_point opened_at_ = home_.now();
   const cluster_settings settings_;
   cluster_node* node_ = nullptr;
   membership::address first_address_;  // The address that the node advertises at its start.

@@ -16,10 +16,28 @@ std::vector<node_id> target_selector::others() const {
 }
 
 std::vector<node_id> target_selector::interested(std::span<const directory::room_key> rooms) const {
-  if (!filters_by_room_ || rooms.empty()) return others();
+  if (routing_ == room_routing::immediate || rooms.empty()) return others();
   std::vector<node_id> ids;
   directory_.targets(rooms, ids);
   return ids;
+}
+
+std::vector<node_id> target_selector::likely(std::span<const directory::room_key> rooms) const {
+  std::vector<node_id> ids;
+  ids.reserve(swim_.live().size());
+  directory_.known_targets(rooms, ids);
+  return ids;
+}
+
+void target_selector::add_unlikely(std::vector<node_id>& targets) const {
+  if (routing_ != room_routing::postponed || targets.size() >= swim_.live().size()) return;
+  std::ranges::sort(targets);
+  const auto likely_count = std::ssize(targets);
+  for (const auto* peer : swim_.live()) {
+    if (!std::binary_search(targets.begin(), targets.begin() + likely_count, peer->record.id) &&
+        !only_emits(peer->record))
+      targets.push_back(peer->record.id);
+  }
 }
 
 // A member that has confirmed this node's join has published its own earlier joins before, and will

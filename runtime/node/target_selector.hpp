@@ -16,24 +16,36 @@
 
 namespace gossamer::node {
 
+/// What happens to a message for rooms at the members that have no known receivers there.
+enum class room_routing : std::uint8_t {
+  filtered,   // They do not get it, unless that costs less; see directory/filter_choice.hpp.
+  postponed,  // They get it, but a broadcast may wait for `postponed_for` to share a write.
+  immediate,  // They get it at once. This is for the test kit, whose time stands still.
+};
+/// A lane's timers are up to 10 ms late, so a postponed broadcast leaves within 20 ms.
+inline constexpr milliseconds postponed_for{10};
+
 class target_selector {
  public:
-  /// The three parts of the node must outlive the object. Without `filters_by_room`, every member
-  /// is interested in every room. A member is silent when no batch has come from it for
-  /// `silent_after`.
+  /// The three parts of the node must outlive the object. A member is silent when no batch has
+  /// come from it for `silent_after`.
   target_selector(const membership::swim& members, const directory::room_directory& rooms,
-                  const cluster::exchange& links, bool filters_by_room, duration silent_after)
+                  const cluster::exchange& links, room_routing routing, duration silent_after)
       : swim_(members),
         directory_(rooms),
         exchange_(links),
-        filters_by_room_(filters_by_room),
+        routing_(routing),
         silent_after_(silent_after) {}
 
-  [[nodiscard]] bool filters_by_room() const { return filters_by_room_; }
+  [[nodiscard]] room_routing routing() const { return routing_; }
   /// Returns all living members except this node.
   [[nodiscard]] std::vector<node_id> others() const;
   /// Returns the members that may have any of these rooms, or all members if `rooms` is empty.
   [[nodiscard]] std::vector<node_id> interested(std::span<const directory::room_key> rooms) const;
+  /// Returns the members that the directory expects to have any of these rooms. It may lack joins.
+  [[nodiscard]] std::vector<node_id> likely(std::span<const directory::room_key> rooms) const;
+  /// With `room_routing::postponed`, adds the other living members that may have clients.
+  void add_unlikely(std::vector<node_id>& targets) const;
   /// Returns the targets of a request: the `interested` members, and those that may not know of
   /// this node's recent join of these rooms, or with `follows_join` of any room. So if two nodes
   /// each join and then ask, at least one finds the other. Nodes that only emit are never asked.
@@ -48,7 +60,7 @@ class target_selector {
   const membership::swim& swim_;
   const directory::room_directory& directory_;
   const cluster::exchange& exchange_;
-  const bool filters_by_room_;
+  const room_routing routing_;
   const duration silent_after_;
   std::vector<node_id> silent_;  // The list is cached, because making it visits all peers.
   time_point silent_check_at_ = time_point::min();

@@ -83,6 +83,9 @@ TEST(ApiCluster, Options) {
   // example: cluster_options::write_interval
   options.cluster.write_interval = 2ms;  // events for other nodes share their writes
   // end
+  // example: cluster_options::filter_by_room
+  options.cluster.filter_by_room = false;  // A `join` counts at once for the events of all nodes.
+  // end
   // example: cluster_options::handover_time, cluster_options::spare_listen
   options.cluster.handover_time = 30s;
   options.cluster.spare_listen = "";  // This node replaces no other node.
@@ -149,10 +152,11 @@ TEST(ApiCluster, Status) {
   while (io.cluster().status().is_joining) std::this_thread::sleep_for(10ms);
   std::ostringstream output;
   // example: cluster_handle::status, cluster_status::is_joining, cluster_status::lacks_members
-  // example: cluster_status::missing
+  // example: cluster_status::missing, cluster_status::unreached_seeds
   const gossamer::cluster_status status = io.cluster().status();
   if (status.is_joining || status.lacks_members) output << "try another node\n";
   for (const std::string& name : status.missing) output << name << " gets its events later\n";
+  if (!status.unreached_seeds.empty()) output << "a ban may reach no other host yet\n";
   // end
   EXPECT_EQ(output.str(), "try another node\n");
 }

@@ -63,14 +63,17 @@ struct key_owner {
 
 /// Says how much of its cluster a node reaches.
 struct cluster_status {
-  /// The node still looks for its cluster, for at most `cluster_options::join_time`. What it sends
-  /// to other nodes waits until then.
+  /// The node still looks for its cluster, as `cluster_options::join_time` says. What it sends to
+  /// other nodes waits until then.
   bool is_joining = false;
   /// The node reaches fewer than `cluster_options::members_min` members, or another node has its
   /// name.
   bool lacks_members = false;
   /// The names of the silent members for which this node holds messages.
   std::vector<std::string> missing{};
+  /// The seeds of a new node that serves although it has reached no other host yet. Its removals
+  /// may then have reached nobody. The list is empty after `cluster_options::hold_time`.
+  std::vector<std::string> unreached_seeds{};
 };
 
 namespace detail {

@@ -133,7 +133,8 @@ struct cluster_options {
   /// A node that reaches fewer members, including itself, is unready. It keeps its clients.
   std::size_t members_min = 1;
   /// A node that has addresses to join waits at most this time for its cluster, and then serves
-  /// with the members that it has found.
+  /// with the members that it has found. While no source in `join` names an address, the time does
+  /// not begin, for at most 30 s.
   std::chrono::milliseconds join_time{5'000};
   /// Copies of history and entities go to different zones if they can, and else to different hosts.
   /// Nodes without a zone count as one zone.
@@ -144,6 +145,10 @@ struct cluster_options {
   /// share their writes. This trades latency for CPU time. The maximum is 20 ms, and with 0, events
   /// never wait.
   std::chrono::milliseconds write_interval{0};
+  /// If true, this node's events for rooms go only to the nodes that it knows to have members
+  /// there. They may then miss a socket that has just joined on another node, unless that node has
+  /// waited for `join_synced`. If false, they go to all nodes, which costs more with each node.
+  bool filter_by_room = true;
 
   friend bool operator==(const cluster_options&, const cluster_options&) = default;
 };

@@ -97,6 +97,62 @@ TEST_F(AckGatherer, ReportsMissingAcksByNodeAfterTheTimeout) {
                                   {node_named(1), 2U}, {node_named(3), std::nullopt}}));
 }
 
+/// Node 1 has known receivers, and node 2 has none.
+class UnlikelyNode : public AckGatherer {  // NOLINT(readability-identifier-naming)
+ protected:
+  UnlikelyNode() {
+    const std::array likely{node_named(1)};
+    const std::array unlikely{node_named(2)};
+    EXPECT_FALSE(acks_.start(request, likely, 5s, t0, {}, unlikely));
+    expect(1, 1);
+  }
+};
+
+TEST_F(UnlikelyNode, CountsWithTheAnswerOfItsFreshMember) {
+  answer(1, 11);
+  EXPECT_FALSE(over());
+  expect(2, 1);
+  acks_.expire(t0 + ack_gatherer::unlikely_wait);
+  EXPECT_FALSE(over());
+  answer(2, 21);
+  EXPECT_TRUE(over());
+  EXPECT_TRUE(outcome_.complete);
+  EXPECT_EQ(outcome_.answers.size(), 2U);
+}
+
+TEST_F(UnlikelyNode, FailsTheRequestOnceItOwesAnAnswer) {
+  answer(1, 11);
+  expect(2, 1);
+  acks_.expire(t0 + 5s);
+  EXPECT_TRUE(over());
+  EXPECT_TRUE(outcome_.timed_out);
+}
+
+TEST_F(UnlikelyNode, FailsNothingByItsSilence) {
+  answer(1, 11);
+  acks_.expire(t0 + ack_gatherer::unlikely_wait);
+  EXPECT_TRUE(over());
+  EXPECT_TRUE(outcome_.complete);
+  EXPECT_TRUE(outcome_.missing.empty());
+}
+
+TEST_F(UnlikelyNode, DoesNotShortenTheWaitForOtherNodes) {
+  acks_.expire(t0 + 4s);
+  EXPECT_FALSE(over());
+  acks_.expire(t0 + 5s);
+  EXPECT_TRUE(over());
+  EXPECT_EQ(outcome_.missing, (std::vector<ack_outcome::pending_node>{{node_named(1), 1U}}));
+}
+
+TEST_F(UnlikelyNode, FailsNothingByItsEnd) {
+  answer(1, 11);
+  acks_.member_gone({2, 2});
+  EXPECT_TRUE(over());
+  EXPECT_TRUE(outcome_.complete);
+  EXPECT_FALSE(outcome_.has_lost_node);
+  EXPECT_TRUE(outcome_.gone.empty());
+}
+
 TEST_F(AckGatherer, IgnoresNodesThatWereNotAsked) {
   start(1);
   answer(9, 91);

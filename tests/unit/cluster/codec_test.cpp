@@ -90,8 +90,8 @@ void write_golden(std::uint8_t version) {
       "forward_close", "carried",         "fetch_rooms",        "rooms_found",    "room_watched",
       "gap_marker",    "forward_frames",  "service_list",       "service_data",   "barrier_request",
       "barrier",       "sockets_close",   "member_list",        "earlier_events", "rooms_skipped",
-      "source_ended",  "cursor_query",    "cursor_answer",      "member_ended",   "credit",
-      "heartbeat",     "directory_head"};
+      "source_ended",  "cursor_query",    "cursor_answer",      "member_ended",   "removal_report",
+      "credit",        "heartbeat",       "directory_head"};
   std::ofstream out(path_of(version));
   for (const message& m : known_in(version)) {
     out << int{type_of(m)} << ' ' << names[m.index()] << ' ' << hex(record_of(m, version).view())

@@ -478,7 +478,11 @@ TEST_F(Exchange, KeepsTheLatestRemovalsBeyondTheHold) {
     pass(settings_.link.hold_time + 1s, 2);
     for (std::size_t i = 1; i < count; ++i) remove();
     bring_back();
-    const auto& got = delivered_[2];
+    auto& got = delivered_[2];
+    const auto is_report = [](const auto& delivery) {
+      return delivery.content == message(removal_report{.has_lost_own = true});
+    };
+    EXPECT_EQ(std::erase_if(got, is_report), count == 2 ? 0U : 1U);
     ASSERT_GE(got.size(), std::min<std::size_t>(count, 20));
     ASSERT_LE(got.size(), std::min<std::size_t>(count, 100));
     for (std::size_t i = 0; i < got.size(); ++i)

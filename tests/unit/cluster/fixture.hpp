@@ -83,6 +83,7 @@ inline std::vector<message> one_of_each() {
           cursor_query{"/chat", 1, 2, 3, {4, 5}},
           cursor_answer{"/chat", 1, true, false, 6},
           member_ended{{5, 6}, 7},
+          removal_report{{{{5, 6}, 7, t0, removal_report::source_state::silent}}, true},
           credit{3, 100, 2, 1, 5000},
           heartbeat{3, 101, 6000, gap_cause::overflow, t0, 2, 99, 98, 97, 0, false, true},
           directory_head{77}};

@@ -63,6 +63,13 @@ TEST(DiscoveryPlan, LooksLessAndLessOftenWhileTheNodeIsAlone) {
   }
 }
 
+TEST(DiscoveryPlan, LooksEverySecondWhileTheNodeWaitsForItsFirstAddress) {
+  planned all({"seeds"});
+  all.next_look({});
+  while (all.now < t0 + discovery_plan::first_address_wait) expect_about(all.next_look({}), 1s);
+  for (const auto wanted : {1s, 2s, 4s}) expect_about(all.next_look({}), wanted);
+}
+
 TEST(DiscoveryPlan, LooksOnceAMinuteWhenThereAreMembers) {
   planned all({"seeds"});
   all.next_look({});

@@ -19,8 +19,8 @@ address host_at(unsigned number, std::uint16_t port = 7946) {
 
 /// A node on host 1 that listens on all addresses.
 struct watched_node final : reach_rule::machine {
-  explicit watched_node(std::string option = "auto")
-      : rule(*this, address::v4(0, 7946), host_at(1), std::move(option), now) {}
+  explicit watched_node(std::string option = "auto", std::vector<std::string> lookups = {})
+      : rule(*this, address::v4(0, 7946), host_at(1), std::move(option), now, std::move(lookups)) {}
 
   [[nodiscard]] bool has(const address& endpoint) const override { return endpoint.ip == own.ip; }
   [[nodiscard]] net::machine_addresses survey(std::span<const address>) const override {
@@ -66,6 +66,26 @@ TEST(ReachRule, ContactsItsSeedsUntilItReachesAnotherHost) {
   subject.reach(host_at(2));
   EXPECT_EQ(subject.pass(seconds(6)), 0U);
   EXPECT_FALSE(subject.rule.is_searching(subject.now));
+}
+
+TEST(ReachRule, NamesItsSeedsAsUnreachedOnlyUntilItHasOnceReachedAnotherHost) {
+  watched_node subject;
+  subject.rule.set_seeds({host_at(2), host_at(3)}, false);
+  subject.reach(host_at(1, 7947));
+  EXPECT_THAT(subject.rule.unreached_seeds({}), ElementsAre("10.0.0.2:7946", "10.0.0.3:7946"));
+  subject.reach(host_at(2));
+  subject.rule.set_reached({}, subject.now);
+  EXPECT_THAT(subject.rule.unreached_seeds({}), IsEmpty());
+}
+
+TEST(ReachRule, AwaitsAnAddressUntilALookupNamesOne) {
+  watched_node subject("auto", {"seeds.example"});
+  subject.rule.set_seeds({host_at(1, 7947)}, /*has_lookup=*/false);
+  EXPECT_TRUE(subject.rule.awaits_address()) << "That seed is only another worker of its host.";
+  EXPECT_THAT(subject.rule.unreached_seeds({}), ElementsAre("seeds.example"));
+  subject.rule.set_seeds({}, /*has_lookup=*/true);  // The source has named the node itself.
+  EXPECT_FALSE(subject.rule.awaits_address());
+  EXPECT_THAT(subject.rule.unreached_seeds({}), IsEmpty());
 }
 
 TEST(ReachRule, WarnsOfASilentSeedOnceAMinute) {

@@ -31,6 +31,11 @@ class core_network {
       const directory::room_key key{~std::uint64_t{0}, {}};
       (void)core.to_ask(network.now, {&key, 1}, false);
     }
+    /// Makes the sockets of all nodes leave a room.
+    void remove() {
+      cluster::message removal = cluster::sockets_leave{"/", {}, {"room"}, network.now};
+      (void)core.publish(network.now, {}, removal, cluster::priority::control).value();
+    }
     void join(std::uint64_t room) {
       core.gaps().client_arrived(network.now);
       core.change_interest(network.now, {room, {}}, directory::joiner::members, true);
@@ -61,6 +66,7 @@ class core_network {
     void on_member(const membership::notice&) override {}
     void on_directory(const directory::actions&) override {}
     void on_lost(const node_id&) override {}
+    void on_missed_removals(const node_id&) override { ++missed_removal_count; }
     void on_link(const cluster::link_notice& n) override {
       if (n.kind == cluster::link_event::gap) gaps.push_back(n.cause);
     }
@@ -68,6 +74,7 @@ class core_network {
       if (const auto* const event = std::get_if<cluster::broadcast>(&d.content))
         heard += event->image.json.view();
       if (std::holds_alternative<cluster::barrier>(d.content)) heard += '|';
+      if (std::holds_alternative<cluster::sockets_leave>(d.content)) ++removal_count;
       core.exchange().consumed(d.from, d.place, network.now);
     }
     void send(const membership::address& to, const std::string& packet, membership::channel via) {
@@ -93,6 +100,8 @@ class core_network {
     std::string heard;
     std::vector<gap_cause> gaps;
     std::size_t batch_count = 0;  // that it has sent
+    std::size_t removal_count = 0;
+    std::size_t missed_removal_count = 0;
   };
 
   /// Replaces a running node with that number, which is a crash.
@@ -114,6 +123,7 @@ class core_network {
     pass(seconds(2));
     hosts_.erase(number);
   }
+  void kill(int number) { hosts_.erase(number); }
   /// Gives a running node the address of another number.
   void move(int number, int new_number) {
     auto entry = hosts_.extract(number);

@@ -30,6 +30,22 @@ TEST(Joining, TakesTheWholeSearchForNewNodesThatFindOnlyEachOther) {
   EXPECT_TRUE(first.has_joined() && second.has_joined() && alone.has_joined());
 }
 
+TEST(Joining, BeginsItsSearchWhenASourceNamesAnAddressOrAfterTheLookupTime) {
+  core_network all;
+  all.adjust = [](core_settings& settings) {
+    settings.expects_seeds = true;
+    settings.lookup_time = 30s;
+  };
+  auto& informed = all.start(1, {}).core;
+  const auto& uninformed = all.start(2, {}).core;
+  all.pass(20s);
+  informed.address_named(all.now);
+  EXPECT_FALSE(all.pass(4990ms, [&] { return informed.has_joined(); }));
+  EXPECT_TRUE(all.pass(10ms, [&] { return informed.has_joined(); }));
+  EXPECT_FALSE(all.pass(9990ms, [&] { return uninformed.has_joined(); }));
+  EXPECT_TRUE(all.pass(10ms, [&] { return uninformed.has_joined(); }));
+}
+
 /// Three nodes with clients in the lobby. The first two are the seeds.
 class three_nodes : public ::testing::Test, public core_network {
  public:
