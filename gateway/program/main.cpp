@@ -92,6 +92,18 @@ gossamer::options server_options(const config::settings& settings, const gossame
   return options;
 }
 
+// An unchanged Node application expects what the Redis adapter gives it: a join counts at once, and
+// a client that was removed while it was away passes the middleware again.
+gossamer::options child_options(const config::effective_settings& effective,
+                                const gossamer::logger& log) {
+  auto options = server_options(effective.values(), log);
+  if (!effective.is_given("cluster_filter_by_room")) options.cluster.filter_by_room = false;
+  if (options.connection_state_recovery &&
+      !effective.is_given("connection_state_recovery_revoke_when_away"))
+    options.connection_state_recovery->revoke_when_away = true;
+  return options;
+}
+
 gossamer::listen_options listen_options(const config::settings& settings,
                                         const config::address& address) {
   gossamer::listen_options listener{address.host, address.port};
@@ -190,6 +202,18 @@ void warn_of_ignored_address(const config::effective_settings& effective, int pa
   std::_Exit(exit_code);
 }
 
+gossamer::backend::server_facts backend_facts(const config::settings& settings,
+                                              const gossamer::options& options,
+                                              const gossamer::logger& log) {
+  return {options.max_http_buffer_size,
+          settings.cors_origins,
+          log,
+          state_folder(),
+          options.allow_eio3,
+          options.connection_state_recovery.has_value(),
+          options.parser == nullptr};
+}
+
 int serve(const config::effective_settings& effective, const gossamer::logger& log,
           const gossamer::stop_signals& signals) {
   const auto& settings = effective.values();
@@ -206,10 +230,7 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
   std::optional<chat::chat_app> chat;
   std::optional<gossamer::backend::application> backend;
   if (settings.app == "backend") {
-    backend.emplace(
-        io, settings.backend,
-        gossamer::backend::server_facts{options.max_http_buffer_size, settings.cors_origins, log,
-                                        state_folder(), options.allow_eio3});
+    backend.emplace(io, settings.backend, backend_facts(settings, options, log));
   } else {
     chat.emplace(io);
   }
@@ -283,7 +304,8 @@ int run(int argc, char** argv) {
                                                        : config::log_format::text));
   // The log must say why a node exits when a lane is blocked.
   std::at_quick_exit(config::flush_log);
-  if (child) gossamer::npm_child::serve(*child, server_options(settings, log), settings.ops_listen);
+  if (child)
+    gossamer::npm_child::serve(*child, child_options(line.config, log), settings.ops_listen);
   const int code = serve(line.config, log, *signals);
   config::flush_log();
   return code;

@@ -74,6 +74,8 @@ struct server_facts {
   logger log{};
   std::string state_folder{};  // Where revocations are saved, if the server has no `state_dir`.
   bool allows_eio3 = false;
+  bool has_recovery = false;
+  bool has_default_parser = true;
 };
 
 /// Reads `PATTERN size=COUNT age=DURATION`. One of `size` and `age` may be missing.

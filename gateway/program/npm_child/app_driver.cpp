@@ -49,6 +49,7 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
       metrics_(*inside.metrics),
       forwarder_(inside.forwarder),
       silence_max_(silence_max),
+      identity_(arguments.identity),
       serves_(!arguments.only_emits),
       parts_(parts),
       retired_(::eventfd(0, EFD_CLOEXEC)),
@@ -70,6 +71,11 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
   if (forwarder_ != nullptr) forwarder_->set_entrance(arguments.server);
   membership_.set_serves_worker(serves_);
   if (!serves_) cluster_.end_all();
+  if (serves_) core_.writer = this;
+  core_.on_missed_removals = [this, end_own_sessions = core_.on_missed_removals] {
+    end_own_sessions();
+    (void)home_.post([this] { sockets_.sessions().close_guests(); });
+  };
   io.mount_engine("/node", sockets_.sessions());
   io.cluster().on_gap([this](const gap& report) {
     unreported_gaps_.emplace(report.cause, report.node, report.affects_clients);
@@ -131,6 +137,7 @@ void app_driver::on_message(from_app::message& message) {
             if (affinity_ && affinity_->names_lost_key(content.selection.rooms))
               content.selection.is_local = true;
           }
+          if constexpr (std::same_as<Kind, from_app::change_room>) check_join(content);
           if constexpr (std::same_as<Kind, from_app::command>) {
             if (affinity_ && affinity_->names_lost_key(content.rooms))
               content.selection.is_local = true;
@@ -140,6 +147,28 @@ void app_driver::on_message(from_app::message& message) {
         }
       },
       message);
+}
+
+void app_driver::on_event(const std::vector<std::string>& rooms) {
+  if (link_.is_backed_up()) overtaken_.add(rooms, home_.now());
+}
+
+void app_driver::check_join(const from_app::change_room& message) {
+  if (message.joins &&
+      overtaken_.has_missed(message.room, time_point(milliseconds(message.made_at_ms))))
+    core_.on_gap({gap_cause::blocked_lane, {}, /*affects_clients=*/true}, 1);
+}
+
+void app_driver::check_paths() {
+  if (home_.now() < checks_paths_at_) return;
+  checks_paths_at_ = home_.now() + foreign_hosts::interval;
+  const auto view = membership_.view();
+  if (view == nullptr) return;
+  for (const std::string& name : foreign_hosts_.check(view->members)) {
+    home_.log().warn(
+        "cluster: the host of {} has another Socket.IO path, so no events pass between it and {}",
+        name, identity_);
+  }
 }
 
 void app_driver::answer(const from_app::query& message) {
@@ -152,8 +181,11 @@ void app_driver::answer(const from_app::query& message) {
     to_app::outcome list{message.number, /*is_complete=*/true};
     if (view == nullptr) return link_.send(std::move(list));
     std::vector<member> members;  // `list.items` has views into these members.
+    const auto own_mark = node::server_mark_of(view->members.front().record);
     for (const node::member_view& candidate : view->members) {
-      if (members.empty() || !node::only_emits(candidate.record))
+      const auto mark = node::server_mark_of(candidate.record);
+      const bool is_of_other_server = mark && own_mark && mark->name != own_mark->name;
+      if (members.empty() || (!node::only_emits(candidate.record) && !is_of_other_server))
         members.push_back(control::public_member(candidate));
     }
     for (const member& worker : members)
@@ -207,6 +239,8 @@ void app_driver::on_timer(time_point) {
   if (affinity_) affinity_->on_second();
   if (!link_.is_reading() || !serves_) return;
   descriptors_.listen(core_.lanes().tag());
+  if (!link_.is_backed_up()) overtaken_.clear();
+  check_paths();
   count_stall();
   silence_ = silence_.load() + seconds(1);
   if (silence_.load() != silence_max_) return;

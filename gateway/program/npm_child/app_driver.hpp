@@ -7,7 +7,9 @@
 #include "gateway/program/npm_child/app_affinity.hpp"
 #include "gateway/program/npm_child/app_cluster.hpp"
 #include "gateway/program/npm_child/child.hpp"
+#include "gateway/program/npm_child/foreign_hosts.hpp"
 #include "gateway/program/npm_child/operator_events.hpp"
+#include "gateway/program/npm_child/overtaken_joins.hpp"
 #include "gateway/program/npm_child/passed_websockets.hpp"
 #include "gateway/program/npm_child/redis_messages.hpp"
 #include "gateway/program/npm_child/relayed_requests.hpp"
@@ -25,7 +27,7 @@ namespace gossamer::npm_child {
 inline constexpr int link_fd = 3;
 inline constexpr int upgrades_fd = 4;
 
-class app_driver final : private app_link::receiver, private timer {
+class app_driver final : private app_link::receiver, private detail::room_writer, private timer {
  public:
   /// The clients are closed if the application answers nothing for `silence_max`.
   /// Runs on: the main thread, before the node joins its cluster.
@@ -55,11 +57,16 @@ class app_driver final : private app_link::receiver, private timer {
   [[nodiscard]] bool has_space() const override { return !io_.wait_for_space({}); }
   void on_writable() override;
   void on_end(bool is_malformed) override;
+  [[nodiscard]] bool is_ahead() const override { return link_.is_ahead(); }
+  void catch_up() override { link_.catch_up(); }
+  void on_event(const std::vector<std::string>& rooms) override;
   void on_timer(time_point now) override;
   void answer(const from_app::query& message);
   void take_credentials(const from_app::credentials& message) const;
   void stop_serving();
   void count_stall();
+  void check_join(const from_app::change_room& message);
+  void check_paths();
 
   server& io_;
   const detail::cluster_side& membership_;
@@ -68,6 +75,7 @@ class app_driver final : private app_link::receiver, private timer {
   const ops::metrics& metrics_;
   forwarding::session_forwarder* const forwarder_;
   const seconds silence_max_;
+  const std::string identity_;
   std::atomic<seconds> silence_{};
   /// The time since the last report of progress. Other messages do not count, because a handler
   /// that never returns may still emit.
@@ -86,6 +94,9 @@ class app_driver final : private app_link::receiver, private timer {
   redis_messages redis_;
   operator_events operator_events_;
   std::optional<app_affinity> affinity_;
+  overtaken_joins overtaken_;
+  foreign_hosts foreign_hosts_;
+  time_point checks_paths_at_{};
   std::set<std::tuple<gap_cause, std::string, bool>> unreported_gaps_;
   std::promise<void> ended_;
 };

@@ -7,6 +7,7 @@
 
 #include <cerrno>
 #include <sys/epoll.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 
 namespace gossamer::npm_child {
@@ -52,7 +53,51 @@ void app_link::on_ready(std::uint32_t events) {
   update_interest();
 }
 
+std::size_t app_link::unread_bytes() const {
+  int size_bytes = 0;
+  return ::ioctl(fd_, FIONREAD, &size_bytes) == 0 ? static_cast<std::size_t>(size_bytes) : 0;
+}
+
+// The flag is set before each read, so bytes that are no longer in the socket show in the flag.
+bool app_link::is_ahead() const {
+  return has_unexecuted_ || unread_bytes() != 0 || has_unexecuted_;
+}
+
+// After a pause, the application needs a moment to pass on what it could not write.
+bool app_link::is_backed_up() const {
+  return home_.now() - seconds(1) < paused_at_;
+}
+
+void app_link::catch_up() {
+  const std::uint64_t end_bytes = received_bytes_ + unread_bytes();
+  while (is_reading_ && received_bytes_ < end_bytes) read_some();
+  update_interest();
+  if (!is_reading_ || !reader_.has_pieces()) return;
+  home_.hold_deliveries(true);
+  home_.arm(piece_timer_, piece_wait_max);
+}
+
+void app_link::stop_awaiting_batch() {
+  piece_timer_.cancel();
+  home_.hold_deliveries(false);
+}
+
+void app_link::piece_timer::on_timer(time_point now) {
+  link.reader_.release_pieces();
+  link.on_timer(now);
+  link.stop_awaiting_batch();
+}
+
 void app_link::read_some() {
+  const std::uint64_t batch_count = reader_.batch_count();
+  has_unexecuted_ = true;
+  read_and_execute();
+  if (!is_reading_) paused_at_ = home_.now();
+  has_unexecuted_ = reader_.has_pieces() || is_backed_up();
+  if (!is_reading_ || reader_.batch_count() != batch_count) stop_awaiting_batch();
+}
+
+void app_link::read_and_execute() {
   constexpr int reads_per_turn = 4;
   const detail::callback_scope scope(home_);
   const std::span<char> buffer = home_.read_buffer();
@@ -61,7 +106,12 @@ void app_link::read_some() {
     if (!is_reading_) return home_.arm(*this, timer_wheel::tick);
     const auto size = ::recv(fd_, buffer.data(), buffer.size(), MSG_DONTWAIT);
     if (size < 0 && (errno == EAGAIN || errno == EINTR) && !reader_.has_failed()) return;
-    if (size > 0) reader_.add({buffer.data(), static_cast<std::size_t>(size)});
+    if (size > 0) {
+      received_bytes_ += static_cast<std::size_t>(size);
+      reader_.add({buffer.data(), static_cast<std::size_t>(size)});
+    } else {
+      reader_.release_pieces();
+    }
     is_reading_ = execute_messages();
     if (!is_reading_) return home_.arm(*this, timer_wheel::tick);
     if (size <= 0 || reader_.has_failed()) {

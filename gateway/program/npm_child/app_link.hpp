@@ -1,7 +1,11 @@
 // The child's end of the link. It reads the application's messages, writes the child's messages
 // once in each turn, and slows clients while the application is behind.
 //
-// Runs on: the child's only lane.
+// The application sends each change of rooms at once, as a piece of its batch (link_codec.hpp). A
+// message of another node that arrives meanwhile waits for the whole batch, so that it sees neither
+// the rooms from before the change nor half of a handler's work.
+//
+// Runs on: the child's only lane, except where marked.
 // Limits: while the application reads too slowly, clients that send much are paused. Once
 // `input_bytes_max` wait, every client that sends is paused. The other sources of messages must
 // check `is_blocked` or `is_full`.
@@ -11,6 +15,7 @@
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/source_pause.hpp"
 
+#include <atomic>
 #include <memory>
 
 namespace gossamer::npm_child {
@@ -23,6 +28,8 @@ class app_link final : private pollable, private flushable, private timer {
   /// clients.
   static constexpr std::size_t unconfirmed_max = 512;
   static constexpr std::size_t queue_bytes_max = 64U << 20U;
+  /// After this wait the pieces are executed alone, so that a blocked application stops no events.
+  static constexpr milliseconds piece_wait_max{500};
 
   class receiver {
    public:
@@ -49,6 +56,13 @@ class app_link final : private pollable, private flushable, private timer {
   ~app_link() override;
 
   void start_reading() { on_timer({}); }
+  /// Returns false only if all that the application has written is executed. Runs on: any thread.
+  [[nodiscard]] bool is_ahead() const;
+  /// Executes all that the application has written before the lane's next delivery, unless the link
+  /// is not being read.
+  void catch_up();
+  /// Returns true if backpressure may have kept the application's latest changes from this process.
+  [[nodiscard]] bool is_backed_up() const;
 
   void send(const to_app::message& message);
   /// Sends a client's message, and pauses that client if necessary.
@@ -78,6 +92,9 @@ class app_link final : private pollable, private flushable, private timer {
   void flush() override;
   void on_timer(time_point now) override;
   void read_some();
+  void read_and_execute();
+  void stop_awaiting_batch();
+  [[nodiscard]] std::size_t unread_bytes() const;
   /// Executes the messages that have arrived. Returns false if a message needs more time.
   [[nodiscard]] bool execute_messages();
   void write_some();
@@ -90,6 +107,15 @@ class app_link final : private pollable, private flushable, private timer {
   batch_writer writer_;
   /// Each increase of this counter ends the pauses of the clients that this link has slowed.
   const std::shared_ptr<relief_count> reliefs_ = std::make_shared<relief_count>(0);
+  struct piece_timer final : timer {
+    explicit piece_timer(app_link& owner) : link(owner) {}
+    void on_timer(time_point now) override;
+    app_link& link;
+  } piece_timer_{*this};  // It is armed while the lane's deliveries wait for a batch.
+  std::uint64_t received_bytes_ = 0;
+  /// True while bytes that have left the socket are not executed, or the link is backed up.
+  std::atomic<bool> has_unexecuted_{false};
+  time_point paused_at_ = time_point::min();  // When backpressure has last stopped the reading.
   std::size_t unconfirmed_count_ = 0;
   std::uint32_t interest_ = 0;
   bool is_reading_ = false;

@@ -138,6 +138,12 @@ void app_sessions::close_all(disconnect_reason reason) const {
     session->gate->close(reason);
 }
 
+void app_sessions::close_guests() const {
+  for (const auto& [number, session] : std::vector(open_.begin(), open_.end())) {
+    if (session->is_guest) session->gate->close(disconnect_reason::forced_close);
+  }
+}
+
 void app_sessions::close_unanswered() const {
   for (const auto& [number, session] : std::vector(open_.begin(), open_.end())) {
     const bool has_moved =

@@ -82,6 +82,8 @@ class app_sessions final : public session_acceptor {
   [[nodiscard]] app_session* find(std::uint64_t number) const;
   [[nodiscard]] std::size_t count() const { return open_.size(); }
   void close_all(disconnect_reason reason) const;
+  /// Closes the sessions whose connection another child has, so that their clients reconnect.
+  void close_guests() const;
   /// Closes the sessions that need this child's application, because that is blocked.
   void close_unanswered() const;
   /// Refuses all further sessions.

@@ -11,6 +11,7 @@
 #include "gateway/server/readiness.hpp"
 #include "gossamer/cluster.hpp"
 #include "runtime/net/node_address.hpp"
+#include "runtime/node/node_metadata.hpp"
 
 #include <array>
 #include <csignal>
@@ -138,7 +139,11 @@ void serve(const child_arguments& arguments, options settings, const std::string
                     std::max(silence_min, std::chrono::ceil<seconds>(settings.ping_interval +
                                                                      settings.ping_timeout)));
   inside.open();
-  if (arguments.only_emits) inside.cluster->mark_as_emitter();
+  if (arguments.only_emits) {
+    inside.cluster->mark_as_emitter();
+  } else {
+    inside.cluster->mark_server(node::server_metadata(arguments.folder, arguments.server));
+  }
   inside.cluster->let_counts_wait();
   if (!io.cluster().join()) std::quick_exit(EXIT_FAILURE);  // The log has the reason.
   try {

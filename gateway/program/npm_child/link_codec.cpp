@@ -26,19 +26,29 @@ bool read_kind(std::size_t kind, wire::field_reader& reader, from_app::message& 
 void batch_reader::add(std::string_view received) {
   constexpr std::size_t kept_bytes_max = 1U << 20U;
   buffer_.erase(0, read_offset_);
+  released_offset_ -= read_offset_;
+  scanned_offset_ -= read_offset_;
   if (std::exchange(read_offset_, 0) > kept_bytes_max) buffer_.shrink_to_fit();
   buffer_ += received;
+  for (wire::reader reader(std::string_view(buffer_).substr(scanned_offset_));;) {
+    const std::size_t length = reader.fixed(length_bytes);
+    if (reader.failed() || length % piece_flag > reader.left()) return;
+    scanned_offset_ += length_bytes + reader.take(length % piece_flag).size();
+    if (length >= piece_flag) continue;
+    release_pieces();
+    ++batch_count_;
+  }
 }
 
 bool batch_reader::begin_batch() {
-  wire::reader reader(std::string_view(buffer_).substr(read_offset_));
-  const std::size_t size_bytes = reader.fixed(length_bytes);
-  if (reader.failed()) return false;
-  has_failed_ = size_bytes == 0 || size_bytes > batch_bytes_max;
-  if (has_failed_ || size_bytes > reader.left()) return false;
-  batch_ = wire::field_reader(reader.take(size_bytes));
-  read_offset_ += length_bytes + size_bytes;
-  return true;
+  while (read_offset_ < released_offset_) {
+    wire::reader reader(std::string_view(buffer_).substr(read_offset_));
+    const std::size_t size_bytes = reader.fixed(length_bytes) % piece_flag;
+    batch_ = wire::field_reader(reader.take(size_bytes));
+    read_offset_ += length_bytes + size_bytes;
+    if (size_bytes != 0) return true;
+  }
+  return false;
 }
 
 std::optional<from_app::message> batch_reader::next() {

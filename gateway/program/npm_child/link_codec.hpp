@@ -3,7 +3,10 @@
 // messages in the format of field_codec.hpp. A receiver executes a batch without other work in
 // between.
 //
-// Pure. Limits: a batch has at most `batch_bytes_max`.
+// The application may send the beginning of a batch ahead, as *pieces*: batches whose length has
+// `piece_flag`. They are executed with the batch that follows them, which may be empty.
+//
+// Pure. Limits: a batch has less than `piece_flag` bytes.
 #pragma once
 
 #include "gateway/program/npm_child/link_messages.hpp"
@@ -15,7 +18,7 @@
 
 namespace gossamer::npm_child {
 
-inline constexpr std::size_t batch_bytes_max = std::size_t{1} << 31U;
+inline constexpr std::size_t piece_flag = std::size_t{1} << 31U;
 
 /// Finds the application's messages in the bytes of the link.
 class batch_reader {
@@ -26,12 +29,21 @@ class batch_reader {
   /// Returns the next message, or nothing if no complete batch is left or the input is malformed.
   [[nodiscard]] std::optional<from_app::message> next();
   [[nodiscard]] bool has_failed() const { return has_failed_; }
+  /// Returns true if pieces wait for the rest of their batch.
+  [[nodiscard]] bool has_pieces() const { return released_offset_ < scanned_offset_; }
+  /// Lets `next` return the messages of these pieces.
+  void release_pieces() { released_offset_ = scanned_offset_; }
+  /// Returns how many batches have been completed.
+  [[nodiscard]] std::uint64_t batch_count() const { return batch_count_; }
 
  private:
   [[nodiscard]] bool begin_batch();
 
   std::string buffer_;
   std::size_t read_offset_ = 0;
+  std::size_t released_offset_ = 0;  // The end of what may be executed.
+  std::size_t scanned_offset_ = 0;   // The end of the last whole batch or piece.
+  std::uint64_t batch_count_ = 0;
   wire::field_reader batch_{std::string_view()};
   bool has_failed_ = false;
 };

@@ -23,7 +23,7 @@
 namespace gossamer::npm_child {
 
 /// The version of these messages. The npm package and the program must have the same version.
-inline constexpr std::string_view link_version = "4";
+inline constexpr std::string_view link_version = "5";
 
 using text_list = std::vector<std::string_view>;
 using name_list = std::vector<std::string>;
@@ -196,7 +196,10 @@ struct change_room {
   std::uint64_t socket = 0;
   bool joins = false;
   std::string_view room{};
-  friend void fields(auto& io, change_room& self) { io(self.socket, self.joins, self.room); }
+  std::uint64_t made_at_ms = 0;  // The time on the monotonic clock, which both processes share.
+  friend void fields(auto& io, change_room& self) {
+    io(self.socket, self.joins, self.room, self.made_at_ms);
+  }
 };
 
 /// From now on, the session's broadcasts come to the application as `outgoing`.

@@ -139,6 +139,13 @@ function adapterClass(InMemoryAdapter, integration) {
 
     // -- rooms --
 
+    /** @type {(id: string, rooms: Set<unknown>) => void} */
+    addAll(id, rooms) {
+      const link = rooms.size > 1 ? integration.servingChild?.link : undefined;
+      if (link) link.together(() => super.addAll(id, rooms));
+      else super.addAll(id, rooms);
+    }
+
     /**
      * The child may have a join of another node that this process has not seen yet.
      * @type {(id: string, room: unknown) => void}
@@ -288,12 +295,14 @@ function adapterClass(InMemoryAdapter, integration) {
     // -- commands --
 
     /**
-     * The child passes a command to other nodes and to sessions that are away. Socket.IO changes this process's sockets.
-     * @type {(kind: number, selection: Selection, rooms?: unknown[]) => void}
+     * The child passes a command to other nodes and to sessions that are away. It leaves at once, because the application may
+     * make another process emit next. `changeOwnSockets` is Socket.IO's own method.
+     * @type {(kind: number, selection: Selection, rooms: unknown[], changeOwnSockets: () => void) => void}
      */
-    sendCommand(kind, selection, rooms) {
+    runCommand(kind, selection, rooms, changeOwnSockets) {
       const isLocal = selection.flags?.local;
-      const link = childFor(isLocal)?.link;
+      const child = childFor(isLocal);
+      const link = child?.link;
       const selectedRooms = [...selection.rooms];
       // A command can be repeated for a socket, so a command that names too many rooms for a message is split.
       for (let start = 0; link && (start === 0 || start < selectedRooms.length); start += roomsMax) {
@@ -302,6 +311,11 @@ function adapterClass(InMemoryAdapter, integration) {
         link.toChild.command(command.selection, kind, command.rooms);
         if (integration.affinity?.rules.event) this.logCommand(command);
       }
+      if (!child?.hasCluster) return changeOwnSockets();
+      return child.link.together(() => {
+        changeOwnSockets();
+        if (!isLocal) child.link.flushNow();
+      });
     }
 
     /**
@@ -319,20 +333,18 @@ function adapterClass(InMemoryAdapter, integration) {
 
     /** @type {(selection: Selection, rooms: unknown[]) => void} */
     addSockets(selection, rooms) {
-      this.sendCommand(commandKinds.join, selection, rooms);
-      super.addSockets(selection, rooms);
+      this.runCommand(commandKinds.join, selection, rooms, () => super.addSockets(selection, rooms));
     }
 
     /** @type {(selection: Selection, rooms: unknown[]) => void} */
     delSockets(selection, rooms) {
-      this.sendCommand(commandKinds.leave, selection, rooms);
-      super.delSockets(selection, rooms);
+      this.runCommand(commandKinds.leave, selection, rooms, () => super.delSockets(selection, rooms));
     }
 
     /** @type {(selection: Selection, closes: boolean) => void} */
     disconnectSockets(selection, closes) {
-      this.sendCommand(closes ? commandKinds.disconnectAndClose : commandKinds.disconnect, selection);
-      super.disconnectSockets(selection, closes);
+      const kind = closes ? commandKinds.disconnectAndClose : commandKinds.disconnect;
+      this.runCommand(kind, selection, [], () => super.disconnectSockets(selection, closes));
     }
 
     // -- other processes --

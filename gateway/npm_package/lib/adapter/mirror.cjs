@@ -16,6 +16,8 @@ const firstClusterAckId = 2 ** 30;
 /** A larger ack does not fit into a message between nodes. Release 0.5 cannot fetch an ack in parts. */
 const ackBytesMax = 15 << 20;
 const reasonLengthMax = 1024;
+/** The child has the same clock. A test's fake timers may replace the function later. */
+const monotonicNs = process.hrtime.bigint;
 
 /** @type {(socket?: Socket) => Mirror | undefined} */
 const mirrorOf = (socket) => /** @type {Mirror | undefined} */ (socket?.[mirrorKey]);
@@ -57,6 +59,12 @@ class Mirror {
     return this.#conn.child.link.toChild;
   }
 
+  /** Makes the last change of this socket's rooms count for each event that another process emits from now on. */
+  #announce() {
+    const { hasCluster, link } = this.#conn.child;
+    if (hasCluster) link.announce();
+  }
+
   /** @param {() => void} connect sends CONNECT, which no event of another node may precede */
   attach(connect) {
     const { nsp, adapter, pid, id, recovered } = this.socket;
@@ -96,7 +104,10 @@ class Mirror {
     if (conn.isTapped) this.noteTap();
     conn.child.connectingCount++;
     try {
-      link.atomically(connect);
+      link.atomically(() => {
+        connect();
+        this.#announce();
+      });
     } finally {
       conn.child.connectingCount--;
       this.#knownChange = undefined;
@@ -131,6 +142,7 @@ class Mirror {
     this.#conn.routeOf(this.socket)?.onSocketEnd(this.socket, this.#reason);
     if (name || this.socket.recovered) this.#toChild.detach(this.number, Math.max(0, reasons.indexOf(this.#reason)));
     if (!name) return;
+    if (this.#reason === 'server namespace disconnect') this.#announce();
     this.#namespace = '';
     sockets.delete(this.number);
     const count = Number(socketCounts.get(name)) - 1;
@@ -167,7 +179,8 @@ class Mirror {
     }
     const { commands, hasOtherSenders } = this.#conn.child;
     if (hasOtherSenders) commands.noteOwnChange(this.number, name);
-    this.#toChild.changeRoom(this.number, joins, name);
+    this.#toChild.changeRoom(this.number, joins, name, Number(monotonicNs() / 1_000_000n));
+    this.#announce();
   }
 
   /**

@@ -6,6 +6,7 @@ const { isAnyArrayBuffer } = require('node:util').types;
 /** @typedef {{ volatile?: boolean, compress?: boolean }} PacketFlags */
 
 const lengthBytes = 4;
+const pieceFlag = 2 ** 31;
 const textFrame = 0x34;
 const binaryFrame = 0x62;
 
@@ -37,10 +38,13 @@ class Writer {
     return this.#offset - lengthBytes;
   }
 
-  /** @returns {Buffer} the batch with its length, which is valid until the next write */
-  take() {
+  /**
+   * @param {boolean} [isPiece] is true if the next batch continues this one
+   * @returns {Buffer} the batch with its length, which is valid until the next write
+   */
+  take(isPiece) {
     const batch = this.#buffer.subarray(0, this.#offset);
-    batch.writeUInt32BE(this.size);
+    batch.writeUInt32BE(isPiece ? pieceFlag + this.size : this.size);
     this.#buffer = this.#usualBuffer;
     this.#offset = lengthBytes;
     return batch;

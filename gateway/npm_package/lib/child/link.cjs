@@ -2,6 +2,9 @@
 // after the ticks of an event that came alone. An emit also leaves at once, unless another emit has done so within
 // `earlyIntervalMs`, because synchronous work may follow it.
 //
+// A change of rooms always leaves at once, as a piece of its batch, because the application may now make another process emit.
+// The child then lets that event wait for the rest of the batch; see app_link.hpp.
+//
 // Limits: while more than `pauseBytes` wait for the child, the link is not read, so the child pauses its clients. An application
 // that goes on to `blockBytes` is blocked in its emit until half of that is left, because an emit can neither fail nor wait.
 'use strict';
@@ -25,6 +28,10 @@ const silentSecondsMax = 30;
 /** Keeps a burst of emits from costing a system call each. */
 const earlyIntervalMs = 1;
 const tickBroadcastsMax = 8;
+/** The child executes pieces without their batch if events have waited this long for it. */
+const pieceWaitMs = 500;
+/** A change of rooms waits this long for a backlog to leave. The child reports a gap if an event then overtakes a join. */
+const backlogWaitMs = 200;
 const socketEvents = Object.freeze({ readable: 1, writable: 2, either: 3 });
 
 const settled = Promise.resolve();
@@ -59,6 +66,13 @@ class Link {
   #willRetry = false;
   #isEnding = false;
   #holdCount = 0;
+  /** The bytes of this batch that have left as pieces, and the time of the first piece. */
+  #pieceBytes = 0;
+  #firstPieceAt = 0;
+  #changeDepth = 0;
+  #owesPiece = false;
+  /** True from a wait in vain until the backlog has left. */
+  #hasStuckBacklog = false;
   #silentSeconds = 0;
   #earlyWriteAt = -earlyIntervalMs;
   #tick = 0;
@@ -190,7 +204,7 @@ class Link {
 
   /** @param {number} kind */
   #begin(kind) {
-    if (this.#writer.size > batchBytes && this.#holdCount === 0) this.flush();
+    if (this.#pieceBytes + this.#writer.size > batchBytes && this.#holdCount === 0) this.flush();
     this.#planFlush();
     return this.#writer.number(kind);
   }
@@ -213,6 +227,39 @@ class Link {
   /** Writes the batch now, unless it is held. Call this after a message that must not wait for the end of the turn. */
   flushNow() {
     if (this.#holdCount === 0 && !this.#holdsTick) this.flush();
+    else if (this.#pieceBytes > 0) this.announce();
+  }
+
+  /** Lets the child know of the messages so far before this call returns. Call this after a change of rooms. */
+  announce() {
+    this.#owesPiece = this.#holdCount + this.#changeDepth > 0;
+    if (this.#owesPiece) return;
+    if (this.#writer.size > 0) {
+      if (this.#pieceBytes === 0) this.#firstPieceAt = performance.now();
+      this.#pieceBytes += this.#writer.size;
+      this.#enqueue(this.#writer.take(true));
+    }
+    if (this.#unsentBytes === 0 || this.#hasStuckBacklog) return;
+    for (const deadline = performance.now() + backlogWaitMs; this.#unsentBytes > 0 && performance.now() < deadline;) {
+      if (!this.#writeUnsent()) this.#block(socketEvents.writable, Math.max(0, deadline - performance.now()));
+    }
+    this.#hasStuckBacklog = this.#unsentBytes > 0;
+  }
+
+  /** @param {() => void} change makes several changes of rooms, which are announced once */
+  together(change) {
+    this.#changeDepth++;
+    try {
+      change();
+    } finally {
+      this.#changeDepth--;
+      if (this.#owesPiece) this.announce();
+    }
+  }
+
+  /** @param {number} number a former `batchNumber` */
+  mayHaveExecuted(number) {
+    return this.batchNumber > number || (this.#pieceBytes > 0 && performance.now() - this.#firstPieceAt >= pieceWaitMs);
   }
 
   /**
@@ -265,6 +312,7 @@ class Link {
       write();
     } finally {
       this.#holdCount--;
+      if (this.#owesPiece) this.announce();
     }
   }
 
@@ -274,8 +322,15 @@ class Link {
     this.flush();
   };
 
+  #endBatch() {
+    if (this.#pieceBytes + this.#writer.size === 0) return;
+    this.#pieceBytes = 0;
+    this.batchNumber++;
+    this.#enqueue(this.#writer.take());
+  }
+
   flush() {
-    if (this.#writer.size > 0) this.#enqueue(this.#writer.take());
+    this.#endBatch();
     if (this.#unsentBytes === 0) return;
     if (this.#unsentBytes > blockBytes) this.drain(blockBytes / 2);
     this.#writeUnsent();
@@ -290,7 +345,6 @@ class Link {
 
   /** @param {Buffer} batch */
   #enqueue(batch) {
-    this.batchNumber++;
     const writtenBytes = this.#unsentBytes === 0 ? this.#write(batch) : 0;
     if (writtenBytes === batch.length) return;
     this.#unsent.push(Buffer.from(batch.subarray(writtenBytes)));
@@ -325,6 +379,7 @@ class Link {
     if (this.#unsentBytes < bytesBefore) this.#silentSeconds = 0;
     if (this.#unsentBytes > pauseBytes) this.#socket.pause();
     else this.#socket.resume();
+    if (this.#unsentBytes === 0) this.#hasStuckBacklog = false;
     if (this.#unsentBytes === 0 && this.#isEnding) this.#socket.end();
     return this.#unsentBytes < bytesBefore;
   }
@@ -334,7 +389,7 @@ class Link {
    * @param {number} [restBytes]
    */
   drain(restBytes = 0) {
-    if (this.#writer.size > 0) this.#enqueue(this.#writer.take());
+    this.#endBatch();
     this.#listener.beforeBlocking();
     for (let silentMs = 0; this.#unsentBytes > restBytes;) {
       if (this.#writeUnsent()) silentMs = 0;

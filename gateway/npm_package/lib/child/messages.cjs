@@ -2,7 +2,7 @@
 // to_child.cjs and from_child.cjs have a function for each message.
 'use strict';
 
-const linkVersion = '4';
+const linkVersion = '5';
 
 const toChild = Object.freeze({
   send: 0, close: 1, attach: 2, claim: 3, save: 4, detach: 5, changeRoom: 6, divert: 7, awaitDrain: 8, clientAck: 9, declare: 10,

@@ -61,9 +61,9 @@ class ToChild {
     this.#begin(toChild.dropAcks).number(socket);
   }
 
-  /** @type {(socket: number, joins: boolean, room: string) => void} */
-  changeRoom(socket, joins, room) {
-    this.#begin(toChild.changeRoom).number(socket).flag(joins).text(room);
+  /** @type {(socket: number, joins: boolean, room: string, madeAtMs: number) => void} */
+  changeRoom(socket, joins, room, madeAtMs) {
+    this.#begin(toChild.changeRoom).number(socket).flag(joins).text(room).number(madeAtMs);
   }
 
   /** @type {(session: number) => void} */

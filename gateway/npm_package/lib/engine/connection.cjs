@@ -224,7 +224,7 @@ class Connection extends EventEmitter {
 
   /** @param {import('../base/filters.cjs').Discovery} discovery */
   noteFilter(discovery) {
-    const isLate = !this.isTapped && this.mirrors.length > 0 && this.child.link.batchNumber > this.firstBatchNumber;
+    const isLate = !this.isTapped && this.mirrors.length > 0 && this.child.link.mayHaveExecuted(this.firstBatchNumber);
     this.tap();
     if (isLate) this.child.noteLateFilter(discovery);
   }
