@@ -73,7 +73,7 @@ gossamer_threads(clients_admin_ui)
 gossamer_client_test(relayed_values relayed_values ${program} ${server})
 gossamer_suite(clients_python_backend COMMAND /usr/bin/python3 -B python_backend_test.py -k{filter}
   ENVIRONMENT ${program} LABEL conformance TIER extended COST 10)
-foreach(name admission admission_cases api bursts history hooks issuers logs module module_pages notices presence recovery tokens
+foreach(name admission admission_cases api bursts client_limits history hooks issuers logs module module_pages notices presence recovery tokens
     trace whispers)
   gossamer_client_test(backend_${name} backend/${name} ${program})
   gossamer_threads(clients_backend_${name})

@@ -256,6 +256,34 @@ bool is_granted(const result<idempotency_keys::claimed_key>& claimed) {
   return claimed->result == claim_result::granted;
 }
 
+/// Returns the first warning of an event that the newest clients refuse, or an empty text.
+std::string check_events(context& app, route op, const std::vector<command>& commands) {
+  for (const command& instruction : commands) {
+    const packet_kind kind = instruction.op == route::publish ? packet_kind::history_entry
+                             : instruction.op == route::ask || instruction.is_volatile
+                                 ? packet_kind::plain_event
+                                 : packet_kind::stored_event;
+    const std::string warning =
+        app.check_for_clients(row_of(instruction.op).name, kind, instruction.arguments);
+    if (warning.empty()) continue;
+    return op == route::batch
+               ? fmt::format("commands[{}]: {}", &instruction - commands.data(), warning)
+               : warning;
+  }
+  return {};
+}
+
+/// Returns the seeds behind which the removals among these commands may miss their sockets.
+names unreached_by(const context& app, const std::vector<command>& commands) {
+  const bool removes = std::ranges::any_of(commands, [](const command& instruction) {
+    if (instruction.until == 0) return false;
+    return instruction.op == route::revoke ||
+           ((instruction.op == route::leave || instruction.op == route::disconnect) &&
+            !instruction.selects_nobody());
+  });
+  return removes ? app.io.cluster().status().unreached_seeds : names();
+}
+
 class api {
  public:
   api(context_ptr app, const std::vector<std::string>& keys)
@@ -281,24 +309,23 @@ class api {
           failure{"bad_request", "event has over 4096 bytes, or args is nested over 512 deep"});
     const route_kind kind = row_of(op).kind;
     const auto key = kind == route_kind::query ? std::nullopt : idempotency_key_of(request);
-    switch (kind) {
-      case route_kind::query: {
-        const std::string json = co_await answer_query(*app_, commands->front());
-        response.json(json);
-        break;
-      }
-      case route_kind::history:
-        co_await answer_history_route(*app_, commands->front(), key, response);
-        break;
-      case route_kind::change: co_await answer_change(op, *commands, key, request, response); break;
-    }
+    auto answering = kind == route_kind::query ? answer_query(*app_, commands->front())
+                     : kind == route_kind::history
+                         ? answer_history_route(*app_, commands->front(), key, response)
+                         : answer_change(op, *commands, key, request, response);
+    std::string json = co_await answering;
+    if (const std::string warning = check_events(*app_, op, *commands); !warning.empty())
+      json.insert(json.size() - 1, R"(,"warning":)" + to_json(warning));
+    response.json(json);
   }
 
  private:
-  task<> answer_change(route op, const std::vector<command>& commands,
-                       const std::optional<std::string>& key, const http::routed_request& request,
-                       http::responder& response) const {
+  task<std::string> answer_change(route op, const std::vector<command>& commands,
+                                  const std::optional<std::string>& key,
+                                  const http::routed_request& request,
+                                  http::responder& response) const {
     batch_publishes publishes(*app_, key);
+    const names unreached = unreached_by(*app_, commands);
     http::reply<names> unconfirmed = names();
     if (key) {
       const auto id = identify(*key, row_of(op).name, request.body());
@@ -314,13 +341,14 @@ class api {
       unconfirmed = co_await run_commands(*app_, op, commands, publishes);
     }
     if (!unconfirmed) throw unconfirmed.error();
-    if (op == route::emit) co_return response.json(R"({"ok":true})");
+    if (op == route::emit) co_return R"({"ok":true})";
+    unconfirmed->insert(unconfirmed->end(), unreached.begin(), unreached.end());
     auto answering = op == route::revoke || !unconfirmed->empty()
                          ? answer_when_revoked(*app_, *unconfirmed)
                          : answer_when_applied(*app_, commands);
     std::string json = co_await answering;
     publishes.add_to(json);
-    response.json(json);
+    co_return json;
   }
 
   const context_ptr app_;

@@ -49,14 +49,14 @@ void check_history_commands(const context& app, route op, const std::vector<comm
   }
 }
 
-task<> answer_history_route(const context& app, const command& instruction,
-                            const std::optional<std::string>& key, http::responder& response) {
+task<std::string> answer_history_route(const context& app, const command& instruction,
+                                       const std::optional<std::string>& key,
+                                       http::responder& response) {
   if (instruction.op == route::history) {
     auto reading = read_history(app, instruction.room, instruction.range);
     const outcome<history_page> page = co_await reading;
     if (!page) throw error_of_history(page.error());
-    co_return response.json(
-        finish_page(object_writer().add("entries", raw_json{entries_json(*page)}), *page));
+    co_return finish_page(object_writer().add("entries", raw_json{entries_json(*page)}), *page);
   }
   history_room log = room_for(app, instruction);
   if (key) log = log.key(*key);
@@ -69,7 +69,7 @@ task<> answer_history_route(const context& app, const command& instruction,
   object_writer writer;
   writer.add("ok", true);
   if (instruction.op == route::publish) writer.add("position", receipt->position);
-  response.json(writer.finish());
+  co_return writer.finish();
 }
 
 void batch_publishes::begin(const command& instruction, bool is_repeat) {

@@ -13,10 +13,10 @@ namespace gossamer::backend {
 
 /// Errors: throws http::error for the first command whose room, position or size is wrong.
 void check_history_commands(const context& app, route op, const std::vector<command>& commands);
-/// Errors: throws http::error.
-[[nodiscard]] task<> answer_history_route(const context& app, const command& instruction,
-                                          const std::optional<std::string>& key,
-                                          http::responder& response);
+/// Returns the JSON of the answer, and sets its headers. Errors: throws http::error.
+[[nodiscard]] task<std::string> answer_history_route(const context& app, const command& instruction,
+                                                     const std::optional<std::string>& key,
+                                                     http::responder& response);
 
 /// Each publish of a batch gets an idempotency key that is derived from the batch's key. So a
 /// repeat after a crash adds only the entries that are missing.

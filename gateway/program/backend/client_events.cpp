@@ -226,8 +226,9 @@ void run_event_hook(context& app, std::string_view socket_text, std::uint64_t po
     if (removals.position() == position) return;
     change_rooms(body, [&](names rooms) { return removals.remaining(position, std::move(rooms)); });
   };
-  request.done = [answer = event.answer,
+  request.done = [&app, answer = event.answer,
                   current_turn = std::move(current_turn)](const hook_reply& reply) {
+    if (answer.wanted()) app.check_for_clients("a hook's reply", packet_kind::ack, reply.ack);
     answer(reply.result == hook_result::ok ? reply.ack : error_ack(reply.as_denial().json));
   };
   app.hooks->send(std::move(request));

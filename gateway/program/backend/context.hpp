@@ -5,6 +5,7 @@
 #pragma once
 
 #include "gateway/program/backend/access_log.hpp"
+#include "gateway/program/backend/client_limits.hpp"
 #include "gateway/program/backend/counters.hpp"
 #include "gateway/program/backend/hook_client.hpp"
 #include "gateway/program/backend/keyed_semaphore.hpp"
@@ -68,13 +69,26 @@ struct context {
   /// Asks a hook. The request is not sent if the socket ends first. Runs on: the socket's lane.
   [[nodiscard]] task<hook_reply> call_hook(hook_type type, socket client, account_id account,
                                            std::string body) {
-    co_return co_await completion<hook_reply>([&](auto done) {
+    hook_reply reply = co_await completion<hook_reply>([&](auto done) {
       hooks->send({.type = type,
                    .body = std::move(body),
                    .done = std::move(done),
                    .abandoned = client.stop_token(),
                    .account = account});
     });
+    for (const auto& initial : reply.events)
+      check_for_clients("a hook's reply", packet_kind::stored_event, initial.arguments);
+    co_return reply;
+  }
+
+  /// Returns `refusal_by_clients`, and logs it at most once a minute for each `origin`.
+  std::string check_for_clients(std::string_view origin, packet_kind kind, const args& arguments) {
+    std::string warning = refusal_by_clients(facts, kind, arguments.size());
+    const std::uint64_t subject = std::hash<std::string_view>()(origin);
+    if (warning.empty() || !warning_rates.allows(subject, clock::now())) return warning;
+    (void)warning_rates.spend(subject, 59, clock::now());  // The line takes a minute's allowance.
+    facts.log.warn("{}: {}", origin, warning);
+    return warning;
   }
 
   server& io;  // Only handlers may use the server, because the context can outlive it.
@@ -99,6 +113,7 @@ struct context {
   /// Held from the count of a user's sockets until the new socket has joined the user's room.
   std::mutex socket_count_mutex;
   std::atomic<bool> has_warned_of_audience{false};
+  rate_table warning_rates{1};
   const byte_budget queue_bytes;
   std::optional<hook_client> hooks;
   std::optional<presence> presence_lists;
