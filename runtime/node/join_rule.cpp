@@ -8,7 +8,6 @@
 namespace gossamer::node {
 
 void join_rule::address_named(time_point now) {
-  apart_from_ = std::min(apart_from_, now + search_time_);
   if (search_until_) search_until_ = std::min(*search_until_, now + search_time_);
 }
 
@@ -25,7 +24,6 @@ void join_rule::update(const membership::swim& members, const cluster::exchange&
     if (now < *search_until_ && !is_linked_to_all(members, links, refusing)) return;
   }
   joined_at_ = has_name ? now : time_point::max();
-  apart_from_ = std::min(apart_from_, now + search_time_);
   search_until_.reset();
   lists_.clear();
 }

@@ -30,8 +30,7 @@ class join_rule {
   /// The search begins after `lookup_time` at the latest.
   join_rule(bool has_seeds, duration search_time, time_point now, duration lookup_time = {})
       : search_time_(search_time),
-        apart_from_(now + lookup_time + search_time),
-        search_until_(has_seeds ? apart_from_ : now) {}
+        search_until_(has_seeds ? now + lookup_time + search_time : now) {}
 
   /// Begins the search, because a source of seeds has named an address.
   void address_named(time_point now);
@@ -45,8 +44,6 @@ class join_rule {
   [[nodiscard]] bool has_joined() const { return joined_at_ != time_point::max(); }
   /// Returns when the node has joined, or the maximum if it has not.
   [[nodiscard]] time_point joined_at() const { return joined_at_; }
-  /// Returns the time after which the node may have served without a member that it then meets.
-  [[nodiscard]] time_point apart_from() const { return apart_from_; }
   /// Returns true while the node searches for its cluster, at most until the time that `wake`
   /// returns.
   [[nodiscard]] bool is_joining() const { return search_until_.has_value(); }
@@ -61,7 +58,6 @@ class join_rule {
                                       const std::set<node_id>& refusing) const;
 
   const duration search_time_;
-  time_point apart_from_;
   std::optional<time_point> search_until_;
   time_point joined_at_ = time_point::max();
   /// The peers' lists, kept until this node has joined.

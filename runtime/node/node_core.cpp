@@ -173,7 +173,7 @@ void node_core::execute(time_point now, const membership::actions& orders) {
 void node_core::on_member(time_point now, const membership::notice& notice) {
   const member_record& record = notice.subject;
   const bool is_met = notice.kind == notice_kind::up || notice.kind == notice_kind::found_down;
-  if (is_met) exchange_.member_up({record.id, record.name}, now, now >= join_rule_.apart_from());
+  if (is_met) exchange_.member_up({record.id, record.name}, now, has_joined());
   if (notice.kind == notice_kind::up) never_linked_.insert(record.id);
   if (notice.kind == notice_kind::suspected) exchange_.watch_all(trouble_time, now);
   if (const auto change = change_of(notice.kind)) {
