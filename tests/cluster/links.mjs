@@ -5,7 +5,8 @@
 //
 // SERVER_BIN is examples/conformance, and GOSSAMER_PROGRAM the `gossamer` program. Exits with 77 if it can make no namespace.
 import {
-  barredInPartition, lateCommands, membersMin, removalsBeyondHold, revokedInPartition, revokedInPause, seedsRestart, takenName,
+  barredInPartition, lateCommands, membersMin, removalsBeforeSeeds, removalsBeyondHold, revokedInPartition, revokedInPause,
+  seedsRestart, sourceOfRemovalsRestarts, takenName,
 } from './lib/backend_cases.mjs';
 import { Cluster } from './lib/cluster.mjs';
 import { blockedLane, holderStops, isolatedNode, overflow, pairCut, silentJoin, stoppedPeer } from './lib/gap_cases.mjs';
@@ -46,6 +47,8 @@ const cases = {
   removed_while_down: removalsBeyondHold({ isDown: true }),
   removed_without_link: removalsBeyondHold({ isDown: false }),
   barred_in_partition: barredInPartition,
+  remover_restarts: sourceOfRemovalsRestarts,
+  removed_before_seeds: removalsBeforeSeeds,
 };
 
 await runInNamespaces(cases, (name, network) =>

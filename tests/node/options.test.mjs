@@ -8,11 +8,12 @@ import { program } from '../cluster/lib/launcher.mjs';
 import { makeProject, preload, runNode } from './project.mjs';
 
 const refusedOptions = ['proxy_protocol'];
-const effectiveOptions = `buffer_bytes_max cluster_advertise cluster_control_dir cluster_forward_bytes_max
-  cluster_forward_requests_max cluster_handover_time cluster_hold_time cluster_join cluster_join_time cluster_key_files
-  cluster_label cluster_lane_dead cluster_link_queue_bytes_max cluster_listen cluster_machine cluster_members_min cluster_name
-  cluster_on_gap cluster_profile cluster_scope cluster_secret cluster_secret_file cluster_spare_listen cluster_state_dir
-  cluster_write_interval cluster_zone connection_state_recovery_bytes_max connection_state_recovery_revoke_when_away
+const effectiveOptions = `buffer_bytes_max cluster_advertise cluster_control_dir cluster_filter_by_room
+  cluster_forward_bytes_max cluster_forward_requests_max cluster_handover_time cluster_hold_time cluster_join cluster_join_time
+  cluster_key_files cluster_label cluster_lane_dead cluster_link_queue_bytes_max cluster_listen cluster_machine
+  cluster_members_min cluster_name cluster_on_gap cluster_profile cluster_scope cluster_secret cluster_secret_file
+  cluster_spare_listen cluster_state_dir cluster_write_interval cluster_zone
+  connection_state_recovery_bytes_max connection_state_recovery_revoke_when_away
   connection_state_recovery_session_events_max connection_state_recovery_sessions_max connections_max connections_per_address_max
   events_per_second_max handshakes_per_second_max lane_hangs_after lane_inbox_bytes_max log_format log_level ops_listen
   per_message_deflate_client_max_window_bits per_message_deflate_memory_level per_message_deflate_server_max_window_bits pin_cpus

@@ -4,7 +4,9 @@ import { execFileSync, spawnSync } from 'node:child_process';
 import fs from 'node:fs';
 import path from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { api, argumentsOf, gate, heard, now, pause, roomsOf, runScene, sign, variables } from '../../clients/backend/lib.mjs';
+import {
+  api, argumentsOf, comeBack, gate, goAway, heard, now, pause, roomsOf, runScene, sign, variables,
+} from '../../clients/backend/lib.mjs';
 import { until } from './launcher.mjs';
 import { endless_ms, slowness, waitFor } from './wait.mjs';
 
@@ -236,6 +238,62 @@ export const removalsBeyondHold = ({ isDown }) => inScene(async (stage, network)
     assert.deepEqual(clients.map((one) => one.ends), [[], ['io server disconnect'], ['transport close']]);
     assert.deepEqual(clients.flatMap((one) => argumentsOf(one, 'secret')), []);
   }
+});
+
+/** Node c is cut off beyond the hold, and a restarts meanwhile: first without a removal, and then after one. */
+export const sourceOfRemovalsRestarts = inScene(async (stage, network) => {
+  const options = { ...short_hold, connection_state_recovery: true };
+  const nodes = await start(stage, ['a', 'b', 'c'], options);
+  const [, b, c] = nodes;
+  const [witness, reader, absentee] = await Promise.all([b, c, c].map((node, i) => stage.connect(node, { sub: `user${i}` })));
+  const restartDuringCut = async (route, body) => {
+    network.cut(c, [nodes[0], b]);
+    await outlastHold(nodes[0], c);
+    assert.equal((await api(nodes[0], route, body)).status, 200);
+    await nodes[0].stop();
+    nodes[0] = await launch(stage, 'a', ['b'], options);
+    await waitFor(async () => (await nodes[0].readiness()).status === 200, 'the readiness of a');
+    network.heal();
+    await stage.formed();
+  };
+  await api(b, 'join', { to: ['user:user1', 'user:user2'], rooms: ['vault'] });
+  await restartDuringCut('emit', { all: true, event: 'lost' });
+  await waitFor(() => argumentsOf(reader, 'gossamer:gap').length > 0, 'the notice of the gap');
+  await heard(b, [witness, reader, absentee]);
+  await goAway(c, absentee);
+  assert.deepEqual(reader.ends, []);
+
+  await restartDuringCut('leave', { to: ['vault'], rooms: ['vault'] });
+  await c.says('a leave or disconnect of a has not reached this node');
+  await waitFor(() => reader.ends.length > 0, 'the end of the session');
+  assert.deepEqual([reader.ends, witness.ends], [['transport close'], []]);
+  for (const client of [reader, absentee]) assert.equal(await comeBack(c, client), false);
+  assert.equal((await api(b, 'count', { to: ['vault'] })).count, 0);
+  assert.equal(c.log.match(/has not reached this node/g).length, 1);
+});
+
+/** Node c serves before it reaches its seeds, of which b never exists. */
+export const removalsBeforeSeeds = inScene(async (stage, network) => {
+  const [a] = await start(stage, ['a']);
+  const [banned, stays] = await Promise.all(['banned', 'stays'].map((sub) => stage.connect(a, { sub })));
+  network.cut({ host: hosts.c }, [a]);
+  const c = await launch(stage, 'c', ['a', 'b'], { cluster_join_time: 100 });
+  await waitFor(async () => (await c.readiness()).status === 200, 'the readiness of c');
+  const seeds = ['a', 'b'].map((name) => ({ name: `${hosts[name]}:7946` }));
+  const removals = { leave: { all: true, rooms: ['team'] }, revoke: { user: 'absent' }, disconnect: { to: ['user:banned'] } };
+  for (const [route, body] of Object.entries(removals)) await callWithout(seeds, c, route, body);
+  for (const [route, body] of Object.entries({ count: { all: true }, join: { all: true, rooms: ['team'] } }))
+    assert.equal((await api(c, route, body)).complete, true, route);
+
+  network.heal();
+  await stage.formed();
+  await waitFor(() => banned.ends.length > 0, 'the disconnect');
+  assert.deepEqual([banned.ends, stays.ends], [['io server disconnect'], []]);
+  for (const [route, body] of Object.entries(removals)) assert.equal((await api(c, route, body)).complete, true, route);
+
+  network.cut({ host: hosts.d }, [a, c]);
+  const d = await launch(stage, 'd', ['b'], { cluster_join_time: 100, ...short_hold });
+  await waitFor(async () => (await api(d, 'leave', removals.leave)).complete, 'a complete answer after the hold time');
 });
 
 /** Node c is cut off beyond the hold, and the source of a bar crashes meanwhile. So c learns of it only from the list of b. */

@@ -9,7 +9,7 @@ gossamer_node_cluster_test(side_channel TIER default COST 10)
 gossamer_node_cluster_test(hangs PROCESSORS 1)
 gossamer_node_cluster_test(faults PROCESSORS 1)
 foreach(name setups discovery recovery limits flow events lifetime isolation unity emitters jobs operators piped polls readers
-    remote_commands)
+    remote_commands membership)
   gossamer_node_cluster_test(${name})
 endforeach()
 gossamer_suite(node_cluster_networks COMMAND node networks.mjs {filter} ENVIRONMENT GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>
@@ -20,7 +20,7 @@ gossamer_threads(node_cluster_workers node_cluster_recovery node_cluster_emitter
 gossamer_long(node_frozen_front PART clients COMMAND node --test --test-reporter=tap --test-name-pattern=child.stops piped.test.mjs
   ENVIRONMENT GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer> FREEZE_SECONDS=35)
 
-# The suites faults, flow, hangs, jobs, polls, networks and operators test only gossamer itself, so they have no control.
+# The suites faults, flow, hangs, jobs, membership, polls, networks and operators test only gossamer itself, so they have no control.
 # remote_commands runs Redis beside gossamer.
 foreach(name workers side_channel setups discovery recovery limits events lifetime isolation unity emitters piped readers)
   gossamer_long(node_cluster_${name}_control PART node_controls COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT CONTROL=1)

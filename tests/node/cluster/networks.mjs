@@ -34,11 +34,20 @@ async function startCluster(site, variablesOf = () => ({}), workerCount = 0) {
   return { hosts, clients: await assertOneServer(hosts) };
 }
 
-/** The seeds come from a program, which a node asks as often as it asks DNS. They appear after all workers serve. */
-async function startBeforeSeeds(site, hosts) {
+/**
+ * The seeds come from a program, which a node asks as often as it asks DNS. They appear after all workers serve, or with
+ * `areInTime` while the workers still wait for them.
+ */
+async function startBeforeSeeds(site, hosts, { areInTime = false } = {}) {
   const file = `${site.stage.folder}/seeds`;
-  await each(hosts, (host) => host.start({ GOSSAMER_CLUSTER_JOIN: `exec:/bin/cat ${file}` }, 2));
+  const starts = each(hosts, (host) => host.start({ GOSSAMER_CLUSTER_JOIN: `exec:/bin/cat ${file}` }, 2));
+  await each(hosts, async (host) => {
+    await (await waitFor(() => host.app, 'the application')).process.says('until cluster_join names an address');
+  });
+  if (!areInTime) await starts;
   fs.writeFileSync(file, hosts.map(({ address }) => address).join('\n'));
+  await starts;
+  if (areInTime) assert.deepEqual(await each(workersOf(hosts), async (worker) => (await worker.members()).length), [4, 4, 4, 4]);
   await within(20_000 * slowness, linked(workersOf(hosts)), 'the merge of the hosts');
   await assertOneServer(hosts);
 }
@@ -116,6 +125,10 @@ const cases = {
     }
     await each(hosts, ({ address }) =>
       waitFor(() => fetch(`http://${address}:9464/readyz`).then(({ ok }) => ok, () => false), 'two members'));
+  },
+
+  async awaited_seeds(site) {
+    await startBeforeSeeds(site, await site.addHosts(2), { areInTime: true });
   },
 
   async late_seeds(site) {
@@ -242,6 +255,23 @@ const cases = {
     hosts[1].setAddress('10.7.0.2');
     await assertOneServer(hosts, clients);
     await waitFor(async () => (await hosts[1].readiness()).status === 200, 'readiness');
+  },
+
+  async remover_restarts(site) {
+    const hosts = await site.addHosts(3);
+    const variables = { ...seeds, GOSSAMER_CLUSTER_HOLD_TIME: '1s' };
+    await each(hosts, (host) => host.start(variables));
+    const [, witness, banned] = await assertOneServer(hosts);
+    const open = hosts[2].drop('');
+    await hosts[0].app.process.says('is down');
+    await hosts[0].workers[0].run(({ io }, id) => io.in(id).disconnectSockets(), banned.id);
+    await hosts[0].app.process.end('SIGTERM');
+    await hosts[0].start(variables);
+    open();
+    await hosts[2].app.process.says('has not reached this node');
+    await waitFor(() => banned.disconnects.length > 0, 'the end of the session');
+    await assertOneServer(hosts, [witness]);
+    assert.deepEqual([banned.disconnects, witness.disconnects], [['transport close'], []]);
   },
 
   async leave_without_udp(site) {

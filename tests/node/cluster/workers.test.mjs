@@ -1,6 +1,5 @@
 // Three workers of Node's cluster module act as one server, with round robin and without cluster options.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { after, before, describe, it } from 'node:test';
 import { freePorts } from '../../clients/lib/ports.mjs';
 import { unique } from '../../clients/lib/server.mjs';
@@ -27,15 +26,6 @@ const copyOf = (value) => (isControl ? JSON.parse(JSON.stringify(value)) : value
  * The Redis adapter applies a command to the sender's own sockets only when the command returns from Redis.
  */
 const orderedFor = (sender, list) => list.filter(({ worker }) => !isControl || worker !== sender);
-
-/** No metric counts the bytes of links, so this asks the kernel about the TCP connections of the worker's child. */
-function bytesReceivedBy(worker) {
-  const owner = `pid=${worker.child()},`;
-  const listed = execFileSync('ss', ['-tinpOH', 'state', 'established'],
-    { encoding: 'utf8', maxBuffer: Infinity, timeout: patience_ms });
-  return listed.split('\n').filter((line) => line.includes(owner))
-    .reduce((sum, line) => sum + Number(/bytes_received:(\d+)/.exec(line)?.[1] ?? 0), 0);
-}
 
 async function roomWith(members) {
   const room = unique('room');
@@ -234,20 +224,6 @@ describe('three workers', () => {
     }, client.id, patience_ms);
     assert.deepEqual(await b.takeNotes(3), [['near', 1], ['far', Buffer.from([2])], ['asked', 3]]);
     await b.run(({ socketOf }, id) => { socketOf(id).offAnyOutgoing(); }, client.id);
-  });
-
-  checkOnGossamer('a broadcast goes only to the nodes that have receivers', async () => {
-    const [client] = clientsOf(b);
-    const room = await roomWith([client]);
-    const texts = range(10).map((i) => String(i).repeat(100_000));
-    // A worker that has been idle sends its first broadcasts to all nodes. A request makes it follow their rooms.
-    await a.run(({ io }) => io.to('empty').timeout(10_000).emitWithAck('question'));
-    const earlier = [b, c].map(bytesReceivedBy);
-    for (const text of texts) await a.emit(room, 'large', text);
-    await client.gets('large', texts);
-    await barrier([a], clients);
-    const [atB, atC] = [b, c].map((worker, i) => bytesReceivedBy(worker) - earlier[i]);
-    assert.ok(atB >= texts.join('').length && atC < texts[0].length, `the nodes have got ${atB} and ${atC} bytes`);
   });
 
   checkOnGossamer('gossamer members and /metrics show all workers', async () => {
