@@ -26,8 +26,9 @@ const settings = startBenchmark({
   ...option.comparison,
 }, { operands: '[ROW...]', help: () => helpList('Rows', allRows.map((row) => [row.key, row.label])) });
 const rows = choose(allRows, settings.operands, 'row');
-const servers = serversOf({ ...settings, node_flags: [] }, path.join(import.meta.dirname, 'light_app.mjs'))
-  .filter((server) => server.startWorkers);
+const serversWith = (env) => serversOf({ ...settings, node_flags: [] }, path.join(import.meta.dirname, 'light_app.mjs'), env);
+const servers = serversWith({}).filter((server) => server.startWorkers);
+const filteringServer = { ...serversWith({ GOSSAMER_CLUSTER_FILTER_BY_ROOM: 'true' }).at(-1), key: 'filtering' };
 requirePrograms([settings.gossamer]);
 const { record } = runLog(settings.raw);
 
@@ -87,12 +88,12 @@ async function measure(subjects, worker_count) {
   return { samples, idle_rates };
 }
 
-/** Returns the table's column for this number of workers. */
-async function columnOf(worker_count) {
+/** Returns the table's columns for this number of workers, one for each setting of gossamer. Each begins with its title. */
+async function columnsOf(worker_count) {
   const started = [];
   const subjects = [];
   try {
-    for (const server of servers) {
+    for (const server of worker_count > 1 ? [...servers, filteringServer] : servers) {
       const roots = [];
       const run = async (command, env) => {
         started.unshift(await launch(command, env));
@@ -105,12 +106,14 @@ async function columnOf(worker_count) {
       subjects.at(-1).pids = withDescendants(roots).filter((pid) => worker_count === 1 || pid !== roots.at(-1));
     }
     const { samples, idle_rates } = await measure(subjects, worker_count);
-    const cells = samples.map((bySubject) => {
-      const [plain, ours] = bySubject.map((list, i) => (
-        list.map(({ cpu_us, seconds, count }) => (cpu_us - seconds * idle_rates[i]) / count)));
-      return `${median(pairedRatios(ours, plain)).toFixed(2)} (${whole(median(ours))} / ${whole(median(plain))})`;
-    });
-    return [...cells, idle_rates.toReversed().map((rate) => threeDigits(rate / worker_count / 1000)).join(' / ')];
+    const costsOf = (bySubject, i) => bySubject[i].map(({ cpu_us, seconds, count }) => (cpu_us - seconds * idle_rates[i]) / count);
+    const cellOf = (ours, plain) =>
+      `${median(pairedRatios(ours, plain)).toFixed(2)} (${whole(median(ours))} / ${whole(median(plain))})`;
+    return subjects.map(({ key }, i) => [
+      `${worker_count} worker${worker_count === 1 ? '' : 's'}${key === 'gossamer' ? '' : `, ${key}`}`,
+      ...samples.map((bySubject) => cellOf(costsOf(bySubject, i), costsOf(bySubject, 0))),
+      [i, 0].map((index) => threeDigits(idle_rates[index] / worker_count / 1000)).join(' / '),
+    ]).slice(1);
   } finally {
     for (const { load } of subjects) load.stop();
     for (const server of started) await server.stop();
@@ -119,7 +122,7 @@ async function columnOf(worker_count) {
 
 console.log(required(() => `${os.cpus()[0].model}, ${prepareNodeCluster()}, ${servers.at(-1).prepare()}.\n`));
 const columns = [];
-for (const worker_count of settings.workers) columns.push(await columnOf(worker_count));
+for (const worker_count of settings.workers) columns.push(...await columnsOf(worker_count));
 const labels = [...rows.map((row) => row.label), 'an idle worker, ms a second'];
-console.log(markdownTable(['Operation', ...settings.workers.map((count) => (count === 1 ? '1 worker' : `${count} workers`))],
-  labels.map((label, i) => [label, ...columns.map((column) => column[i])])));
+const [head, ...body] = ['Operation', ...labels].map((label, i) => [label, ...columns.map((column) => column[i])]);
+console.log(markdownTable(head, body));

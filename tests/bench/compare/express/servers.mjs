@@ -35,10 +35,10 @@ const gossamerWorkers = (args, env) => async (run, count) => {
   return [port];
 };
 
-/** `children` is the number of processes that each process of the application must have started. */
-export function serversOf({ gossamer: program, node_flags }, app = defaultApp) {
+/** `children` is the number of processes that each process of the application must have started. `env` is for gossamer. */
+export function serversOf({ gossamer: program, node_flags }, app = defaultApp, env = {}) {
   const plain = [...node_flags, '--expose-gc', '--import', setup, app];
-  const ours = [['-r', path.join(root, 'gateway/npm_package/register.cjs'), ...plain], { GOSSAMER_PROGRAM: program }];
+  const ours = [['-r', path.join(root, 'gateway/npm_package/register.cjs'), ...plain], { GOSSAMER_PROGRAM: program, ...env }];
   return [
     { key: 'ws', name: 'ws', children: 0, prepare: wsVersion, start: oneProcess(plain), startWorkers: stickyWorkers(plain) },
     { key: 'uws', name: 'uWebSockets.js', children: 0, prepare: prepareUws, start: oneProcess(plain, { ENGINE: 'uws' }) },
