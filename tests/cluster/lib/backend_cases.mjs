@@ -293,6 +293,7 @@ export const removalsBeforeSeeds = inScene(async (stage, network) => {
 
   network.cut({ host: hosts.d }, [a, c]);
   const d = await launch(stage, 'd', ['b'], { cluster_join_time: 100, ...short_hold });
+  await waitFor(async () => (await d.readiness()).status === 200, 'the readiness of d');
   await waitFor(async () => (await api(d, 'leave', removals.leave)).complete, 'a complete answer after the hold time');
 });
 

@@ -73,7 +73,6 @@ class SlowReader : public ::testing::Test {
     // On a busy machine, a short timeout would close a client before its queue is full.
     const std::string_view name = ::testing::UnitTest::GetInstance()->current_test_info()->name();
     to.ping_timeout = name.find("PingTimeout") == std::string_view::npos ? 10min : 1'500ms;
-    if (name.ends_with("ReadsALargeAnswer")) to.send_stall = 100ms;
     to.lane_inbox_bytes_max = lane_queue;
     to.send_soft_bytes = soft_limit;
     to.send_hard_bytes = hard_limit;
@@ -142,21 +141,6 @@ TEST_F(SlowReader, IsClosedAtTheLimitOfItsQueueIfItDoesNotPoll) {
   EXPECT_THAT(server_.log.wait_for("reason=slow_client"), HasSubstr("sid=" + log_alias(sid)));
   EXPECT_LT(most, static_cast<std::ptrdiff_t>(cap) + slack);
   EXPECT_EQ(bystander.echo("still here"), R"(["still here"])");
-}
-
-// The answer has left the server, as it does when a proxy buffers it.
-TEST_F(SlowReader, IsNotClosedWhileItReadsALargeAnswer) {
-  socket_client bystander(server_.port);
-  test_client steady(server_.port);
-  const auto sid = join_by_polling(steady);
-  const auto emit_news = [&](int count) {
-    (void)emit_news_until(bystander, [&] { return count-- == 0; });
-  };
-  emit_news(15);
-  ASSERT_GT(steady.get(with_sid(polling_url, sid)).body.size(), 15 * news_bytes);
-  emit_news(30);
-  EXPECT_FALSE(eventually([&] { return bystander.next_by_now(), closed(); }, 500ms));
-  EXPECT_EQ(steady.get(with_sid(polling_url, sid)).status, 200U);
 }
 
 TEST_F(SlowReader, IsClosedAtThePingTimeoutDuringAPoll) {

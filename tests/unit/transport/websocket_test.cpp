@@ -376,6 +376,24 @@ TEST(TransportBudget, ClosesAStalledPollingClientAtTheHardLimit) {
   EXPECT_EQ(server.app.notes.next(), "closed: transport error");
 }
 
+// The large answer has left the server, as it does when a proxy buffers it.
+TEST(TransportBudget, KeepsAPollingClientThatMayStillReadALargeAnswer) {
+  auto options = small_budget();
+  options.send_stall = 0ms;
+  test_server server(options);
+  server.app.orders = [&](engine_session& session, std::string_view count) {
+    const auto frame = shared_frame::make(frame_kind::text, {"4", std::string(250'000, 'x')});
+    for (int i = 0; i < count.front() - '0'; ++i) session.send({&frame, 1});
+    session.check_budget();
+  };
+  auto client = server.connect();
+  const std::string sid = open_polling(client);
+  for (const char* const order : {"4!1", "4!3"}) {
+    EXPECT_EQ(client.post(url("polling", sid), order).status, 200U);
+    EXPECT_GT(client.get(url("polling", sid)).body.size(), 250'000U) << order;
+  }
+}
+
 TEST(TransportBudget, AcceptsVolatileMessagesWhileAPollWaits) {
   test_server server;
   std::promise<bool> ready;
