@@ -306,6 +306,11 @@ void shared_node::say_goodbye_when_idle() {
         "cluster: this node leaves, and the messages that it holds for {} are lost",
         node_->state().name_of(id));
   }
+  if (node_->state().exchange().has_issued_removals() && !node_->view().unreached_seeds.empty()) {
+    lanes_.options().log.warn(
+        "cluster: this node leaves before it has reached another host, so its leaves and "
+        "disconnects have reached none");
+  }
   const auto done = std::exchange(goodbye_, std::nullopt)->done;
   // Without other members, nobody needs time to hear the goodbye.
   if (node_->state().swim().live().empty()) {

@@ -211,7 +211,8 @@ gossamer::backend::server_facts backend_facts(const config::settings& settings,
           state_folder(),
           options.allow_eio3,
           options.connection_state_recovery.has_value(),
-          options.parser == nullptr};
+          options.parser == nullptr,
+          options.store != nullptr};
 }
 
 int serve(const config::effective_settings& effective, const gossamer::logger& log,

@@ -247,8 +247,7 @@ rows recovery_rows(connection_state_recovery_options& settings) {
       {group + "skip_middlewares", &settings.skip_middlewares, yes_or_no,
        "clients that come back are not asked by middleware again"},
       {group + "revoke_when_away", &settings.revoke_when_away, yes_or_no,
-       "a leave or disconnect ends the sessions of selected clients that are away; true under "
-       "Node"},
+       "joins, leaves and disconnects also apply to clients that are away; true under Node"},
       {group + "bytes_max", &settings.bytes_max, byte_counts, "bound of stored events"},
       {group + "sessions_max", &settings.sessions_max, count_or_none,
        "clients that are away at once; 0 follows the number of clients"},
@@ -337,7 +336,7 @@ rows cluster_rows(cluster_options& settings) {
       {group + "members_min", &settings.members_min, count,
        "a node that reaches fewer members, with itself, is unready"},
       {group + "join_time", &settings.join_time, times,
-       "the longest wait of a starting node for its cluster"},
+       "how long a starting node looks for its cluster, once it has a seed's address"},
       {group + "on_gap", &settings.on_gap, gap_policy,
        "reconnect: clients that may have missed events are closed"},
       {group + "legacy_links", &settings.legacy_links, yes_or_no,

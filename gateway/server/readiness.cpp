@@ -2,6 +2,7 @@
 // starting node also waits for its replicas of shards, but only until it has been ready once.
 #include "gateway/server/readiness.hpp"
 
+#include "gateway/server/signal_wakes.hpp"
 #include "runtime/base/timeouts.hpp"
 #include "runtime/node/node_metadata.hpp"
 
@@ -45,13 +46,17 @@ std::string readiness::own_obstacle() const {
 }
 
 // Blocks until the node has joined its cluster, and the other nodes know of it.
-void readiness::await_others() const {
+void readiness::await_others(const std::function<void()>& while_joining) const {
   constexpr milliseconds step{10};
   const auto is_joining = [this] {
     const auto view = cluster_.view();
     return view != nullptr && view->is_joining;
   };
-  while (is_joining() && !draining_) lanes_.wait_until(clock::now() + step);
+  while (is_joining() && !draining_) {
+    if (has_remembered_signal()) return;
+    if (while_joining) while_joining();
+    lanes_.wait_until(clock::now() + step);
+  }
   if (cluster_.adapter() == nullptr || draining_) return;
   const auto published = std::make_shared<std::promise<void>>();
   cluster_.adapter()->when_published([published](const auto&) { published->set_value(); });

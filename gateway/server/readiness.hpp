@@ -54,10 +54,10 @@ class readiness {
   /// True if the server is unready only because its copies of the cluster's state are still
   /// arriving.
   [[nodiscard]] bool awaits_copies() const { return not_ready().starts_with(copies_reason); }
-  /// Returns when the other nodes know this node, or when the server drains.
-  /// Runs on: a thread that is not a lane.
-  /// Limits: it waits at most 2 s longer than the node looks for its cluster.
-  void await_others() const;
+  /// Returns when the other nodes know this node, when the server drains, or when `stop_signals`
+  /// has got a signal. Calls `while_joining` every few milliseconds. Runs on: a thread that is not
+  /// a lane. Limits: it waits at most 2 s longer than the node looks for its cluster.
+  void await_others(const std::function<void()>& while_joining = {}) const;
 
  private:
   static constexpr std::string_view copies_reason = "the node receives its copies";

@@ -67,6 +67,10 @@ void install(handlers_before& previous) {
 
 }  // namespace
 
+bool has_remembered_signal() noexcept {
+  return has_signal;
+}
+
 void wake(int fd) noexcept {
   const std::uint64_t increment = 1;
   [[maybe_unused]] const auto written = ::write(fd, &increment, sizeof increment);

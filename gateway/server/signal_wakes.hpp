@@ -25,6 +25,9 @@ class signal_wake {
   std::size_t slot_ = 0;
 };
 
+/// Returns true if a signal has come while an object of the kind `remembers` exists. Any thread.
+[[nodiscard]] bool has_remembered_signal() noexcept;
+
 /// Makes an eventfd readable. It is safe on any thread, and in a signal handler.
 void wake(int fd) noexcept;
 

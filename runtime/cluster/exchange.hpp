@@ -80,6 +80,7 @@ class exchange {
   /// Returns the members that are down and must be given each held message: to keep it, or to note
   /// that they have a gap.
   [[nodiscard]] const std::set<node_id>& absent() const { return absent_; }
+  [[nodiscard]] bool has_issued_removals() const { return context_->last_removal != 0; }
   /// Returns the peers that cannot be reached, and would have a gap if this node ended now. Peers
   /// whose hold is over are added, the latest first, only while the list is shorter than
   /// `count_wanted`. O(peers).

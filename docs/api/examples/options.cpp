@@ -107,7 +107,7 @@ TEST(ApiOptions, Recovery) {
       .bytes_max = 16 << 20,              // the stored events of all clients together
       .sessions_max = 1'000,              // clients that are away at once
       .session_events_max = 500,          // events of one client
-      .revoke_when_away = true,           // a leave or disconnect ends a session that is away
+      .revoke_when_away = true,           // commands also apply to clients that are away
   };
   gossamer::server io(options);
   // end

@@ -16,7 +16,9 @@
 #include <boost/json/parse.hpp>
 
 #include <algorithm>
+#include <deque>
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 #include <set>
 #include <utility>
 
@@ -256,21 +258,27 @@ bool is_granted(const result<idempotency_keys::claimed_key>& claimed) {
   return claimed->result == claim_result::granted;
 }
 
-/// Returns the first warning of an event that the newest clients refuse, or an empty text.
+/// Returns the warnings of the first events that the newest clients refuse, or an empty text.
+/// Entries of a history come first, because they also close later readers.
 std::string check_events(context& app, route op, const std::vector<command>& commands) {
+  constexpr std::size_t warnings_max = 10;
+  std::deque<std::string> warnings;
   for (const command& instruction : commands) {
-    const packet_kind kind = instruction.op == route::publish ? packet_kind::history_entry
+    const bool is_entry = instruction.op == route::publish;
+    const packet_kind kind = is_entry ? packet_kind::history_entry
                              : instruction.op == route::ask || instruction.is_volatile
                                  ? packet_kind::plain_event
                                  : packet_kind::stored_event;
-    const std::string warning =
-        app.check_for_clients(row_of(instruction.op).name, kind, instruction.arguments);
+    std::string warning = app.check_for_clients(
+        row_of(instruction.op).name, kind, instruction.arguments, instruction.event,
+        instruction.to.empty() ? instruction.room : instruction.to.front());
     if (warning.empty()) continue;
-    return op == route::batch
-               ? fmt::format("commands[{}]: {}", &instruction - commands.data(), warning)
-               : warning;
+    if (op == route::batch)
+      warning = fmt::format("commands[{}]: {}", &instruction - commands.data(), warning);
+    warnings.insert(is_entry ? warnings.begin() : warnings.end(), std::move(warning));
+    warnings.resize(std::min(warnings.size(), warnings_max));
   }
-  return {};
+  return fmt::format("{}", fmt::join(warnings, ". "));
 }
 
 /// Returns the seeds behind which the removals among these commands may miss their sockets.

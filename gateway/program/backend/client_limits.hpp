@@ -32,11 +32,14 @@ enum class packet_kind : std::uint8_t {
   if (kind >= packet_kind::stored_event && facts.has_recovery) --count_max;
   if (kind == packet_kind::history_entry) --count_max;
   if (argument_count <= count_max || !facts.has_default_parser) return {};
+  const std::string_view removal =
+      facts.has_store ? ", and publish that with `replaces` and this entry's position"
+                      : ", and call `forget`, which removes this entry with the room's history";
   return fmt::format(
       "{} has {} arguments, but clients with socket.io-parser 4.2.8 or later close their "
       "connection at over {}; pass the list as one argument, as in [[...]]{}",
       kind == packet_kind::ack ? "an ack" : "an event", argument_count, count_max,
-      kind == packet_kind::history_entry ? ", and remove this entry from the history" : "");
+      kind == packet_kind::history_entry ? removal : "");
 }
 
 }  // namespace gossamer::backend

@@ -77,17 +77,19 @@ struct context {
                    .account = account});
     });
     for (const auto& initial : reply.events)
-      check_for_clients("a hook's reply", packet_kind::stored_event, initial.arguments);
+      check_for_clients("a hook's reply", packet_kind::stored_event, initial.arguments,
+                        initial.name);
     co_return reply;
   }
 
   /// Returns `refusal_by_clients`, and logs it at most once a minute for each `origin`.
-  std::string check_for_clients(std::string_view origin, packet_kind kind, const args& arguments) {
+  std::string check_for_clients(std::string_view origin, packet_kind kind, const args& arguments,
+                                std::string_view event = {}, std::string_view room = {}) {
     std::string warning = refusal_by_clients(facts, kind, arguments.size());
     const std::uint64_t subject = std::hash<std::string_view>()(origin);
     if (warning.empty() || !warning_rates.allows(subject, clock::now())) return warning;
     (void)warning_rates.spend(subject, 59, clock::now());  // The line takes a minute's allowance.
-    facts.log.warn("{}: {}", origin, warning);
+    facts.log.warn("{}: {} event={:.128} room={:.128}", origin, warning, event, room);
     return warning;
   }
 

@@ -76,6 +76,7 @@ struct server_facts {
   bool allows_eio3 = false;
   bool has_recovery = false;
   bool has_default_parser = true;
+  bool has_store = false;
 };
 
 /// Reads `PATTERN size=COUNT age=DURATION`. One of `size` and `age` may be missing.

@@ -49,7 +49,6 @@ app_driver::app_driver(server& io, const detail::server_inside& inside,
       metrics_(*inside.metrics),
       forwarder_(inside.forwarder),
       silence_max_(silence_max),
-      identity_(arguments.identity),
       serves_(!arguments.only_emits),
       parts_(parts),
       retired_(::eventfd(0, EFD_CLOEXEC)),
@@ -166,8 +165,9 @@ void app_driver::check_paths() {
   if (view == nullptr) return;
   for (const std::string& name : foreign_hosts_.check(view->members)) {
     home_.log().warn(
-        "cluster: the host of {} has another Socket.IO path, so no events pass between it and {}",
-        name, identity_);
+        "cluster: the host of {} has another Socket.IO path, so no events pass between it and this "
+        "host; give all hosts the same path, or each application its own secret and ports",
+        name);
   }
 }
 

@@ -75,7 +75,6 @@ class app_driver final : private app_link::receiver, private detail::room_writer
   const ops::metrics& metrics_;
   forwarding::session_forwarder* const forwarder_;
   const seconds silence_max_;
-  const std::string identity_;
   std::atomic<seconds> silence_{};
   /// The time since the last report of progress. Other messages do not count, because a handler
   /// that never returns may still emit.

@@ -70,6 +70,22 @@ void listen_for_operators(server& io, const std::string& address_text) {
                              " for operators: " + bound.error().message());
 }
 
+// The wait for a seed's address is long. Meanwhile the application may end, and a liveness probe
+// needs an answer. In a shorter wait, a new worker must not make its serving host unready.
+void await_cluster(const app_driver& driver, const detail::server_inside& inside,
+                   std::optional<worker_group>& group, std::optional<host_ops>& host,
+                   duration join_time) {
+  const time_point opens_probes_at = clock::now() + join_time + seconds(1);
+  inside.ready->await_others([&] {
+    if (host && clock::now() >= opens_probes_at)
+      host->start([&driver] { return driver.obstacle(); });
+    pollfd link{link_fd, POLLRDHUP, 0};
+    if (clock::now() < opens_probes_at || ::poll(&link, 1, 0) != 1) return;
+    if (group) group->withdraw();
+    std::quick_exit(EXIT_SUCCESS);
+  });
+}
+
 // The lane may be paused or stuck, so the main thread watches the link by itself.
 void run_until_link_closes(app_driver& driver, const detail::server_inside& inside,
                            std::optional<worker_group>& group, std::optional<host_ops>& host,
@@ -152,7 +168,7 @@ void serve(const child_arguments& arguments, options settings, const std::string
     settings.log.error("{}", error.what());
     std::quick_exit(EXIT_FAILURE);
   }
-  inside.ready->await_others();
+  await_cluster(driver, inside, group, host, settings.cluster.join_time);
   if (inside.redis_adapter != nullptr) await_redis(*inside.redis_adapter);
   inside.ready->mark_serving();
   if (host) host->start([&driver] { return driver.obstacle(); });

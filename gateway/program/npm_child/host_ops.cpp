@@ -181,6 +181,7 @@ host_ops::host_ops(lane_group& lanes, std::string address, const ops::metrics& m
 }
 
 void host_ops::start(std::function<std::string()> obstacle) {
+  if (report_socket_) return;
   const auto log_failure = [this](const error_code& error) {
     server_.options().log.error("GOSSAMER_HOST_OPS_LISTEN: this worker cannot listen on {}: {}",
                                 address_, error.message());

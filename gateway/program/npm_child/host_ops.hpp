@@ -40,7 +40,7 @@ class host_ops {
   host_ops(lane_group& lanes, std::string address, const ops::metrics& metrics);
 
   /// Begins to listen, and only logs a failure. `obstacle` is called on any thread, and returns why
-  /// this worker is not ready, or an empty text.
+  /// this worker is not ready, or an empty text. A second call does nothing.
   void start(std::function<std::string()> obstacle);
   /// Leaves the address to the other workers. Further calls do nothing.
   void withdraw();

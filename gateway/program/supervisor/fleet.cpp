@@ -20,8 +20,7 @@ constexpr duration same_signal = milliseconds(200);
 // The most frequent reason for a node that does not become ready.
 constexpr std::string_view hint =
     "If it is your own program: does it call gossamer::launched(how, where), then make "
-    "server(how), then "
-    "listen(where)?";
+    "server(how), then listen(where)? Otherwise its log says what it waits for";
 
 std::string why_unready(const std::string& obstacle) {
   return obstacle.empty() ? std::string(hint) : "It says: " + obstacle;

@@ -54,3 +54,11 @@ scene('the log warns of an event or an ack in a hook\'s reply', async (stage) =>
     await node.says(`a hook's reply: ${hook === 'event' ? 'an ack has 101' : 'an event has 100'} arguments`);
   }
 });
+
+scene('the warning of a batch names each such command, and the log its event and room', async (stage) => {
+  const node = await stage.startAlone({ history_rooms: 'room' });
+  const event = { event: 'wide', args: argumentsOfCount(120) };
+  const commands = [{ op: 'emit', all: true, ...event }, { op: 'publish', room: 'room', ...event }];
+  assert.match((await api(node, 'batch', { commands })).warning, /^commands\[1\]: .* call `forget`.* commands\[0\]: /);
+  await node.says('event=wide room=room');
+});

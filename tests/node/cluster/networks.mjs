@@ -44,7 +44,13 @@ async function startBeforeSeeds(site, hosts, { areInTime = false } = {}) {
   await each(hosts, async (host) => {
     await (await waitFor(() => host.app, 'the application')).process.says('until cluster_join names an address');
   });
-  if (!areInTime) await starts;
+  if (!areInTime) {
+    const probe = (route) => hosts[0].app.workers[0]?.run((_, route) => (
+      fetch(`http://127.0.0.1:9464/${route}`).then(({ status }) => status, () => 0)), route);
+    await waitFor(async () => await probe('healthz') === 200, 'the liveness of a waiting host');
+    assert.equal(await probe('readyz'), 503);
+    await starts;
+  }
   fs.writeFileSync(file, hosts.map(({ address }) => address).join('\n'));
   await starts;
   if (areInTime) assert.deepEqual(await each(workersOf(hosts), async (worker) => (await worker.members()).length), [4, 4, 4, 4]);
