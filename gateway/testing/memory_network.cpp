@@ -60,7 +60,7 @@ class memory_network::endpoint final : public node::node_network {
       config.seeds.push_back(peer_address);
     // Broadcasts go to all nodes, because a test may join a room at one server and emit at another
     // before the news of the join has spread.
-    settings.routing = node::room_routing::immediate;
+    settings.routing = node::room_routing::blind;
   }
   void start(node::cluster_node& owner) override {
     node_ = &owner;

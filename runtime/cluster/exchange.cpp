@@ -245,7 +245,7 @@ error_code exchange::send(const node_id& target, const message& content, priorit
 
 std::vector<std::pair<node_id, error_code>> exchange::send(std::span<const node_id> targets,
                                                            const message& content, priority urgency,
-                                                           time_point now, postponement later) {
+                                                           time_point now) {
   std::vector<std::pair<node_id, error_code>> failures;
   encoded_once records(content);
   const retention kind =
@@ -269,12 +269,8 @@ std::vector<std::pair<node_id, error_code>> exchange::send(std::span<const node_
       failures.emplace_back(id, record.error());
     } else {
       touch(peer);
-      const bool may_wait = static_cast<std::size_t>(&id - targets.data()) >= later.first_index &&
-                            !(urgency == priority::optional && peer.outgoing().drops_optional());
-      if (const error_code error =
-              peer.push(*record, may_wait ? priority::deferred : urgency, kind, removal, now))
+      if (const error_code error = peer.push(*record, urgency, kind, removal, now))
         failures.emplace_back(id, error);
-      if (may_wait) peer.outgoing().flush_by(later.deadline);
     }
   }
   return failures;

@@ -48,12 +48,6 @@ struct exchange_counters {
   std::uint64_t refused_batches = 0;
 };
 
-/// Lets a message for the targets from `first_index` on wait for another write, up to `deadline`.
-struct postponement {
-  std::size_t first_index = SIZE_MAX;
-  time_point deadline{};
-};
-
 class exchange {
  public:
   explicit exchange(const exchange_settings& settings)
@@ -109,7 +103,7 @@ class exchange {
   /// could not be sent, with the reason.
   std::vector<std::pair<node_id, error_code>> send(std::span<const node_id> targets,
                                                    const message& content, priority urgency,
-                                                   time_point now, postponement later = {});
+                                                   time_point now);
   /// Sends a message with the next batch to that peer, and causes no write for it before
   /// `deadline`. The next heartbeat takes the message along at the latest.
   [[nodiscard]] error_code send_by(const node_id& target, const message& content,

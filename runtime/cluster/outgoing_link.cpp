@@ -29,7 +29,8 @@ void outgoing_link::open(std::uint8_t version, std::uint64_t window_bytes) {
 
 error_code outgoing_link::push(bytes record, std::uint64_t head, priority urgency, time_point now,
                                retention kind, std::uint64_t removal) {
-  if (urgency == priority::optional && drops_optional()) {
+  const bool is_behind = resuming_ || flying_bytes() + queued_bytes() > window_bytes();
+  if (urgency == priority::optional && queued_count() != 0 && is_behind) {
     ++counters_.dropped;
     return errc::dropped;
   }
@@ -135,7 +136,7 @@ std::vector<batch_parts> outgoing_link::flush(time_point now) {
     add_link_records(parts, now);
     add_messages(parts);
     parts.front() = encode_head(head, parts.size() - 1);
-    if (queued_count() == 0) send_at_ = flush_at_ = time_point::max();
+    if (queued_count() == 0) send_at_ = time_point::max();
   }
   return batches;
 }
@@ -147,7 +148,7 @@ time_point outgoing_link::wake() const {
 }
 
 bool outgoing_link::has_only_paced(time_point now) const {
-  return wake() <= now && now < std::min(heartbeat_at(), flush_at_) && next_ >= urgent_end_ &&
+  return wake() <= now && now < heartbeat_at() && next_ >= urgent_end_ &&
          queued_bytes() < settings_.batch_bytes;
 }
 

@@ -57,16 +57,6 @@ class outgoing_link {
                                 retention kind = retention::held, std::uint64_t removal = 0);
   /// Makes sure that the messages queued so far with `priority::deferred` are sent by this time.
   void send_by(time_point deadline) { send_at_ = std::min(send_at_, deadline); }
-  /// Works like `send_by`, but at that time the messages do not wait for a round either.
-  void flush_by(time_point deadline) {
-    send_by(deadline);
-    flush_at_ = std::min(flush_at_, deadline);
-  }
-  [[nodiscard]] time_point flush_at() const { return flush_at_; }
-  /// Returns true if `push` would drop an optional message now.
-  [[nodiscard]] bool drops_optional() const {
-    return queued_count() != 0 && (resuming_ || flying_bytes() + queued_bytes() > window_bytes());
-  }
   /// Sends a heartbeat now, which the peer answers with credit for all that it has. A new
   /// connection needs that too.
   void ask_for_credit() { heartbeat_at_ = time_point::min(); }
@@ -213,7 +203,6 @@ class outgoing_link {
   time_point heartbeat_at_ = time_point::min();
   time_point watch_heartbeat_at_ = time_point::max();  // It applies only while the watch lasts.
   time_point send_at_ = time_point::max();             // The first deadline of the queued messages.
-  time_point flush_at_ = time_point::max();            // The first deadline of `flush_by`.
   time_point progress_at_{};
   // When the queue became more than half full, and `next_bytes_` at that time.
   std::optional<time_point> filling_since_;

@@ -324,10 +324,9 @@ peer_load peer_channel::serve(bool is_over_share, time_point now) {
     }
     if (is_paced) ++context_.paced_batches;
   }
-  const time_point send_at =
-      awaits_round
-          ? std::min({context_.pacer.opens_at(), outgoing_.heartbeat_at(), outgoing_.flush_at()})
-          : outgoing_.wake();
+  const time_point send_at = awaits_round
+                                 ? std::min(context_.pacer.opens_at(), outgoing_.heartbeat_at())
+                                 : outgoing_.wake();
   const time_point due =
       std::min({link_.wake(), send_at, outgoing_.progress_deadline(now), incoming_.wake()});
   return {due, outgoing_.queued_bytes() + outgoing_.flying_bytes(), outgoing_.pressure(now),

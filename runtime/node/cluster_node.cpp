@@ -32,7 +32,7 @@ core_settings core_settings_of(const cluster_settings& settings, node_network& n
   gossip.metadata += domain_metadata(settings.zone, settings.host);
   if (settings.only_emits) gossip.metadata += emitter_metadata;
   gossip.metadata += settings.server_mark;
-  config.routing = settings.filters_by_room ? room_routing::filtered : room_routing::postponed;
+  config.routing = settings.filters_by_room ? room_routing::filtered : room_routing::unfiltered;
   config.members_min = settings.members_min;
   gossip.versions = settings.versions;
   config.rooms = settings.rooms;
@@ -295,7 +295,7 @@ member_view cluster_node::view_of(const membership::member& peer) const {
   member_view description{peer.record, peer.state, peer.since, peer.round_trip};
   description.linked = core_.exchange().state_of(peer.record.id) == cluster::link_state::working;
   description.is_unfiltered =
-      core_.routing() == room_routing::postponed || !core_.directory().filters_for(peer.record.id);
+      core_.routing() == room_routing::unfiltered || !core_.directory().filters_for(peer.record.id);
   description.queued_bytes = core_.exchange().queued_bytes(peer.record.id);
   if (const auto* const link = core_.exchange().outgoing(peer.record.id)) {
     description.credit_bytes = link->window_bytes() > link->flying_bytes()

@@ -242,9 +242,11 @@ void node_core::on_gone(time_point now, const membership::notice& notice) {
 void node_core::abandoned_by(time_point now, const member_record& source,
                              removal_ledger::source_state state) {
   gaps_.abandoned_by(now, source);
+  const auto report = removals_.abandoned_by(now, source.id, state);
+  if (!report) return;
   // The report is nearly always needless, so it waits for another write.
-  if (const auto report = removals_.abandoned_by(now, source.id, state))
-    send(now, others(), *report, cluster::priority::control, {0, now + seconds(1)});
+  for (const node_id& peer_id : others())
+    (void)exchange_.send_by(peer_id, *report, now + seconds(1), now);
 }
 
 // A new node takes its sessions from members that have got the earlier removals, or that find out
@@ -507,7 +509,7 @@ std::vector<std::string> node_core::go_on_without(time_point now,
 bool node_core::prepare_message(time_point now, std::span<const directory::room_key> rooms,
                                 const directory::room_message& content) {
   flush_interest(now);
-  if (rooms.empty() || routing() == room_routing::immediate) return false;
+  if (rooms.empty() || routing() == room_routing::blind) return false;
   const auto counted = directory_.count_message(now, rooms, content);
   execute(now, counted.orders);
   return counted.is_selective;
@@ -527,10 +529,9 @@ std::vector<node_id> node_core::to_ask(time_point now, std::span<const directory
 }
 
 error_code node_core::send(time_point now, std::span<const node_id> targets,
-                           const cluster::message& message, cluster::priority urgency,
-                           cluster::postponement later) {
+                           const cluster::message& message, cluster::priority urgency) {
   error_code unsent;
-  for (const auto& [id, error] : exchange_.send(targets, message, urgency, now, later)) {
+  for (const auto& [id, error] : exchange_.send(targets, message, urgency, now)) {
     if (error != cluster::errc::too_large && error != cluster::errc::malformed) continue;
     unsent = error;
     // A request or an answer needs no gap, because its requester gets a refusal instead.
@@ -549,7 +550,7 @@ result<std::vector<node_id>> node_core::publish(time_point now,
   std::vector<node_id> targets;
   std::size_t likely_count = SIZE_MAX;
   bool is_selective = false;
-  if (routing() == room_routing::postponed && !rooms.empty()) {
+  if (routing() == room_routing::unfiltered && !rooms.empty()) {
     // The directory does not count the message, because prompt joins would save no write.
     flush_interest(now);
     targets = selector_.likely(rooms);
@@ -569,9 +570,7 @@ result<std::vector<node_id>> node_core::publish(time_point now,
     note_removal(self().id, message);
     if (is_filtered) gaps_.filtered(now, rooms, targets);
   }
-  const cluster::postponement later{event == nullptr ? SIZE_MAX : likely_count,
-                                    now + postponed_for};
-  if (const error_code unsent = send(now, targets, message, urgency, later)) return unsent;
+  if (const error_code unsent = send(now, targets, message, urgency)) return unsent;
   targets.resize(std::min(targets.size(), likely_count));
   return targets;
 }

@@ -177,12 +177,12 @@ class node_core {
   /// Errors: too_large, malformed. The members then get a gap, unless the message is optional or
   /// belongs to a request.
   error_code send(time_point now, std::span<const node_id> targets, const cluster::message& message,
-                  cluster::priority urgency, cluster::postponement later = {});
+                  cluster::priority urgency);
   /// Sends an event or a command as `room_routing` says. A held message also goes to the members
   /// that are silent or down, and gets its serial. Do not call it while the node `is_joining`.
-  /// Returns the receivers, without those that have got it only because the routing is `postponed`.
-  /// Errors: those of `send`.
-  /// `removed` has the keys of the rooms that a removal selects.
+  /// Returns the receivers, without those that have got it only because the routing is
+  /// `unfiltered`. Errors: those of `send`. `removed` has the keys of the rooms that a removal
+  /// selects.
   result<std::vector<node_id>> publish(time_point now, std::span<const directory::room_key> rooms,
                                        cluster::message& message, cluster::priority urgency,
                                        std::span<const std::uint64_t> removed = {});

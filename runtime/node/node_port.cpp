@@ -437,7 +437,7 @@ std::vector<node_port::routing_reason> node_port::explain(
   for (const auto* peer : node_->state().swim().live()) {
     using cause = directory::room_directory::cause;
     cause reason = node_->state().directory().why(peer->record.id, keys);
-    if (reason == cause::none && node_->state().routing() == room_routing::postponed)
+    if (reason == cause::none && node_->state().routing() == room_routing::unfiltered)
       reason = cause::unfiltered;
     reasons.push_back({peer->record.name, reason});
   }

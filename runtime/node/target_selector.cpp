@@ -16,7 +16,7 @@ std::vector<node_id> target_selector::others() const {
 }
 
 std::vector<node_id> target_selector::interested(std::span<const directory::room_key> rooms) const {
-  if (routing_ == room_routing::immediate || rooms.empty()) return others();
+  if (routing_ == room_routing::blind || rooms.empty()) return others();
   std::vector<node_id> ids;
   directory_.targets(rooms, ids);
   return ids;
@@ -30,7 +30,7 @@ std::vector<node_id> target_selector::likely(std::span<const directory::room_key
 }
 
 void target_selector::add_unlikely(std::vector<node_id>& targets) const {
-  if (routing_ != room_routing::postponed || targets.size() >= swim_.live().size()) return;
+  if (routing_ != room_routing::unfiltered || targets.size() >= swim_.live().size()) return;
   std::ranges::sort(targets);
   const auto likely_count = std::ssize(targets);
   for (const auto* peer : swim_.live()) {

@@ -18,12 +18,10 @@ namespace gossamer::node {
 
 /// What happens to a message for rooms at the members that have no known receivers there.
 enum class room_routing : std::uint8_t {
-  filtered,   // They do not get it, unless that costs less; see directory/filter_choice.hpp.
-  postponed,  // They get it, but a broadcast may wait for `postponed_for` to share a write.
-  immediate,  // They get it at once. This is for the test kit, whose time stands still.
+  filtered,    // They do not get it, unless that costs less; see directory/filter_choice.hpp.
+  unfiltered,  // They get it, but their silence fails no emit with acks.
+  blind,       // All members count as known receivers. This is for the test kit.
 };
-/// A lane's timers are up to 10 ms late, so a postponed broadcast leaves within 20 ms.
-inline constexpr milliseconds postponed_for{10};
 
 class target_selector {
  public:
@@ -44,7 +42,7 @@ class target_selector {
   [[nodiscard]] std::vector<node_id> interested(std::span<const directory::room_key> rooms) const;
   /// Returns the members that the directory expects to have any of these rooms. It may lack joins.
   [[nodiscard]] std::vector<node_id> likely(std::span<const directory::room_key> rooms) const;
-  /// With `room_routing::postponed`, adds the other living members that may have clients.
+  /// With `room_routing::unfiltered`, adds the other living members that may have clients.
   void add_unlikely(std::vector<node_id>& targets) const;
   /// Returns the targets of a request: the `interested` members, and those that may not know of
   /// this node's recent join of these rooms, or with `follows_join` of any room. So if two nodes

@@ -1,5 +1,4 @@
-// Nodes that do not filter by room: each member gets each broadcast, and the directory only decides
-// how soon.
+// Nodes that do not filter by room: each member gets each broadcast at once.
 #include "tests/unit/node/core_network.hpp"
 
 #include <gtest/gtest.h>
@@ -7,13 +6,13 @@
 namespace gossamer::node {
 namespace {
 
-class PostponedRouting : public ::testing::Test,  // NOLINT(readability-identifier-naming)
-                         public core_network {
+class UnfilteredRouting : public ::testing::Test,  // NOLINT(readability-identifier-naming)
+                          public core_network {
  protected:
   static constexpr std::uint64_t known_room = 1;
 
-  PostponedRouting() {
-    adjust = [](core_settings& settings) { settings.routing = room_routing::postponed; };
+  UnfilteredRouting() {
+    adjust = [](core_settings& settings) { settings.routing = room_routing::unfiltered; };
     start(1, {});
     for (const int number : {2, 3}) start(number, {1});
     node(2).join(known_room);
@@ -28,35 +27,25 @@ class PostponedRouting : public ::testing::Test,  // NOLINT(readability-identifi
   }
 };
 
-TEST_F(PostponedRouting, ReachesAJoinThatTheSenderHasNotHeardOf) {
+TEST_F(UnfilteredRouting, ReachesAJoinThatTheSenderHasNotHeardOf) {
   std::string sent;
   for (std::uint64_t room = 2; room <= 300; ++room) {
     node(3).join(room);
     sent += static_cast<char>('a' + room % 26);
     node(1).emit(room, sent.substr(sent.size() - 1));
-    pass(postponed_for + milliseconds(10));
+    pass(milliseconds(10));
     ASSERT_EQ(node(3).heard, sent);
   }
   EXPECT_TRUE(node(3).gaps.empty());
 }
 
-TEST_F(PostponedRouting, WritesAtOnceOnlyToKnownReceiversAndKeepsTheOrder) {
-  EXPECT_EQ(writes_of_emit(2, "a"), 0U);
-  EXPECT_EQ(writes_of_emit(known_room, "b"), 1U);
-  EXPECT_EQ(writes_of_emit(2, "c"), 0U);
-  pass(postponed_for + milliseconds(10));
-  EXPECT_EQ(node(2).heard, "abc");
-  EXPECT_EQ(node(3).heard, "abc");
+// A later join, leave or disconnect would overtake a broadcast that waits.
+TEST_F(UnfilteredRouting, WritesAtOnceAlsoToMembersWithoutKnownReceivers) {
+  for (const std::uint64_t room : {known_room, known_room + 1})
+    EXPECT_EQ(writes_of_emit(room, "a"), 2U) << room;
 }
 
-TEST_F(PostponedRouting, SharesOneWriteAmongTheBroadcastsOfAPeriod) {
-  node(1).batch_count = 0;
-  for (int i = 0; i < 100; ++i) (void)writes_of_emit(2, "a");
-  pass(postponed_for);
-  EXPECT_EQ(node(1).batch_count, 2U);
-}
-
-TEST_F(PostponedRouting, MakesNoJoinWaitHoweverOftenAPeerBroadcasts) {
+TEST_F(UnfilteredRouting, MakesNoJoinWaitHoweverOftenAPeerBroadcasts) {
   for (std::uint64_t room = 2; room <= 500; ++room) {
     node(1).emit(1'000'000, "");
     const directory::room_key key{room, {}};
@@ -68,7 +57,7 @@ TEST_F(PostponedRouting, MakesNoJoinWaitHoweverOftenAPeerBroadcasts) {
   EXPECT_EQ(node(3).core.waits().count, 0U);
 }
 
-TEST_F(PostponedRouting, StillConfirmsJoinsForAPeerThatFilters) {
+TEST_F(UnfilteredRouting, StillConfirmsJoinsForAPeerThatFilters) {
   adjust = [](core_settings&) {};
   start(4, {1}).filter();
   pass(seconds(2));
