@@ -181,11 +181,10 @@ void app_driver::answer(const from_app::query& message) {
     to_app::outcome list{message.number, /*is_complete=*/true};
     if (view == nullptr) return link_.send(std::move(list));
     std::vector<member> members;  // `list.items` has views into these members.
-    const auto own_mark = node::server_mark_of(view->members.front().record);
+    const auto foreigners = foreign_hosts::members_of(view->members);
     for (const node::member_view& candidate : view->members) {
-      const auto mark = node::server_mark_of(candidate.record);
-      const bool is_of_other_server = mark && own_mark && mark->name != own_mark->name;
-      if (members.empty() || (!node::only_emits(candidate.record) && !is_of_other_server))
+      if (members.empty() ||
+          (!node::only_emits(candidate.record) && !foreigners.contains(&candidate)))
         members.push_back(control::public_member(candidate));
     }
     for (const member& worker : members)

@@ -24,39 +24,44 @@ class foreign_hosts {
   /// are this far apart.
   static constexpr seconds interval{3};
 
-  /// Returns the name of one member of each foreign host that has not been returned before. This
-  /// node is the first of `members`.
-  [[nodiscard]] std::vector<std::string> check(std::span<const node::member_view> members) {
-    std::map<host_key, host> hosts;
-    const host* own_host = nullptr;
+  /// Returns the members of the foreign hosts. This node is the first of `members`.
+  [[nodiscard]] static std::set<const node::member_view*> members_of(
+      std::span<const node::member_view> members) {
+    std::map<host_key, std::set<std::uint32_t>> server_names;
     for (const node::member_view& member : members) {
-      const auto mark = node::server_mark_of(member.record);
-      if (!mark || !member.linked) continue;
-      host& entry = hosts[{node::domain_of(member.record).host, mark->group}];
-      entry.member_name = member.record.name;
-      entry.server_names.insert(mark->name);
-      if (&member == &members.front()) own_host = &entry;
+      if (const auto mark = node::server_mark_of(member.record))
+        server_names[key_of(member)].insert(mark->name);
     }
-    const auto earlier_counts = std::exchange(check_counts_, {});
+    std::set<const node::member_view*> foreigners;
+    if (members.empty() || !node::server_mark_of(members.front().record)) return foreigners;
+    const auto& own_names = server_names[key_of(members.front())];
+    for (const node::member_view& member : members) {
+      if (!node::server_mark_of(member.record)) continue;
+      const auto& names = server_names[key_of(member)];
+      if (std::ranges::find_first_of(names, own_names) == names.end()) foreigners.insert(&member);
+    }
+    return foreigners;
+  }
+
+  /// Returns the name of one linked member of each foreign host that has not been returned before.
+  [[nodiscard]] std::vector<std::string> check(std::span<const node::member_view> members) {
+    auto earlier_counts = std::exchange(check_counts_, {});
     std::vector<std::string> names;
-    for (const auto& [key, peer] : hosts) {
-      if (own_host == nullptr ||
-          std::ranges::find_first_of(peer.server_names, own_host->server_names) !=
-              peer.server_names.end())
-        continue;
-      const auto earlier = earlier_counts.find(key);
-      check_counts_[key] = earlier == earlier_counts.end() ? 1 : earlier->second + 1;
-      if (check_counts_[key] == 2) names.push_back(peer.member_name);
+    for (const node::member_view* const member : members_of(members)) {
+      if (!member->linked) continue;
+      const host_key key = key_of(*member);
+      const auto [entry, is_new] = check_counts_.try_emplace(key, earlier_counts[key] + 1);
+      if (is_new && entry->second == 2) names.push_back(member->record.name);
     }
     return names;
   }
 
  private:
   using host_key = std::pair<std::uint32_t, std::uint32_t>;
-  struct host {
-    std::string member_name;
-    std::set<std::uint32_t> server_names;
-  };
+  [[nodiscard]] static host_key key_of(const node::member_view& member) {
+    return {node::domain_of(member.record).host,
+            node::server_mark_of(member.record).value_or(node::server_mark()).group};
+  }
 
   /// How many checks in a row have found each host foreign.
   std::map<host_key, std::size_t> check_counts_;

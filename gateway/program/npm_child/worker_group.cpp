@@ -5,6 +5,7 @@
 #include "gateway/program/supervisor/launch_plan.hpp"
 #include "runtime/base/small_file.hpp"
 #include "runtime/base/time.hpp"
+#include "runtime/lanes/socket_address.hpp"
 #include "runtime/net/node_address.hpp"
 
 #include <array>
@@ -41,6 +42,18 @@ unique_fd open_locked(const fs::path& path, int flags, int lock) {
   }
   throw std::runtime_error(
       fmt::format("cannot lock {}: {}", path.string(), last_error().message()));
+}
+
+/// Returns a lock that all processes of this network share, also those with a private /tmp. Any
+/// user could take its name, so the caller goes on without it after a while.
+unique_fd lock_ports_from(std::uint16_t first_port) {
+  constexpr seconds wait_max{5};
+  const auto name = socket_address::abstract(fmt::format("gossamer-ports/{}", first_port));
+  unique_fd lock(::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  for (const auto until = clock::now() + wait_max; ::bind(lock.get(), name.get(), name.size) != 0 &&
+                                                   errno == EADDRINUSE && clock::now() < until;)
+    std::this_thread::sleep_for(milliseconds(2));
+  return lock;
 }
 
 /// Removes the file or folder if nobody has locked it.
@@ -176,6 +189,7 @@ void worker_group::configure(cluster_options& options, bool only_emits) {
   // A worker with a higher port also listens on the configured port once that is free, so the seeds
   // of other hosts stay valid while workers come and go.
   const std::uint16_t shared_port = own_address.port;
+  port_lock_ = lock_ports_from(shared_port);
   // Such a worker could take that port between this worker's probe and its bind.
   std::uint16_t lowest_port = shared_port;
   if (!seeds_.empty() && lowest_port < UINT16_MAX) ++lowest_port;
@@ -200,6 +214,7 @@ void worker_group::announce(const std::string& address) {
   address_ = address;
   write_files();
   start_lock_ = {};
+  port_lock_ = {};
 }
 
 // The member's file is written last, because a new worker that finds it then reads the secret.

@@ -54,6 +54,7 @@ class worker_group {
   std::string secret_;  // The group's own secret. Empty if the operator has configured a secret.
   bool has_failed_to_repair_ = false;
   unique_fd start_lock_;
+  unique_fd port_lock_;  // It is held from the search for a free port until that port is bound.
   unique_fd folder_lock_;
   unique_fd member_lock_;
   std::vector<std::string> seeds_;

@@ -1,5 +1,6 @@
 // A script that has only the variables of the cluster emits to the workers.
 import assert from 'node:assert/strict';
+import fs from 'node:fs';
 import { describe, it } from 'node:test';
 import { waitFor } from '../../cluster/lib/wait.mjs';
 import { childrenOf } from '../project.mjs';
@@ -30,6 +31,14 @@ describe('jobs', concurrently, () => {
       await each(clients, (client) => client.gets(`after ${ending}`, range(1000)));
     }
     await assertNoGaps(app.workers);
+  }));
+
+  it('scripts that start together find free ports, although each has a private /tmp', staged(async (stage) => {
+    const host = await clusterVariables();
+    const client = await (await stage.app({}, host)).client(websocket);
+    const env = await clusterVariables(host);
+    await each(range(6), () => runJob(stage, { ...env, TMPDIR: fs.mkdtempSync(`${stage.folder}/job`) }, "io.emit('news', 1)"));
+    await client.gets('news', Array(6).fill(1));
   }));
 
   const mistakes = {
