@@ -66,6 +66,7 @@ const afterLongWait = (history) => {
 };
 const lateGap = (history) => history.gaps.push({ boot: 'n1.1', peer: 'n0', cause: 'partition', at: 25_000 });
 const isClosed = returns(false, 'n1.1', 21_000, false);
+const endsAllSessions = logs('n2.1', 'cluster: a leave or disconnect of n0 has not reached this node and is lost', 20_900);
 const silentSender = fault('cut', ['n0'], ['n1', 'n2']);
 const flood = (bytes) => (history) => history.floods.push({ boot: 'n0.1', bytes, at: 9000 });
 const outside = (history) => { history.sessions[0].rooms = []; };
@@ -164,7 +165,11 @@ const accepted = {
   'a gap for a join in a partition': [cut, connection({ joinedAt: 5100 }), gap({ cause: 'unreachable' })],
   'the end of a session whose new node never gets a removal': [strangersLeave, moves, isClosed],
   'a new session at a node that never gets a removal': [strangersLeave, startsAnew],
+  'a new session after its holder has missed the leave of an ended member':
+    [fault('cut', ['n0'], ['n1', 'n2']), leavesOther({ user: 'bob' }), crash, endsAllSessions, returns(false, 'n2.1', 21_000)],
   'the end of a poll at a paused node': [pause, polls, isClosed],
+  'the end of all sessions of a node that has missed the leave of an ended member':
+    [cut, leavesOther({ user: 'bob' }), crash, endsAllSessions, isClosed],
   'a new session after a leave while away': [command('leave', 15_050, { answer: complete }), startsAnew],
   'a new session after the crash of its node': [ends(true, 14_900, 2), startsAnew],
   'a new session after an attempt at a crashed node': [ends(true, 15_050), startsAnew, connection({ triedBefore: ['n0.1'] })],
@@ -321,6 +326,8 @@ const refused = {
     'the end of a moved session that has had its leave':
       [silentSender, leavesOther({ ...at(3000), answer: complete }), moves, isClosed],
     'the end of a poll long after a pause': [pause, longAgo, polls, isClosed],
+    'the end of all sessions for an ended member without a removal': [cut, crash, endsAllSessions, isClosed],
+    'the end of all sessions for the leave of a living member': [cut, leavesOther({ user: 'bob' }), endsAllSessions, isClosed],
     'the end of a moved session without any removal': [silentSender, moves, isClosed],
     'a client that a healthy node closes': [(history) => { connectionOf(history).to = 35_000; }],
   },

@@ -160,6 +160,7 @@ export function* closedBystanders(timeline) {
       if (timeline.commandsFor(session).some(({ op, sentAt }) => op === 'disconnect' && sentAt < to)) continue;
       yield unless({
         pausedPoll: session.transport === 'polling' && timeline.wasPaused(timeline.boot(boot), to),
+        lostRemoval: timeline.hasLostRemoval(timeline.boot(boot), to, to),
         ...to === session.connections.at(-1).to && timeline.mayLackRemoval(session, to),
       }, `${session.user} lost its connection to ${boot} at ${seconds(to)}: ${reason}`);
     }

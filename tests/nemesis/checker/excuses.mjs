@@ -8,8 +8,10 @@ export const excusesOfRules = {
   uncountedMembers: ['connectionEnded', 'askerEnded', 'cutOff', 'silentMember'],
   ignoredRemovals: ['onItsWay', 'senderDied', 'gap'],
   falseGaps: ['holdEnded', 'overflow', 'strangers', 'blindMove', 'lateMove', 'filteredJoin', 'handover', 'endedHolding'],
-  closedBystanders: ['pausedPoll', 'missedRemoval', 'unknownRemoval'],
-  failedRecoveries: ['removed', 'closedByNode', 'holderCrashed', 'triedBefore', 'holderCutOff', 'gapWhileAway', 'unknownRemoval'],
+  closedBystanders: ['pausedPoll', 'missedRemoval', 'unknownRemoval', 'lostRemoval'],
+  failedRecoveries: [
+    'removed', 'closedByNode', 'holderCrashed', 'triedBefore', 'holderCutOff', 'gapWhileAway', 'unknownRemoval', 'lostRemoval',
+  ],
   dishonestAnswers: ['strangers', 'holdEnded', 'restarted', 'rejected', 'silent', 'unpublishedJoin'],
   staleReads: ['split', 'lostCall', 'sideEnded'],
   destroyedEntities: ['split', 'ownerEnded', 'inTransit'],

@@ -21,6 +21,7 @@ function mayBeLost(timeline, session, last, next) {
     triedBefore: next.triedBefore?.map((id) => timeline.boot(id)).some((boot) => hasCrashed(boot) && boot.endingAt > last.to),
     holderCutOff: holders.some((holder) => timeline.mayBeCutOff(holder, target, movedFrom, next.from)),
     gapWhileAway: timeline.gaps.some(wasAwayAt),
+    lostRemoval: holders.some((holder) => timeline.hasLostRemoval(holder, last.to, next.from)),
     unknownRemoval: timeline.mayLackRemoval(withAttempt, next.from).unknownRemoval,
   };
 }

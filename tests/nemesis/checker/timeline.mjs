@@ -256,6 +256,17 @@ export class Timeline {
     };
   }
 
+  /** Whether the boot has said between these times that it ends all its sessions, for a removal that it may really have missed. */
+  hasLostRemoval(boot, from, to) {
+    const isLost = ({ op, boot: sourceId, sentAt }, { text, at }) => {
+      const source = this.boot(sourceId);
+      return op !== 'join' && source?.endingAt < at && text.includes(`a leave or disconnect of ${source.slot} has not reached`) &&
+        (this.mayBeCutOff(source, boot, sentAt, source.endingAt) || source.killed && source.endingAt < sentAt + this.flight_ms);
+    };
+    return this.logged('backend', /has not reached this node/, from - this.grace_ms, to)
+      .some((line) => line.boot === boot.id && this.commands.some((command) => isLost(command, line)));
+  }
+
   commandsFor({ user, connections }) {
     return this.commands.filter((command) => command.user === user && command.sentAt > connections[0].askedAt);
   }
