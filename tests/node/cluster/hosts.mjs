@@ -58,13 +58,18 @@ class Host {
   }
 
   /** Starts app.cjs. With 0 workers, it is a single process. */
-  async start(variables, workerCount = 0) {
+  async launch(variables, workerCount = 0) {
     const { name, prefix } = this;
     this.app = await this.stage.launchApp(workerCount ? { workers: workerCount } : {}, {
       ...secret, ...folderVariables(this.folder), GOSSAMER_CLUSTER_NAME: name, GOSSAMER_CLUSTER_LISTEN: '0.0.0.0:7946',
       GOSSAMER_HOST_OPS_LISTEN: '127.0.0.1:9464', ...variables,
     }, { name, prefix });
     await this.app.listening();
+  }
+
+  /** Also waits for an answer of each member. */
+  async start(variables, workerCount = 0) {
+    await this.launch(variables, workerCount);
     await each(this.workers, (worker) => worker.synced());
   }
 

@@ -272,7 +272,7 @@ const cases = {
     await hosts[0].app.process.says('is down');
     await hosts[0].workers[0].run(({ io }, id) => io.in(id).disconnectSockets(), banned.id);
     await hosts[0].app.process.end('SIGTERM');
-    await hosts[0].start(variables);
+    await hosts[0].launch(variables);
     open();
     await hosts[2].app.process.says('has not reached this node');
     await waitFor(() => banned.disconnects.length > 0, 'the end of the session');
