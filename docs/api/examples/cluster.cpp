@@ -83,9 +83,6 @@ TEST(ApiCluster, Options) {
   // example: cluster_options::write_interval
   options.cluster.write_interval = 2ms;  // events for other nodes share their writes
   // end
-  // example: cluster_options::filter_by_room
-  options.cluster.filter_by_room = false;  // A `join` counts at once for the events of all nodes.
-  // end
   // example: cluster_options::handover_time, cluster_options::spare_listen
   options.cluster.handover_time = 30s;
   options.cluster.spare_listen = "";  // This node replaces no other node.
@@ -99,8 +96,16 @@ TEST(ApiCluster, Options) {
   // example: cluster_options::secret
   options.cluster.secret = "thirty-two random bytes are best";  // instead of secret_file
   // end
-  // A secret and a secret file exclude each other.
-  EXPECT_THROW(server{options}, std::invalid_argument);
+  EXPECT_THROW(server{options}, std::invalid_argument) << "A secret excludes a secret file.";
+}
+
+TEST(ApiCluster, Filtering) {
+  auto options = node_options("a");
+  // example: cluster_options::filter_by_room
+  options.cluster.filter_by_room = false;  // A `join` counts at once for the events of all nodes.
+  // end
+  server io(options);
+  EXPECT_TRUE(io.cluster().join());
 }
 
 TEST(ApiCluster, Members) {

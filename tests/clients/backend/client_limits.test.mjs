@@ -44,7 +44,9 @@ for (const connection_state_recovery of [false, true]) {
 }
 
 scene('the log warns of an event or an ack in a hook\'s reply', async (stage) => {
-  const replies = { connect: { events: [{ event: 'wide', args: argumentsOfCount(100) }] }, event: { ack: argumentsOfCount(101) } };
+  const replies = {
+    connect: { events: [{ event: 'wide', args: argumentsOfCount(100) }] }, event: { ack: argumentsOfCount(101) },
+  };
   for (const [hook, reply] of Object.entries(replies)) {
     const backend = await stage.backend(hook, () => reply);
     const node = await stage.startAlone(backend.options);

@@ -256,7 +256,7 @@ export class Timeline {
     };
   }
 
-  /** Whether the boot has said between these times that it ends all its sessions, for a removal that it may really have missed. */
+  /** Whether the boot has said between these times that it ends all its sessions, for a removal that it may have missed. */
   hasLostRemoval(boot, from, to) {
     const isLost = ({ op, boot: sourceId, sentAt }, { text, at }) => {
       const source = this.boot(sourceId);

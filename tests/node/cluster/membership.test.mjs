@@ -108,7 +108,8 @@ describe('the workers that get a broadcast', concurrently, () => {
       const env = filters ? { GOSSAMER_CLUSTER_FILTER_BY_ROOM: 'true' } : {};
       const deployment = await Deployment.withWorkers(stage, 3, {}, { env });
       const [sender, ...others] = deployment.workers;
-      const clients = [...await deployment.spread([others[0]], { auth: { rooms: ['room'] } }), await deployment.connect(others[1])];
+      const members = await deployment.spread([others[0]], { auth: { rooms: ['room'] } });
+      const clients = [...members, await deployment.connect(others[1])];
       const texts = range(10).map((i) => String(i).repeat(100_000));
       // An idle worker does not filter. A request makes it follow the rooms of its peers.
       await sender.run(({ io }) => io.to('empty').timeout(10_000).emitWithAck('question'));

@@ -82,6 +82,7 @@ export type InMemoryAdapter = With<adapters.Adapter, {
   encoder: Encoder;
   nsp: Namespace;
   rooms: Map<unknown, Set<string>>;
+  addAll(id: string, rooms: Set<unknown>): void;
   addSockets(selection: Selection, rooms: unknown[]): void;
   apply(selection: Selection, visit: (socket: Socket) => void): void;
   broadcast(packet: Packet, selection: Selection): void;

@@ -106,7 +106,8 @@ async function columnsOf(worker_count) {
       subjects.at(-1).pids = withDescendants(roots).filter((pid) => worker_count === 1 || pid !== roots.at(-1));
     }
     const { samples, idle_rates } = await measure(subjects, worker_count);
-    const costsOf = (bySubject, i) => bySubject[i].map(({ cpu_us, seconds, count }) => (cpu_us - seconds * idle_rates[i]) / count);
+    const costsOf = (bySubject, i) => bySubject[i]
+      .map(({ cpu_us, seconds, count }) => (cpu_us - seconds * idle_rates[i]) / count);
     const cellOf = (ours, plain) =>
       `${median(pairedRatios(ours, plain)).toFixed(2)} (${whole(median(ours))} / ${whole(median(plain))})`;
     return subjects.map(({ key }, i) => [
