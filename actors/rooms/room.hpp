@@ -162,6 +162,10 @@ class room {
   /// Returns true if the actor is a subscriber. It takes the table's lock, so any thread may call
   /// it.
   [[nodiscard]] bool has_subscriber(const void* actor) const;
+  /// Calls `visit(const subscriber_list&)` under the table's lock, if there are subscribers. Any
+  /// thread.
+  template <class Visit>
+  void read_subscribers(Visit&& visit) const;
   /// Calls `edit(std::unique_ptr<subscriber_list>&)` under the table's lock. `edit` must not
   /// release a room or an actor. Runs on: the home lane.
   template <class Edit>
@@ -265,6 +269,12 @@ class room_table {
   std::atomic<std::size_t>* sum_ = nullptr;
   room_watcher* watcher_ = nullptr;
 };
+
+template <class Visit>
+void room::read_subscribers(Visit&& visit) const {
+  const std::lock_guard lock(table_.mutex_);
+  if (subscribers_ != nullptr) visit(std::as_const(*subscribers_));
+}
 
 template <class Edit>
 void room::change_subscribers(Edit&& edit) {

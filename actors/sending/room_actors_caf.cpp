@@ -2,7 +2,7 @@
 #include "actors/sending/room_actors_caf.hpp"
 
 #include "gossamer/actors.hpp"
-#include "runtime/lanes/lane_caf.hpp"
+#include "runtime/lanes/actors_caf.hpp"
 
 #include <caf/actor.hpp>
 #include <caf/attachable.hpp>
@@ -80,17 +80,18 @@ bool room_actors::join(const room_group& group, caf::strong_actor_ptr actor) {
   if (server_ == nullptr || actor == nullptr) return false;
   auto pending = std::make_shared<pending_join>(*group.nsp_, group.room_, std::move(actor));
   auto& home = server_->lanes().at(group.room_->home());
-  return home.post(
-             [self = shared_from_this(), pending = std::move(pending)] { self->add(*pending); },
-             delivery_cost) == post_result::accepted;
+  return home.post([self = shared_from_this(), pending = std::move(pending),
+                    token = group.queued_.add()] { self->add(*pending); },
+                   delivery_cost) == post_result::accepted;
 }
 
 bool room_actors::leave(const room_group& group, const void* actor) {
   const std::shared_lock lock(mutex_);
   if (server_ == nullptr) return false;
   auto& home = server_->lanes().at(group.room_->home());
-  return home.post([room = group.room_, actor] { remove(*room, actor); }, delivery_cost) ==
-         post_result::accepted;
+  return home.post(
+             [room = group.room_, actor, token = group.queued_.add()] { remove(*room, actor); },
+             delivery_cost) == post_result::accepted;
 }
 
 void room_actors::ended(const nsp_ref& nsp, const std::string& room, const void* actor) {
@@ -150,6 +151,80 @@ void room_actors::remove_all(rooms::room& room) {
     unwatch(actor, room);
     caf::anon_send_exit(actor, caf::exit_reason::user_shutdown);
   }
+}
+
+// -- messages that are no events ------------------------------------------------------------------
+
+void room_actors::set_other_nodes(std::weak_ptr<other_nodes> nodes) {
+  const std::unique_lock lock(mutex_);
+  other_nodes_ = std::move(nodes);
+}
+
+nsp_ref room_actors::find_nsp(const room_address& room) const {
+  const std::shared_lock lock(mutex_);
+  return server_ == nullptr || server_->scope != room.scope ? nsp_ref()
+                                                            : server_->find_ref(room.nsp);
+}
+
+// An actor promises the room's home lane from its join on.
+bool room_actors::may_have_actors(const room_address& room) const {
+  const nsp_ref nsp = find_nsp(room);
+  const nsp_use pinned_nsp(nsp);
+  const auto target = pinned_nsp ? nsp.core->rooms().find(room.name) : rooms::room_ptr();
+  return target && !target->idle_on(target->home());
+}
+
+bool room_actors::deliver(const room_address& room, caf::strong_actor_ptr sender,
+                          caf::message content, std::size_t size_bytes,
+                          std::shared_ptr<void> token) const {
+  const nsp_ref nsp = find_nsp(room);
+  const nsp_use pinned_nsp(nsp);
+  auto target = pinned_nsp ? nsp.core->rooms().find(room.name) : rooms::room_ptr();
+  if (!target) return true;
+  lane& home = nsp.core->server().lanes().at(target->home());
+  const auto hand_over = [target = std::move(target), sender = std::move(sender),
+                          content = std::move(content), token = std::move(token)] {
+    if (target->subscribers() == nullptr) return;
+    for (const auto& [key, actor] : static_cast<const actor_list&>(*target->subscribers()).members)
+      actor->enqueue(sender, caf::make_message_id(), content, nullptr);
+  };
+  return home.post(hand_over, delivery_cost + size_bytes, post_kind::data) != post_result::full;
+}
+
+std::vector<caf::strong_actor_ptr> room_actors::members_of(const room_address& room) const {
+  std::vector<caf::strong_actor_ptr> members;
+  const nsp_ref nsp = find_nsp(room);
+  const nsp_use pinned_nsp(nsp);
+  const auto target = pinned_nsp ? nsp.core->rooms().find(room.name) : rooms::room_ptr();
+  if (!target) return members;
+  target->read_subscribers([&](const rooms::subscriber_list& subscribers) {
+    for (const auto& [key, actor] : static_cast<const actor_list&>(subscribers).members)
+      members.push_back(actor);
+  });
+  return members;
+}
+
+// As in CAF, the members get the value at once, ahead of what its sender sends them next. But it
+// must not overtake a join, a leave or an event.
+void room_actors::send_value(const room_address& room, const queued_operations& queued,
+                             const caf::strong_actor_ptr& sender, const caf::message& content) {
+  bool is_delivered = true;
+  if (queued.empty()) {
+    for (const auto& actor : members_of(room))
+      actor->enqueue(sender, caf::make_message_id(), content, nullptr);
+  } else {
+    is_delivered = deliver(room, sender, content, text_bytes_of(content), queued.add());
+  }
+  std::shared_lock lock(mutex_);
+  const auto nodes = other_nodes_.lock();
+  const bool warns = !is_delivered && server_ != nullptr &&
+                     server_->limiter().allows("group", server_->lanes().now());
+  const logger log = warns ? server_->log() : logger();
+  lock.unlock();
+  if (warns)
+    log.error("message of an actor not sent nsp={} room={} reason=a lane's queue is full", room.nsp,
+              room.name);
+  if (nodes != nullptr) nodes->send_to_room(room, sender, content);
 }
 
 void room_actors::close() {

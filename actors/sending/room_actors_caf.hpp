@@ -11,6 +11,7 @@
 #include <caf/group.hpp>
 #include <caf/group_module.hpp>
 
+#include <atomic>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -23,6 +24,28 @@
 namespace gossamer::detail {
 
 class room_group;
+
+/// A room, as all nodes know it.
+struct room_address {
+  std::string scope;
+  std::string nsp;
+  std::string name;
+};
+
+/// Counts the operations of a group that wait for the room's home lane. Any thread.
+class queued_operations {
+ public:
+  /// Returns a token that counts for as long as it exists.
+  [[nodiscard]] std::shared_ptr<void> add() const {
+    ++*count_;
+    return {nullptr, [count = count_](void*) { --*count; }};
+  }
+  [[nodiscard]] bool empty() const { return *count_ == 0; }
+
+ private:
+  const std::shared_ptr<std::atomic<std::size_t>> count_ =
+      std::make_shared<std::atomic<std::size_t>>(0);
+};
 
 /// Registers the group module "room", the types of our messages, and the texts of our errors. Call
 /// it after the lanes' `configure`.
@@ -59,7 +82,27 @@ class room_module final : public caf::group_module {
 /// Runs on: any thread, unless said otherwise.
 class room_actors : public std::enable_shared_from_this<room_actors> {
  public:
+  class other_nodes {
+   public:
+    /// Sends a message to the room's actors on the other nodes, in order with the events that this
+    /// thread sends to the room.
+    virtual void send_to_room(const room_address& room, const caf::strong_actor_ptr& sender,
+                              const caf::message& content) = 0;
+
+   protected:
+    ~other_nodes() = default;
+  };
+
   room_actors(server_core& server, caf::actor_system& system);
+  void set_other_nodes(std::weak_ptr<other_nodes> nodes);
+
+  /// Returns false if the room is not of this server, or has no member here.
+  [[nodiscard]] bool may_have_actors(const room_address& room) const;
+  /// Gives a message that is no event to the room's actors on this node. Returns false if the queue
+  /// of the room's home lane is full. `token` lives until the actors have the message.
+  [[nodiscard]] bool deliver(const room_address& room, caf::strong_actor_ptr sender,
+                             caf::message content, std::size_t size_bytes,
+                             std::shared_ptr<void> token = {}) const;
 
   /// Returns the CAF group of a room. The handle is empty after `close`.
   [[nodiscard]] caf::group group_of(nsp_core& nsp, std::string_view room);
@@ -74,7 +117,8 @@ class room_actors : public std::enable_shared_from_this<room_actors> {
 
   bool join(const room_group& group, caf::strong_actor_ptr actor);
   bool leave(const room_group& group, const void* actor);
-  bool send(const room_group& group, const caf::message& message, const void* sender);
+  bool send(const room_group& group, const caf::message& message,
+            const caf::strong_actor_ptr& sender);
   /// Removes a group that has no references any more from `groups_`. Call it with the mutex locked.
   void forget(const room_group& group);
 
@@ -88,12 +132,17 @@ class room_actors : public std::enable_shared_from_this<room_actors> {
   struct pending_join;
   void add(pending_join& pending);  // Runs on: the room's home lane.
   static void remove(rooms::room& room, const void* actor);
+  [[nodiscard]] std::vector<caf::strong_actor_ptr> members_of(const room_address& room) const;
+  [[nodiscard]] nsp_ref find_nsp(const room_address& room) const;
+  void send_value(const room_address& room, const queued_operations& queued,
+                  const caf::strong_actor_ptr& sender, const caf::message& content);
 
   caf::actor_system& system_;
   std::unique_ptr<room_module> own_module_;  // Null if the actor system has a module for rooms.
   room_module* module_;
   mutable std::shared_mutex mutex_;
   server_core* server_;  // Null after `close`.
+  std::weak_ptr<other_nodes> other_nodes_;
   std::unordered_map<const rooms::room*, room_group*> groups_;
 };
 
@@ -122,6 +171,7 @@ class room_group final : public caf::abstract_group {
   nsp_core* nsp_;                 // The mutex of `side_` guards `nsp_` and `room_`.
   mutable rooms::room_ptr room_;  // Empty after `room_actors::close`.
   const rooms::room* key_;
+  queued_operations queued_;
 };
 
 }  // namespace gossamer::detail

@@ -1,12 +1,11 @@
-// Presents rooms as CAF groups. An actor that joins such a group gets the room's events, and an
-// `emit_event` sent to the group is broadcast to the room. This file also configures a program's
-// actor system for that.
+// Presents rooms as CAF groups. An actor that joins such a group gets the room's events. An
+// `emit_event` sent to the group is broadcast to the room, and any other message goes to its
+// actors. This file also configures a program's actor system for that.
 #include "actors/sending/message_types_caf.hpp"
 #include "actors/sending/room_actors_caf.hpp"
 #include "gossamer/actors.hpp"
 #include "runtime/lanes/actor_runtime_caf.hpp"
 #include "runtime/lanes/lane_caf.hpp"
-#include "runtime/lanes/scheduler_caf.hpp"
 #include "runtime/links/basp/node_identity_caf.hpp"
 
 #include <caf/actor_system.hpp>
@@ -157,19 +156,24 @@ caf::group room_actors::group_of(std::string_view nsp, std::string_view room) {
   return pinned_nsp ? group_of(*nsp_handle.core, room) : caf::group();
 }
 
-bool room_actors::send(const room_group& group, const caf::message& message, const void* sender) {
+bool room_actors::send(const room_group& group, const caf::message& message,
+                       const caf::strong_actor_ptr& sender) {
   std::shared_lock lock(mutex_);
   if (server_ == nullptr) return false;
   if (!message.match_elements<emit_event>()) {
-    lane_scheduler::of(system_)->census().unknown_messages.fetch_add(1, std::memory_order_relaxed);
+    const room_address room{server_->scope, group.nsp_->name(), std::string(group.room_->name())};
+    lock.unlock();
+    send_value(room, group.queued_, sender, message);
     return true;
   }
   const auto& event = message.get_as<emit_event>(0);
   auto frames =
       socketio::encode_event(group.nsp_->address(), std::nullopt, event.name, event.arguments);
-  const error_code error =
-      frames ? broadcast_by_actor(*group.nsp_, group.room_->name(), std::move(*frames), sender)
-             : frames.error();
+  const error_code error = frames ? broadcast_by_actor(*group.nsp_, group.room_->name(),
+                                                       std::move(*frames), sender.get())
+                                  : frames.error();
+  if (const lane_index home = group.room_->home(); !error && !group.room_->idle_on(home))
+    (void)server_->lanes().at(home).post([token = group.queued_.add()] {}, delivery_cost);
   // A full queue refuses many events in a row.
   if (!error || (frames && !server_->limiter().allows("group", server_->lanes().now())))
     return true;
@@ -216,7 +220,7 @@ void room_group::unsubscribe(const caf::actor_control_block* actor) {
 
 void room_group::enqueue(caf::strong_actor_ptr sender, caf::message_id, caf::message message,
                          caf::execution_unit*) {
-  (void)side_->send(*this, message, sender.get());
+  (void)side_->send(*this, message, sender);
 }
 
 bool room_group::try_ref() const noexcept {

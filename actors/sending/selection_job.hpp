@@ -10,6 +10,7 @@
 #include "actors/table/callback_scope.hpp"
 #include "actors/table/server_core.hpp"
 #include "gossamer/detail/operations.hpp"
+#include "runtime/cluster/exact_selection.hpp"
 #include "runtime/lanes/once.hpp"
 
 #include <algorithm>
@@ -68,6 +69,7 @@ struct selection_job {
         guard(selection.held) {
     resolve(selection.sockets.rooms, rooms, ids);
     resolve(selection.sockets.except, except, except_ids);
+    if (cluster::is_exact(selection.sockets.except)) rooms.clear();
     if (socket_tracer* const tracer = target_nsp.server().tracer)
       trace = tracer->begin_emit(target_nsp, selection);
   }

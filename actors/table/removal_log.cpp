@@ -3,6 +3,7 @@
 #include "actors/table/removal_log.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/cluster/exact_selection.hpp"
 
 #include <boost/container_hash/hash.hpp>
 
@@ -67,6 +68,11 @@ std::optional<std::vector<std::string>> removal_log::remaining(
     for (; position != index_.end() && std::get<0>(*position) == key; ++position) {
       const entry& later = entries_[std::get<2>(*position) - forgotten_count_];
       if (later.source.node == join.node || std::ranges::any_of(later.removal->except, is_in))
+        continue;
+      // The first of a socket's rooms is that of its id.
+      if (cluster::is_exact(later.removal->except) &&
+          std::ranges::count(later.removal->to,
+                             present.empty() ? std::string() : present.front()) == 0)
         continue;
       if (!later.removal->rooms) return std::nullopt;
       for (const auto& room : *later.removal->rooms) std::erase(joined, room);

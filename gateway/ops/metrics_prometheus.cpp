@@ -150,6 +150,13 @@ void collect_lanes(scrape& output, lane_group& lanes) {
     longest.add(in_seconds(stats.longest_turn), {{"lane", name}});
     exceptions.add(number(stats.exceptions), {{"lane", name}});
   }
+  const actor_faults& faults = lanes.faults();
+  output
+      .counter("gossamer_actor_faults_total",
+               "Exceptions of actors, and messages without a handler or a receiver.")
+      .add(number(faults.count(actor_fault::exception)), {{"kind", "exception"}})
+      .add(number(faults.count(actor_fault::no_handler)), {{"kind", "no_handler"}})
+      .add(number(faults.count(actor_fault::no_receiver)), {{"kind", "no_receiver"}});
 }
 
 void collect_slow(scrape& output, lane_group& lanes, bounded_names& names) {

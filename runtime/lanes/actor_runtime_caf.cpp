@@ -58,10 +58,6 @@ lane_group& actor_runtime::lanes() noexcept {
   return lane_scheduler::of(*system_)->lanes();
 }
 
-std::uint64_t actor_runtime::unknown_messages() noexcept {
-  return lane_scheduler::of(*system_)->census().unknown_messages.load();
-}
-
 void actor_runtime::ask_lean_to_exit() {
   auto* scheduler = lane_scheduler::of(*system_);
   for (std::size_t i = 0; i <= scheduler->lanes().size(); ++i) {

@@ -55,8 +55,6 @@ class actor_runtime {
 
   [[nodiscard]] caf::actor_system& system() noexcept { return *system_; }
   [[nodiscard]] lane_group& lanes() noexcept;
-  /// Returns the number of messages that lean actors dropped because they had no handler.
-  [[nodiscard]] std::uint64_t unknown_messages() noexcept;
 
   /// Sends an exit message to all actors that run on lanes, after the messages that they already
   /// have. Waits for all actors, and then ends the lanes. What is left at the deadline is reported

@@ -54,7 +54,10 @@ class message_delivery final : public delivery {
   }
   void run(lane&) noexcept override {
     auto& actor = static_cast<lean_actor&>(*target_->get());
-    if (actor.terminated()) return;
+    if (actor.terminated()) {
+      if (!is_of_the_system(*message_)) actor.report(actor_fault::no_receiver, *message_);
+      return;
+    }
     actor.receive(*message_);
     message_.reset();
   }
@@ -138,8 +141,15 @@ void lean_actor::reply(caf::mailbox_element& request, caf::message answer) {
 }
 
 void lean_actor::drop_unknown(caf::mailbox_element& message) {
-  census_of(system()).unknown_messages.fetch_add(1, std::memory_order_relaxed);
+  report(actor_fault::no_handler, message);
   reply(message, caf::make_message(caf::make_error(caf::sec::unexpected_message)));
+}
+
+void lean_actor::report(actor_fault fault, const caf::mailbox_element& message) noexcept {
+  home_->core().guarded([&] {
+    lane_scheduler::of(system())->lanes().faults().report(
+        home_->log(), fault, name(), id(), message_type::of(message.content()).text());
+  });
 }
 
 void lean_actor::terminate(caf::error reason) {

@@ -6,6 +6,7 @@
 // reaches the lane. Sockets are lean actors. Each takes about 200 bytes and a control block.
 #pragma once
 
+#include "runtime/lanes/actor_faults.hpp"
 #include "runtime/lanes/intrusive_hook.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/lane_caf.hpp"
@@ -79,7 +80,7 @@ class lean_actor : public caf::local_actor, private detail::intrusive_hook {
   /// Is called when a monitored actor has ended.
   virtual void on_down_message(caf::down_msg&) {}
 
-  /// Counts a message that `on_message` does not know. A request gets sec::unexpected_message.
+  /// Reports a message that `on_message` does not know. A request gets sec::unexpected_message.
   void drop_unknown(caf::mailbox_element& message);
   /// Answers a request, once. Does nothing for other messages.
   void reply(caf::mailbox_element& request, caf::message answer);
@@ -89,6 +90,7 @@ class lean_actor : public caf::local_actor, private detail::intrusive_hook {
   friend class message_delivery;
   void receive(caf::mailbox_element& message) noexcept;
   void dispatch(caf::mailbox_element& message);
+  void report(actor_fault fault, const caf::mailbox_element& message) noexcept;
   void begin() noexcept;
   void finish(caf::error reason);
 

@@ -150,6 +150,16 @@ void lane::hold_deliveries(bool holds) noexcept {
   core_->slice_has_ended |= holds;
 }
 
+bool lane::has_entity_time() noexcept {
+  const time_point time = read_clock();
+  if (core_->entities_until == time_point::max()) core_->entities_until = time + actor_budget;
+  return time < core_->entities_until;
+}
+
+void lane::renew_entity_time() noexcept {
+  core_->entities_until = time_point::max();
+}
+
 bool lane::congested() const noexcept {
   return core_->box.congested();
 }

@@ -55,6 +55,9 @@ concept lane_function = (std::invocable<std::decay_t<F>&> ||
 
 class lane : public std::enable_shared_from_this<lane> {
  public:
+  /// The time that one turn gives to ordinary actors, and again to entities.
+  static constexpr duration actor_budget = std::chrono::microseconds(500);
+
   /// Only a lane_group makes lanes. Lean actors share ownership: a message to a handle that
   /// outlives the group finds the queue closed.
   lane(lane_index index, bool is_service, const lane_options& options, const lane_group* group);
@@ -106,6 +109,10 @@ class lane : public std::enable_shared_from_this<lane> {
   /// While this is set, the deliveries wait in their order, and the lane serves only its fds and
   /// timers. Hold them for less than a second, after which the lane counts as stalled.
   void hold_deliveries(bool holds) noexcept;
+  /// Returns true if an entity may run another handler in this turn. The budget begins with the
+  /// turn's first call, or with the first call after `renew_entity_time`.
+  [[nodiscard]] bool has_entity_time() noexcept;
+  void renew_entity_time() noexcept;
 
   /// True if the queue is full now. Any thread.
   [[nodiscard]] bool congested() const noexcept;

@@ -137,10 +137,16 @@ void lane_core::poll_fds(bool waits) noexcept {
 void lane_core::turn() {
   const auto began = self.now();
   activity.set_busy_since(began);
+  entities_until = time_point::max();
   // Deliveries run before the fds are read, so work that was posted before a client's input arrived
   // is done first. A handler that was just added therefore gets the client's next event.
   run_deliveries();
   report_fds();
+  // Otherwise an answer would wait for one long message of an actor twice.
+  if (jobs != nullptr && jobs->is_saturated()) {
+    wake_service();
+    run_flushes();
+  }
   if (jobs != nullptr) guarded([&] { jobs_run.add(jobs->run_slice(self)); });
   run_timers();
   // The service lane is woken before the flush, so that other nodes do not wait for the writes to

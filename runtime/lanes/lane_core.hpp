@@ -91,6 +91,7 @@ struct lane_core {
   void leave() noexcept;
   void report_exception() noexcept;
   void report_slow(duration elapsed, const handler_name& name) noexcept;
+  void report_slow_job(duration elapsed) noexcept;
 
   lane& self;
   const std::shared_ptr<const manual_clock> virtual_time;  // Null stands for the steady clock.
@@ -109,6 +110,8 @@ struct lane_core {
   delivery_list backlog;  // The deliveries that were taken from `box` and have not run.
   bool slice_has_ended = false;
   bool holds_deliveries = false;
+  /// The end of this turn's time for entities, or the maximum until one has run.
+  time_point entities_until = time_point::max();
   std::size_t slice_count = 0;  // The number of deliveries in this turn.
   lane_jobs* jobs = nullptr;
   void* jobs_owner = nullptr;  // The lane's caf::execution_unit.

@@ -8,6 +8,7 @@
 
 #include "gossamer/ids.hpp"
 #include "runtime/base/time.hpp"
+#include "runtime/lanes/actor_faults.hpp"
 #include "runtime/lanes/lane.hpp"
 #include "runtime/lanes/lane_options.hpp"
 #include "runtime/lanes/manual_clock.hpp"
@@ -111,6 +112,7 @@ class lane_group {
   void set_tag(node_tag tag) noexcept { tag_.store(tag.value, std::memory_order_relaxed); }
   /// The lock for handlers on these lanes that must not run at the same time.
   [[nodiscard]] detail::turn_taking& turns() noexcept { return turns_; }
+  [[nodiscard]] actor_faults& faults() noexcept { return faults_; }
 
   /// Chooses the clients' lane with the fewest connections, and avoids lanes that a handler blocks.
   /// If all lanes are blocked, it avoids those that have been blocked for ten times `slow_handler`.
@@ -127,6 +129,7 @@ class lane_group {
 
   lane_options options_;
   detail::turn_taking turns_;
+  actor_faults faults_;
   std::atomic<std::uint32_t> tag_{0};
   std::mutex driving_;
   std::atomic<bool> driven_ended_{false};

@@ -77,6 +77,18 @@ void lane_core::report_slow(duration elapsed, const handler_name& name) noexcept
   }
 }
 
+void lane_core::report_slow_job(duration elapsed) noexcept {
+  try {
+    const auto job = jobs->running_job();
+    if (!job || std::exchange(slow_reported, true)) return;
+    slow_turns.add();
+    slow_names.add(handler_name("actor " + job->actor_name).text());
+    log.warn("actor '{}' (id {}) blocked {} for {} ms{}", job->actor_name, job->actor_id, label,
+             in_ms(elapsed), job->message_phrase);
+  } catch (...) {  // There is no memory for a log line.
+  }
+}
+
 void lane_core::report_exception() noexcept {
   exceptions.fetch_add(1, std::memory_order_relaxed);
   handler_name name;

@@ -32,7 +32,11 @@ void lane_group::watchdog::look_at(lane& target_lane, observation& last, time_po
   last.report_at = 2 * blocked_for;
   const auto ms = std::chrono::duration_cast<milliseconds>(blocked_for).count();
   const auto& label = target_lane.core().label;
-  if (snapshot.name.empty()) {
+  const lane_jobs* const jobs = target_lane.core().jobs;
+  if (const auto job = jobs == nullptr ? std::nullopt : jobs->running_job()) {
+    target_lane.log().warn("actor '{}' (id {}) still blocks {} after {} ms{}", job->actor_name,
+                           job->actor_id, label, ms, job->message_phrase);
+  } else if (snapshot.name.empty()) {
     target_lane.log().warn("{} is still blocked after {} ms, outside named handlers", label, ms);
   } else {
     target_lane.log().warn("handler '{}' still blocks {} after {} ms", snapshot.name.text(), label,

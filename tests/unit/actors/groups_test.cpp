@@ -3,7 +3,6 @@
 #include "runtime/lanes/actors_caf.hpp"
 #include "tests/unit/actors/fake_clients.hpp"
 #include "tests/unit/actors/listening_actors.hpp"
-#include "tests/unit/lanes/pinned_actor_caf.hpp"
 
 #include <caf/group_manager.hpp>
 #include <caf/scoped_actor.hpp>
@@ -33,10 +32,10 @@ std::size_t rooms_alive(world& w) {
 // Waits until deliveries and actors have made `what` true.
 #define EVENTUALLY(w, what) EXPECT_TRUE(eventually(w, [&] { return what; }))
 
-class pinned_listener final : public pinned_actor {
+class class_listener final : public caf::event_based_actor {
  public:
-  pinned_listener(caf::actor_config& config, heard* into, caf::group room)
-      : pinned_actor(config), into_(into), room_(std::move(room)) {}
+  class_listener(caf::actor_config& config, heard* into, caf::group room)
+      : caf::event_based_actor(config), into_(into), room_(std::move(room)) {}
   caf::behavior make_behavior() override { return listen(this, into_, room_); }
   std::size_t attachables() const {
     std::size_t count = 0;
@@ -54,7 +53,7 @@ struct three_kinds {
     const auto room = room_of(w.of("/"), "lobby");
     actors.push_back(test::spawn_listener(w, into[0], room));
     actors.push_back(test::spawn_listener<caf::detached>(w, into[1], room));
-    actors.push_back(spawn_on<pinned_listener>(w.lanes().at(std::size_t{1}), &into[2], room));
+    actors.push_back(spawn_on<class_listener>(w.lanes().at(std::size_t{1}), &into[2], room));
     for (const auto& each : actors) EXPECT_EQ(asked(w, each, std::string("join")), 0);
   }
   std::array<heard, 3> into;
@@ -159,14 +158,14 @@ TEST(ActorMembers, DoNotAccumulateAttachables) {
   threaded_world w(2);
   w.start();
   const auto room = room_of(w.of("/"), "lobby");
-  auto actor = spawn_on<pinned_listener>(w.lanes().at(std::size_t{1}), &into, room);
+  auto actor = spawn_on<class_listener>(w.lanes().at(std::size_t{1}), &into, room);
   for (int i = 0; i < 500; ++i) {
     EXPECT_EQ(asked(w, actor, std::string("join")), 0);
     EXPECT_EQ(asked(w, actor, std::string("leave")), 0);
   }
   w.settle();
   const auto& made =
-      static_cast<pinned_listener&>(*caf::actor_cast<caf::strong_actor_ptr>(actor)->get());
+      static_cast<class_listener&>(*caf::actor_cast<caf::strong_actor_ptr>(actor)->get());
   EXPECT_LE(made.attachables(), 2U);
 }
 
@@ -231,14 +230,11 @@ TEST(RoomGroup, UsesTheQueueEvenInAHandler) {
   EXPECT_THAT(client.received(), ElementsAre(R"(42["first"])", R"(42["later",1])"));
 }
 
-TEST(RoomGroup, CountsMessagesThatAreNotEvents) {
+TEST(RoomGroup, LogsAnEventThatItRefuses) {
   threaded_world w(1);
   w.start();
-  const auto before = test::unknown_messages(w);
   const auto group = room_of(w.of("/"), "lobby");
-  caf::anon_send(group, 42);
   caf::anon_send(group, emit_event{"connect", args()});  // a reserved name: refused and logged
-  EXPECT_EQ(test::unknown_messages(w), before + 1);
   EXPECT_THAT(w.log_lines(), testing::Contains(testing::HasSubstr("event of an actor not sent")));
 }
 

@@ -86,7 +86,7 @@ bool eventually(world& w, Condition&& holds) {
 }
 
 inline std::uint64_t unknown_messages(world& w) {
-  return lane_scheduler::of(w.system())->census().unknown_messages.load();
+  return lane_scheduler::of(w.system())->lanes().faults().count(actor_fault::no_handler);
 }
 
 }  // namespace gossamer::test

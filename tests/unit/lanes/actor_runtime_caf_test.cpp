@@ -77,11 +77,10 @@ TEST(ActorRuntime, UsesTheProgramsOwnSystem) {
 
 TEST(ActorRuntime, EndsActorsWithUserShutdown) {
   seen report;
-  std::atomic<int> off_lane{0};
   {
     runtime_of run(2);
     auto lean = spawn_on<probe>(run[0], &report);
-    auto pinned = spawn_on<counter_actor>(run[1], &off_lane);
+    auto ordinary = spawn_on<counter_actor>(run[1]);
     EXPECT_EQ(left_by(run.runtime.stop(5s)), "");
     run.stopped = true;
   }
@@ -117,25 +116,24 @@ TEST(ActorRuntime, StopsOnAnotherThreadThanItStartedOn) {
 
 TEST(ActorRuntime, AcceptsMessagesToHandlesThatOutliveIt) {
   seen report;
-  std::atomic<int> off_lane{0};
   caf::actor lean;
-  caf::actor pinned;
+  caf::actor ordinary;
   {
     runtime_of run(1);
     lean = spawn_on<probe>(run[0], &report);
-    pinned = spawn_on<counter_actor>(run[0], &off_lane);
+    ordinary = spawn_on<counter_actor>(run[0]);
     run.finish();
   }
   caf::anon_send(lean, 1);
-  caf::anon_send(pinned, 1);
+  caf::anon_send(ordinary, 1);
   EXPECT_EQ(report.messages, 0);
   EXPECT_FALSE(report.destroyed);
   lean = nullptr;
   EXPECT_TRUE(report.destroyed);
 }
 
-struct stubborn final : pinned_actor {
-  explicit stubborn(caf::actor_config& config) : pinned_actor(config) {
+struct stubborn final : caf::event_based_actor {
+  explicit stubborn(caf::actor_config& config) : caf::event_based_actor(config) {
     set_exit_handler([](caf::scheduled_actor*, caf::exit_msg&) {});
   }
   caf::behavior make_behavior() override {
@@ -150,6 +148,7 @@ TEST(ActorRuntime, ReportsActorsThatStayAlive) {
   auto system = std::make_unique<caf::actor_system>(config);
   auto runtime = std::make_unique<actor_runtime>(*system);
   auto actor = spawn_on<stubborn>(runtime->lanes().at(std::size_t{0}));
+  caf::scoped_actor(*system)->request(actor, 30s, 1).receive([] {}, [](caf::error&) { FAIL(); });
   const auto report = runtime->stop(100ms);
   EXPECT_EQ(report.actors_alive, 1U);
   ASSERT_EQ(report.names_alive.size(), 1U);
@@ -171,14 +170,13 @@ TEST(ActorRuntime, DoesNotWaitForAHandleOfADetachedActor) {
 TEST(ActorRuntime, StartsAndStopsAHundredTimesUnderLoad) {
   for (int round = 0; round < 100; ++round) {
     std::array<seen, 6> reports;
-    std::atomic<int> off_lane{0};
     {
       runtime_of run(2);
       std::vector<caf::actor> actors;
       for (std::size_t i = 0; i < reports.size(); ++i) {
         actors.push_back(spawn_on<probe>(run[i % 2], &reports[i]));
       }
-      actors.push_back(spawn_on<counter_actor>(run[0], &off_lane));
+      actors.push_back(spawn_on<counter_actor>(run[0]));
       spawn_plain<caf::detached>(run, [target = actors[0]](caf::event_based_actor* self) {
         for (int n = 0; n < 20; ++n) self->send(target, 1);
       });
@@ -193,7 +191,6 @@ TEST(ActorRuntime, StartsAndStopsAHundredTimesUnderLoad) {
       ASSERT_EQ(left_by(run.runtime.stop(5s)), "") << "round " << round;
     }
     for (auto& each : reports) ASSERT_GE(each.exits, 1);
-    ASSERT_EQ(off_lane, 0);
   }
 }
 

@@ -15,8 +15,6 @@
 namespace gossamer {
 namespace {
 
-using testing::countdown;
-using testing::counter_actor;
 using testing::log_lines;
 using testing::on_lane;
 using testing::probe;
@@ -161,6 +159,7 @@ TEST(LeanActor, AnswersARequestAfterItsEndWithAnError) {
   caf::error failure;
   self->request(actor, 30s, 1).receive([](int) { FAIL(); }, [&](caf::error& e) { failure = e; });
   EXPECT_EQ(failure, caf::error(caf::sec::request_receiver_down));
+  EXPECT_EQ(run.runtime.lanes().faults().count(actor_fault::no_receiver), 1U);
 }
 
 TEST(LeanActor, AnswersARequestToAFullQueueWithAnError) {
@@ -215,7 +214,7 @@ TEST(LeanActor, CountsUnknownMessagesAndAnswersRequests) {
   self->request(actor, 30s, unknown_to_all{})
       .receive([] { FAIL(); }, [&](caf::error& e) { failure = e; });
   EXPECT_EQ(failure, caf::error(caf::sec::unexpected_message));
-  EXPECT_EQ(run.runtime.unknown_messages(), 1U);
+  EXPECT_EQ(run.runtime.lanes().faults().count(actor_fault::no_handler), 1U);
 }
 
 TEST(LeanActor, SurvivesAThrowingHandlerAndAnswersTheRequest) {
@@ -258,53 +257,6 @@ TEST(LeanActor, MayLoseItsLastHandleOnAnotherThread) {
   std::thread([&] { actor = nullptr; }).join();
   EXPECT_TRUE(report.destroyed);
   EXPECT_EQ(report.exits, 1);
-}
-
-TEST(PinnedActor, RunsOnItsLaneForAnySender) {
-  std::atomic<int> off_lane{0};
-  countdown sent(2);
-  runtime_of run(2);
-  auto actor = spawn_on<counter_actor>(run[1], &off_lane);
-  caf::scoped_actor self{run.runtime.system()};
-  for (std::size_t i = 0; i < 2; ++i) {
-    ASSERT_EQ(run[i].post([&] {
-      for (int n = 0; n < 1000; ++n) caf::anon_send(actor, n);
-      sent.arrive();
-    }),
-              post_result::accepted);
-  }
-  EXPECT_TRUE(sent.wait());
-  int answer = 0;
-  self->request(actor, 30s, 21)
-      .receive([&](int got) { answer = got; }, [](caf::error&) { FAIL(); });
-  EXPECT_EQ(answer, 42);
-  EXPECT_EQ(off_lane, 0);
-}
-
-TEST(PinnedActor, EndsOnAnExceptionThatIsLoggedWithItsName) {
-  log_lines lines;
-  std::atomic<int> off_lane{0};
-  runtime_of run(lane_options{.lanes = 1, .log = lines.make()});
-  auto actor = spawn_on<counter_actor>(run[0], &off_lane);
-  caf::scoped_actor self{run.runtime.system()};
-  self->monitor(actor);
-  self->send(actor, std::string("no"));
-  caf::error reason;
-  self->receive([&](caf::down_msg& down) { reason = down.reason; });
-  EXPECT_EQ(reason, caf::error(caf::sec::runtime_error));
-  EXPECT_NE(lines.wait_for("handler 'counter' on lane 0 threw: no"), "");
-}
-
-TEST(PinnedActor, DropsAndCountsUnknownMessages) {
-  std::atomic<int> off_lane{0};
-  runtime_of run(1);
-  auto actor = spawn_on<counter_actor>(run[0], &off_lane);
-  caf::scoped_actor self{run.runtime.system()};
-  caf::error failure;
-  self->request(actor, 30s, unknown_to_all{})
-      .receive([] { FAIL(); }, [&](caf::error& e) { failure = e; });
-  EXPECT_EQ(failure, caf::error(caf::sec::unexpected_message));
-  EXPECT_EQ(run.runtime.unknown_messages(), 1U);
 }
 
 }  // namespace

@@ -3,7 +3,6 @@
 
 #include "runtime/lanes/actor_runtime_caf.hpp"
 #include "runtime/lanes/actors_caf.hpp"
-#include "tests/unit/lanes/pinned_actor_caf.hpp"
 #include "tests/unit/lanes/waiting.hpp"
 
 #include <caf/event_based_actor.hpp>
@@ -111,18 +110,13 @@ class probe : public lean_actor {
   std::array<int, 8> next_{};
 };
 
-struct counter_actor final : pinned_actor {
-  counter_actor(caf::actor_config& config, std::atomic<int>* off_lane)
-      : pinned_actor(config), wrong(off_lane) {}
+struct counter_actor final : caf::event_based_actor {
+  using caf::event_based_actor::event_based_actor;
   caf::behavior make_behavior() override {
-    return {[this](int x) {
-              if (!home().is_current()) ++*wrong;
-              return x * 2;
-            },
+    return {[](int x) { return x * 2; },
             [](const std::string& text) -> int { throw std::runtime_error(text); }};
   }
   [[nodiscard]] const char* name() const override { return "counter"; }
-  std::atomic<int>* wrong;
 };
 
 }  // namespace gossamer::testing
