@@ -71,6 +71,7 @@ void entity_actor::on_timer(time_point) {
     case activity::none:
       if (awaits_idleness_) return stop_when_idle();
       return proceed();
+    case activity::turn: return take_turn();
     case activity::store: return save();  // The last attempt found no free thread.
     case activity::copy: return resume([this] { end_write(call_status::unknown); });
     case activity::coroutine:
@@ -83,15 +84,38 @@ void entity_actor::proceed() {
   return_calls();
   if (!is_busy() && state_.take_restored()) start_cause_ = entity_start::restored;
   if (!is_busy() && must_reload_) forget_state();
-  const std::uint64_t wall = state_.timers.empty() ? 0 : home().read_wall_clock();
-  while (!is_busy() && run_next(wall)) {
-  }
+  const bool has_time = run_batch();
   wants_stop_ = wants_stop_ || table_.is_closing();
-  if (!is_busy()) persist();
+  if (!is_busy() && batch_rest_ == 0) persist();
+  if (!is_busy() && !has_time) {
+    set_busy(activity::turn);
+    table_.await_turn(*this);
+  }
   if (is_busy() || !wants_stop_ || !waiting_.empty()) return arm_timer();
   if (state_.is_unsaved() && type().save && table_.is_closing()) ++type_->unsaved;
   run_stop_hook(table_.is_closing() ? entity_stop::server_stopped : entity_stop::idle);
   end();
+}
+
+// Runs handlers until none can run now. Returns false if calls must wait for the lane's next turn.
+bool entity_actor::run_batch() {
+  if (is_busy()) return true;
+  const std::uint64_t wall = state_.timers.empty() ? 0 : home().read_wall_clock();
+  if (batch_rest_ == 0) batch_rest_ = waiting_.size();
+  while (!is_busy()) {
+    if (!waiting_.empty() && !home().has_entity_time()) {
+      if (!type().save && !type_->has_copies()) batch_rest_ = 0;
+      return false;
+    }
+    if (!run_next(wall)) break;
+    if (batch_rest_ != 0) --batch_rest_;
+  }
+  batch_rest_ = 0;
+  return true;
+}
+
+void entity_actor::take_turn() {
+  if (busy_with_ == activity::turn) resume([] {});
 }
 
 // Refuses the waiting calls that have timed out, or that cannot run before the shard or the table

@@ -2,7 +2,8 @@
 // three source files run the handlers and timers, keep the state, and find cycles of calls.
 //
 // An entity is *busy* while it waits for a coroutine handler, for the store, or for its copies on
-// other nodes. A *nested* call is one that another entity's handler awaits.
+// other nodes, or for a later turn because the lane's entities have used up their time. A *nested*
+// call is one that another entity's handler awaits.
 //
 // A coroutine that takes too long is *abandoned*: it keeps the state that it works on, and the
 // entity continues with a snapshot from before the coroutine.
@@ -23,6 +24,8 @@
 namespace gossamer::detail {
 
 using entities::moved_entity;
+
+class entity_actor;
 
 /// The table of a lane, as its entities see it.
 class entity_home {
@@ -46,6 +49,8 @@ class entity_home {
   virtual void settle(shards::shard_index shard) = 0;
   virtual void remove(shards::shard_index shard, std::string_view key) = 0;
   [[nodiscard]] virtual bool is_closing() const = 0;
+  /// Calls the actor's `take_turn` in a later turn of the lane.
+  virtual void await_turn(entity_actor& actor) = 0;
   std::size_t uncalled_hook_count = 0;  // The running loads and saves for which no call waited.
   log_limiter limiter;
 
@@ -76,6 +81,8 @@ class entity_actor final : public lean_actor,
   /// Runs the calls and timers that may run now, saves or copies their changes, and ends the entity
   /// if it should stop.
   void proceed();
+  /// Continues after `entity_home::await_turn`.
+  void take_turn();
   /// Takes a state that has moved in from another node, unless the present state must stay.
   void adopt(moved_entity moved);
   /// Takes the state from the copies, unless the entity already has it or is writing a newer one.
@@ -121,7 +128,7 @@ class entity_actor final : public lean_actor,
     caf::strong_actor_ptr kept_actor;
     std::optional<moved_entity> snapshot;
   };
-  enum class activity : std::uint8_t { none, store, copy, coroutine };
+  enum class activity : std::uint8_t { none, store, copy, coroutine, turn };
   enum class save_result : std::uint8_t { saved, refused, threw };
 
   [[nodiscard]] const entity_definition& type() const { return type_->definition(); }
@@ -150,6 +157,7 @@ class entity_actor final : public lean_actor,
   void warn(std::string_view problem, std::string_view reason) const;
 
   // These functions run handlers and timers.
+  [[nodiscard]] bool run_batch();
   [[nodiscard]] bool run_next(std::uint64_t wall);
   [[nodiscard]] bool run(run_cause cause, const bytes& request, const entities::call_ticket& ticket,
                          std::uint64_t wall);
@@ -206,6 +214,9 @@ class entity_actor final : public lean_actor,
   bool runs_uncalled_hook_ = false;
   bool awaits_idleness_ = false;
   time_point busy_since_;
+  /// How many calls are left of those that were waiting when the batch began. A batch shares one
+  /// save or copy, even if it takes several turns.
+  std::size_t batch_rest_ = 0;
   /// Timers, loads and the start hook do not run without a call before this time.
   time_point retry_at_;
   /// When to save the changes of answered calls, if timers keep the entity from stopping.

@@ -5,6 +5,7 @@
 #include "runtime/base/check.hpp"
 
 #include <array>
+#include <deque>
 #include <map>
 #include <unordered_map>
 #include <utility>
@@ -134,6 +135,10 @@ class lane_table final : public entity_table, public entity_home {
     report_if_empty();
   }
   [[nodiscard]] bool is_closing() const override { return is_closing_; }
+  void await_turn(entity_actor& actor) override {
+    if (awaiting_turn_.empty()) post_turn();
+    awaiting_turn_.emplace_back(actor.ctrl());
+  }
 
  private:
   struct shard_entities : shard_status {
@@ -167,6 +172,8 @@ class lane_table final : public entity_table, public entity_home {
     for (shard_entities& shard : shards_) for_each_in(shard, visit);
   }
   void wake_some();
+  void post_turn();
+  void give_turns();
   void report_if_empty() {
     if (count_ == 0 && when_empty_) std::exchange(when_empty_, nullptr)();
   }
@@ -175,6 +182,8 @@ class lane_table final : public entity_table, public entity_home {
   const std::shared_ptr<lane> home_;
   std::array<shard_entities, shards::shard_count> shards_;
   std::map<shard_index, std::vector<std::string>> due_;
+  /// While it is not empty, a call of `give_turns` is posted or running.
+  std::deque<caf::strong_actor_ptr> awaiting_turn_;
   std::size_t count_ = 0;
   bool is_closing_ = false;
   bool is_cleared_ = false;
@@ -195,6 +204,20 @@ void lane_table::wake_some() {
     }
     entity_of(shard, keys.back()).wake();
     keys.pop_back();
+  }
+}
+
+// The type owns this table.
+void lane_table::post_turn() {
+  (void)home_->post([this, type = owner_.lock()] { give_turns(); });
+}
+
+// The entities that have waited get a budget of their own, so that new calls cannot starve them.
+void lane_table::give_turns() {
+  home_->renew_entity_time();
+  for (; !awaiting_turn_.empty(); awaiting_turn_.pop_front()) {
+    if (!home_->has_entity_time()) return post_turn();
+    static_cast<entity_actor&>(*awaiting_turn_.front()->get()).take_turn();
   }
 }
 

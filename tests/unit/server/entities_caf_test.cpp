@@ -125,6 +125,28 @@ TEST_F(EntitiesAlone, HaveOneStateForEachKey) {
   EXPECT_TRUE(awaited(tallies.call("a", list_items)).value().empty());
 }
 
+TEST(EntityBudget, LetsTheLaneRunBetweenLongCalls) {
+  constexpr int count = 200;
+  constexpr event<int(int)> work{"work"};
+  server io{options{.lanes = 1, .log = logger::none()}};
+  std::atomic<int> handled_count{0};
+  std::promise<int> handled_at_the_timer;
+  std::promise<void> all_sent;
+  const auto tallies = tallies_of(io);
+  tallies.on(work, [&](tally&, int number) {
+    if (number == 0) all_sent.get_future().wait();
+    if (number == 1) (void)io.after(1ms, [&] { handled_at_the_timer.set_value(handled_count); });
+    std::this_thread::sleep_for(1ms);
+    return handled_count++;
+  });
+  std::vector<std::future<result<int>>> answers;
+  answers.reserve(count);
+  for (int i = 0; i < count; ++i) answers.push_back(begun(tallies.call("a", work, i)));
+  all_sent.set_value();
+  for (int i = 0; i < count; ++i) EXPECT_EQ(answers[static_cast<std::size_t>(i)].get().value(), i);
+  EXPECT_LT(handled_at_the_timer.get_future().get(), count / 4);
+}
+
 TEST_F(EntitiesAlone, SayWhyACallFailed) {
   const auto tallies = tallies_of(io, {.entities_max = 1});
   EXPECT_EQ(awaited(tallies.call("a", event<>{"other"})).error(), errc::not_supported);
