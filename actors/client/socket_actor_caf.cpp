@@ -7,6 +7,7 @@
 #include "actors/table/server_core.hpp"
 #include "gossamer/actors.hpp"
 
+#include <caf/default_attachable.hpp>
 #include <caf/exit_reason.hpp>
 
 #include <memory>
@@ -50,6 +51,7 @@ class socket_actor final : public addressed_actor, public socket_core {
   using addressed_actor::enqueue;
   // The rooms of a join are promised at once, because its sender may emit to them next.
   void enqueue(caf::mailbox_element_ptr message, caf::execution_unit* unit) override {
+    if (ends_only_a_link(message->content())) return;
     if (!message->content().match_elements<join_rooms>())
       return addressed_actor::enqueue(std::move(message), unit);
     const nsp_use pinned_nsp(nsp_ref{&nsp, nsp_serial});
@@ -101,6 +103,18 @@ class socket_actor final : public addressed_actor, public socket_core {
   }
 
  private:
+  // An exit message that has come as an envelope may be ahead of the news of its sender's end.
+  [[nodiscard]] bool ends_only_a_link(const caf::type_erased_tuple& content) {
+    if (!content.match_elements<caf::exit_msg>()) return false;
+    const auto& message = content.get_as<caf::exit_msg>(0);
+    const bool has_ended = is_normal_end(content);
+    const bool is_remote = message.source && message.source.node() != node();
+    if (message.reason || !(has_ended || is_remote)) return false;
+    const caf::default_attachable::observe_token link{message.source,
+                                                      caf::default_attachable::link};
+    return detach(link) != 0 || has_ended;
+  }
+
   [[nodiscard]] error_code apply(const caf::type_erased_tuple& content) const {
     if (content.match_elements<emit_event>()) {
       const auto& event = content.get_as<emit_event>(0);

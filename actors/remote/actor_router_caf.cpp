@@ -5,7 +5,10 @@
 
 #include "actors/remote/addressed_actor_caf.hpp"
 #include "actors/remote/socket_messages_caf.hpp"
+#include "actors/remote/stream_failures_caf.hpp"
 #include "gossamer/actors.hpp"
+#include "runtime/cluster/bounds.hpp"
+#include "runtime/lanes/running_actor_caf.hpp"
 #include "runtime/node/node_port.hpp"
 
 #include <caf/actor_registry.hpp>
@@ -15,6 +18,7 @@
 
 #include <algorithm>
 #include <stdexcept>
+#include <thread>
 
 namespace gossamer::detail {
 
@@ -23,6 +27,8 @@ using cluster::priority;
 namespace {
 
 constexpr auto any_number = ~std::uint64_t{0};
+/// The release that has last added frames.
+constexpr char own_release = 8;
 
 std::string frame_of(actor_frame kind) {
   return {static_cast<char>(kind)};
@@ -65,6 +71,7 @@ caf::node_id node_in(caf::actor_system& system, std::string_view encoded_node) {
 
 actor_router::actor_router(caf::actor_system& system, lane_group& lanes)
     : system_(system),
+      lanes_(lanes),
       virtual_time_(lanes.options().time),
       service_(lanes.service().shared_from_this()),
       view_(wall_microseconds()),
@@ -93,6 +100,8 @@ void actor_router::add(const std::string& name, const caf::actor& actor) {
   auto addresses = frame_of(actor_frame::sockets);
   put_address_of(addresses, {}, handle);
   if (addresses.size() > 1) push_to_all(addresses);
+  if (const auto frame = interface_frame({name, handle->id()}, handle); !frame.empty())
+    push_to_all(frame);
   if (!names_.add(name, handle)) return;
   // CAF calls the function at once if the actor has ended already.
   handle->get()->attach_functor([weak = weak_from_this(), id = handle->id()] {
@@ -100,29 +109,58 @@ void actor_router::add(const std::string& name, const caf::actor& actor) {
   });
 }
 
-std::vector<caf::actor> actor_router::find_all(const std::string& name) {
-  return find(name, ~std::size_t{0});
-}
-
-caf::actor actor_router::find(const std::string& name) {
-  const auto matches = find(name, 1);
-  return matches.empty() ? caf::actor() : matches.front();
-}
-
-std::vector<caf::actor> actor_router::find(const std::string& name, std::size_t count_max) {
+std::vector<caf::actor> actor_router::find(const std::string& name, std::size_t count_max,
+                                           signature_source wanted) {
   std::vector<caf::actor> matches;
-  const std::shared_lock gate_lock(gate_);
+  std::shared_lock gate_lock(gate_);
   if (ended_) return matches;
-  const auto take = [&](const caf::strong_actor_ptr& handle) {
-    if (handle != nullptr) matches.push_back(caf::actor_cast<caf::actor>(handle));
-  };
-  const auto holders = names_.find(name);
-  if (holders.local_actor != 0) take(own_actor(holders.local_actor));
+  const actor_interface interface =
+      wanted == nullptr ? actor_interface() : interface_with(wanted(system_));
+  bool has_mismatch = false;
+  auto holders = names_.find(name);
+  if (holders.local_actor != 0)
+    holders.elsewhere.emplace(holders.elsewhere.begin(), system_.node(), holders.local_actor);
   for (const auto& [node, actor] : holders.elsewhere) {
     if (matches.size() >= count_max) break;
-    take(proxies_.get_or_put(node, actor));
+    const bool is_local = holders.local_actor == actor && node == system_.node();
+    const auto handle = is_local ? own_actor(actor) : proxies_.get_or_put(node, actor);
+    if (handle == nullptr) continue;
+    const bool fits =
+        interface.empty() ||
+        (is_local ? std::ranges::includes(interface_with(handle->get()->message_types()), interface)
+                  : has_interface(node, {name, actor}, interface));
+    if (fits) matches.push_back(caf::actor_cast<caf::actor>(handle));
+    has_mismatch |= !fits;
   }
+  gate_lock.unlock();
+  if (has_mismatch && log_limiter_.allows(name, clock::now()))
+    service_->log().warn("an actor named '{}' is not found, because it has another type", name);
   return matches;
+}
+
+// Earlier releases do not tell the types of their actors, so these are taken on trust.
+bool actor_router::has_interface(const caf::node_id& node, const named_actor& holder,
+                                 const actor_interface& wanted) {
+  const auto member_id = names_.member_with(node);
+  const std::lock_guard lock(mutex_);
+  return member_id &&
+         (old_releases_.contains(*member_id) || interfaces_.includes(*member_id, holder, wanted));
+}
+
+std::string actor_router::interface_frame(const named_actor& holder,
+                                          const caf::strong_actor_ptr& actor) {
+  if (actor == nullptr) return {};
+  const actor_interface hashes = interface_with(actor->get()->message_types());
+  if (hashes.empty()) return {};
+  auto frame = frame_of(actor_frame::interface);
+  actor_interfaces::put(frame, holder, hashes);
+  return frame;
+}
+
+bool actor_router::has_release(const node_id& member_id, int release) {
+  const std::lock_guard lock(mutex_);
+  const auto entry = old_releases_.find(member_id);
+  return entry == old_releases_.end() || entry->second >= release;
 }
 
 caf::strong_actor_ptr actor_router::own_actor(caf::actor_id actor) {
@@ -166,10 +204,14 @@ void actor_router::remove_port(const std::shared_ptr<node::node_port>& port) {
 
 std::shared_ptr<node::node_port> actor_router::port_for(const remote_proxy& target) {
   const socket_address* const address = target.socket();
-  if (address == nullptr || target.has_exited() || !is_open_) return nullptr;
+  return address == nullptr || target.has_exited() ? nullptr : port_for(address->scope);
+}
+
+std::shared_ptr<node::node_port> actor_router::port_for(std::string_view scope) {
+  if (!is_open_) return nullptr;
   const std::shared_lock gate_lock(gate_);
   const auto port = std::ranges::find_if(
-      ports_, [&](const auto& candidate) { return candidate->has_scope(address->scope); });
+      ports_, [&](const auto& candidate) { return candidate->has_scope(scope); });
   return port == ports_.end() ? nullptr : *port;
 }
 
@@ -190,7 +232,7 @@ void actor_router::send_by_id(node::node_port& port, remote_proxy& target,
     report_drop(target.home(), /*affects_clients=*/true);
 }
 
-caf::error actor_router::append_addresses(const remote_proxy& target,
+caf::error actor_router::append_addresses(const node_id& target, const caf::node_id& target_system,
                                           const caf::strong_actor_ptr& sender,
                                           std::vector<char>& frame) {
   std::string addresses;
@@ -205,14 +247,14 @@ caf::error actor_router::append_addresses(const remote_proxy& target,
     if (proxy == nullptr) {
       const bool is_sender =
           sender != nullptr && sender->id() == handle.actor && sender->node() == node;
-      if (const std::lock_guard lock(mutex_); !is_sender && old_peers_.contains(target.home()))
+      if (!is_sender && !has_release(target, 7))
         return error_with(errc::not_supported, "release 0.6 cannot get an ended actor's handle");
     }
     if (proxy == nullptr || as_proxy(proxy).socket() == nullptr) {
       if (const auto lost = lost_sockets_.of(node, handle.actor); !lost.empty())
         proxy = lost.front();
     }
-    if (node != target.node()) put_address_of(addresses, handle.node, proxy);
+    if (node != target_system) put_address_of(addresses, handle.node, proxy);
   }
   frame.insert(frame.end(), addresses.begin(), addresses.end());
   return {};
@@ -238,10 +280,9 @@ void actor_router::lose_proxies(const caf::node_id& node) {
 // -- links ----------------------------------------------------------------------------------------
 
 void actor_router::send_link(actor_frame kind, const remote_proxy& target,
-                             caf::abstract_actor& local_actor) {
-  if (kind == actor_frame::link) known_actors_.add(local_actor.ctrl());
+                             caf::actor_id local_actor) {
   auto frame = frame_of(kind, target.id());
-  wire::put_varint(frame, local_actor.id());
+  wire::put_varint(frame, local_actor);
   push(target.home(), frame);
 }
 
@@ -278,20 +319,24 @@ void actor_router::send_hello(const node_id& target, bool wants_reply) {
   auto system_id = system_.node();
   (void)sink(view_.now(), system_id);
   (void)sink(peers_[target].own_meeting);  // Releases up to 0.6 neither send nor read this field.
+  frame.push_back(own_release);            // Releases up to 0.7 neither send nor read this field.
   send_control(target, bytes(frame.data(), frame.size()));
   constexpr std::size_t frame_bytes = 32U << 10U;
   auto names = frame_of(actor_frame::names);
-  std::vector<caf::actor_id> named;
+  std::vector<named_actor> named;
   names_.each([&](const named_actor& entry) {
-    named.push_back(entry.actor);
+    named.push_back(entry);
     put_name(names, entry);
     if (names.size() < frame_bytes) return;
     send_control(target, bytes(std::exchange(names, frame_of(actor_frame::names))));
   });
   send_control(target, bytes(names));
-  for (const caf::actor_id actor : named) {
+  for (const named_actor& holder : named) {
+    const caf::strong_actor_ptr actor = own_actor(holder.actor);
+    if (const auto interface = interface_frame(holder, actor); !interface.empty())
+      send_control(target, bytes(interface));
     auto addresses = frame_of(actor_frame::sockets);
-    put_address_of(addresses, {}, own_actor(actor));
+    put_address_of(addresses, {}, actor);
     if (addresses.size() > 1) send_control(target, bytes(addresses));
   }
   send_control(target, bytes(frame_of(actor_frame::told)));
@@ -340,7 +385,8 @@ void actor_router::gone(const node_id& member_id) {
   changed();
   {
     const std::lock_guard lock(mutex_);
-    old_peers_.erase(member_id);
+    old_releases_.erase(member_id);
+    interfaces_.forget(member_id);
   }
   if (const auto peer_system = names_.forget(member_id)) lose_proxies(peer_system);
   for (const auto& request : known_actors_.take_requests_to(member_id)) {
@@ -377,7 +423,14 @@ void actor_router::receive(const node_id& sender, std::string_view bytes_of_fram
   if (!peers_.contains(sender)) return;
   wire::reader frame(bytes_of_frame);
   switch (const auto kind = static_cast<actor_frame>(frame.u8())) {
-    case actor_frame::envelope: return on_envelope(sender, bytes_of_frame.substr(1));
+    case actor_frame::envelope:
+    case actor_frame::staged_envelope:
+      return on_envelope(sender, bytes_of_frame.substr(1), kind == actor_frame::staged_envelope);
+    case actor_frame::room_envelope: return on_room_envelope(sender, frame);
+    case actor_frame::interface: {
+      const std::lock_guard lock(mutex_);
+      return interfaces_.hear(sender, frame);
+    }
     case actor_frame::watch: return on_watch(sender, frame.varint(any_number));
     case actor_frame::hello: return on_hello(sender, frame);
     case actor_frame::new_view: return view_.heard(frame.varint(any_number));
@@ -385,17 +438,22 @@ void actor_router::receive(const node_id& sender, std::string_view bytes_of_fram
     case actor_frame::sockets: return learn_addresses(sender, frame);
     case actor_frame::link:
     case actor_frame::unlink: return on_link(sender, kind, frame);
-    case actor_frame::names: {
-      std::vector<named_actor> names;
-      while (frame.left() != 0) {
-        const auto actor = frame.varint(any_number);
-        std::string name(frame.text(actor_names::name_bytes_max));
-        if (!frame.failed()) names.push_back({std::move(name), actor});
-      }
-      return names_.hear(sender, std::move(names));
-    }
+    case actor_frame::names: return on_names(sender, frame);
     case actor_frame::told: return names_.complete(sender);
   }
+}
+
+void actor_router::on_names(const node_id& sender, wire::reader frame) {
+  std::vector<named_actor> names;
+  while (frame.left() != 0) {
+    const auto actor = frame.varint(any_number);
+    std::string name(frame.text(actor_names::name_bytes_max));
+    if (frame.failed()) break;
+    names.push_back({std::move(name), actor});
+    const std::lock_guard lock(mutex_);
+    interfaces_.renamed(sender, names.back());
+  }
+  names_.hear(sender, std::move(names));
 }
 
 void actor_router::on_ended(const node_id& sender, wire::reader frame) {
@@ -403,11 +461,14 @@ void actor_router::on_ended(const node_id& sender, wire::reader frame) {
   const auto code = frame.u8();
   const auto category = static_cast<caf::atom_value>(frame.fixed(8));
   const bool has_reason = static_cast<std::uint64_t>(category) != 0;
+  caf::message context = decode_context(unit_, frame.take(frame.left()));
+  learn_addresses(sender, wire::reader({}));
   const caf::node_id peer_system = names_.system_of(sender);
   if (const auto proxy = proxies_.get(peer_system, actor)) as_proxy(proxy).mark_as_exited();
   for (const auto& proxy : lost_sockets_.of(peer_system, actor)) as_proxy(proxy).mark_as_exited();
   lost_sockets_.erase(peer_system, actor);
-  proxies_.erase(peer_system, actor, has_reason ? caf::error(code, category) : caf::error());
+  proxies_.erase(peer_system, actor,
+                 has_reason ? caf::error(code, category, std::move(context)) : caf::error());
 }
 
 void actor_router::on_hello(const node_id& sender, wire::reader frame) {
@@ -418,9 +479,10 @@ void actor_router::on_hello(const node_id& sender, wire::reader frame) {
   caf::binary_deserializer source(&unit_, rest.data(), rest.size());
   if (source(number, peer_system) || !peer_system) return;
   std::uint64_t meeting = 0;
-  if (source(meeting)) {
+  if (const bool lacks_meeting = static_cast<bool>(source(meeting));
+      lacks_meeting || source.remaining() == 0) {
     const std::lock_guard lock(mutex_);
-    old_peers_.insert(sender);
+    old_releases_[sender] = lacks_meeting ? 6 : 7;
   }
   // A hello shows that the sender counts this node as a member. This node's view now gets a higher
   // number than the sender's, so that a new owner of a key here outranks an old owner there.
@@ -451,6 +513,7 @@ void actor_router::on_watch(const node_id& sender, caf::actor_id actor) {
     // An actor that has done its work ends without a reason.
     wire::put_u8(frame, reason ? reason.code() : 0);
     wire::put_fixed(frame, reason ? static_cast<std::uint64_t>(reason.category()) : 0, 8);
+    if (self->is_open_) frame += encode_context(self->system_, reason);
     (void)self->push({.target = sender, .frame = bytes(frame), .ended_actor = actor});
   };
   const auto handle = own_actor(actor);
@@ -496,22 +559,33 @@ void actor_router::send(remote_proxy& target, caf::mailbox_element_ptr message) 
   if (id.is_request()) outgoing.requester = message->sender;
   if (target.has_ended()) {
     if (!id.is_response()) ++refused_count_;  // A late answer is no loss, so it does not count.
+    report_missing_receiver(target.socket() == nullptr ? "remote" : "socket", target.id(), id,
+                            content);
     return answer_with(caf::sec::request_receiver_down, outgoing.requester, id);
   }
-  std::vector<char> frame;
-  auto error = encode_envelope(system_, target, *message, frame);
+  if (id.is_downstream_message()) note_message_to_sink(target, content);
+  const auto kind = message->stages.empty() ? actor_frame::envelope : actor_frame::staged_envelope;
+  std::vector<char> frame{static_cast<char>(kind)};
+  auto error = encode_envelope(system_, target.id(), target.node(), *message, frame);
+  if (!error && kind == actor_frame::staged_envelope && !has_release(target.home(), 8))
+    error =
+        error_with(errc::not_supported, "releases up to 0.7 cannot compose actors across nodes");
   if (!error && frame.size() > envelope_bytes_max) {
     error = error_with(errc::message_too_large, std::to_string(frame.size()) + " bytes");
   }
-  if (!error) error = append_addresses(target, message->sender, frame);
-  const bool is_urgent = id.is_response() || message->is_high_priority();
+  if (!error) error = append_addresses(target.home(), target.node(), message->sender, frame);
+  // Only the batches of a stream are large. Its other messages must arrive, or it would hang.
+  const bool is_urgent = id.is_response() || message->is_high_priority() || id.is_stream_message();
   if (error || !is_urgent || frame.size() > urgent_bytes_max) {
     outgoing.urgency = priority::data;
     // If a large or faulty answer is refused, the actor that waits for it gets a short error
     // instead.
     if (id.is_response()) outgoing.requester = target.ctrl();
   }
-  if (error) return refuse_outgoing(outgoing, error);
+  if (error) {
+    abort_stream(target, *message, error);
+    return refuse_outgoing(outgoing, error);
+  }
   if (is_local(message->sender)) {
     known_actors_.add(message->sender);
     if (id.is_request())
@@ -519,9 +593,102 @@ void actor_router::send(remote_proxy& target, caf::mailbox_element_ptr message) 
   }
   outgoing.frame = bytes(frame.data(), frame.size());
   // `push` does not move from an envelope that it refuses.
-  if (!push(std::move(outgoing), id.is_response() ? port.get() : nullptr))
-    // NOLINTNEXTLINE(bugprone-use-after-move)
-    refuse_outgoing(outgoing, error_with(errc::link_full, "to another node"));
+  if (push(std::move(outgoing), id.is_response() ? port.get() : nullptr)) return;
+  error = error_with(errc::link_full, "to another node");
+  abort_stream(target, *message, error);
+  refuse_outgoing(outgoing, error);  // NOLINT(bugprone-use-after-move)
+}
+
+void actor_router::report_missing_receiver(std::string_view name, caf::actor_id receiver,
+                                           caf::message_id id,
+                                           const caf::type_erased_tuple& content) {
+  if (!is_open_ || id.is_response() || id.is_stream_message() ||
+      content.match_elements<caf::exit_msg>() || content.match_elements<caf::down_msg>())
+    return;
+  lanes_.faults().report(service_->log(), actor_fault::no_receiver, name, receiver,
+                         message_type::of(content).text());
+}
+
+// -- rooms ----------------------------------------------------------------------------------------
+
+void actor_router::add_rooms(const std::shared_ptr<room_actors>& rooms) {
+  rooms->set_other_nodes(weak_from_this());
+  const std::lock_guard lock(mutex_);
+  rooms_.push_back(rooms);
+}
+
+// The frame waits in the port, so that it keeps its place among the sender's events for the room.
+void actor_router::send_to_room(const room_address& room, const caf::strong_actor_ptr& sender,
+                                const caf::message& content) {
+  const auto port = port_for(room.scope);
+  if (port == nullptr || port->is_alone()) return;
+  auto head = frame_of(actor_frame::room_envelope);
+  for (const std::string& name : {room.scope, room.nsp, room.name}) wire::put_text(head, name);
+  std::vector<char> frame(head.begin(), head.end());
+  const auto message = caf::make_mailbox_element(sender, caf::make_message_id(), {}, content);
+  auto error = encode_envelope(system_, 0, {}, *message, frame);
+  if (!error && frame.size() > envelope_bytes_max)
+    error = error_with(errc::message_too_large, std::to_string(frame.size()) + " bytes");
+  if (!error) error = append_addresses({}, {}, sender, frame);
+  if (!error && !node_.pressure->admit(frame.size(), priority::data))
+    error = error_with(errc::link_full, "to another node");
+  if (is_local(sender)) known_actors_.add(sender);
+  outgoing_frame outgoing{.urgency = priority::data};
+  if (!error) outgoing.frame = bytes(frame.data(), outgoing.admitted_bytes = frame.size());
+  const bool is_queued =
+      port->call_when_joined([self = shared_from_this(), port = port.get(), room, outgoing, error] {
+        self->send_room_frame(*port, room, outgoing, error);
+      });
+  if (!is_queued) node_.pressure->withdraw(outgoing.admitted_bytes);
+}
+
+// An error counts only if another node may have members, and that node then gets a gap.
+void actor_router::send_room_frame(node::node_port& port, const room_address& room,
+                                   outgoing_frame outgoing, const caf::error& error) {
+  if (!is_open_) return node_.pressure->withdraw(outgoing.admitted_bytes);
+  flush_outbox();
+  node_.pressure->passed_on(std::exchange(outgoing.admitted_bytes, 0));
+  for (const node_id& member_id : port.nodes_with(room.nsp, room.name)) {
+    outgoing.target = member_id;
+    if (error) {
+      refuse_outgoing(outgoing, error);
+    } else if (!has_release(member_id, 8)) {
+      refuse(error_with(errc::not_supported,
+                        "releases up to 0.7 take only events for a room's actors"),
+             nullptr, {});
+    } else {
+      send_frame(outgoing);
+    }
+  }
+  // The link counts the frame as lost, and its member reports a gap when it returns.
+  for (const node_id& member_id : error ? std::vector<node_id>() : node_.held())
+    (void)node_.send(member_id, outgoing.frame, priority::data, /*is_envelope=*/true);
+}
+
+void actor_router::on_room_envelope(const node_id& sender, wire::reader frame) {
+  room_address room;
+  for (std::string* const name : {&room.scope, &room.nsp, &room.name})
+    *name = frame.text(cluster::bounds::room_bytes_max);
+  std::unique_lock lock(mutex_);
+  const auto servers = rooms_;
+  lock.unlock();
+  for (const auto& weak_rooms : servers) {
+    const auto rooms = weak_rooms.lock();
+    // A node without such actors need not know the message's type.
+    if (frame.failed() || rooms == nullptr || !rooms->may_have_actors(room)) continue;
+    envelope incoming;
+    caf::error error =
+        decode(sender, wire::reader(frame).take(frame.left()), /*has_stages=*/false, incoming);
+    if (!error && !rooms->deliver(room, std::move(incoming.sender), std::move(incoming.content),
+                                  frame.left()))
+      error = error_with(errc::lane_full, "for the actors of a room");
+    if (!error) {
+      ++received_count_;
+      continue;
+    }
+    node_.dropped_from(sender);
+    refuse(error, nullptr, {});
+  }
 }
 
 void actor_router::refuse_outgoing(const outgoing_frame& outgoing, const caf::error& error) {
@@ -640,7 +807,8 @@ arrived_envelope::counter actor_router::unread_of(caf::actor_id actor) {
 // CAF decodes a handle to an actor of this node only if the actor is in its registry. An ended
 // actor is replaced there by a proxy for the time of the decoding. If an actor ends meanwhile, the
 // decoding is repeated.
-caf::error actor_router::decode(const node_id& sender, std::string_view frame, envelope& output) {
+caf::error actor_router::decode(const node_id& sender, std::string_view frame, bool has_stages,
+                                envelope& output) {
   auto& registry = system_.registry();
   auto own_handles = handles_in(frame, own_node_);
   std::erase_if(own_handles, [this](const auto& handle) { return handle.node != own_node_; });
@@ -655,7 +823,8 @@ caf::error actor_router::decode(const node_id& sender, std::string_view frame, e
       as_proxy(ended_actors.back()).mark_as_exited();
       registry.put(handle.actor, ended_actors.back());
     }
-    error = decode_envelope(unit_, names_.system_of(sender), wire::reader(frame), output);
+    error =
+        decode_envelope(unit_, names_.system_of(sender), wire::reader(frame), has_stages, output);
   } while (std::ranges::any_of(own_handles, is_missing));
   for (const auto& actor : ended_actors)
     as_proxy(actor).kill_proxy(nullptr, caf::exit_reason::unknown);
@@ -663,16 +832,16 @@ caf::error actor_router::decode(const node_id& sender, std::string_view frame, e
   return error;
 }
 
-void actor_router::on_envelope(const node_id& sender, std::string_view frame) {
+void actor_router::on_envelope(const node_id& sender, std::string_view frame, bool has_stages) {
   envelope incoming;
-  const auto error = decode(sender, frame, incoming);
+  const auto error = decode(sender, frame, has_stages, incoming);
   if (incoming.local_sender != 0) {
     incoming.sender = own_actor(incoming.local_sender);
     // A request that has come back to its own node will be answered here, without this router.
     if (incoming.id.is_request()) known_actors_.end_request(incoming.local_sender, incoming.id);
   }
   const auto receiver = own_actor(incoming.receiver);
-  if (error && incoming.id.is_async()) node_.dropped_from(sender);
+  if (error && is_one_way(incoming.id)) node_.dropped_from(sender);
   if (error)
     return refuse(error, incoming.id.is_response() ? receiver : incoming.sender, incoming.id);
   if (incoming.id.is_response()) known_actors_.end_request(incoming.receiver, incoming.id);
@@ -680,21 +849,37 @@ void actor_router::on_envelope(const node_id& sender, std::string_view frame) {
   if (receiver == nullptr) {
     // The receiver has ended, which its proxy will learn. Only an answer is dropped silently,
     // because nobody waits for it.
-    if (!incoming.id.is_response())
-      refuse(caf::sec::request_receiver_down, incoming.sender, incoming.id);
+    if (incoming.id.is_response()) return;
+    ++refused_count_;
+    report_missing_receiver("remote", incoming.receiver, incoming.id, incoming.content);
+    answer_with(caf::sec::request_receiver_down, incoming.sender, incoming.id);
     return;
   }
   const auto unread = unread_of(incoming.receiver);
-  if (*unread + size > unread_bytes_max && !incoming.id.is_response()) {
-    if (incoming.id.is_async()) node_.dropped_from(sender);
+  // The receiver of a stream limits it by its own credit.
+  if (*unread + size > unread_bytes_max && !incoming.id.is_response() &&
+      !incoming.id.is_stream_message()) {
+    if (is_one_way(incoming.id)) node_.dropped_from(sender);
     return refuse(error_with(errc::link_full, "the actor does not read its messages"),
                   incoming.sender, incoming.id);
   }
   ++received_count_;
-  receiver->enqueue(
-      caf::mailbox_element_ptr(new arrived_envelope(std::move(incoming.sender), incoming.id,
-                                                    std::move(incoming.content), size, unread)),
-      nullptr);
+  if (incoming.id.is_upstream_message()) note_message_to_source(receiver, incoming.content);
+  receiver->enqueue(caf::mailbox_element_ptr(new arrived_envelope(
+                        std::move(incoming.sender), incoming.id, std::move(incoming.stages),
+                        std::move(incoming.content), size, unread)),
+                    nullptr);
+  if (!lanes_.driven() && answer_wait_.begins(service_->read_clock(), sent_count_)) await_answer();
+}
+
+// A lane with a delivery does not sleep, and does its other work meanwhile. The actor's lane may be
+// waiting for this core.
+void actor_router::await_answer() {
+  (void)service_->post([self = shared_from_this()] {
+    if (!self->answer_wait_.continues(self->service_->read_clock(), self->sent_count_)) return;
+    std::this_thread::yield();
+    self->await_answer();
+  });
 }
 
 }  // namespace gossamer::detail

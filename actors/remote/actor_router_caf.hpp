@@ -5,11 +5,14 @@
 // Runs on: any thread for names and `send`; the service lane for everything else.
 #pragma once
 
+#include "actors/remote/actor_interfaces.hpp"
+#include "actors/remote/answer_wait.hpp"
 #include "actors/remote/known_actors_caf.hpp"
 #include "actors/remote/lost_sockets_caf.hpp"
 #include "actors/remote/named_actors_caf.hpp"
 #include "actors/remote/remote_actors.hpp"
 #include "actors/remote/remote_proxy_caf.hpp"
+#include "actors/sending/room_actors_caf.hpp"
 #include "runtime/directory/key_owner.hpp"
 #include "runtime/lanes/handoff_queue.hpp"
 #include "runtime/lanes/log_limiter.hpp"
@@ -30,6 +33,7 @@ namespace gossamer::detail {
 
 class actor_router final : public remote_actors,
                            public remote_proxy::envelope_sink,
+                           public room_actors::other_nodes,
                            private caf::proxy_registry::backend,
                            public std::enable_shared_from_this<actor_router> {
  public:
@@ -37,8 +41,9 @@ class actor_router final : public remote_actors,
 
   void add(const std::string& name, const caf::actor& actor) override;
   void remove(const std::string& name) override { names_.remove(name); }
-  [[nodiscard]] std::vector<caf::actor> find_all(const std::string& name) override;
-  [[nodiscard]] caf::actor find(const std::string& name) override;
+  [[nodiscard]] std::vector<caf::actor> find(const std::string& name, std::size_t count_max,
+                                             signature_source wanted) override;
+  void add_rooms(const std::shared_ptr<room_actors>& rooms) override;
   void add_port(std::shared_ptr<node::node_port> port) override;
   void remove_port(const std::shared_ptr<node::node_port>& port) override;
   [[nodiscard]] std::uint64_t view() const override { return view_now_; }
@@ -58,8 +63,12 @@ class actor_router final : public remote_actors,
   void release_named() override { names_.release_all(); }
 
   void send(remote_proxy& target, caf::mailbox_element_ptr message) override;
-  void send_link(actor_frame kind, const remote_proxy& target,
-                 caf::abstract_actor& local_actor) override;
+  void send_link(actor_frame kind, const remote_proxy& target, caf::actor_id local_actor) override;
+  void remember(const caf::strong_actor_ptr& local_actor) override {
+    known_actors_.add(local_actor);
+  }
+  void send_to_room(const room_address& room, const caf::strong_actor_ptr& sender,
+                    const caf::message& content) override;
 
  private:
   struct outgoing_frame {
@@ -70,13 +79,16 @@ class actor_router final : public remote_actors,
     caf::message_id id{};
     caf::actor_id ended_actor = 0;   // The actor whose end the frame reports, or 0.
     std::size_t admitted_bytes = 0;  // The bytes that count towards the node's backpressure.
+    [[nodiscard]] actor_frame kind() const {
+      return static_cast<actor_frame>(frame.view().front());
+    }
     [[nodiscard]] bool is_envelope() const {
       return !frame.empty() &&
-             static_cast<actor_frame>(frame.view().front()) == actor_frame::envelope;
+             (kind() == actor_frame::envelope || kind() == actor_frame::staged_envelope ||
+              kind() == actor_frame::room_envelope);
     }
     [[nodiscard]] bool changes_link() const {
-      const auto kind = static_cast<actor_frame>(frame.view().front());
-      return kind == actor_frame::link || kind == actor_frame::unlink;
+      return kind() == actor_frame::link || kind() == actor_frame::unlink;
     }
   };
   /// The state for one other node.
@@ -93,8 +105,13 @@ class actor_router final : public remote_actors,
   [[nodiscard]] caf::strong_actor_ptr new_proxy(caf::node_id node, caf::actor_id actor,
                                                 const node_id& home);
 
-  /// Returns at most `count_max` actors with this name, beginning with the actor of this node.
-  [[nodiscard]] std::vector<caf::actor> find(const std::string& name, std::size_t count_max);
+  [[nodiscard]] bool has_interface(const caf::node_id& node, const named_actor& holder,
+                                   const actor_interface& wanted);
+  /// Returns the `interface` frame for a name of this node, or an empty text if its actor is not
+  /// typed.
+  [[nodiscard]] static std::string interface_frame(const named_actor& holder,
+                                                   const caf::strong_actor_ptr& actor);
+  [[nodiscard]] bool has_release(const node_id& member_id, int release);
   /// Counts and logs a message that is not delivered, and sends the error to `requester`, if any.
   void refuse(const caf::error& error, const caf::strong_actor_ptr& requester, caf::message_id id);
   /// Refuses a message for another node. If no requester gets the error, that node gets a gap.
@@ -110,10 +127,12 @@ class actor_router final : public remote_actors,
 
   /// Returns the port through which this proxy's socket is reached, or null.
   [[nodiscard]] std::shared_ptr<node::node_port> port_for(const remote_proxy& target);
+  [[nodiscard]] std::shared_ptr<node::node_port> port_for(std::string_view scope);
   void send_by_id(node::node_port& port, remote_proxy& target, caf::mailbox_element& message);
   /// Appends the addresses of the sender and of the sockets in an envelope.
   /// Errors: `errc::not_supported`, if a handle would arrive empty at a node of release 0.6.
-  [[nodiscard]] caf::error append_addresses(const remote_proxy& target,
+  [[nodiscard]] caf::error append_addresses(const node_id& target,
+                                            const caf::node_id& target_system,
                                             const caf::strong_actor_ptr& sender,
                                             std::vector<char>& frame);
   /// Gives the proxies their addresses. Call it after each decoding, because it also forgets the
@@ -127,6 +146,10 @@ class actor_router final : public remote_actors,
   /// Sends all frames of the outbox now.
   void flush_outbox();
   void send_frame(const outgoing_frame& outgoing);
+  void send_room_frame(node::node_port& port, const room_address& room, outgoing_frame outgoing,
+                       const caf::error& error);
+  void report_missing_receiver(std::string_view name, caf::actor_id receiver, caf::message_id id,
+                               const caf::type_erased_tuple& content);
   void send_control(const node_id& target, const bytes& frame);
   /// Sends a member all names of this node, and asks it again to report the end of each actor that
   /// has a proxy here. With `wants_reply`, the member answers with its own hello.
@@ -136,9 +159,13 @@ class actor_router final : public remote_actors,
   void on_watch(const node_id& sender, caf::actor_id actor);
   void on_ended(const node_id& sender, wire::reader frame);
   void on_link(const node_id& sender, actor_frame kind, wire::reader frame);
-  void on_envelope(const node_id& sender, std::string_view frame);
+  void on_names(const node_id& sender, wire::reader frame);
+  void on_envelope(const node_id& sender, std::string_view frame, bool has_stages);
+  void await_answer();
+  void on_room_envelope(const node_id& sender, wire::reader frame);
   /// Works like `decode_envelope`, but no handle of an actor arrives empty.
-  [[nodiscard]] caf::error decode(const node_id& sender, std::string_view frame, envelope& output);
+  [[nodiscard]] caf::error decode(const node_id& sender, std::string_view frame, bool has_stages,
+                                  envelope& output);
   /// Returns the counter of the bytes from other nodes that wait in the actor's mailbox.
   [[nodiscard]] arrived_envelope::counter unread_of(caf::actor_id actor);
   [[nodiscard]] bool is_local(const caf::strong_actor_ptr& actor) const {
@@ -148,6 +175,7 @@ class actor_router final : public remote_actors,
   [[nodiscard]] caf::strong_actor_ptr own_actor(caf::actor_id actor);
 
   caf::actor_system& system_;
+  lane_group& lanes_;                                       // It may be used only while `is_open_`.
   const std::shared_ptr<const manual_clock> virtual_time_;  // Null unless a test controls the time.
   const std::shared_ptr<lane> service_;
   log_limiter log_limiter_;
@@ -166,12 +194,16 @@ class actor_router final : public remote_actors,
   std::atomic<bool> is_open_{false};
   handoff_queue<outgoing_frame> outbox_;
   std::string own_node_;  // CAF's id of this node, as CAF writes it. It is set before `is_open_`.
-  std::mutex mutex_;      // It guards the next two members.
+  std::mutex mutex_;      // It guards the next four members.
   /// The nodes for which an empty frame waits in the outbox, and whether it affects clients.
   std::map<node_id, bool> gaps_;
-  std::set<node_id> old_peers_;  // The members of releases up to 0.6.
+  /// The members of earlier releases: 6 stands for all up to 0.6, and 7 for 0.7.
+  std::map<node_id, int> old_releases_;
+  actor_interfaces interfaces_;
+  std::vector<std::weak_ptr<room_actors>> rooms_;
 
   // Only the service lane uses the members below.
+  answer_wait answer_wait_;
   std::vector<caf::node_id> unknown_nodes_;  // Nodes that are no members, but have ended proxies.
   directory::view_number view_;
   std::atomic<std::uint64_t> view_now_;

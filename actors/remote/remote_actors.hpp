@@ -33,6 +33,7 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -47,6 +48,8 @@ class node_port;
 }
 
 namespace gossamer::detail {
+
+class room_actors;
 
 class remote_actors {
  public:
@@ -64,11 +67,16 @@ class remote_actors {
   /// that is empty or too long, or too many names.
   virtual void add(const std::string& name, const caf::actor& actor) = 0;
   virtual void remove(const std::string& name) = 0;
-  /// Returns the actors of all nodes that have this name, beginning with the actor of this node.
-  [[nodiscard]] virtual std::vector<caf::actor> find_all(const std::string& name) = 0;
-  /// Returns this node's actor with this name, or else an actor of another node, or else an empty
-  /// handle. The choice stays the same as long as the same actors have the name.
-  [[nodiscard]] virtual caf::actor find(const std::string& name) = 0;
+  /// Returns CAF's texts for the signatures of a typed handle.
+  using signature_source = std::set<std::string> (*)(const caf::actor_system&);
+  /// Returns at most `count_max` actors with this name, beginning with the actor of this node.
+  /// Their order stays the same as long as the same actors have the name. With `wanted`, an actor
+  /// that lacks one of these signatures is logged and left out.
+  [[nodiscard]] virtual std::vector<caf::actor> find(const std::string& name, std::size_t count_max,
+                                                     signature_source wanted) = 0;
+
+  /// Connects the actors in the rooms of a server with those of the other nodes.
+  virtual void add_rooms(const std::shared_ptr<room_actors>& rooms) = 0;
 
   /// Sends the messages for other nodes' sockets of the port's scope through this port, until
   /// `remove_port`. Without a port, they travel as envelopes.
@@ -98,6 +106,8 @@ class remote_actors {
     std::function<void(const node_id& target, bool affects_clients)> dropped_for =
         [](const node_id&, bool) {};
     std::function<void(const node_id& sender)> dropped_from = [](const node_id&) {};
+    /// Returns the members that are down, but may return.
+    std::function<std::vector<node_id>()> held = [] { return std::vector<node_id>(); };
     std::shared_ptr<node::backpressure> pressure =
         std::make_shared<node::backpressure>(cluster::link_settings{});
   };

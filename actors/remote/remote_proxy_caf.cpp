@@ -2,15 +2,18 @@
 // two nodes, each with its receiver, request id and sender.
 #include "actors/remote/remote_proxy_caf.hpp"
 
+#include "actors/remote/socket_messages_caf.hpp"
 #include "gossamer/actors.hpp"
 
 #include <boost/core/demangle.hpp>
 #include <caf/binary_deserializer.hpp>
 #include <caf/binary_serializer.hpp>
 #include <caf/default_attachable.hpp>
+#include <caf/downstream_msg.hpp>
 #include <caf/message_builder.hpp>
 #include <caf/scoped_execution_unit.hpp>
 #include <caf/system_messages.hpp>
+#include <caf/upstream_msg.hpp>
 
 #include <exception>
 #include <functional>
@@ -28,17 +31,48 @@ enum class sender_kind : std::uint8_t {
   actor_of_the_receiver
 };
 
+std::string unknown_type_within(const caf::actor_system& system,
+                                const caf::type_erased_tuple& content, std::size_t index);
+
 /// Returns the name of a type in the message that the program has not registered, or an empty text.
 /// Without this test, CAF would complain on stderr for each such message.
 std::string unknown_type_in(const caf::actor_system& system,
                             const caf::type_erased_tuple& content) {
   const auto& types = system.types();
   for (std::size_t i = 0; i < content.size(); ++i) {
+    if (std::string inner_type = unknown_type_within(system, content, i); !inner_type.empty())
+      return inner_type;
     const auto type = content.type(i);
     if (types.portable_name(type) != types.default_type_name()) continue;
     return type.second == nullptr ? "?" : boost::core::demangle(type.second->name());
   }
   return {};
+}
+
+/// Looks into the values of CAF that contain a further message.
+std::string unknown_type_within(const caf::actor_system& system,
+                                const caf::type_erased_tuple& content, std::size_t index) {
+  const caf::message* inner = nullptr;
+  if (content.match_element<caf::message>(index)) {
+    inner = &content.get_as<caf::message>(index);
+  } else if (content.match_element<caf::open_stream_msg>(index)) {
+    inner = &content.get_as<caf::open_stream_msg>(index).msg;
+  } else if (content.match_element<caf::downstream_msg>(index)) {
+    const auto& part = content.get_as<caf::downstream_msg>(index).content;
+    if (const auto* const batch = caf::get_if<caf::downstream_msg::batch>(&part))
+      inner = &batch->xs;
+  } else if (content.match_element<caf::error>(index) && content.get_as<caf::error>(index)) {
+    inner = &content.get_as<caf::error>(index).context();
+  }
+  return inner == nullptr ? std::string() : unknown_type_in(system, *inner);
+}
+
+/// CAF sorts a message into a queue by its id, and the queues of streams trust its content.
+bool fits_its_queue(const envelope& message) {
+  return (!message.id.is_upstream_message() ||
+          message.content.match_elements<caf::upstream_msg>()) &&
+         (!message.id.is_downstream_message() ||
+          message.content.match_elements<caf::downstream_msg>());
 }
 
 template <class Call>
@@ -112,20 +146,25 @@ void remote_proxy::set_socket(socket_address address) {
 
 void remote_proxy::enqueue(caf::mailbox_element_ptr message, caf::execution_unit*) {
   // As in CAF, an exit message ends the link with its source.
-  if (const auto& content = message->content(); content.match_elements<caf::exit_msg>())
-    (void)detach(link_with(content.get_as<caf::exit_msg>(0).source));
+  if (const auto& content = message->content(); content.match_elements<caf::exit_msg>()) {
+    const caf::actor_addr& source = content.get_as<caf::exit_msg>(0).source;
+    (void)detach(link_with(source));
+    if (socket() != nullptr && is_normal_end(content))
+      return sink_->send_link(actor_frame::unlink, *this, source.id());
+  }
   sink_->send(*this, std::move(message));
 }
 
 bool remote_proxy::add_backlink(caf::abstract_actor* local_actor) {
   if (!caf::actor_proxy::add_backlink(local_actor)) return false;
-  sink_->send_link(actor_frame::link, *this, *local_actor);
+  sink_->remember(local_actor->ctrl());
+  sink_->send_link(actor_frame::link, *this, local_actor->id());
   return true;
 }
 
 bool remote_proxy::remove_backlink(caf::abstract_actor* local_actor) {
   if (!caf::actor_proxy::remove_backlink(local_actor)) return false;
-  sink_->send_link(actor_frame::unlink, *this, *local_actor);
+  sink_->send_link(actor_frame::unlink, *this, local_actor->id());
   return true;
 }
 
@@ -173,8 +212,9 @@ void remote_proxy::send_exit_to(const caf::actor_addr& local_address, const caf:
 }
 
 arrived_envelope::arrived_envelope(caf::strong_actor_ptr origin, caf::message_id id,
-                                   caf::message content, std::size_t size, counter unread)
-    : caf::mailbox_element(std::move(origin), id, {}),
+                                   forwarding_stack later_stages, caf::message content,
+                                   std::size_t size, counter unread)
+    : caf::mailbox_element(std::move(origin), id, std::move(later_stages)),
       content_(std::move(content)),
       size_(size),
       unread_(std::move(unread)) {
@@ -183,14 +223,14 @@ arrived_envelope::arrived_envelope(caf::strong_actor_ptr origin, caf::message_id
   if (content_.vals() == nullptr) content_ = caf::message_builder().to_message();
 }
 
-caf::error encode_envelope(caf::actor_system& system, const remote_proxy& target,
-                           const caf::mailbox_element& message, std::vector<char>& output) {
+caf::error encode_envelope(caf::actor_system& system, caf::actor_id receiver,
+                           const caf::node_id& receiver_system, const caf::mailbox_element& message,
+                           std::vector<char>& output) {
   if (const auto type = unknown_type_in(system, message.content()); !type.empty()) {
     return error_with(errc::unknown_message_type, type);
   }
   std::string head;
-  wire::put_u8(head, static_cast<std::uint8_t>(actor_frame::envelope));
-  wire::put_varint(head, target.id());
+  wire::put_varint(head, receiver);
   wire::put_varint(head, message.mid.integer_value());
   const auto& origin = message.sender;
   auto kind = sender_kind::nobody;
@@ -198,12 +238,12 @@ caf::error encode_envelope(caf::actor_system& system, const remote_proxy& target
     const bool is_local = origin->node() == system.node();
     kind = is_local ? sender_kind::actor_of_the_node : sender_kind::actor_of_another_node;
     // Test servers on one actor system have the same CAF node id.
-    if (!is_local && origin->node() == target.node()) kind = sender_kind::actor_of_the_receiver;
+    if (!is_local && origin->node() == receiver_system) kind = sender_kind::actor_of_the_receiver;
   }
   wire::put_u8(head, static_cast<std::uint8_t>(kind));
   if (origin != nullptr && kind != sender_kind::actor_of_another_node)
     wire::put_varint(head, origin->id());
-  output.assign(head.begin(), head.end());
+  output.insert(output.end(), head.begin(), head.end());
   return guarded([&]() -> caf::error {
     caf::scoped_execution_unit unit(&system);
     caf::binary_serializer sink(&unit, output);
@@ -211,15 +251,18 @@ caf::error encode_envelope(caf::actor_system& system, const remote_proxy& target
       auto handle = origin;
       if (auto error = sink(handle)) return error;
     }
+    if (auto stages = message.stages; !stages.empty()) {
+      if (auto error = sink(stages)) return error;
+    }
     return caf::message::save(sink, message.content());
   });
 }
 
 caf::error decode_envelope(caf::execution_unit& unit, const caf::node_id& peer_system,
-                           wire::reader frame, envelope& output) {
+                           wire::reader frame, bool has_stages, envelope& output) {
   constexpr auto number_max = ~std::uint64_t{0};
   output.receiver = frame.varint(number_max);
-  output.id = caf::make_message_id(frame.varint(number_max));
+  output.id = caf::message_id(frame.varint(number_max));  // `make_message_id` would change it.
   const auto kind = static_cast<sender_kind>(frame.u8());
   if (kind == sender_kind::actor_of_the_node) {
     output.sender = unit.proxy_registry_ptr()->get_or_put(peer_system, frame.varint(number_max));
@@ -232,7 +275,9 @@ caf::error decode_envelope(caf::execution_unit& unit, const caf::node_id& peer_s
     if (kind == sender_kind::actor_of_another_node) {
       if (auto error = source(output.sender)) return error;
     }
+    if (auto error = has_stages ? source(output.stages) : caf::error()) return error;
     auto error = output.content.load(source);  // `source(output.content)` would lose the error.
+    if (!error && !fits_its_queue(output)) return caf::sec::unexpected_message;
     if (!error) output.addresses = rest.substr(rest.size() - source.remaining());
     if (error != caf::sec::unknown_type) return error;
     const auto& context = error.context();
@@ -242,6 +287,29 @@ caf::error decode_envelope(caf::execution_unit& unit, const caf::node_id& peer_s
   });
 }
 
+std::string encode_context(caf::actor_system& system, const caf::error& reason) {
+  constexpr std::size_t text_bytes_max = 4096;
+  if (!reason || reason.context().empty()) return {};
+  std::vector<char> output;
+  const auto write = [&](const caf::message& context) {
+    output.clear();
+    caf::scoped_execution_unit unit(&system);
+    caf::binary_serializer sink(&unit, output);
+    return !guarded([&] { return caf::message::save(sink, context); });
+  };
+  if (!unknown_type_in(system, reason.context()).empty() || !write(reason.context()) ||
+      output.size() > reason_bytes_max)
+    write(caf::make_message(to_string(reason.context()).substr(0, text_bytes_max)));
+  return {output.begin(), output.end()};
+}
+
+caf::message decode_context(caf::execution_unit& unit, std::string_view encoded) {
+  caf::message context;
+  caf::binary_deserializer source(&unit, encoded.data(), encoded.size());
+  if (encoded.empty() || !guarded([&] { return context.load(source); })) return context;
+  return caf::make_message("the reason has a type that this node has not registered");
+}
+
 caf::error error_with(errc code, const std::string& details) {
   return {static_cast<std::uint8_t>(code), caf::atom("gossamer"),
           caf::make_message(make_error_code(code).message() + ": " + details)};
@@ -249,7 +317,7 @@ caf::error error_with(errc code, const std::string& details) {
 
 void answer_with(const caf::error& error, const caf::strong_actor_ptr& requester,
                  caf::message_id id) {
-  if (id.is_async() || requester == nullptr) return;
+  if (is_one_way(id) || requester == nullptr) return;
   requester->enqueue(nullptr, id.is_response() ? id : id.response_id(), caf::make_message(error),
                      nullptr);
 }

@@ -41,6 +41,10 @@ enum class actor_frame : std::uint8_t {
   sockets = 8,  // Actors of the sender are the sockets with these addresses.
   link = 9,     // An actor of the sender has linked to an actor of the receiver.
   unlink = 10,
+  // Releases up to 0.7 skip the following frames.
+  staged_envelope = 11,  // An envelope whose result goes on to further actors.
+  room_envelope = 12,    // An envelope for the actors in a room.
+  interface = 13,        // The actor with a name is typed, and has these signatures.
 };
 
 /// A link between actors of two nodes works from the side that has made it. There, the end of the
@@ -54,9 +58,11 @@ class remote_proxy final : public caf::actor_proxy {
   class envelope_sink {
    public:
     virtual void send(remote_proxy& target, caf::mailbox_element_ptr message) = 0;
-    /// Sends a `link` or `unlink` frame. The caller holds the locks of both actors.
+    /// Sends a `link` or `unlink` frame. The caller may hold the locks of both actors.
     virtual void send_link(actor_frame kind, const remote_proxy& target,
-                           caf::abstract_actor& local_actor) = 0;
+                           caf::actor_id local_actor) = 0;
+    /// Lets other nodes name this actor by its number.
+    virtual void remember(const caf::strong_actor_ptr& local_actor) = 0;
 
    protected:
     ~envelope_sink() = default;
@@ -110,8 +116,8 @@ class remote_proxy final : public caf::actor_proxy {
 class arrived_envelope final : public caf::mailbox_element {
  public:
   using counter = std::shared_ptr<std::atomic<std::size_t>>;
-  arrived_envelope(caf::strong_actor_ptr origin, caf::message_id id, caf::message content,
-                   std::size_t size, counter unread);
+  arrived_envelope(caf::strong_actor_ptr origin, caf::message_id id, forwarding_stack later_stages,
+                   caf::message content, std::size_t size, counter unread);
   ~arrived_envelope() override { *unread_ -= size_; }
 
   caf::type_erased_tuple& content() override { return content_; }
@@ -125,10 +131,12 @@ class arrived_envelope final : public caf::mailbox_element {
   const counter unread_;
 };
 
-/// Encodes `message` as an envelope for the actor that `target` stands for.
+/// Appends `message` to `output`, as an envelope for this actor of `receiver_system`. Only a
+/// `staged_envelope` carries the message's stages.
 /// Errors: as caf::error, `errc::unknown_message_type` with the type's name, or the errors of the
 /// message's own `inspect`.
-[[nodiscard]] caf::error encode_envelope(caf::actor_system& system, const remote_proxy& target,
+[[nodiscard]] caf::error encode_envelope(caf::actor_system& system, caf::actor_id receiver,
+                                         const caf::node_id& receiver_system,
                                          const caf::mailbox_element& message,
                                          std::vector<char>& output);
 
@@ -139,15 +147,30 @@ struct envelope {
   /// Set instead of `sender` if the message of an actor of this node has come back here.
   caf::actor_id local_sender = 0;
   caf::message content;
+  caf::mailbox_element::forwarding_stack stages;
   std::string_view addresses;  // The rest of the frame, which has the addresses of its sockets.
 };
 /// Decodes an envelope into `output`. `peer_system` is CAF's id of the node that has sent it. After
 /// an error, `output` may still name the sender, so that the sender can be told.
 [[nodiscard]] caf::error decode_envelope(caf::execution_unit& unit, const caf::node_id& peer_system,
-                                         wire::reader frame, envelope& output);
+                                         wire::reader frame, bool has_stages, envelope& output);
+
+/// The most bytes of an exit reason's context that reach another node.
+inline constexpr std::size_t reason_bytes_max = 64U << 10U;
+/// Returns the context of an exit reason as CAF writes it. A context that is too large or cannot
+/// be written is replaced by the beginning of its text.
+[[nodiscard]] std::string encode_context(caf::actor_system& system, const caf::error& reason);
+/// Returns the context, or a text that says why it cannot be read.
+[[nodiscard]] caf::message decode_context(caf::execution_unit& unit, std::string_view encoded);
 
 /// Converts an error of gossamer to CAF's form, and appends `details` to its text.
 [[nodiscard]] caf::error error_with(errc code, const std::string& details);
+
+/// Returns true for a message that is neither a request nor an answer. CAF's `is_async` leaves out
+/// the messages of streams.
+[[nodiscard]] inline bool is_one_way(caf::message_id id) {
+  return !id.is_request() && !id.is_response();
+}
 
 /// Sends an error in place of the answer. `id` is that of the request or of its answer.
 void answer_with(const caf::error& error, const caf::strong_actor_ptr& requester,

@@ -5,8 +5,10 @@
 #include "gossamer/actors.hpp"
 #include "gossamer/placeholders.hpp"
 #include "runtime/cluster/bounds.hpp"
+#include "runtime/cluster/exact_selection.hpp"
 #include "runtime/node/node_port.hpp"
 
+#include <caf/actor_cast.hpp>
 #include <caf/exit_reason.hpp>
 #include <caf/make_message.hpp>
 #include <caf/sec.hpp>
@@ -22,6 +24,15 @@ bool is_socket_message(const caf::type_erased_tuple& content) {
   return content.match_elements<emit_event>() || content.match_elements<emit_event_with_ack>() ||
          content.match_elements<join_rooms>() || content.match_elements<leave_rooms>() ||
          content.match_elements<disconnect_socket>();
+}
+
+// CAF marks an actor as cleaned up before it tells the actor's links.
+bool is_normal_end(const caf::type_erased_tuple& content) {
+  if (!content.match_elements<caf::exit_msg>()) return false;
+  const auto& message = content.get_as<caf::exit_msg>(0);
+  if (message.reason || !message.source) return false;
+  const auto source = caf::actor_cast<caf::strong_actor_ptr>(message.source);
+  return source == nullptr || source->get()->getf(caf::abstract_actor::is_cleaned_up_flag);
 }
 
 std::shared_ptr<promised_answer> promised_answer::to(caf::mailbox_element& message,
@@ -68,7 +79,7 @@ struct socket_call {
   const std::optional<node_id>& home;
   const std::shared_ptr<promised_answer>& answer;
 
-  [[nodiscard]] cluster::selection receivers() const { return {{address.id}, {}}; }
+  [[nodiscard]] cluster::selection receivers() const { return cluster::exactly(address.id); }
 
   /// Returns no error if a node has the socket.
   [[nodiscard]] static error_code presence_in(const cluster::request_outcome& outcome) {

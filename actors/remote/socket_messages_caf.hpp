@@ -2,8 +2,9 @@
 //
 // For a socket of another node, these messages do not travel as envelopes. The sender's node turns
 // each into the event or command of `io.to(id)`, so that it is held, ordered and reported alike.
-// A request also counts the sockets with that id. The count follows the message through the same
-// queues, and so shows that the message was applied, and that the socket had not gone.
+// Only other members of the room of that id are left out. A request also counts the sockets with
+// that id. The count follows the message through the same queues, and so shows that the message was
+// applied, and that the socket had not gone.
 //
 // Runs on: any thread.
 #pragma once
@@ -30,6 +31,10 @@ namespace gossamer::detail {
 
 /// Returns true for the five messages of <gossamer/actors.hpp> that a socket accepts.
 [[nodiscard]] bool is_socket_message(const caf::type_erased_tuple& content);
+
+/// Returns true for the exit message by which a link says that its actor has ended normally. Call
+/// it in `enqueue`, because the sender of an explicit exit message may end afterwards.
+[[nodiscard]] bool is_normal_end(const caf::type_erased_tuple& content);
 
 /// The answer to a request for a socket. If it is destroyed unsettled, the request fails as if the
 /// socket had gone. One thread at a time may use it.

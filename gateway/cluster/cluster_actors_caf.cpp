@@ -13,11 +13,17 @@ void cluster_handle::unregister_actor(std::string_view name) {
 }
 
 caf::actor cluster_handle::find(std::string_view name) const {
-  return side_->actors().find(std::string(name));
+  const auto matches = find_matching(name, 1, nullptr);
+  return matches.empty() ? caf::actor() : matches.front();
 }
 
 std::vector<caf::actor> cluster_handle::find_all(std::string_view name) const {
-  return side_->actors().find_all(std::string(name));
+  return find_matching(name, SIZE_MAX, nullptr);
+}
+
+std::vector<caf::actor> cluster_handle::find_matching(std::string_view name, std::size_t count_max,
+                                                      signature_source wanted) const {
+  return side_->actors().find(std::string(name), count_max, wanted);
 }
 
 }  // namespace gossamer

@@ -208,6 +208,10 @@ remote_actors::node_side shared_node::side_for_actors() {
   side.dropped_from = [this](const node_id& sender) {
     node_->report_gap(sender, gap_cause::refused, /*affects_clients=*/false);
   };
+  side.held = [this] {
+    const auto& ids = node_->state().exchange().absent();
+    return std::vector(ids.begin(), ids.end());
+  };
   side.pressure = {signals_, &signals_->pressure};
   return side;
 }

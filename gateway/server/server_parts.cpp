@@ -173,6 +173,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options server_
   ops::add_routes(ops_routes, "", metrics);
   if (settings.public_probes) ops::add_public_probes(routes, metrics);
   core.started();
+  cluster->actors().add_rooms(core.table().actors);
   (void)core.table().of("/");
   auto options = settings_of_parts.engine;
   options.middlewares = middlewares(settings);

@@ -36,10 +36,14 @@ server::own_lanes server::lanes_for(const world& test_world, const options& sett
   lanes.lane_inbox_bytes_max = settings.lane_inbox_bytes_max;
   lanes.slow_handler = settings.slow_handler;
   lanes.log = settings.log;
+  options rest = settings;
+  const auto configure = [add_types = std::exchange(rest.actor_system, {})](auto& config) {
+    links::configure_identity(config);
+    if (add_types) add_types(config);
+  };
   return {test_world,
-          gossamer::detail::own_runtime(std::move(lanes), /*with_links=*/false,
-                                        links::configure_identity),
-          settings};
+          gossamer::detail::own_runtime(std::move(lanes), /*with_links=*/false, configure),
+          std::move(rest)};
 }
 
 server::server(const options& settings) : server(world(), settings) {}

@@ -15,7 +15,8 @@ bool deferred_commands::must_defer(const port_command& command, bool is_joining)
   if (const auto* const direct = std::get_if<commands::direct_message>(&command)) {
     return !empty() && std::holds_alternative<cluster::barrier>(direct->content);
   }
-  if (std::holds_alternative<commands::ordered_call>(command)) return !empty();
+  if (const auto* const call = std::get_if<commands::ordered_call>(&command))
+    return !empty() || call->awaits_join;
   if (const auto* const query = std::get_if<commands::request>(&command))
     return !empty() || !query->has_known_receiver;
   if (const auto* const query = std::get_if<commands::request_with_acks>(&command))

@@ -100,6 +100,10 @@ class node_port final : public cluster::adapter,
   [[nodiscard]] bool call_in_order(std::function<void()> action) {
     return push(commands::ordered_call{std::move(action)});
   }
+  /// Works like `call_in_order`, but also waits until the node has joined.
+  [[nodiscard]] bool call_when_joined(std::function<void()> action) {
+    return push(commands::ordered_call{std::move(action), /*awaits_join=*/true});
+  }
 
   /// Stores the table that `tags` returns.
   void set_tags(std::shared_ptr<const cluster::tag_owners> owners) {

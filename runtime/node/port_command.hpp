@@ -98,6 +98,7 @@ struct service_message {
 /// A function that runs after all earlier commands, also those that wait for the node to join.
 struct ordered_call {
   std::function<void()> action;
+  bool awaits_join = false;  // If true, the function itself waits for that too.
 };
 
 struct server_ends {};

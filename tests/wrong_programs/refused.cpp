@@ -78,6 +78,15 @@ gossamer::task<> asks(gossamer::socket s, caf::actor desk) {
   (void)co_await gossamer::request(s, desk, std::chrono::seconds(1), order{"ACME", 1}).as<double>();  // refused by g++ 12: would destroy this temporary twice
 }
 
+using pricer = caf::typed_actor<caf::replies_to<std::string>::with<double>, caf::replies_to<caf::get_atom, std::int64_t>::with<int>>;
+
+void asks_typed(gossamer::socket s, const pricer& prices) {
+  (void)gossamer::request(s, prices, std::chrono::seconds(1), "tea");
+  (void)gossamer::request(s, prices, std::chrono::seconds(1), caf::get_atom::value, 1LL);
+  (void)gossamer::request(s, prices, std::chrono::seconds(1), 1.5);  // refused: this typed actor has no signature for the values of the request
+  (void)gossamer::request(s, prices, std::chrono::seconds(1), caf::put_atom::value, 1L);  // refused: this typed actor has no signature for the values of the request
+}
+
 gossamer::task<> waits(gossamer::server& io, gossamer::socket s, std::string text) {
   const order named{"ACME", 1};
   (void)co_await s.ask(place, named);

@@ -16,6 +16,8 @@
 //     self->join(room);   // The actor gets a room_event for each broadcast to the room.
 //     self->send(room, gossamer::make_event("said", "hi"));   // All other members get the event.
 //
+// Any other message for the group goes to all actors in the room, on all nodes, and to no socket.
+//
 // A member gets one room_event for each of its rooms that a broadcast is for, in FIFO order for
 // each sender and room, and none if it is in a room of `except`. It does not count in room_size and
 // fetch_sockets and gives no acks. It stays a member until it leaves or ends, because the room
@@ -36,6 +38,7 @@
 
 #include "gossamer/detail/data_types.hpp"
 #include "gossamer/detail/format.hpp"
+#include "gossamer/detail/typed_actors.hpp"
 #include "gossamer/log.hpp"
 #include "gossamer/nsp.hpp"
 
@@ -323,6 +326,8 @@ template <class Handle, class... Ts>
     const requester& origin, const Handle& target, std::chrono::milliseconds timeout,
     Ts&&... values) {
   static_assert(sizeof...(Ts) != 0, "gossamer: a request needs at least one value");
+  static_assert(takes_message<Handle, caf::detail::strip_and_convert_t<Ts>...>,
+                "gossamer: this typed actor has no signature for the values of the request");
   return {origin, caf::actor_cast<caf::strong_actor_ptr>(target),
           caf::make_message(std::forward<Ts>(values)...), timeout};
 }

@@ -18,13 +18,17 @@
 #include <cstdint>
 #include <functional>
 #include <memory>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
 
 namespace caf {
 class actor;
-}
+class actor_system;
+template <class...>
+class typed_actor;
+}  // namespace caf
 
 namespace gossamer {
 
@@ -78,7 +82,10 @@ struct cluster_status {
 
 namespace detail {
 class cluster_side;
-}
+/// <gossamer/actors.hpp> defines it for each `caf::typed_actor`.
+template <class Handle>
+struct typed_handle;
+}  // namespace detail
 
 /// The cluster as one node sees it. It is a cheap value for any thread, and may outlive the server.
 class cluster_handle {
@@ -112,6 +119,10 @@ class cluster_handle {
   /// Errors: throws std::invalid_argument for an empty handle, an actor of another node, a name
   /// that does not have 1 to 256 bytes, and the 65,537th name of a node.
   void register_actor(std::string_view name, const caf::actor& actor);
+  template <class First, class... Rest>
+  void register_actor(std::string_view name, const caf::typed_actor<First, Rest...>& actor) {
+    register_actor(name, detail::typed_handle<caf::typed_actor<First, Rest...>>::untyped(actor));
+  }
   void unregister_actor(std::string_view name);
   /// Returns this node's actor with the name, or else an actor of another node. The choice is
   /// stable while the same nodes have the name. The handle is empty if no node has the name.
@@ -125,6 +136,19 @@ class cluster_handle {
   [[nodiscard]] caf::actor find(std::string_view name) const;
   /// Returns the actors with this name on all nodes.
   [[nodiscard]] std::vector<caf::actor> find_all(std::string_view name) const;
+  /// These two functions return handles of a `caf::typed_actor`. They leave out, and log, an actor
+  /// that lacks one of its signatures.
+  template <class Handle>
+  [[nodiscard]] Handle find(std::string_view name) const {
+    using typed = detail::typed_handle<Handle>;
+    const std::vector<Handle> matches = typed::from(find_matching(name, 1, &typed::signatures));
+    return matches.empty() ? Handle() : matches.front();
+  }
+  template <class Handle>
+  [[nodiscard]] std::vector<Handle> find_all(std::string_view name) const {
+    using typed = detail::typed_handle<Handle>;
+    return typed::from(find_matching(name, SIZE_MAX, &typed::signatures));
+  }
 
   // -- owners of keys -----------------------------------------------------------------------------
 
@@ -143,6 +167,10 @@ class cluster_handle {
   void on_owner_change(std::string_view key, const plain_function<void(const key_owner&)>& handler);
 
  private:
+  using signature_source = std::set<std::string> (*)(const caf::actor_system&);
+  [[nodiscard]] std::vector<caf::actor> find_matching(std::string_view name, std::size_t count_max,
+                                                      signature_source wanted) const;
+
   std::shared_ptr<detail::cluster_side> side_;
 };
 

@@ -1,7 +1,9 @@
-// Fuzzes what actors of other nodes send: the messages for sockets, the addresses of sockets, and
-// the search for handles. What decodes must be the same after it is encoded again.
+// Fuzzes what actors of other nodes send: the messages for sockets, the addresses of sockets, the
+// interfaces of typed actors, and the search for handles. What decodes must be the same after it is
+// encoded again.
 //
 // The first byte of the input selects the decoder.
+#include "actors/remote/actor_interfaces.hpp"
 #include "actors/remote/socket_address.hpp"
 #include "gossamer/actors.hpp"
 #include "runtime/base/check.hpp"
@@ -52,16 +54,35 @@ void check_handles(std::string_view input) {
     GOSSAMER_CHECK(handle.node.size() == node.size() && handle.node.starts_with("the kind"));
 }
 
+void check_interface(std::string_view input) {
+  const node_id member{1, 1};
+  detail::actor_interfaces interfaces;
+  interfaces.hear(member, wire::reader(input));
+  wire::reader frame(input);
+  const auto actor = frame.varint(~std::uint64_t{0});
+  const detail::named_actor holder{std::string(frame.text(detail::actor_names::name_bytes_max)),
+                                   actor};
+  const detail::actor_interface first{frame.fixed(8)};
+  if (!frame.failed() && frame.left() % 8 == 0)
+    GOSSAMER_CHECK(interfaces.includes(member, holder, first));
+  interfaces.renamed(member, {holder.name, actor + 1});
+  GOSSAMER_CHECK(!interfaces.includes(member, holder, {}));
+}
+
 }  // namespace
 
 // NOLINTNEXTLINE(readability-identifier-naming)
 extern "C" int LLVMFuzzerTestOneInput(const std::uint8_t* data, std::size_t size) {
   if (size == 0) return 0;
-  const std::vector<void (*)(std::string_view)> checks{
-      check_addresses,           check_handles,
-      check_message<emit_event>, check_message<emit_event_with_ack>,
-      check_message<client_ack>, check_message<room_event>,
-      check_message<join_rooms>, check_message<disconnect_socket>};
+  const std::vector<void (*)(std::string_view)> checks{check_addresses,
+                                                       check_handles,
+                                                       check_message<emit_event>,
+                                                       check_message<emit_event_with_ack>,
+                                                       check_message<client_ack>,
+                                                       check_message<room_event>,
+                                                       check_message<join_rooms>,
+                                                       check_message<disconnect_socket>,
+                                                       check_interface};
   checks[data[0] % checks.size()]({reinterpret_cast<const char*>(data) + 1, size - 1});
   return 0;
 }

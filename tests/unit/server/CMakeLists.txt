@@ -9,3 +9,5 @@ gossamer_test(server_test
     Groups.CanBeFoundWhileChildNamespacesComeAndGo EntitiesOfNodes.AreAllSavedWhenTheirNodesStopTogether
     FarActors.KeepOrder FarActors.GetTheLastLettersOfANodeThatStops Waiting.ManyMayResumeEachOther)
 set_target_properties(server_test PROPERTIES UNITY_BUILD_BATCH_SIZE 8)
+gossamer_test(as_in_caf_test as_in_caf_test.cpp sockets_and_actors_caf_test.cpp answer_wait_test.cpp
+  LIBS gossamer_gateway OpenSSL::SSL LABEL actor TIER extended)

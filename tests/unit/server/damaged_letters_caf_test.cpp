@@ -6,6 +6,7 @@
 
 #include <caf/event_based_actor.hpp>
 #include <caf/scoped_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
 #include <gtest/gtest.h>
 
 #include <functional>
@@ -37,9 +38,13 @@ struct lone_node {
   void on_service(const std::function<void()>& what) {
     testing::on_lane(runtime.lanes().service(), what);
   }
+  [[nodiscard]] caf::actor find(const std::string& name) const {
+    const auto matches = actors->find(name, 1, nullptr);
+    return matches.empty() ? caf::actor() : matches.front();
+  }
   void receive(const node_id& from, std::string frame) {
-    // A hello of release 0.6 lacks the last field.
-    if (has_old_peer && frame.starts_with('\4')) frame.resize(frame.size() - 8);
+    // A hello of release 0.6 lacks the last two fields.
+    if (has_old_peer && frame.starts_with('\4')) frame.resize(frame.size() - 9);
     (void)runtime.lanes().service().post([this, from, frame = std::move(frame)] {
       heard.push_back(frame);
       actors->receive(from, frame);
@@ -75,15 +80,23 @@ struct two_lone_nodes {
       return {[](const std::string& text) { return text + " heard"; }};
     });
     a.actors->add("echo", echo);
+    using doubler = caf::typed_actor<caf::replies_to<int>::with<int>>;
+    const doubler typed = a.runtime.system().spawn(
+        []() -> doubler::behavior_type { return {[](int number) { return 2 * number; }}; });
+    a.actors->add("typed", caf::actor_cast<caf::actor>(typed));
     caf::actor far;
-    if (!eventually([&] { return static_cast<bool>(far = b.actors->find("echo")); }))
-      return "nobody";
+    if (!eventually([&] { return static_cast<bool>(far = b.find("echo")); })) return "nobody";
     std::string got;
     caf::scoped_actor self(b.runtime.system());
     self->request(far, testing::patience, std::string("hello"))
         .receive([&](const std::string& answer) { got = answer; },
                  [&](const caf::error& why) { got = b.runtime.system().render(why); });
-    a.actors->remove("echo");
+    self->request(far * far, testing::patience, std::string("twice"))
+        .receive([](const std::string& answer) { EXPECT_EQ(answer, "twice heard heard"); },
+                 [](const caf::error& why) { ADD_FAILURE() << to_string(why); });
+    self->monitor(far);
+    self->send_exit(far, caf::make_error(caf::sec::runtime_error, "a reason", 7));
+    self->receive([](const caf::down_msg&) {});
     return got;
   }
 
@@ -113,11 +126,11 @@ TEST(OldPeer, GetsNoHandleOfAnEndedActor) {
   both.a.actors->add("stays", both.a.runtime.system().spawn(acceptor));
   both.a.actors->add("ends", both.a.runtime.system().spawn(acceptor));
   caf::actor ending;
-  ASSERT_TRUE(eventually([&] { return static_cast<bool>(ending = both.b.actors->find("ends")); }));
+  ASSERT_TRUE(eventually([&] { return static_cast<bool>(ending = both.b.find("ends")); }));
   caf::scoped_actor self(both.b.runtime.system());
   const auto pass_handle = [&] {
     std::string outcome;
-    self->request(both.b.actors->find("stays"), testing::patience, ending)
+    self->request(both.b.find("stays"), testing::patience, ending)
         .receive([&](bool) { outcome = "accepted"; },
                  [&](const caf::error& error) { outcome = to_string(error); });
     return outcome;
@@ -140,6 +153,10 @@ TEST(DamagedLetters, HarmNobody) {
   both.b.on_service([&] { to_b = both.b.heard; });
   ASSERT_FALSE(to_a.empty());
   ASSERT_FALSE(to_b.empty());
+  // The frame for a room's actors has three names and then an envelope.
+  const auto envelope = std::ranges::find(to_a, '\1', [](const auto& frame) { return frame[0]; });
+  ASSERT_NE(envelope, to_a.end());
+  to_a.push_back("\14\1s\1/\1r" + envelope->substr(1));
   std::mt19937 random(1);
   for (int i = 0; i < 5'000; ++i) {
     both.a.receive(both.b.id, damaged(to_a[random() % to_a.size()], random));

@@ -2,6 +2,7 @@
 #include <caf/actor_system.hpp>
 #include <caf/actor_system_config.hpp>
 #include <caf/event_based_actor.hpp>
+#include <caf/send.hpp>
 #include <gtest/gtest.h>
 
 #include <gossamer/actors.hpp>
@@ -39,6 +40,25 @@ TEST(TestClusterActors, AnswerRequestsOfOtherServers) {
   server a(all, as_node());
   server b(all, as_node());
   EXPECT_EQ(greeting_across(a, b), "hello ada");
+}
+
+TEST(TestClusterActors, SendTheTypesThatTheOptionsRegister) {
+  options settings = as_node();
+  settings.actor_system = [](caf::actor_system_config& config) {
+    config.add_message_type<std::vector<int>>("numbers");
+  };
+  std::vector<int> received;
+  const world all;
+  server a(all, settings);
+  server b(all, settings);
+  const caf::actor member = a.system().spawn([&](caf::event_based_actor* self) -> caf::behavior {
+    self->join(a.room("/", "desk"));
+    return {[&](const std::vector<int>& numbers) { received = numbers; }};
+  });
+  a.run();
+  caf::anon_send(caf::group(b.room("/", "desk")), std::vector{1, 2});
+  b.run();
+  EXPECT_EQ(received, (std::vector{1, 2}));
 }
 
 TEST(TestClusterActors, AnswerRequestsOfOtherServersOnTheSameActorSystem) {
