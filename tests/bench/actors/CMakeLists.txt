@@ -1,1 +1,3 @@
 gossamer_bench(fan_out_bench fan_out_bench.cpp LIBS gossamer_actors gossamer_http)
+add_executable(actor_workloads actor_workloads.cpp)
+target_link_libraries(actor_workloads PRIVATE gossamer_gateway)

@@ -1,0 +1,228 @@
+// Runs one workload of actors on gossamer's lanes or on CAF's own scheduler. run.mjs starts it.
+//
+//     actor_workloads gossamer|caf WORKLOAD [PORT]   prints the costs of one operation, as JSON
+//     actor_workloads gossamer|caf far PORT          is the other node of the workloads with a PORT
+//     actor_workloads gossamer idle|busy|detached PORT   answers clients' echoes beside such a pool
+#include <caf/all.hpp>
+#include <caf/io/middleman.hpp>
+
+#include <algorithm>
+#include <cstdio>
+#include <cstdlib>
+#include <ctime>
+#include <fmt/format.h>
+#include <functional>
+#include <gossamer/actors.hpp>
+#include <gossamer/cluster.hpp>
+#include <gossamer/server.hpp>
+#include <map>
+#include <string>
+#include <thread>
+#include <unistd.h>
+
+namespace {
+
+using namespace std::chrono_literals;
+using self_type = caf::event_based_actor;
+
+constexpr int window = 1000;  // A stream or a parent waits after this many messages or spawns.
+constexpr int pool_size = 8;
+
+double microseconds_on(clockid_t clock) {
+  timespec time{};
+  clock_gettime(clock, &time);
+  return static_cast<double>(time.tv_sec) * 1e6 + static_cast<double>(time.tv_nsec) / 1e3;
+}
+
+// Unlike `exit`, this does not wait for the actors that still have work.
+[[noreturn]] void end_with(const std::string& line, int code) {
+  std::FILE* const stream = code == 0 ? stdout : stderr;
+  fmt::print(stream, "{}\n", line);
+  (void)std::fflush(stream);
+  std::_Exit(code);
+}
+
+[[noreturn]] void serve_for_ever() {
+  fmt::print("listening\n");
+  (void)std::fflush(stdout);
+  for (;;) pause();
+}
+
+caf::behavior worker() {
+  return {[](int number) { return number; }, [](const std::string&) {},
+          [](double work_us) {
+            const double end = microseconds_on(CLOCK_THREAD_CPUTIME_ID) + work_us;
+            while (microseconds_on(CLOCK_THREAD_CPUTIME_ID) < end) {
+            }
+            return caf::ok_atom::value;
+          },
+          [](caf::get_atom) { return microseconds_on(CLOCK_PROCESS_CPUTIME_ID); }};
+}
+
+/// What the first actor of a workload gets. It ends the measurement by calling `finish`.
+struct trial {
+  caf::actor partner;
+  caf::actor timer;
+  int count = 0;
+
+  void finish(self_type* self) const { self->send(timer, caf::close_atom::value); }
+};
+
+caf::behavior round_trips(self_type* self, const trial& run) {
+  self->send(run.partner, 1);
+  return {
+      [=](int done) { done == run.count ? run.finish(self) : self->send(run.partner, done + 1); }};
+}
+
+caf::behavior stream(self_type* self, const trial& run) {
+  self->send(self, 0);
+  return {[=](int done) {
+    if (done == run.count) return run.finish(self);
+    for (int i = 0; i < window; ++i) self->send(run.partner, std::string(64, '.'));
+    self->send(run.partner, done + window);
+  }};
+}
+
+caf::behavior ring(self_type* self, const trial& run) {
+  const auto pass_to = [run](self_type* member, const caf::actor& next) -> caf::behavior {
+    return {
+        [=](int done) { done == run.count ? run.finish(member) : member->send(next, done + 1); }};
+  };
+  caf::actor next(self);
+  for (int i = 1; i < 100; ++i) next = self->spawn(pass_to, next);
+  self->send(next, 1);
+  return pass_to(self, next);
+}
+
+caf::behavior spawns(self_type* self, const trial& run) {
+  self->send(self, caf::ok_atom::value);
+  return {[=, done = -1](caf::ok_atom) mutable {
+    if (++done == run.count) return run.finish(self);
+    for (int i = 0; done % window == 0 && i < window; ++i) {
+      self->spawn([parent = caf::actor(self)](self_type* child) {
+        child->send(parent, caf::ok_atom::value);
+      });
+    }
+  }};
+}
+
+template <caf::spawn_options Options, int WorkUs>
+caf::behavior pool(self_type* self, const trial& run) {
+  std::vector<caf::actor> workers(pool_size);
+  for (caf::actor& each : workers) self->send(each = self->spawn<Options>(worker), double{WorkUs});
+  return {[self, run, workers, done = 0](caf::ok_atom) mutable {
+    if (++done == run.count) run.finish(self);
+    if (done <= run.count - pool_size)
+      self->send(caf::actor_cast<caf::actor>(self->current_sender()), double{WorkUs});
+  }};
+}
+
+// One actor has two seconds of work. Reports how late another one answers, at worst.
+caf::behavior wait_beside_backlog(self_type* self, const trial& run) {
+  const caf::actor overloaded = self->spawn(worker);
+  for (int i = 0; i < 2000; ++i) caf::anon_send(overloaded, 1000.0);
+  self->send(self, 0);
+  return {[=, due_us = 0.0, longest_us = 0.0](int done) mutable {
+    const double now_us = microseconds_on(CLOCK_MONOTONIC);
+    if (done != 0) longest_us = std::max(longest_us, now_us - due_us);
+    if (done == 5) return self->send(run.timer, longest_us);
+    due_us = now_us + 100'000;
+    self->delayed_send(run.partner, 100ms, done + 1);
+  }};
+}
+
+struct workload {
+  caf::behavior (*first_actor)(self_type*, const trial&);
+  int count;
+};
+
+[[noreturn]] void measure(caf::actor_system& system, const std::string& name,
+                          const caf::actor& far_worker) {
+  const std::map<std::string, workload> workloads{
+      {"round-trip", {round_trips, 500'000}},
+      {"stream", {stream, 1'000'000}},
+      {"ring", {ring, 1'000'000}},
+      {"spawn", {spawns, 200'000}},
+      {"pool", {pool<caf::no_spawn_options, 250>, 6000}},
+      {"backlog", {wait_beside_backlog, 1}},
+      {"remote-round-trip", {round_trips, 10'000}},
+      {"remote-stream", {stream, 200'000}}};
+  if (!workloads.contains(name)) end_with("there is no workload " + name, 2);
+  const auto [first_actor, count] = workloads.at(name);
+  caf::scoped_actor self(system);
+  const auto read_cpu_us = [&] {
+    double total_us = microseconds_on(CLOCK_PROCESS_CPUTIME_ID);
+    if (!far_worker) return total_us;
+    self->request(far_worker, 10s, caf::get_atom::value)
+        .receive([&](double far_us) { total_us += far_us; },
+                 [&](const caf::error& error) { end_with(system.render(error), 1); });
+    return total_us;
+  };
+  const trial run{far_worker ? far_worker : system.spawn(worker), caf::actor(self), count};
+  const double cpu_before_us = read_cpu_us();
+  const double began_us = microseconds_on(CLOCK_MONOTONIC);
+  const caf::actor first = system.spawn(first_actor, run);
+  double clock_us = 0;
+  self->receive([&](caf::close_atom) { clock_us = microseconds_on(CLOCK_MONOTONIC) - began_us; },
+                [&](double longest_us) { clock_us = longest_us; },
+                caf::after(60s) >> [] { end_with("the workload has not ended in 60 s", 1); });
+  end_with(fmt::format(R"({{"clock_us":{},"cpu_us":{}}})", clock_us / count,
+                       (read_cpu_us() - cpu_before_us) / count),
+           0);
+}
+
+[[noreturn]] void run_on_caf(const std::string& name, std::uint16_t port) {
+  caf::actor_system_config config;
+  config.load<caf::io::middleman>();
+  config.set("scheduler.max-threads", std::thread::hardware_concurrency());
+  caf::actor_system system(config);
+  if (port == 0) measure(system, name, {});
+  if (name == "far") {
+    if (!system.middleman().publish(system.spawn(worker), port, "127.0.0.1"))
+      end_with("cannot listen", 1);
+    serve_for_ever();
+  }
+  const auto far_worker = system.middleman().remote_actor("127.0.0.1", port);
+  if (!far_worker) end_with(system.render(far_worker.error()), 1);
+  measure(system, name, *far_worker);
+}
+
+[[noreturn]] void serve_echoes(const std::string& name, std::uint16_t port) {
+  gossamer::server io;
+  io.on("echo", [](int number) { return number; });
+  if (!io.listen({.host = "127.0.0.1", .port = port})) end_with("cannot listen", 1);
+  const trial endless{{}, {}, INT32_MAX};
+  if (name == "busy") io.system().spawn(pool<caf::no_spawn_options, 5000>, endless);
+  if (name == "detached") io.system().spawn(pool<caf::detached, 5000>, endless);
+  serve_for_ever();
+}
+
+[[noreturn]] void run_on_gossamer(const std::string& name, std::uint16_t port) {
+  if (name == "idle" || name == "busy" || name == "detached") serve_echoes(name, port);
+  gossamer::options options;
+  const std::string far_address = fmt::format("127.0.0.1:{}", port);
+  if (port != 0) options.cluster.listen = name == "far" ? far_address : "127.0.0.1:0";
+  if (port != 0 && name != "far") options.cluster.join = {far_address};
+  gossamer::server io(options);
+  if (port == 0) measure(io.system(), name, {});
+  if (!io.cluster().join()) end_with("cannot join", 1);
+  if (name == "far") {
+    io.cluster().register_actor("worker", io.system().spawn(worker));
+    serve_for_ever();
+  }
+  for (int attempt = 0; attempt < 1000; ++attempt, std::this_thread::sleep_for(10ms)) {
+    if (const caf::actor far_worker = io.cluster().find("worker"))
+      measure(io.system(), name, far_worker);
+  }
+  end_with("the other node has no worker", 1);
+}
+
+}  // namespace
+
+int main(int count, char** words) {
+  const std::vector<std::string> arguments(words + 1, words + count);
+  if (arguments.size() < 2) end_with("usage: actor_workloads gossamer|caf WORKLOAD [PORT]", 2);
+  const auto port = static_cast<std::uint16_t>(arguments.size() > 2 ? std::stoi(arguments[2]) : 0);
+  if (arguments[0] == "caf") run_on_caf(arguments[1], port);
+  run_on_gossamer(arguments[1], port);
+}
