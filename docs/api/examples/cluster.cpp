@@ -4,6 +4,7 @@
 #include <caf/actor_system_config.hpp>
 #include <caf/event_based_actor.hpp>
 #include <caf/send.hpp>
+#include <caf/typed_event_based_actor.hpp>
 
 #include <fstream>
 #include <future>
@@ -211,6 +212,21 @@ TEST(ApiCluster, Actors) {
   // example: cluster_handle::unregister_actor
   io.cluster().unregister_actor("prices");  // The actor ends, unless another handle holds it.
   // end
+}
+
+TEST(ApiCluster, TypedActors) {
+  gossamer::server io(node_options("a"));
+  std::promise<double> answer;
+  // example: cluster_handle::find<Handle>
+  using pricer = caf::typed_actor<caf::replies_to<std::string>::with<double>>;
+  io.cluster().register_actor("prices", io.system().spawn([]() -> pricer::behavior_type {
+    return {[](const std::string&) { return 2.5; }};
+  }));
+  const pricer prices = io.cluster().find<pricer>("prices");
+  gossamer::request(io.sockets(), prices, 2s, "tea")  // With a number, this would not compile.
+      .then([&answer](gossamer::result<double> price) { answer.set_value(price.value()); });
+  // end
+  EXPECT_EQ(answer.get_future().get(), 2.5);
 }
 
 TEST(ApiCluster, Owners) {
