@@ -35,7 +35,7 @@ using actor_interface = std::vector<std::uint64_t>;
 class actor_interfaces {
  public:
   static constexpr std::size_t signatures_max = 1024;
-  static constexpr std::size_t entries_max = 2 * 65'536;
+  static constexpr std::size_t entries_max = 131'072;
 
   /// Appends the fields of an `interface` frame.
   static void put(std::string& frame, const named_actor& holder, const actor_interface& hashes) {

@@ -195,7 +195,7 @@ const program programs[] = {
        const caf::actor pool = caf::actor_pool::make(
            near.self->system().dummy_execution_unit(), 3, [&] { return near.new_worker(); },
            caf::actor_pool::round_robin());
-       const std::string result = near.ask(pool, 21);
+       std::string result = near.ask(pool, 21);
        near.self->send_exit(pool, caf::exit_reason::user_shutdown);
        return result;
      },
