@@ -68,6 +68,7 @@ sharedScene('a cluster', prepare, {
     assert.equal(await comeBack(other, client), true);
     await seen.shows({ kind: 'connect', node: other.name, socket: client.id, recovered: true });
     await seen.shows({ kind: 'send', event: 'missed', node: other.name });
+    await api(other, 'join', { to: ['user:42'], rooms: ['team:away'] });
     await heard(other, [client]);
     await goAway(other, client);
     await api(home, 'leave', { to: ['user:42'], rooms: ['team:away'] });
