@@ -12,7 +12,7 @@ foreach(folder base membership directory cluster links_crypto recovery shards en
   list(APPEND product_sources ${files})
 endforeach()
 foreach(file final_messages gap_detector join_rule metadata_publisher node_core node_metadata partial_partition service_hub
-    interest_confirmations service_hub_tunnels service_tunnel target_selector)
+    interest_confirmations removal_ledger service_hub_tunnels service_tunnel target_selector)
   list(APPEND product_sources ${PROJECT_SOURCE_DIR}/runtime/node/${file}.cpp)
 endforeach()
 
