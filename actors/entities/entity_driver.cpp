@@ -111,13 +111,13 @@ entity_driver::entity_driver(entity_definition type, lane_group& lanes,
       type_(checked_type(std::move(type))),
       run_blocking_(std::move(run_blocking)),
       is_stepped_(lanes.options().drive == lane_drive::stepped),
+      is_host_(nodes == nullptr),
       core_(*this, {type_.limits.calls_max, type_.limits.call_bytes_max, type_.limits.timeout}) {
   for (std::size_t i = 0; i < lanes.size(); ++i) lanes_.push_back(lanes.at(i).shared_from_this());
   if (nodes != nullptr && type_.limits.copies > 1)
     copies_ = std::make_shared<entity_copies>(*this, lanes, nodes);
-  if (copies_ != nullptr) set_awaited_count(shards::shard_count);
-  if (type_.limits.due_keys) find_due_at_ = lanes.now() + due_keys_interval;
-  add_handler(entity_erase_event, {/*changes_state=*/true, [](void*, entity& self, const args&) {
+  if (is_host_ && type_.limits.due_keys) find_due_at_ = lanes.now() + due_keys_interval;
+  set_handler(entity_erase_event, {/*changes_state=*/true, [](void*, entity& self, const args&) {
                                      self.erase();
                                      return args();
                                    }});
@@ -135,20 +135,27 @@ void entity_driver::post_to_service(Step step) {
 void entity_driver::start() {
   const auto self = std::static_pointer_cast<entity_driver>(shared_from_this());
   for (const auto& home : lanes_) tables_.push_back(make_entity_table(self, home));
+  service_driver::start();
+}
+
+void entity_driver::host() {
+  if (is_host_ || is_leaving_ || is_cleared_) return;
+  is_host_ = true;
+  if (type_.limits.due_keys) find_due_at_ = service_lane().now() + due_keys_interval;
   if (has_copies()) copies_->start();
   service_driver::start();
 }
 
 void entity_driver::on_begin_leave() {
   is_leaving_ = true;
-  if (has_copies()) copies_->on_begin_leave();
+  if (keeps_copies()) copies_->on_begin_leave();
   set_leaving();
   core_.leave(service_lane().now());
 }
 
 bool entity_driver::has_left() const {
   return (core_.has_left() || (is_time_frozen && has_coroutines)) &&
-         (!has_copies() || copies_->has_left());
+         (!keeps_copies() || copies_->has_left());
 }
 
 // Describes what a stopping node has not handed over yet, and whether stopping now would lose it.
@@ -211,6 +218,13 @@ void entity_driver::close() {
 // -- calls ----------------------------------------------------------------------------------------
 
 void entity_driver::add_handler(std::string_view event, entity_handler handler) {
+  set_handler(event, std::move(handler));
+  if (has_handlers_.exchange(true)) return;
+  if (has_copies()) set_awaited_count(shards::shard_count);
+  post_to_service([this](time_point) { host(); });
+}
+
+void entity_driver::set_handler(std::string_view event, entity_handler handler) {
   if (handler.start) has_coroutines = true;
   if (event == entity_start_event) has_start_hook = true;
   auto new_handler = std::make_shared<const entity_handler>(std::move(handler));

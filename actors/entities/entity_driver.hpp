@@ -4,6 +4,9 @@
 //
 //     caller's lane ──> service lane ══> the owner's service lane ──> the shard's entity_table
 //
+// A node of a cluster *hosts* the type from the application's first handler on. Until then it only
+// calls the type.
+//
 // Runs on: any thread, except where marked.
 // Owns: the tables. The driver lives until `close`, and then as long as the application has a
 // handle.
@@ -74,9 +77,11 @@ class entity_driver final : public node::service_driver,
                               post_cost + cost_bytes);
   }
   static void answer(caller origin, entities::call_status status, bytes values);
+  void set_handler(std::string_view event, entity_handler handler);
 
   // Run on: the service lane.
   [[nodiscard]] time_point turn(time_point now) override;
+  void host();
   void find_due_keys();
   void close_tables(std::function<void()> done);
   void on_roster(const cluster::roster& members) override;
@@ -84,6 +89,8 @@ class entity_driver final : public node::service_driver,
   void on_lost(const node_id& peer_id) override;
   void on_pause() override;
   [[nodiscard]] bool is_relayed() const override { return true; }
+  [[nodiscard]] bool is_listed() const override { return is_host_; }
+  [[nodiscard]] bool keeps_copies() const { return is_host_ && has_copies(); }
   void on_begin_leave() override;
   void on_leave() override { closes_when_left_ = true; }
   [[nodiscard]] bool has_left() const override;
@@ -118,6 +125,7 @@ class entity_driver final : public node::service_driver,
   const blocking_runner run_blocking_;
   const bool is_stepped_;
   std::atomic<time_point> timers_held_until_{};
+  std::atomic<bool> has_handlers_{false};
   std::atomic<bool> is_leaving_{false};
   std::atomic<bool> is_closed_{false};
   std::atomic<bool> is_cleared_{false};
@@ -126,6 +134,7 @@ class entity_driver final : public node::service_driver,
   std::map<std::string, std::shared_ptr<const entity_handler>, std::less<>> handlers_;
 
   // After `start`, only the service lane uses the members below.
+  bool is_host_;
   bool has_peers_ = false;
   time_point find_due_at_ = time_point::max();
   entities::sharding core_;

@@ -84,6 +84,8 @@ struct roster {
   bool has_silent = false;
   /// The members in `absent` whose hold is over, sorted by id.
   std::vector<node_id> given_up{};
+  /// False if this node only calls the service; see `service::is_listed`.
+  bool is_provider = true;
 
   /// Returns the peer with this id, or null if the roster does not have it.
   [[nodiscard]] const peer* find(const node_id& id) const {
@@ -122,6 +124,9 @@ class service {
   /// Returns true if the service's messages may wait to share a write, which suits a service that
   /// talks to all nodes. See round_pacer.hpp.
   [[nodiscard]] virtual bool is_paced() const { return false; }
+  /// Returns false if this node only calls the service. It then gets rosters and messages, but the
+  /// other nodes see it as lacking the service. Each `service_channel::serve` asks again.
+  [[nodiscard]] virtual bool is_listed() const { return true; }
   /// If not empty, this service replaces the one whose name lacks this suffix. The roster then
   /// shows which peers have that original.
   [[nodiscard]] virtual std::string_view variant_suffix() const { return {}; }

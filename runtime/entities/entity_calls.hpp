@@ -17,6 +17,7 @@
 #include "runtime/entities/entity_codec.hpp"
 #include "runtime/entities/shard_ownership.hpp"
 
+#include <algorithm>
 #include <array>
 #include <cstddef>
 #include <cstdint>
@@ -70,6 +71,10 @@ class entity_calls {
     return calls_.empty() ? time_point::max() : calls_.begin()->second.until;
   }
   [[nodiscard]] std::size_t size() const { return calls_.size(); }
+  /// True if a call waits to be sent. O(shards).
+  [[nodiscard]] bool has_waiting() const {
+    return std::ranges::any_of(routes_, [](const route& entry) { return !entry.waiting.empty(); });
+  }
 
  private:
   struct destination {

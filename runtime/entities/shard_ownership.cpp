@@ -3,8 +3,8 @@
 #include "runtime/entities/shard_ownership.hpp"
 
 #include "runtime/base/check.hpp"
+#include "runtime/shards/unique_term.hpp"
 
-#include <bitset>
 #include <set>
 #include <utility>
 
@@ -16,7 +16,12 @@ using cluster::service_state;
 
 bool shard_ownership::is_provider(const node_id& id) const {
   const auto* const peer = roster_.find(id);
-  return id == roster_.self || (peer != nullptr && peer->serves());
+  return id == roster_.self ? roster_.is_provider : peer != nullptr && peer->serves();
+}
+
+bool shard_ownership::may_have_provider() const {
+  return roster_.is_provider || !roster_.has_joined || roster_.others_stay() ||
+         roster_.any(service_state::leaving);
 }
 
 std::vector<node_id> shard_ownership::other_providers() const {
@@ -43,6 +48,11 @@ void shard_ownership::set_roster(const cluster::roster& members, time_point now)
   for (const node_id& id : other_providers()) {
     if (!std::ranges::binary_search(old_providers, id)) unchecked_.insert(id);
   }
+  std::erase_if(callers_, [this](const auto& caller) {
+    const bool has_gone = roster_.find(caller.first) == nullptr;
+    if (has_gone) forget(caller.first);
+    return has_gone || is_provider(caller.first);
+  });
   change_view(now);
   // A member that was wrongly taken for dead does not know that this node has taken its shards.
   for (const node_id& id : other_providers()) {
@@ -58,13 +68,17 @@ void shard_ownership::leave(time_point now) {
 
 void shard_ownership::change_view(time_point now) {
   placement_.update(roster_, is_leaving_);
-  for (std::size_t i = 0; i < shard_count; ++i) shards_[i].owner = placement_.holders_of(i).front();
+  for (std::size_t i = 0; i < shard_count; ++i) {
+    const auto& holders = placement_.holders_of(i);
+    shards_[i].owner = holders.empty() ? node_id{} : holders.front();
+  }
   start_again(now);
 }
 
 void shard_ownership::lost(const node_id& peer_id, time_point now) {
-  if (!is_provider(peer_id)) return;
+  if (!is_provider(peer_id) && !callers_.contains(peer_id)) return;
   forget(peer_id);
+  if (!is_provider(peer_id)) return send_leave_notices();
   start_again(now);
 }
 
@@ -135,7 +149,19 @@ void shard_ownership::on(const node_id& sender, const shard_claim& message, time
     }
   }
   driver_.send(sender, answer);
+  if (!is_provider(sender)) return answer_caller(sender, message.digest);
   announce_served(sender);
+}
+
+void shard_ownership::answer_caller(const node_id& caller, std::uint64_t digest) {
+  if (roster_.find(caller) == nullptr) return;
+  callers_[caller] = digest;
+  shards_served served;
+  for (std::size_t i = 0; i < shard_count && digest == placement_.digest(); ++i) {
+    if (shards_[i].term != 0 && shards_[i].is_settled)
+      served.shards.push_back({static_cast<shard_index>(i), shards_[i].term});
+  }
+  if (!served.shards.empty()) driver_.send(caller, served);
 }
 
 void shard_ownership::on(const node_id& sender, const claim_answer& message, time_point now) {
@@ -183,7 +209,8 @@ void shard_ownership::advance(time_point now) {
       state.is_doubted |= state.is_held || state.holders.size() > 1;
       driver_.send(state.holders.front(), shard_pull{static_cast<shard_index>(i)});
     } else if (std::exchange(state.may_serve, false)) {
-      if (served.shards.empty()) clock_ = next_term();
+      if (served.shards.empty())
+        clock_ = shards::unique_term(roster_, std::max(clock_ + 1, driver_.wall_microseconds()));
       if (std::exchange(state.is_doubted, false)) driver_.reload(static_cast<shard_index>(i));
       state.is_held = state.is_settled = true;
       state.term = clock_;
@@ -195,27 +222,9 @@ void shard_ownership::advance(time_point now) {
   if (served.shards.empty()) return;
   driver_.send(roster_.self, served);
   for (const node_id& id : other_providers()) driver_.send(id, served);
-}
-
-// A store accepts the saves of both sides of a partition if their terms are equal. They would be if
-// the sides' timers coincide, or if both count on from a term that is ahead of their clocks. So the
-// last bits of a term come from the node's random id. Both sides know the same members, and in the
-// order of their ids each member takes the next value that is still free.
-std::uint64_t shard_ownership::next_term() {
-  constexpr std::uint64_t spacing_us = 1024;
-  std::set<node_id> members(roster_.absent.begin(), roster_.absent.end());
-  for (const auto& peer : roster_.peers) members.insert(peer.id);
-  members.insert(roster_.self);
-  std::bitset<spacing_us> taken;
-  std::uint64_t last_bits = 0;
-  for (const node_id& id : members) {
-    last_bits = id.low % spacing_us;
-    while (taken[last_bits] && !taken.all()) last_bits = (last_bits + 1) % spacing_us;
-    if (id == roster_.self) break;
-    taken.set(last_bits);
+  for (const auto& [id, digest] : callers_) {
+    if (digest == placement_.digest()) driver_.send(id, served);
   }
-  const std::uint64_t earliest = std::max(clock_ + 1, driver_.wall_microseconds());
-  return earliest + (last_bits - earliest) % spacing_us;
 }
 
 void shard_ownership::announce_served(const node_id& target, bool includes_target_shards) {
@@ -295,8 +304,11 @@ void shard_ownership::on(const node_id& sender, const pull_end& message, time_po
 // The notices wait until this node has no shard, because until then the handlers of other entities
 // may still call it.
 void shard_ownership::send_leave_notices() {
-  if (!is_leaving_ || std::ranges::any_of(shards_, &shard_state::is_held)) return;
-  for (const node_id& id : other_providers()) {
+  if (!is_leaving_ || !roster_.is_provider || std::ranges::any_of(shards_, &shard_state::is_held))
+    return;
+  auto peers = other_providers();
+  for (const auto& [id, digest] : callers_) peers.push_back(id);
+  for (const node_id& id : peers) {
     if (leave_notices_.try_emplace(id, false).second)
       driver_.send(id, leave_notice{/*is_answer=*/false});
   }

@@ -22,6 +22,10 @@
 // can send calls for it, only when a round has settled that shard, or has found no shard held
 // twice.
 //
+// A *caller* is a node that only calls the type. It claims no shards, and learns from the answers
+// where they are served. It learns a term only from a node that knows the same nodes, and has
+// settled the shard with them.
+//
 // Pure. The driver's functions must not call back into this class.
 // Limits: `pulls_max` shards are on their way to this node.
 #pragma once
@@ -100,8 +104,12 @@ class shard_ownership {
   /// True from `stop_shard` until `on_stopped`.
   [[nodiscard]] bool is_stopping(shard_index shard) const { return shards_[shard].is_stopping; }
   [[nodiscard]] const node_id& owner_of(shard_index shard) const { return shards_[shard].owner; }
-  /// True for this node, and for other nodes that have the entity type.
+  /// True for the nodes that have the entity type, but not for its callers.
   [[nodiscard]] bool is_provider(const node_id& id) const;
+  /// False if it is known that no node has the entity type.
+  [[nodiscard]] bool may_have_provider() const;
+  /// Begins another round. A caller uses it to ask again where the shards are served.
+  void claim(time_point now);
 
   void tick(time_point now);
   [[nodiscard]] time_point wake() const { return claim_at_; }
@@ -131,14 +139,13 @@ class shard_ownership {
   void change_view(time_point now);
   void start_again(time_point now);
   void forget(const node_id& peer_id);
-  void claim(time_point now);
   void end_round(time_point now);
   void advance(time_point now);
-  [[nodiscard]] std::uint64_t next_term();
   /// Tells a node the terms of the shards served here. With `includes_target_shards`, a node in
   /// `unchecked_` also learns which of its own shards are served here.
   void announce_served(const node_id& target, bool includes_target_shards = false);
   void send_leave_notices();
+  void answer_caller(const node_id& caller, std::uint64_t digest);
   [[nodiscard]] std::vector<node_id> other_providers() const;
 
   driver& driver_;
@@ -150,6 +157,7 @@ class shard_ownership {
   bool is_round_open_ = false;
   std::set<node_id> unanswered_;  // The nodes that have not answered the open round.
   std::set<node_id> unchecked_;   // These nodes may hold shards that this node holds too.
+  std::map<node_id, std::uint64_t> callers_;  // The digest of each caller's last claim.
   time_point claim_at_ = time_point::max();
   bool is_leaving_ = false;
   bool is_closed_ = false;

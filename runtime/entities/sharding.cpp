@@ -92,6 +92,7 @@ void sharding::follow_owners() {
 
 void sharding::set_roster(const cluster::roster& members, time_point now) {
   self_ = members.self;
+  if (!members.is_provider && calls_.size() != 0) ask_at_ = std::min(ask_at_, now + ask_interval);
   owners_.set_roster(members, now);
   follow_owners();
   deliver_own(now);
@@ -110,7 +111,9 @@ void sharding::receive(const node_id& sender, entity_message message, time_point
 
 void sharding::call(std::uint64_t number, std::string key, bytes request, time_point now,
                     std::vector<std::string> callers) {
-  if (is_closed_) return driver_.on_finished(number, call_status::unavailable, {});
+  if (is_closed_ || !owners_.may_have_provider())
+    return driver_.on_finished(number, call_status::unavailable, {});
+  if (!owners_.roster().is_provider) ask_at_ = std::min(ask_at_, now + ask_interval);
   calls_.call(number, std::move(key), std::move(request), now, std::move(callers));
   deliver_own(now);
 }
@@ -150,6 +153,12 @@ void sharding::close(time_point now) {
 void sharding::tick(time_point now) {
   owners_.tick(now);
   calls_.tick(now);
+  // Release 0.7 tells a caller nothing by itself, nor does a node that has taken it for dead.
+  if (now >= ask_at_) {
+    const bool is_calling = !owners_.roster().is_provider && calls_.size() != 0;
+    ask_at_ = is_calling ? now + ask_interval : time_point::max();
+    if (is_calling && calls_.has_waiting()) owners_.claim(now);
+  }
   deliver_own(now);
 }
 

@@ -77,10 +77,14 @@ class sharding final : private shard_ownership::driver, private entity_calls::dr
   void close(time_point now);
 
   void tick(time_point now);
-  [[nodiscard]] time_point wake() const { return std::min(owners_.wake(), calls_.wake()); }
+  [[nodiscard]] time_point wake() const {
+    return std::min({owners_.wake(), calls_.wake(), ask_at_});
+  }
   [[nodiscard]] const shard_ownership& owners() const { return owners_; }
 
  private:
+  static constexpr duration ask_interval = milliseconds(50);
+
   void send(const node_id& target, const entity_message& message) override;
   void stop_shard(shard_index shard) override { driver_.stop_shard(shard); }
   void import(shard_index shard, bytes entities) override;
@@ -101,6 +105,7 @@ class sharding final : private shard_ownership::driver, private entity_calls::dr
   std::deque<entity_message> to_self_;
   std::size_t running_ = 0;
   std::size_t running_bytes_ = 0;
+  time_point ask_at_ = time_point::max();  // When a caller next looks for calls without a route.
   bool is_closed_ = false;
 };
 

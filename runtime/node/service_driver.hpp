@@ -30,7 +30,8 @@ class service_driver : public cluster::service,
                        public std::enable_shared_from_this<service_driver> {
  public:
   ~service_driver() override = default;
-  /// Offers the service to the other nodes. Call it once, before the other functions.
+  /// Offers the service to the other nodes. Call it before the other functions, and again only if
+  /// `is_listed` has changed.
   void start();
   /// Returns the number of shards whose copies a starting node still waits for. Once 0, it stays 0.
   [[nodiscard]] std::size_t awaited_count() const { return awaited_count_; }

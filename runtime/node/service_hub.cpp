@@ -16,7 +16,8 @@ using cluster::priority;
 using cluster::service_state;
 
 void service_hub::add(const std::string& name, std::shared_ptr<cluster::service> service) {
-  own_services_[name] = {std::move(service)};
+  const bool is_listed = service->is_listed();
+  own_services_[name] = {std::move(service), is_listed};
   is_stale_ = true;
   announce_to_all();
 }
@@ -116,6 +117,7 @@ cluster::roster service_hub::roster_for(const std::string& name) const {
   cluster::roster roster{self_, has_joined_, {}, merges_, absent_, ended_holding_, pauses_};
   roster.domain = domain_of(core_.self());
   roster.has_quorum = has_quorum_;
+  roster.is_provider = own_services_.at(name).is_listed;
   const auto note_held = [&](const membership::member* member) {
     roster.has_held = true;
     roster.has_silent |= member != nullptr && !member->record.leaving && !core_.has_ended(*member);
@@ -199,7 +201,9 @@ void service_hub::lost(const node_id& peer_id) {
 
 cluster::service_list service_hub::own_list(bool wants_answer) const {
   cluster::service_list list{wants_answer, {}, core_.gaps().serial()};
-  for (const auto& [name, offer] : own_services_) list.services.push_back({name, offer.leaving});
+  for (const auto& [name, offer] : own_services_) {
+    if (offer.is_listed) list.services.push_back({name, offer.leaving});
+  }
   return list;
 }
 

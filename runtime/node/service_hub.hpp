@@ -81,6 +81,7 @@ class service_hub {
  private:
   struct own_service {
     std::shared_ptr<cluster::service> service;
+    bool is_listed = true;
     bool leaving = false;
     std::optional<cluster::roster> last_roster{};
   };

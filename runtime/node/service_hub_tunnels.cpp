@@ -49,8 +49,9 @@ void service_hub::push(tunnel& route, const cluster::service_data& part) {
 void service_hub::announce(tunnel& route) {
   if (!route.stream.is_open()) return;
   tunnel_message list;
-  for (const auto& [name, offer] : own_services_)
-    (offer.leaving ? list.leaving : list.present).push_back(name);
+  for (const auto& [name, offer] : own_services_) {
+    if (offer.is_listed) (offer.leaving ? list.leaving : list.present).push_back(name);
+  }
   route.stream.push(wire::write_fields(list));
 }
 

@@ -53,7 +53,8 @@ void choose_holder(const std::string& shard, std::size_t rank, bool spreads,
 }  // namespace
 
 void shard_placement::update(const cluster::roster& members, bool is_leaving) {
-  std::vector<provider> nodes{{members.self, members.domain, is_leaving}};
+  std::vector<provider> nodes;
+  if (members.is_provider) nodes.push_back({members.self, members.domain, is_leaving});
   has_several_hosts_ = false;
   for (const auto& peer : members.peers) {
     const bool leaves = peer.state == cluster::service_state::leaving;

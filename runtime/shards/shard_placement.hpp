@@ -23,7 +23,8 @@ class shard_placement {
   void update(const cluster::roster& members, bool is_leaving);
   /// Returns a hash that is equal on nodes which agree on who has the service, and who leaves.
   [[nodiscard]] std::uint64_t digest() const { return digest_; }
-  /// Returns the shard's owner, and then its replicas. The list is empty before the first `update`.
+  /// Returns the shard's owner, and then its replicas. The list is empty before the first `update`,
+  /// and if no node has the service.
   [[nodiscard]] const std::vector<node_id>& holders_of(std::size_t shard) const {
     return holders_[shard];
   }

@@ -118,7 +118,9 @@ class entity_type {
   /// Sets the handler of an event: `(State&, arguments...)` or `(State&, entity&, arguments...)`,
   /// which returns the event's answer. With `const State&` it only reads, and nothing is saved. It
   /// must not block, but may be a coroutine that returns `task<Answer>`. Call this before `listen`.
-  /// Runs on: the entity's lane, one call after the other. Different entities run in parallel.
+  /// A node of a cluster hosts entities from the type's first handler on, and only calls them until
+  /// then. Runs on: the entity's lane, one call after the other. Different entities run in
+  /// parallel.
   template <class Answer, class... Arguments, class Handler>
   const entity_type& on(const typed_event<Answer, Arguments...>& contract, Handler handler) const {
     if constexpr (!detail::entity_function<Handler, State, Arguments...>) {
