@@ -16,6 +16,8 @@ add_library(gossamer_actors STATIC
   remote/actor_names.cpp remote/named_actors_caf.cpp remote/actor_router_caf.cpp
   remote/remote_proxy_caf.cpp remote/addressed_actor_caf.cpp remote/socket_address.cpp remote/socket_messages_caf.cpp
   remote/stream_failures_caf.cpp
+  supervision/actor_service_caf.cpp supervision/request_tracker_caf.cpp supervision/stable_handle_caf.cpp
+  supervision/supervisor_caf.cpp
   sending/message_types_caf.cpp
   sending/acks.cpp sending/broadcast.cpp sending/broadcast_answers.cpp sending/emit.cpp sending/operators.cpp
   sending/socket_operations.cpp sending/requests_caf.cpp sending/room_actors_caf.cpp sending/room_groups_caf.cpp

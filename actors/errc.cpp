@@ -41,6 +41,9 @@ error_words words_of(errc code) {
     case errc::outcome_unknown:
       return {"outcome_unknown", "the outcome is unknown: the call may have been applied"};
     case errc::call_cycle: return {"call_cycle", "entities wait for each other"};
+    case errc::actor_unavailable:
+      return {"actor_unavailable",
+              "no node offers the actor or can run it, and the message was not delivered"};
   }
   return {"unknown", "unknown error"};
 }

@@ -390,7 +390,10 @@ void actor_router::gone(const node_id& member_id) {
   }
   if (const auto peer_system = names_.forget(member_id)) lose_proxies(peer_system);
   for (const auto& request : known_actors_.take_requests_to(member_id)) {
-    answer_with(caf::sec::request_receiver_down, request.requester, request.id);
+    answer_with(request.is_to_target
+                    ? error_with(errc::outcome_unknown, "the actor's node has gone")
+                    : caf::error(caf::sec::request_receiver_down),
+                request.requester, request.id);
   }
 }
 
@@ -589,7 +592,8 @@ void actor_router::send(remote_proxy& target, caf::mailbox_element_ptr message) 
   if (is_local(message->sender)) {
     known_actors_.add(message->sender);
     if (id.is_request())
-      known_actors_.add_request({message->sender, id, target.home(), clock::now()});
+      known_actors_.add_request(
+          {message->sender, id, target.home(), clock::now(), target.is_target()});
   }
   outgoing.frame = bytes(frame.data(), frame.size());
   // `push` does not move from an envelope that it refuses.
@@ -802,6 +806,15 @@ arrived_envelope::counter actor_router::unread_of(caf::actor_id actor) {
   auto& counter = unread_[actor];
   if (counter == nullptr) counter = std::make_shared<std::atomic<std::size_t>>(0);
   return counter;
+}
+
+bool actor_router::has_unread_for_names() const {
+  bool has_unread = false;
+  names_.each([&](const named_actor& holder) {
+    const auto entry = unread_.find(holder.actor);
+    has_unread |= entry != unread_.end() && entry->second->load() != 0;
+  });
+  return has_unread;
 }
 
 // CAF decodes a handle to an actor of this node only if the actor is in its registry. An ended

@@ -43,6 +43,9 @@ class actor_router final : public remote_actors,
   void remove(const std::string& name) override { names_.remove(name); }
   [[nodiscard]] std::vector<caf::actor> find(const std::string& name, std::size_t count_max,
                                              signature_source wanted) override;
+  void on_names_change(std::function<void()> listener) override {
+    names_.add_listener(std::move(listener));
+  }
   void add_rooms(const std::shared_ptr<room_actors>& rooms) override;
   void add_port(std::shared_ptr<node::node_port> port) override;
   void remove_port(const std::shared_ptr<node::node_port>& port) override;
@@ -59,6 +62,8 @@ class actor_router final : public remote_actors,
   void changed() override;
   void receive(const node_id& sender, std::string_view frame) override;
   [[nodiscard]] bool is_idle() override { return outbox_.is_idle(); }
+  void flush_outbox() override;
+  [[nodiscard]] bool has_unread_for_names() const override;
   void close() override;
   void release_named() override { names_.release_all(); }
 
@@ -143,8 +148,6 @@ class actor_router final : public remote_actors,
   void lose_proxies(const caf::node_id& node);
 
   void drain_outbox();
-  /// Sends all frames of the outbox now.
-  void flush_outbox();
   void send_frame(const outgoing_frame& outgoing);
   void send_room_frame(node::node_port& port, const room_address& room, outgoing_frame outgoing,
                        const caf::error& error);

@@ -39,6 +39,7 @@ class known_actors {
     caf::message_id id;
     node_id target;
     time_point since;
+    bool is_to_target = false;  // See `remote_proxy::mark_as_target`.
   };
 
   void add(const caf::strong_actor_ptr& actor) {

@@ -75,6 +75,10 @@ class remote_actors {
   [[nodiscard]] virtual std::vector<caf::actor> find(const std::string& name, std::size_t count_max,
                                                      signature_source wanted) = 0;
 
+  /// Calls `listener`, on any thread, whenever a name may have changed on any node. The listener
+  /// must not call this object.
+  virtual void on_names_change(std::function<void()> listener) = 0;
+
   /// Connects the actors in the rooms of a server with those of the other nodes.
   virtual void add_rooms(const std::shared_ptr<room_actors>& rooms) = 0;
 
@@ -125,6 +129,10 @@ class remote_actors {
   virtual void receive(const node_id& sender, std::string_view frame) = 0;
   /// Returns true if no envelope waits for the service lane.
   [[nodiscard]] virtual bool is_idle() = 0;
+  /// Gives the links all frames that wait for the service lane.
+  virtual void flush_outbox() = 0;
+  /// Returns true if a named actor has not handled all of its messages from other nodes.
+  [[nodiscard]] virtual bool has_unread_for_names() const = 0;
   /// Ends all proxies. From now on, no name is found.
   /// Runs on: the service lane, or any thread if `open` was not called.
   virtual void close() = 0;

@@ -76,6 +76,10 @@ class remote_proxy final : public caf::actor_proxy {
   /// Returns true if the actor is known to have ended. One whose node is down may still be alive.
   [[nodiscard]] bool has_exited() const { return exited_; }
   void mark_as_exited() { ended_ = exited_ = true; }
+  /// Notes that a stable handle sends to this actor. If its node goes, open requests then fail with
+  /// `outcome_unknown` instead of CAF's error, which does not say whether they have run.
+  void mark_as_target() { is_target_ = true; }
+  [[nodiscard]] bool is_target() const { return is_target_; }
   [[nodiscard]] const char* name() const override { return "stand_in"; }
 
   /// Returns null unless the actor is known to be a socket. The address lives as long as the proxy.
@@ -107,6 +111,7 @@ class remote_proxy final : public caf::actor_proxy {
   const node_id home_;
   std::atomic<bool> ended_{false};
   std::atomic<bool> exited_{false};
+  std::atomic<bool> is_target_{false};
   std::unique_ptr<const socket_address> owned_socket_;
   std::atomic<const socket_address*> socket_{nullptr};
 };

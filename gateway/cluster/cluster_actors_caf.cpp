@@ -2,14 +2,25 @@
 #include "gateway/cluster/cluster_side.hpp"
 #include "gossamer/actors.hpp"
 
+#include <stdexcept>
+
 namespace gossamer {
+namespace {
+
+std::string free_name(const detail::cluster_side& side, std::string_view name) {
+  std::string text(name);
+  if (!side.stable_actors().is_offered_here(text)) return text;
+  throw std::invalid_argument("gossamer: '" + text + "' is the name of a singleton of this server");
+}
+
+}  // namespace
 
 void cluster_handle::register_actor(std::string_view name, const caf::actor& actor) {
-  side_->actors().add(std::string(name), actor);
+  side_->actors().add(free_name(*side_, name), actor);
 }
 
 void cluster_handle::unregister_actor(std::string_view name) {
-  side_->actors().remove(std::string(name));
+  side_->actors().remove(free_name(*side_, name));
 }
 
 caf::actor cluster_handle::find(std::string_view name) const {
@@ -24,6 +35,23 @@ std::vector<caf::actor> cluster_handle::find_all(std::string_view name) const {
 std::vector<caf::actor> cluster_handle::find_matching(std::string_view name, std::size_t count_max,
                                                       signature_source wanted) const {
   return side_->actors().find(std::string(name), count_max, wanted);
+}
+
+void cluster_handle::watch_actors(std::string_view name,
+                                  std::function<void(const std::vector<caf::actor>&)> handler,
+                                  signature_source wanted) {
+  side_->stable_actors().watch(std::string(name), std::move(handler), wanted);
+}
+
+void cluster_handle::offer_singleton(std::string_view name,
+                                     const std::function<caf::actor(std::uint64_t)>& factory,
+                                     signature_source signatures) {
+  side_->stable_actors().offer(std::string(name), factory, signatures);
+}
+
+caf::actor cluster_handle::stable_handle(std::string_view name, bool is_singleton,
+                                         signature_source wanted) const {
+  return side_->stable_actors().handle_of(std::string(name), is_singleton, wanted);
 }
 
 }  // namespace gossamer

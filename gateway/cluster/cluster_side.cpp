@@ -4,6 +4,7 @@
 
 #include "gateway/cluster/shared_tickets.hpp"
 #include "gateway/control/members_text.hpp"
+#include "runtime/node/node_metadata.hpp"
 
 #include <algorithm>
 #include <deque>
@@ -23,6 +24,7 @@ std::string_view text(member_state state) {
 }
 
 result<void> cluster_handle::join() {
+  side_->was_told_to_join = true;
   return side_->join();
 }
 
@@ -110,8 +112,11 @@ void cluster_side::enter(lane_group& lanes, const cluster_options& options,
                                        },
                                        [weak = weak_from_this()] {
                                          const auto self = weak.lock();
-                                         if (self != nullptr && self->is_entered_)
+                                         if (self == nullptr) return;
+                                         if (self->is_entered_)
                                            self->owners_->update(*self->view());
+                                         if (self->serves_actors_)
+                                           self->stable_actors_->update(*self->view());
                                        }};
   auto entered = shared_node::enter(lanes, options, scope, network, actors_, listener);
   if (!entered) throw std::invalid_argument("option " + entered.error().text);
@@ -122,6 +127,13 @@ void cluster_side::enter(lane_group& lanes, const cluster_options& options,
   port_ = std::make_shared<node::node_port>(lanes, scope, options.label, node_->signals());
   owners_->enter(port_);
   is_entered_ = true;
+}
+
+void cluster_side::serve_actors(caf::actor_system& system, lane_group& lanes,
+                                duration handover_time) {
+  stable_actors_ = make_actor_service(system, lanes, port_, actors_, call_, handover_time);
+  stable_actors_->start();
+  serves_actors_ = true;
 }
 
 void cluster_side::set_inventory(const control::inventory& inventory) {
@@ -154,12 +166,13 @@ bool cluster_side::others_stay() const {
   return std::any_of(snapshot->members.begin() + 1, snapshot->members.end(), [](const auto& peer) {
     using membership::status;
     const bool is_live = peer.state == status::alive || peer.state == status::suspect;
-    return is_live && !peer.record.leaving;
+    return is_live && !peer.record.leaving && !node::is_clientless(peer.record);
   });
 }
 
 void cluster_side::leave() {
   owners_->close();
+  if (serves_actors_) stable_actors_->close();
   if (!has_left_.exchange(true) && node_ != nullptr) node_->leave(scope_);
 }
 

@@ -5,6 +5,7 @@
 // Runs on: any thread, except where marked.
 #pragma once
 
+#include "actors/supervision/actor_service.hpp"
 #include "gateway/cluster/key_owners.hpp"
 #include "gateway/cluster/shared_node.hpp"
 #include "gateway/http/ticket_key.hpp"
@@ -36,6 +37,9 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   void enter(lane_group& lanes, const cluster_options& options, const std::string& scope,
              const network_choice& network);
 
+  /// Starts the service of `stable_actors`. Call it once, after `enter`.
+  void serve_actors(caf::actor_system& system, lane_group& lanes, duration handover_time);
+
   /// Lets commands such as `gossamer rooms` read this server's state.
   void set_inventory(const control::inventory& inventory);
   /// These three functions return the server's interfaces to the node, or null without a cluster.
@@ -56,6 +60,12 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   void let_counts_wait() {
     if (node_ != nullptr) node_->let_counts_wait();
   }
+  /// Tells the other nodes whether this node has no port for clients, if this is its only server.
+  void set_clientless(bool is_clientless) {
+    if (node_ != nullptr) node_->set_clientless(is_clientless);
+  }
+  /// True once the program has called `cluster_handle::join`.
+  std::atomic<bool> was_told_to_join{false};
   /// Starts the node if necessary, and connects this server to it. Like `drain`, `leave` and `end`,
   /// it changes no node without a cluster, and must not be called on a lane.
   [[nodiscard]] result<void> join();
@@ -71,11 +81,13 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   /// Returns the named actors of the cluster, or of this server if it is in none.
   [[nodiscard]] remote_actors& actors() const { return *actors_; }
   [[nodiscard]] key_owners& owners() const { return *owners_; }
+  [[nodiscard]] actor_service& stable_actors() const { return *stable_actors_; }
 
   /// Returns true if the node has joined (runtime/node/join_rule.hpp), or if there is no cluster.
   [[nodiscard]] bool has_joined() const;
-  /// Returns true if another living node is not leaving, so that this node's clients can go there.
-  /// Without a cluster it returns true, because a load balancer may know other servers.
+  /// Returns true if another living node takes clients and is not leaving, so that this node's
+  /// clients can go there. Without a cluster it returns true, because a load balancer may know
+  /// other servers.
   [[nodiscard]] bool others_stay() const;
   /// Returns the latest snapshot of the cluster, or null before the node has started.
   [[nodiscard]] std::shared_ptr<const node::cluster_view> view() const;
@@ -109,11 +121,13 @@ class cluster_side final : public std::enable_shared_from_this<cluster_side> {
   const caller call_;  // Runs functions in the order in which they were given.
   const std::shared_ptr<key_owners> owners_;
   std::shared_ptr<remote_actors> actors_;
+  std::shared_ptr<actor_service> stable_actors_;
   std::shared_ptr<shared_node> node_;
   std::shared_ptr<node::node_port> port_;
   std::string scope_;
   /// The node may run before `enter` returns, for another server.
   std::atomic<bool> is_entered_{false};
+  std::atomic<bool> serves_actors_{false};
   std::atomic<bool> has_left_{false};
 
   log_limiter log_limiter_;

@@ -69,6 +69,21 @@ void log_reach(const logger& log, const node::cluster_view* before,
             after.reached_count, after.members_min);
 }
 
+/// A node and its replacement have one name. If one of them has just got worse than the other, the
+/// other is reported again, so that the last report for a name is that of its best member.
+void add_namesakes(std::vector<member>& changes, const node::cluster_view& view) {
+  std::map<std::string, member_state> last_states;
+  for (const member& changed : changes) last_states[changed.name] = changed.state;
+  for (std::size_t i = 1; i < view.members.size() && !changes.empty(); ++i) {
+    const auto last = last_states.find(view.members[i].record.name);
+    if (last == last_states.end()) continue;
+    member namesake = control::public_member(view.members[i]);
+    if (namesake.state >= std::min(last->second, member_state::down)) continue;
+    last->second = namesake.state;
+    changes.push_back(std::move(namesake));
+  }
+}
+
 }  // namespace
 
 net::checked<std::shared_ptr<shared_node>> shared_node::enter(
@@ -264,6 +279,15 @@ void shared_node::drain(const std::string& scope) {
   });
 }
 
+void shared_node::set_clientless(bool is_clientless) {
+  const std::lock_guard lock(mutex_);
+  if (is_clientless && users_.size() != 1) return;
+  (void)lanes_.service().post([self = shared_from_this(), is_clientless] {
+    if (self->node_ == nullptr) return;
+    self->node_->core().set_clientless(is_clientless);
+  });
+}
+
 void shared_node::leave(const std::string& scope) {
   const std::lock_guard lock(mutex_);
   std::erase_if(users_, [&](const user& server) { return server.scope == scope; });
@@ -360,6 +384,7 @@ void shared_node::flush() {
   const auto actor_messages = actors_->counted();
   view.actor_messages = {actor_messages.sent, actor_messages.received, actor_messages.refused};
   log_reach(lanes_.options().log, latest().get(), view);
+  add_namesakes(changes_, view);
   auto snapshot = std::make_shared<const node::cluster_view>(std::move(view));
   lanes_.service().arm(*this, publish_interval);
   std::vector<listener> subscribers;

@@ -82,6 +82,8 @@ class shared_node final : private timer,
   /// Tells the other nodes that this node will leave soon, if only the server with this scope uses
   /// it.
   void drain(const std::string& scope);
+  /// See `cluster_side::set_clientless`.
+  void set_clientless(bool is_clientless);
   /// Removes the server with this scope. After the last server, the node tells the other nodes that
   /// it leaves, and `end` ends it.
   void leave(const std::string& scope);

@@ -156,7 +156,8 @@ void collect_lanes(scrape& output, lane_group& lanes) {
                "Exceptions of actors, and messages without a handler or a receiver.")
       .add(number(faults.count(actor_fault::exception)), {{"kind", "exception"}})
       .add(number(faults.count(actor_fault::no_handler)), {{"kind", "no_handler"}})
-      .add(number(faults.count(actor_fault::no_receiver)), {{"kind", "no_receiver"}});
+      .add(number(faults.count(actor_fault::no_receiver)), {{"kind", "no_receiver"}})
+      .add(number(faults.count(actor_fault::unavailable)), {{"kind", "unavailable"}});
 }
 
 void collect_slow(scrape& output, lane_group& lanes, bounded_names& names) {

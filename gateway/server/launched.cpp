@@ -9,6 +9,7 @@
 
 #include <charconv>
 #include <fmt/format.h>
+#include <sstream>
 #include <stdexcept>
 #include <sys/resource.h>
 #include <unistd.h>
@@ -56,6 +57,21 @@ void read_ops(std::optional<ops_options>& ops) {
   ops = {endpoint->host, endpoint->port};
 }
 
+void read_further(std::vector<bound_address>& addresses) {
+  const std::string name = "GOSSAMER_LISTEN";
+  const std::string text = detail::environment_value(name).value_or("");
+  std::istringstream items(text);
+  for (std::string item; std::getline(items, item, ',');) {
+    if (stripped(item).empty()) continue;
+    const auto endpoint = detail::read_address(stripped(item));
+    if (!endpoint) {
+      throw std::invalid_argument(
+          fmt::format("{} = '{}': must be addresses as 127.0.0.1:3001 or unix:/path", name, text));
+    }
+    addresses.push_back({endpoint->host, endpoint->port});
+  }
+}
+
 }  // namespace
 
 void detail::take_over(notify_options& notify, std::optional<int>& listen_fd) {
@@ -94,6 +110,7 @@ void launched(options& settings, listen_options& address) {
   }
   read_ops(settings.ops);
   detail::take_over(settings.notify, address.fd);
+  if (address.fd) read_further(address.further);
   detail::raise_fd_limit(settings.log);
 }
 

@@ -8,15 +8,14 @@
 
 namespace gossamer::detail {
 
-/// The count includes this node. With `only_leaving`, only members that are about to leave count.
-[[nodiscard]] inline std::size_t living_members(const node::cluster_view& view,
-                                                bool only_leaving = false) {
-  return static_cast<std::size_t>(
-      std::count_if(view.members.begin(), view.members.end(), [=](const auto& member) {
-        using membership::status;
-        if (only_leaving && !member.record.leaving) return false;
-        return member.state == status::alive || member.state == status::suspect;
-      }));
+/// Counts the living members, including this node, whose record fulfils the condition.
+template <class Condition>
+[[nodiscard]] std::size_t living_members(const node::cluster_view& view, Condition counts) {
+  return static_cast<std::size_t>(std::ranges::count_if(view.members, [&](const auto& member) {
+    using membership::status;
+    return (member.state == status::alive || member.state == status::suspect) &&
+           counts(member.record);
+  }));
 }
 
 }  // namespace gossamer::detail

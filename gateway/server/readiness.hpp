@@ -32,7 +32,7 @@ class readiness {
         awaited_count_(std::move(awaited_count)),
         store_obstacle_(std::move(store_obstacle)) {}
 
-  /// Notes that a port for clients is open.
+  /// Notes that a port for clients is open, or that the server needs none.
   void mark_serving() { serves_ = true; }
   /// Makes the server unready, while it still accepts clients until load balancers have noticed.
   void mark_will_drain() { will_drain_ = true; }

@@ -3,6 +3,7 @@
 #include "gateway/server/rebalancer.hpp"
 
 #include "actors/socketio/image.hpp"
+#include "runtime/node/node_metadata.hpp"
 
 #include <utility>
 
@@ -46,18 +47,23 @@ control::node_clients rebalancer::shed_own(const control::clients_by_node& shed_
   return own_report;
 }
 
+bool rebalancer::is_clientless() const {
+  return node::is_clientless(cluster_.view()->members.front().record);
+}
+
 void rebalancer::serve(server_core& table, control::inventory& commands) {
   table.on_request = [this](const args_view& arguments) {
     const auto shed_counts = arguments.get<control::clients_by_node>(0);
-    return shed_counts ? make_args(shed_own(*shed_counts)) : args();
+    return shed_counts && !is_clientless() ? make_args(shed_own(*shed_counts)) : args();
   };
   commands.shed = [this](const control::clients_by_node& shed_counts, auto done) {
     auto image = socketio::image_of(server_core::report_nsp, "shed", make_args(shed_counts));
     (void)cluster_.adapter()->ask(
         cluster::server_emit_ack{{}, answer_time, std::move(image)}, answer_time,
-        [own_report = shed_own(shed_counts), done](const cluster::request_outcome& outcome) {
+        [own_report = shed_own(shed_counts), is_counted = !is_clientless(),
+         done](const cluster::request_outcome& outcome) {
           auto nodes = nodes_in(outcome);
-          nodes.push_back(own_report);
+          if (is_counted) nodes.push_back(own_report);
           done(nodes);
         });
   };

@@ -34,6 +34,7 @@ class rebalancer {
  private:
   /// Begins to close as many clients as `shed_counts` has for this node. Returns the node's present
   /// number of clients, or the reason why it is not ready.
+  [[nodiscard]] bool is_clientless() const;
   [[nodiscard]] control::node_clients shed_own(const control::clients_by_node& shed_counts);
 
   const cluster_side& cluster_;

@@ -26,6 +26,13 @@ stop_report server::run(stop_options options) {
   refuse_on_lane("server::run", "call it on another thread");
   {
     const detail::signal_wake signals(parts_->wake_fd);
+    const bool has_no_clients = parts_->cluster->was_told_to_join && !parts_->ready.serves();
+    const error_code error = has_no_clients ? start().error() : error_code();
+    if (error && error != errc::server_stopped && error != errc::not_supported) {
+      stop_report report = stop(options);
+      report.clean = false;
+      return report;
+    }
     wait_for_wake();
   }
   return stop(options);

@@ -32,16 +32,47 @@ std::optional<bound_address> server::ops_address() const {
   return parts_->ops_bound;
 }
 
-result<bound_address> server::listen(listen_options address) {
-  refuse_on_lane("server::listen", "call it on another thread");
+// The first `listen` or `start` opens the operators' port too.
+result<void> server::open_ops() {
   if (parts_->ready.is_draining()) return make_error_code(errc::server_stopped);
   if (parts_->runtime->lanes().options().drive == lane_drive::stepped) return errc::not_supported;
-  // The first call opens the operators' port too.
-  if (parts_->settings.ops && !ops_address()) {
-    if (const auto ops = listen_ops(*parts_->settings.ops); !ops) return ops.error();
+  if (!parts_->settings.ops || ops_address()) return {};
+  const auto ops = listen_ops(*parts_->settings.ops);
+  return ops ? result<void>() : ops.error();
+}
+
+result<void> server::start() {
+  refuse_on_lane("server::start", "call it on another thread");
+  if (const auto opened = open_ops(); !opened) return opened;
+  if (const auto joined = parts_->cluster->join(); !joined) return joined;
+  const std::lock_guard lock(parts_->listening);
+  if (parts_->ready.is_draining()) return make_error_code(errc::server_stopped);
+  if (parts_->ready.serves()) return {};
+  parts_->cluster->set_clientless(true);
+  parts_->connect_redis();
+  parts_->begin_serving();
+  return {};
+}
+
+result<bound_address> server::listen(listen_options address) {
+  refuse_on_lane("server::listen", "call it on another thread");
+  const std::vector<bound_address> further = std::move(address.further);
+  const auto first = listen_at(address, /*is_last=*/further.empty());
+  address.fd.reset();
+  if (!first) return first;
+  for (const bound_address& own : further) {
+    address.host = own.host;
+    address.port = own.port;
+    if (const auto bound = listen_at(address, /*is_last=*/&own == &further.back()); !bound)
+      return bound;
   }
+  return first;
+}
+
+result<bound_address> server::listen_at(const listen_options& address, bool is_last) {
+  if (const auto opened = open_ops(); !opened) return opened.error();
   http::listen_options options;
-  options.address = std::move(address.host);
+  options.address = address.host;
   options.port = address.port;
   options.unix_mode = address.unix_mode;
   options.fd = address.fd;
@@ -76,10 +107,11 @@ result<bound_address> server::listen(listen_options address) {
                                options.port, bound.error().message());
     return bound.error();
   }
-  parts_->open_single_control();
-  parts_->ready.mark_serving();
-  parts_->notifier.start();
-  parts_->assignment.start_reports();
+  if (is_last) {
+    parts_->cluster->set_clientless(false);
+    parts_->begin_serving();
+    parts_->assignment.start_reports();
+  }
   return bound_address{bound->address, bound->port};
 }
 

@@ -187,6 +187,7 @@ server::parts::parts(std::unique_ptr<detail::runtime_side> side, options server_
   add_engine(options, core.sessions());
   // The services start last, because only a stop ends them, and no stop follows if the constructor
   // throws.
+  cluster->serve_actors(runtime->system(), runtime->lanes(), settings.cluster.handover_time);
   registry.watch_clocks();
   traces = std::make_shared<tracing::trace_service>(
       core.table(),
@@ -217,6 +218,12 @@ void server::parts::open_single_control() {
   });
   single_control->listen(settings.cluster.control_dir, fmt::format("{}@{}", ::getpid(), ++count),
                          /*is_replacement=*/false);
+}
+
+void server::parts::begin_serving() {
+  open_single_control();
+  ready.mark_serving();
+  notifier.start();
 }
 
 // The reporter tells of lost messages in delayed calls. These may use the engines, because delayed

@@ -70,6 +70,9 @@ struct server::parts {
   /// Opens the control socket, if the server has a folder for it but no cluster. The caller holds
   /// `listening`.
   void open_single_control();
+  /// Makes the server ready as soon as its cluster is, and tells its supervisor. The caller holds
+  /// `listening`.
+  void begin_serving();
 
   const options settings;
   const part_options settings_of_parts{settings};

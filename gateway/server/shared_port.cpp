@@ -2,6 +2,7 @@
 #include "gateway/server/shared_port.hpp"
 
 #include "gateway/server/living_members.hpp"
+#include "runtime/node/node_metadata.hpp"
 
 #include <algorithm>
 
@@ -15,9 +16,11 @@ client_counts shared_port::count_clients() const {
   });
   const auto view = cluster_.view();
   if (view == nullptr) return counts;
-  counts.other_nodes = living_members(*view) - 1;
+  const auto takes_clients = [](const auto& member) { return !node::is_clientless(member); };
+  counts.other_nodes = std::max<std::size_t>(1, living_members(*view, takes_clients)) - 1;
   // Nodes that are stopping accept nobody, so their clients must not count.
-  const auto leaving_count = living_members(*view, /*only_leaving=*/true);
+  const auto leaving_count = living_members(
+      *view, [&](const auto& member) { return member.leaving && takes_clients(member); });
   if (const auto staying = staying_clients_.load(); staying != nullptr && leaving_count != 0) {
     counts.other_nodes -= std::min(counts.other_nodes, leaving_count);
     counts.remote_clients = *staying;

@@ -206,12 +206,13 @@ std::size_t state_registry::awaited_count() const {
 void state_registry::begin_handover() {
   if (table_.recovering != nullptr && table_.recovering->service() != nullptr)
     table_.recovering->service()->begin_leave();
+  if (cluster_.stable_actors().is_used()) cluster_.stable_actors().begin_leave();
   for (const auto& service : services()) service->begin_leave();
 }
 
-// Entities, sessions and owned keys leave first, because the application's callbacks for entities
-// and key owners may still use the other services. The services of sessions and keys are closed
-// later, by the node.
+// Named actors, and then entities, sessions and owned keys leave first, because the application's
+// code in them may still use the other services. The services of actors, sessions and keys are
+// closed later, by the node.
 state_registry::handover_report state_registry::finish_handover(milliseconds timeout) {
   service_list all_services = services();
   const auto entities_end = std::stable_partition(
@@ -227,6 +228,7 @@ state_registry::handover_report state_registry::finish_handover(milliseconds tim
   }
 
   handover_wait wait(table_.lanes(), all_services, handover_time_, log_);
+  if (cluster_.stable_actors().is_used()) wait.leave({cluster_.stable_actors().shared_from_this()});
   wait.leave(first);
   auto unsaved = save_entities(std::max(wait.deadline(), clock::now() + timeout));
   wait.leave(last);

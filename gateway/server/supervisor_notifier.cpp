@@ -29,7 +29,8 @@ ops::process_state supervisor_notifier::process_state() const {
   nsp_counts counts;
   (void)table_.count_namespaces(0, counts);
   state.rooms = counts.rooms;
-  if (const auto view = cluster_.view()) state.members = living_members(*view);
+  if (const auto view = cluster_.view())
+    state.members = living_members(*view, [](const auto&) { return true; });
   state.awaits_members = ready_.awaits_members();
   state.awaits_copies = ready_.awaits_copies();
   state.has_lost_copies = has_lost_copies_;

@@ -19,6 +19,8 @@ void actor_faults::report(const logger& log, actor_fault fault, std::string_view
     case actor_fault::exception: return log.error("{} threw: {:.1000}", actor, detail);
     case actor_fault::no_handler:
       return log.warn("{} has no handler for a message{}{}", actor, preposition, detail);
+    case actor_fault::unavailable:
+      return log.warn("a message for {} is refused: {}", actor, detail);
     case actor_fault::no_receiver:
       // An event for a client that has just gone is normal.
       if (actor_name == "socket")

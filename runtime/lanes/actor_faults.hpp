@@ -14,11 +14,12 @@
 
 namespace gossamer {
 
-enum class actor_fault : std::uint8_t { exception, no_handler, no_receiver };
+enum class actor_fault : std::uint8_t { exception, no_handler, no_receiver, unavailable };
 
 class actor_faults {
  public:
-  /// `detail` is the text of the exception, or the type of the message. It may be empty.
+  /// `detail` is the text of the exception, the type of the message, or why an actor is
+  /// unavailable. It may be empty.
   void report(const logger& log, actor_fault fault, std::string_view actor_name,
               std::uint64_t actor_id, std::string_view detail);
   [[nodiscard]] std::uint64_t count(actor_fault fault) const noexcept {
@@ -26,7 +27,7 @@ class actor_faults {
   }
 
  private:
-  std::array<std::atomic<std::uint64_t>, 3> counts_{};
+  std::array<std::atomic<std::uint64_t>, 4> counts_{};
   log_limiter limiter_;
 };
 

@@ -26,7 +26,8 @@ bool metadata_publisher::set_final_unsent(const cluster::exchange& links,
 
 membership::actions metadata_publisher::publish(time_point now, membership::swim& members) {
   const std::uint64_t before = members.self().incarnation;
-  auto orders = members.set_metadata(now, metadata_of(version_, unlinked_.size(), unsent_));
+  const std::string head = version_ + std::string(is_clientless_ ? clientless_metadata : "");
+  auto orders = members.set_metadata(now, metadata_of(head, unlinked_.size(), unsent_));
   own_updates_ += members.self().incarnation - before;
   known_at_ = now + gossip_time_;
   return orders;

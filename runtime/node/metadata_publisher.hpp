@@ -25,6 +25,9 @@ class metadata_publisher {
 
   void add_unlinked(const node_id& peer_id) { has_changed_ |= unlinked_.insert(peer_id).second; }
   void remove_unlinked(const node_id& peer_id) { has_changed_ |= unlinked_.erase(peer_id) != 0; }
+  void set_clientless(bool is_clientless) {
+    has_changed_ |= std::exchange(is_clientless_, is_clientless) != is_clientless;
+  }
   /// Returns the living members whose link is missing.
   [[nodiscard]] const std::set<node_id>& unlinked() const { return unlinked_; }
 
@@ -53,6 +56,7 @@ class metadata_publisher {
   std::vector<node_id> unsent_;
   time_point unsent_check_at_ = time_point::min();
   time_point known_at_ = time_point::min();
+  bool is_clientless_ = false;
   bool has_changed_ = false;
   std::uint64_t own_updates_ = 0;
 };

@@ -117,6 +117,8 @@ class node_core {
   void move_to(time_point now, const membership::address& endpoint);
   void set_unwell(time_point now, bool is_unwell);
   void drain(time_point now);
+  /// See `clientless_metadata`.
+  void set_clientless(bool is_clientless) { metadata_.set_clientless(is_clientless); }
   /// Call it repeatedly before `leave`. Returns true when the messages from before the first call
   /// are confirmed, or their receivers cannot be reached.
   [[nodiscard]] bool has_flushed();

@@ -52,4 +52,11 @@ inline constexpr std::string_view emitter_metadata = " emitter";
   return member.metadata.find(emitter_metadata) != std::string::npos;
 }
 
+/// Follows the `version` of a full member that has no port for clients. The others then expect it
+/// to take no share of the clients.
+inline constexpr std::string_view clientless_metadata = " clientless";
+[[nodiscard]] inline bool is_clientless(const membership::member_record& member) {
+  return member.metadata.find(clientless_metadata) != std::string::npos;
+}
+
 }  // namespace gossamer::node

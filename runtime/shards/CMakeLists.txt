@@ -1,3 +1,3 @@
-add_library(gossamer_shards STATIC shard_placement.cpp shard_replication.cpp view_agreement.cpp)
+add_library(gossamer_shards STATIC shard_placement.cpp shard_replication.cpp singleton_election.cpp view_agreement.cpp)
 gossamer_library(gossamer_shards)
 target_link_libraries(gossamer_shards PUBLIC gossamer_cluster gossamer_directory)

@@ -41,6 +41,7 @@
 #include "gossamer/detail/typed_actors.hpp"
 #include "gossamer/log.hpp"
 #include "gossamer/nsp.hpp"
+#include "gossamer/supervisor_options.hpp"
 
 #include <caf/actor.hpp>
 #include <caf/actor_cast.hpp>
@@ -158,6 +159,34 @@ class entity;
 [[nodiscard]] caf::error exit_reason_of(disconnect_reason reason);
 
 namespace detail {
+[[nodiscard]] caf::actor supervise(caf::actor_system& system, std::function<caf::actor()> factory,
+                                   supervisor_options options, signature_source signatures);
+}  // namespace detail
+
+/// Starts `options.count` actors with `factory()`, and starts each again when it fails. Returns one
+/// handle for all of them, of the factory's type. An actor that ends normally or with
+/// `user_shutdown` has not failed, and is not replaced.
+///
+/// The supervisor ends when its last actor has, when it gives up, or after an exit message, which
+/// its actors get after their other messages. Its monitors then get the reason. Like any actor, it
+/// also ends when no handle and no name holds it.
+///
+/// A request that an ending actor has taken but not answered fails with `errc::outcome_unknown`.
+/// Runs on: any thread. The factory runs on a lane, one call at a time, and may throw.
+/// Limits: 65,536 messages wait while no actor runs. Further requests get `errc::link_full`.
+/// Errors: throws std::invalid_argument for a bad option.
+template <class Factory>
+[[nodiscard]] auto supervise(caf::actor_system& system, Factory factory,
+                             supervisor_options options = {}) {
+  static_assert(std::invocable<Factory&>,
+                "gossamer: the factory of a supervisor takes no arguments");
+  using typed = detail::typed_handle<typename detail::actor_factory<Factory>::handle>;
+  return typed::from(detail::supervise(
+      system, std::bind_front(detail::actor_factory<Factory>::erased(std::move(factory)), 0),
+      std::move(options), typed::signatures));
+}
+
+namespace detail {
 
 /// The result of a request: an answer, or a code that says why there is none.
 struct actor_answer {
@@ -222,7 +251,7 @@ struct answer_parameter<R (C::*)()> : answer_parameter<R (C::*)() const> {};
 ///   - `errc::bad_arguments`: the answer is not a T;
 ///   - `errc::request_failed`: the actor answered with an error, or had ended before. If it ends
 ///     later without an answer, the request ends by its timeout;
-///   - the other errors of errc, if the actor is on another node.
+///   - the other errors of errc, if the actor is on another node, supervised, or asked by its name.
 /// Limits: a socket may have 65,536 open requests and acks. A process may have 262,144 requests
 /// without a socket; further requests get `errc::lane_full`. Requests without a socket are dropped
 /// when the server stops.

@@ -30,9 +30,12 @@ enum class errc {
   link_full,             // the queue for the node or the actor is full
   // These errors concern calls to entities.
   entity_unavailable,  // the call was not applied
-  outcome_unknown,     // the call may have been applied, or may still be
+  outcome_unknown,     // the call, or a request to an actor, may have been applied, or may still be
   /// The call was not applied, because entities wait for each other. Its `failure` names them.
   call_cycle,
+  /// The message was not delivered, because no node offers the singleton or the name, or can run
+  /// it.
+  actor_unavailable,
 };
 
 [[nodiscard]] const boost::system::error_category& gossamer_category() noexcept;

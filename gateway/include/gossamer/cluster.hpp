@@ -82,9 +82,11 @@ struct cluster_status {
 
 namespace detail {
 class cluster_side;
-/// <gossamer/actors.hpp> defines it for each `caf::typed_actor`.
+// <gossamer/actors.hpp> defines these two.
 template <class Handle>
 struct typed_handle;
+template <class Factory>
+struct actor_factory;
 }  // namespace detail
 
 /// The cluster as one node sees it. It is a cheap value for any thread, and may outlive the server.
@@ -93,8 +95,9 @@ class cluster_handle {
   explicit cluster_handle(std::shared_ptr<detail::cluster_side> side) : side_(std::move(side)) {}
 
   /// Starts the node, if the server has not done so: its first `listen` does. Call it for a server
-  /// that has no clients. Does nothing without a cluster. Do not call it on a lane.
-  /// Errors: those of the system, e.g. address in use. The log has the reason as a sentence.
+  /// that has no clients, which `server::run` then makes ready. Does nothing without a cluster. Do
+  /// not call it on a lane. Errors: those of the system, e.g. address in use. The log has the
+  /// reason as a sentence.
   [[nodiscard]] result<void> join();
   /// Returns this node first, and then the other nodes by name, including nodes that are down or
   /// have left lately. The list is up to a second old, and is empty before the node starts.
@@ -104,8 +107,9 @@ class cluster_handle {
   /// Returns a status that is up to a second old. Without a cluster, and before the node starts,
   /// the status has its default values.
   [[nodiscard]] cluster_status status() const;
-  /// Calls `handler(member)` for each change of another node's state, in order. Runs on: the first
-  /// lane.
+  /// Calls `handler(member)` for each change of another node's state, in order. A node and its
+  /// replacement have one name, so after the end of one, the other is reported again. Runs on: the
+  /// first lane.
   void on_member(const plain_function<void(const member&)>& handler);
   /// Calls `handler(gap)` after messages of a living node or of Redis were lost for this server.
   /// Equal gaps within a second are one call. Runs on: the first lane.
@@ -117,7 +121,8 @@ class cluster_handle {
   /// the actor alive. Each node may have one actor with the name, and a later actor takes its
   /// place. Other nodes know the name a moment later.
   /// Errors: throws std::invalid_argument for an empty handle, an actor of another node, a name
-  /// that does not have 1 to 256 bytes, and the 65,537th name of a node.
+  /// that does not have 1 to 256 bytes or is that of a singleton here, and the 65,537th name of a
+  /// node.
   void register_actor(std::string_view name, const caf::actor& actor);
   template <class First, class... Rest>
   void register_actor(std::string_view name, const caf::typed_actor<First, Rest...>& actor) {
@@ -141,20 +146,73 @@ class cluster_handle {
   template <class Handle>
   [[nodiscard]] Handle find(std::string_view name) const {
     using typed = detail::typed_handle<Handle>;
-    const std::vector<Handle> matches = typed::from(find_matching(name, 1, &typed::signatures));
+    const std::vector<Handle> matches = typed::from(find_matching(name, 1, typed::signatures));
     return matches.empty() ? Handle() : matches.front();
   }
   template <class Handle>
   [[nodiscard]] std::vector<Handle> find_all(std::string_view name) const {
     using typed = detail::typed_handle<Handle>;
-    return typed::from(find_matching(name, SIZE_MAX, &typed::signatures));
+    return typed::from(find_matching(name, SIZE_MAX, typed::signatures));
+  }
+
+  /// Calls `handler(actors)` with the result of `find_all`, now and after each change. For a
+  /// singleton, it gets the running instance or nothing, also after each restart. Runs on: the
+  /// first lane.
+  template <class Handle = caf::actor>
+  void on_actors_change(
+      std::string_view name,
+      const std::type_identity_t<plain_function<void(const std::vector<Handle>&)>>& handler) {
+    using typed = detail::typed_handle<Handle>;
+    watch_actors(
+        name, [handler = handler.get()](const auto& actors) { handler(typed::from(actors)); },
+        typed::signatures);
+  }
+
+  // -- stable handles. Include <gossamer/actors.hpp> ----------------------------------------------
+  //
+  // These handles stay valid until the server stops, while the actors behind them come and go. A
+  // message goes to at most one actor. While none can take it, it waits in order, for at most 30 s.
+  // Limits: 65,536 messages wait for one handle, and a server has handles for 4,096 names.
+  // Errors of a request: `actor_unavailable` if no node offers the name, or the wait is over;
+  // `link_full` if too many wait; `outcome_unknown` if the actor's node has gone, or a supervised
+  // actor has ended without an answer. The functions throw std::invalid_argument for a bad name.
+
+  /// Offers this node for the one instance of an actor in the cluster, and returns its handle. The
+  /// factory spawns the actor, and may take the instance's `std::uint64_t fence`, which is higher
+  /// for each later instance. An instance that ends is started again, and no state moves.
+  ///
+  /// The instance stays on its node until that stops, or reaches fewer than `members_min` members.
+  /// It then gets an exit message after its other messages. Two instances overlap only after a
+  /// partition, a pause, or if the old one has not ended within `handover_time`.
+  /// Runs on: any thread. The factory runs on a lane.
+  /// Errors: throws std::invalid_argument for a second factory of a name, and for the 1,025th name.
+  template <class Factory>
+  auto singleton(std::string_view name, Factory factory) {
+    using handle = typename detail::actor_factory<Factory>::handle;
+    offer_singleton(name, detail::actor_factory<Factory>::erased(std::move(factory)),
+                    detail::typed_handle<handle>::signatures);
+    return singleton<handle>(name);
+  }
+  /// Returns the handle of a singleton that any node may offer.
+  template <class Handle = caf::actor>
+  [[nodiscard]] Handle singleton(std::string_view name) const {
+    using typed = detail::typed_handle<Handle>;
+    return typed::from(stable_handle(name, /*is_singleton=*/true, typed::signatures));
+  }
+  /// Returns a handle that sends to the actors with this name on all nodes, in rotation. It avoids
+  /// nodes that are suspected or have no link, and nodes that are leaving unless all are.
+  template <class Handle = caf::actor>
+  [[nodiscard]] Handle any_of(std::string_view name) const {
+    using typed = detail::typed_handle<Handle>;
+    return typed::from(stable_handle(name, /*is_singleton=*/false, typed::signatures));
   }
 
   // -- owners of keys -----------------------------------------------------------------------------
 
   /// Returns the node that looks after a key, which is the same on all nodes that know the same
-  /// members. Use it to run a job on only one node of the cluster. The result has no name until
-  /// this node has joined, while it waits for the former owner to let go, and after it has left.
+  /// members. Every member is a candidate, whatever its program; see `singleton`. The result has no
+  /// name until this node has joined, while it waits for the former owner to let go, and after it
+  /// has left.
   ///
   /// In a network partition, each side has an owner. So a database must refuse a `fence` that is
   /// lower than the highest it has seen for the key, and a new owner must raise the stored fence
@@ -170,6 +228,14 @@ class cluster_handle {
   using signature_source = std::set<std::string> (*)(const caf::actor_system&);
   [[nodiscard]] std::vector<caf::actor> find_matching(std::string_view name, std::size_t count_max,
                                                       signature_source wanted) const;
+  void watch_actors(std::string_view name,
+                    std::function<void(const std::vector<caf::actor>&)> handler,
+                    signature_source wanted);
+  void offer_singleton(std::string_view name,
+                       const std::function<caf::actor(std::uint64_t)>& factory,
+                       signature_source signatures);
+  [[nodiscard]] caf::actor stable_handle(std::string_view name, bool is_singleton,
+                                         signature_source wanted) const;
 
   std::shared_ptr<detail::cluster_side> side_;
 };

@@ -341,6 +341,12 @@ struct options {
   std::shared_ptr<detail::database> store{};
 };
 
+/// The address that was bound, or the first of several.
+struct bound_address {
+  std::string host;
+  std::uint16_t port = 0;
+};
+
 struct listen_options {
   /// An IPv4 or IPv6 address, a name (all of its addresses), or `unix:/path`. `::` accepts IPv4
   /// clients too, and means `0.0.0.0` on a machine without IPv6.
@@ -352,21 +358,18 @@ struct listen_options {
   /// A socket that listens already; host, port and unix_mode are then ignored. Other processes may
   /// have it too: each connection goes to one of them. The server closes its descriptor.
   std::optional<int> fd = std::nullopt;
+  /// More addresses to serve with the same `tls`, such as the port of `gossamer cluster
+  /// --node-ports`.
+  std::vector<bound_address> further{};
 };
 
 /// Takes what `gossamer cluster` or systemd has put into the environment: the variables
 /// GOSSAMER_CLUSTER_*, GOSSAMER_REDIS*, GOSSAMER_DRAIN_*, GOSSAMER_TRUSTED_PROXIES,
 /// GOSSAMER_PROXY_PROTOCOL, GOSSAMER_PUBLIC_URL and GOSSAMER_OPS_LISTEN, a listening socket
-/// (LISTEN_FDS), and whom to notify (NOTIFY_SOCKET). A missing variable leaves its option as it is,
-/// so that the program also runs by itself. The function also raises the process's limit of open
-/// files to the hard limit. Call it before the server is made.
-/// Errors: throws std::invalid_argument, which names the variable and what is allowed.
+/// (LISTEN_FDS) and with it GOSSAMER_LISTEN, and whom to notify (NOTIFY_SOCKET). A missing variable
+/// leaves its option as it is, so that the program also runs by itself. The function also raises
+/// the process's limit of open files to the hard limit. Call it before the server is made. Errors:
+/// throws std::invalid_argument, which names the variable and what is allowed.
 void launched(options& settings, listen_options& address);
-
-/// The address that was bound, or the first of several.
-struct bound_address {
-  std::string host;
-  std::uint16_t port = 0;
-};
 
 }  // namespace gossamer

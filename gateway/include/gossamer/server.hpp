@@ -326,6 +326,10 @@ class server : public detail::nsp_wide<server> {
   /// Binds an address and serves it. May be called again for further addresses.
   /// Errors: those of the system, e.g. address in use.
   [[nodiscard]] result<bound_address> listen(listen_options address = {});
+  /// Takes the place of `listen` in a server without clients: opens the operators' port, joins the
+  /// cluster, and lets the server become ready. After `cluster().join()`, `run` calls it, and stops
+  /// uncleanly if it fails. Errors: as for `listen`.
+  [[nodiscard]] result<void> start();
   /// Waits for SIGTERM, SIGINT, or `stop` on another thread, and stops the server. Several servers
   /// of a process may run at the same time: a signal stops all of them. After `stop`, returns its
   /// report. For signals that come before this call, see `stop_signals`.
@@ -367,6 +371,8 @@ class server : public detail::nsp_wide<server> {
   [[nodiscard]] task<> run_blocking(std::function<void()> work);
   [[nodiscard]] std::shared_ptr<detail::entity_driver> add_entities(detail::entity_definition type);
   void wait_for_wake();
+  [[nodiscard]] result<void> open_ops();
+  [[nodiscard]] result<bound_address> listen_at(const listen_options& address, bool is_last);
   std::shared_ptr<parts> parts_;
 };
 

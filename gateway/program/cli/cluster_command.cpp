@@ -253,8 +253,7 @@ void add_flags(CLI::App& app, launch_options& options) {
   app.add_option("--host", options.host, "where clients connect (::, all addresses)");
   app.add_option("--port", options.port, "where clients connect, to any of the nodes (3000)");
   app.add_option("--node-ports", options.node_ports,
-                 "also a port for each node: this one for the first, the next for the second. Only "
-                 "for the gossamer program");
+                 "also a port for each node: this one for the first, the next for the second");
   app.add_option("--name", options.name,
                  "the nodes are NAME1, NAME2, ... (node; with the port if another cluster here has "
                  "that, and with @ADDRESS if other hosts may join)");

@@ -47,6 +47,7 @@ TABLE = {
     "actors/history": ("...", ("json", "thread")),
     "actors/revocation": ("...", ("json", "thread")),
     "actors/remote": ("...", ("caf", "json", "thread")),
+    "actors/supervision": ("...", ("caf", "json", "thread")),
     "actors/client": ("...", ("caf", "json", "thread")),
     "actors": ("...", ("asio", "caf", "json", "msgpack", "thread")),
     "gateway/engineio": (("runtime/base", "actors/ports"), ("beast/zlib",)),

@@ -1,4 +1,4 @@
-// Keeps the type of a `caf::typed_actor` when it is named, found or asked.
+// Keeps the type of a `caf::typed_actor` when it is named, found, supervised or asked.
 #pragma once
 
 #include <caf/actor.hpp>
@@ -10,31 +10,70 @@
 #include <caf/type_nr.hpp>
 #include <caf/typed_actor.hpp>
 
+#include <concepts>
+#include <cstdint>
+#include <functional>
 #include <set>
 #include <string>
 #include <type_traits>
+#include <utility>
 #include <vector>
 
 namespace gossamer::detail {
 
+/// Returns CAF's texts for the signatures of a typed handle. It is null for `caf::actor`.
+using signature_source = std::set<std::string> (*)(const caf::actor_system&);
+
 template <class Handle>
-struct typed_handle;
-
-template <class... Signatures>
-struct typed_handle<caf::typed_actor<Signatures...>> {
-  using handle = caf::typed_actor<Signatures...>;
-
-  [[nodiscard]] static std::set<std::string> signatures(const caf::actor_system& system) {
-    return system.message_types<handle>();
-  }
-  [[nodiscard]] static caf::actor untyped(const handle& actor) {
+struct typed_handle {
+  static constexpr signature_source signatures = []() -> signature_source {
+    if constexpr (std::is_same_v<Handle, caf::actor>) {
+      return nullptr;
+    } else {
+      return [](const caf::actor_system& system) { return system.message_types<Handle>(); };
+    }
+  }();
+  [[nodiscard]] static caf::actor untyped(const Handle& actor) {
     return caf::actor_cast<caf::actor>(actor);
   }
-  [[nodiscard]] static std::vector<handle> from(const std::vector<caf::actor>& actors) {
-    std::vector<handle> handles;
+  [[nodiscard]] static Handle from(const caf::actor& actor) {
+    return caf::actor_cast<Handle>(actor);
+  }
+  [[nodiscard]] static std::vector<Handle> from(const std::vector<caf::actor>& actors) {
+    std::vector<Handle> handles;
     handles.reserve(actors.size());
-    for (const caf::actor& actor : actors) handles.push_back(caf::actor_cast<handle>(actor));
+    for (const caf::actor& actor : actors) handles.push_back(from(actor));
     return handles;
+  }
+};
+
+template <class Handle>
+inline constexpr bool is_actor_handle = std::is_same_v<Handle, caf::actor>;
+template <class... Signatures>
+inline constexpr bool is_actor_handle<caf::typed_actor<Signatures...>> = true;
+
+/// A function that spawns an actor, and may take the fence of a singleton.
+template <class Factory>
+struct actor_factory {
+  static auto call(Factory& factory, [[maybe_unused]] std::uint64_t fence) {
+    if constexpr (std::invocable<Factory&, std::uint64_t>) {
+      return factory(fence);
+    } else if constexpr (std::invocable<Factory&>) {
+      return factory();
+    }
+  }
+  using result = decltype(call(std::declval<Factory&>(), 0));
+  static_assert(is_actor_handle<result>,
+                "gossamer: a factory spawns an actor and returns its handle, as in [&] { return "
+                "io.system().spawn(pricer); }");
+  using handle = std::conditional_t<is_actor_handle<result>, result, caf::actor>;
+
+  [[nodiscard]] static std::function<caf::actor(std::uint64_t)> erased(Factory factory) {
+    return [factory = std::move(factory)](std::uint64_t fence) mutable {
+      if constexpr (is_actor_handle<result>)
+        return typed_handle<handle>::untyped(call(factory, fence));
+      return caf::actor();
+    };
   }
 };
 

@@ -1,0 +1,402 @@
+// Carries out the orders of the election on the service lane. The lock is never held during a call
+// to an actor, because that may run the program's code.
+#include "actors/remote/actor_names.hpp"
+#include "actors/remote/remote_proxy_caf.hpp"
+#include "actors/supervision/actor_service.hpp"
+#include "actors/supervision/stable_handle_caf.hpp"
+#include "actors/supervision/supervisor_caf.hpp"
+#include "runtime/shards/singleton_election.hpp"
+
+#include <caf/send.hpp>
+
+#include <algorithm>
+#include <list>
+#include <map>
+#include <mutex>
+#include <set>
+#include <stdexcept>
+#include <tuple>
+#include <utility>
+
+namespace gossamer::detail {
+namespace {
+
+using shards::node_stage;
+using shards::singleton_election;
+
+void check_actor_name(const std::string& name) {
+  if (name.empty() || name.size() > actor_names::name_bytes_max)
+    throw std::invalid_argument("gossamer: an actor's name has 1 to 256 bytes");
+}
+
+remote_proxy* proxy_in(const caf::actor& actor) {
+  return dynamic_cast<remote_proxy*>(caf::actor_cast<caf::abstract_actor*>(actor));
+}
+
+class actor_service_driver final : public actor_service {
+ public:
+  actor_service_driver(caf::actor_system& system, lane_group& lanes,
+                       std::shared_ptr<cluster::service_channel> nodes,
+                       std::shared_ptr<remote_actors> names, caller call, duration end_time)
+      : actor_service("actors", lanes, std::move(nodes)),
+        system_(system),
+        names_(std::move(names)),
+        call_(std::move(call)),
+        election_(end_time) {}
+
+  void offer(const std::string& name, factory make_instance, signature_source signatures) override;
+  [[nodiscard]] bool is_offered_here(const std::string& name) const override {
+    const std::lock_guard lock(mutex_);
+    return election_.is_offered_here(name);
+  }
+  [[nodiscard]] caf::actor handle_of(const std::string& name, bool is_singleton,
+                                     signature_source wanted) override;
+  void watch(const std::string& name, change_handler on_change, signature_source wanted) override;
+  void update(const node::cluster_view& view) override;
+  [[nodiscard]] bool is_used() const override {
+    const std::lock_guard lock(mutex_);
+    return follows_names_ || election_.has_callers();
+  }
+  void close() override;
+
+ private:
+  struct offered_singleton {
+    std::shared_ptr<const factory> make_instance;
+    std::set<std::string> signatures;
+  };
+  using handle_key = std::tuple<std::string, bool, signature_source>;
+  struct watcher {
+    std::string name;
+    std::shared_ptr<const change_handler> on_change;
+    signature_source wanted;
+    std::optional<std::pair<std::vector<caf::actor>, std::uint64_t>>
+        last{};  // The actors and their fence.
+  };
+
+  /// Changes the election under the lock, and requests a call of `turn`.
+  template <class Change>
+  void elect(Change change) {
+    {
+      const std::lock_guard lock(mutex_);
+      change(election_);
+    }
+    request_turn();
+  }
+  [[nodiscard]] std::weak_ptr<actor_service_driver> weak() {
+    return std::static_pointer_cast<actor_service_driver>(shared_from_this());
+  }
+  [[nodiscard]] std::function<void()> turn_requester() {
+    return [service = weak()] {
+      if (const auto self = service.lock()) self->request_turn();
+    };
+  }
+  [[nodiscard]] std::set<std::string> signatures_of(signature_source source) const {
+    return source == nullptr ? std::set<std::string>() : source(system_);
+  }
+  void follow_names();
+
+  // The functions below run on the service lane.
+  void on_roster(const cluster::roster& members) override {
+    elect([&](auto& election) { election.set_roster(members); });
+  }
+  void on_message(const node_id& sender, bytes message) override {
+    if (const auto status = wire::read_fields<shards::singleton_status>(message.view()))
+      elect([&](auto& election) { election.receive(sender, *status); });
+  }
+  void on_lost(const node_id& peer_id) override {
+    elect([&](auto& election) { election.lost(peer_id); });
+  }
+  void on_begin_leave() override {
+    elect(
+        [this](auto& election) { election.set_stage(node_stage::leaving, service_lane().now()); });
+  }
+  void on_leave() override {
+    is_closing_ = true;
+    elect(
+        [this](auto& election) { election.set_stage(node_stage::closing, service_lane().now()); });
+  }
+  [[nodiscard]] bool has_left() const override;
+  [[nodiscard]] std::optional<node::leftover> left_over() const override {
+    return has_left() ? std::nullopt
+                      : std::optional(node::leftover{"singletons and messages of named actors"});
+  }
+  [[nodiscard]] time_point turn(time_point now) override;
+
+  void start_singleton(const std::string& name, std::uint64_t fence);
+  void on_singleton_ended(const std::string& name, caf::actor_id handle);
+  [[nodiscard]] time_point point_handles(time_point now);
+  /// Returns those of `actors` that should get messages now, or nothing if no node offers the name.
+  [[nodiscard]] std::optional<std::vector<caf::actor>> choose(const std::string& name,
+                                                              bool is_singleton,
+                                                              std::vector<caf::actor> actors) const;
+  void notify_watchers();
+  /// The caller holds the lock.
+  [[nodiscard]] node_id home_of(const caf::actor& actor) const {
+    const remote_proxy* const proxy = proxy_in(actor);
+    return proxy == nullptr ? election_.self() : proxy->home();
+  }
+
+  caf::actor_system& system_;  // It may be used only until `close`.
+  const std::shared_ptr<remote_actors> names_;
+  const caller call_;
+
+  mutable std::mutex mutex_;  // It guards the next six members.
+  singleton_election election_;
+  std::map<std::string, offered_singleton> offers_;
+  std::map<handle_key, caf::strong_actor_ptr> handles_;
+  std::list<watcher> new_watchers_;
+  bool follows_names_ = false;
+  bool is_closed_ = false;
+
+  // Only the service lane uses the members below.
+  std::map<std::string, supervisor_handles> running_;
+  std::list<watcher> watchers_;
+  std::set<node_id> silent_members_;  // These members are suspected, or have no link.
+  std::set<node_id> leaving_members_;
+  bool has_waiting_ = false;
+  bool is_closing_ = false;
+};
+
+// -- the program's calls --------------------------------------------------------------------------
+
+void actor_service_driver::follow_names() {
+  std::unique_lock lock(mutex_);
+  const bool is_first = !std::exchange(follows_names_, true);
+  lock.unlock();
+  if (is_first) names_->on_names_change(turn_requester());
+  request_turn();
+}
+
+void actor_service_driver::offer(const std::string& name, factory make_instance,
+                                 signature_source signatures) {
+  check_actor_name(name);
+  {
+    const std::lock_guard lock(mutex_);
+    if (is_closed_) return;
+    if (election_.is_offered_here(name))
+      throw std::invalid_argument("gossamer: singleton '" + name +
+                                  "': this server has a factory for it already");
+    if (!election_.offer(name))
+      throw std::invalid_argument("gossamer: a server offers at most 1024 singletons");
+    offers_[name] = {std::make_shared<const factory>(std::move(make_instance)),
+                     signatures_of(signatures)};
+  }
+  follow_names();
+}
+
+caf::actor actor_service_driver::handle_of(const std::string& name, bool is_singleton,
+                                           signature_source wanted) {
+  check_actor_name(name);
+  const handle_key key(name, is_singleton, wanted);
+  std::vector<caf::strong_actor_ptr> released;
+  std::unique_lock lock(mutex_);
+  if (is_closed_) return {};
+  if (const auto entry = handles_.find(key); entry != handles_.end())
+    return caf::actor_cast<caf::actor>(entry->second);
+  if (handles_.size() >= handles_max) {
+    std::erase_if(handles_, [&](const auto& entry) {
+      return entry.second->strong_refs == 1 && released.emplace_back(entry.second) != nullptr;
+    });
+    if (released.empty())
+      throw std::invalid_argument("gossamer: a server has handles for at most 4096 names");
+  }
+  const auto handle = handles_[key] = stable_handle::make(
+      system_, {.name = name, .signatures = signatures_of(wanted), .on_waiting = turn_requester()});
+  election_.set_calling();
+  lock.unlock();
+  follow_names();
+  return caf::actor_cast<caf::actor>(handle);
+}
+
+void actor_service_driver::watch(const std::string& name, change_handler on_change,
+                                 signature_source wanted) {
+  check_actor_name(name);
+  {
+    const std::lock_guard lock(mutex_);
+    if (is_closed_) return;
+    new_watchers_.push_back(
+        {name, std::make_shared<const change_handler>(std::move(on_change)), wanted});
+  }
+  follow_names();
+}
+
+void actor_service_driver::close() {
+  {
+    const std::lock_guard lock(mutex_);
+    if (std::exchange(is_closed_, true)) return;
+  }
+  end_turns();
+  (void)service_lane().post([this, self = shared_from_this()] {
+    std::unique_lock lock(mutex_);
+    const auto handles = std::exchange(handles_, {});
+    const auto offers = std::exchange(offers_, {});
+    watchers_.splice(watchers_.end(), new_watchers_);
+    lock.unlock();
+    watchers_.clear();
+    for (const auto& [key, handle] : handles)
+      stable_handle::of(handle).close(caf::exit_reason::user_shutdown);
+    for (const auto& [name, supervisor] : std::exchange(running_, {}))
+      caf::anon_send_exit(supervisor.control, caf::exit_reason::kill);
+  });
+}
+
+// -- the service lane -----------------------------------------------------------------------------
+
+void actor_service_driver::update(const node::cluster_view& view) {
+  std::set<node_id> silent;
+  std::set<node_id> leaving;
+  for (std::size_t i = 1; i < view.members.size(); ++i) {
+    const node::member_view& peer = view.members[i];
+    if (peer.state > membership::status::suspect) continue;
+    if (peer.state == membership::status::suspect || !peer.linked) silent.insert(peer.record.id);
+    if (peer.record.leaving) leaving.insert(peer.record.id);
+  }
+  if (silent == silent_members_ && leaving == leaving_members_) return;
+  silent_members_ = std::move(silent);
+  leaving_members_ = std::move(leaving);
+  request_turn();
+}
+
+time_point actor_service_driver::turn(time_point now) {
+  std::unique_lock lock(mutex_);
+  const auto orders = election_.tick(now, wall_microseconds());
+  time_point next = election_.wake();
+  watchers_.splice(watchers_.end(), new_watchers_);
+  lock.unlock();
+  for (const std::string& name : orders.overdue) {
+    service_lane().log().warn(
+        "singleton '{}' has not ended within cluster_handover_time, so the next one may overlap it",
+        name);
+    names_->remove(name);
+    caf::anon_send_exit(running_.extract(name).mapped().control, caf::exit_reason::kill);
+  }
+  for (const auto& [name, fence] : orders.starts) start_singleton(name, fence);
+  next = std::min(next, point_handles(now));
+  // A status must follow the names, and the messages that were sent to former targets.
+  if (!orders.messages.empty()) names_->flush_outbox();
+  for (const auto& [target, status] : orders.messages) send(target, wire::write_fields(status));
+  for (const std::string& name : orders.stops)
+    caf::anon_send_exit(running_.at(name).control, caf::exit_reason::user_shutdown);
+  notify_watchers();
+  // Nothing reports that a mailbox has become empty.
+  return is_closing_ && !has_left() ? std::min(next, now + milliseconds(10)) : next;
+}
+
+bool actor_service_driver::has_left() const {
+  std::unique_lock lock(mutex_);
+  const bool has_callers = election_.has_callers();
+  if (has_waiting_ || !election_.has_left(service_lane().now())) return false;
+  lock.unlock();
+  return !has_callers || !names_->has_unread_for_names();
+}
+
+void actor_service_driver::start_singleton(const std::string& name, std::uint64_t fence) {
+  std::unique_lock lock(mutex_);
+  const offered_singleton singleton = offers_.at(name);
+  lock.unlock();
+  auto make_next = [service = weak(), name, make_instance = singleton.make_instance, fence,
+                    is_first = true]() mutable {
+    if (const auto self = std::exchange(is_first, false) ? nullptr : service.lock())
+      self->elect([&](auto& election) { fence = election.renew(name, wall_microseconds()); });
+    return (*make_instance)(fence);
+  };
+  service_lane().log().info("singleton '{}' starts on this node: fence={}", name, fence);
+  const caf::actor handle =
+      (running_[name] = start_supervisor(system_, std::move(make_next), {.name = name},
+                                         singleton.signatures, supervision::singleton))
+          .handle;
+  names_->add(name, handle);
+  handle->attach_functor([service = weak(), name, id = handle.id()] {
+    if (const auto self = service.lock())
+      (void)self->service_lane().post([self, name, id] { self->on_singleton_ended(name, id); });
+  });
+}
+
+void actor_service_driver::on_singleton_ended(const std::string& name, caf::actor_id handle) {
+  const auto entry = running_.find(name);
+  if (entry == running_.end() || entry->second.handle.id() != handle) return;
+  running_.erase(entry);
+  service_lane().log().info("singleton '{}' has ended on this node", name);
+  elect([&](auto& election) { election.on_ended(name); });
+}
+
+std::optional<std::vector<caf::actor>> actor_service_driver::choose(
+    const std::string& name, bool is_singleton, std::vector<caf::actor> actors) const {
+  const std::lock_guard lock(mutex_);
+  const auto holder = election_.holder_of(name);
+  const auto is_out = [&](const caf::actor& actor) {
+    const node_id home = home_of(actor);
+    if (is_singleton) return !holder || holder->node != home;
+    return home != election_.self() && election_.stage_of(home) >= node_stage::closing;
+  };
+  const auto is_leaving = [&](const caf::actor& actor) {
+    return leaving_members_.contains(home_of(actor)) ||
+           election_.stage_of(home_of(actor)) != node_stage::serving;
+  };
+  std::erase_if(actors, is_out);
+  if (actors.empty() && election_.is_informed() && !election_.is_offered(name, node_stage::leaving))
+    return std::nullopt;
+  std::erase_if(
+      actors, [this](const caf::actor& actor) { return silent_members_.contains(home_of(actor)); });
+  if (!std::ranges::all_of(actors, is_leaving)) std::erase_if(actors, is_leaving);
+  return actors;
+}
+
+time_point actor_service_driver::point_handles(time_point now) {
+  std::unique_lock lock(mutex_);
+  const auto handles = handles_;
+  lock.unlock();
+  time_point next = time_point::max();
+  has_waiting_ = false;
+  for (const auto& [key, pointer] : handles) {
+    const auto& [name, is_singleton, wanted] = key;
+    stable_handle& handle = stable_handle::of(pointer);
+    const std::vector<caf::actor> named = names_->find(name, SIZE_MAX, wanted);
+    const auto chosen = choose(name, is_singleton, named);
+    if (!chosen) {
+      handle.refuse_all("no node offers it");
+      continue;
+    }
+    std::vector<stable_handle::target> targets;
+    for (const caf::actor& actor : *chosen) {
+      if (remote_proxy* const proxy = proxy_in(actor)) proxy->mark_as_target();
+      targets.push_back({caf::actor_cast<caf::strong_actor_ptr>(actor)});
+    }
+    handle.set_targets(std::move(targets));
+    if (const auto since =
+            handle.refuse_older(now - wait_time_max, "no node has taken the message for 30 s")) {
+      has_waiting_ = true;
+      next = std::min(next, *since + wait_time_max);
+    }
+  }
+  return next;
+}
+
+// A singleton keeps its supervisor's handle when it restarts, so its fence shows that change.
+void actor_service_driver::notify_watchers() {
+  for (watcher& entry : watchers_) {
+    const std::vector<caf::actor> named = names_->find(entry.name, SIZE_MAX, entry.wanted);
+    std::pair current(named, std::uint64_t{0});
+    if (const std::lock_guard lock(mutex_); election_.is_offered(entry.name, node_stage::closing)) {
+      const auto holder = election_.holder_of(entry.name);
+      std::erase_if(current.first,
+                    [&](const auto& actor) { return !holder || home_of(actor) != holder->node; });
+      if (!current.first.empty()) current.second = holder->fence;
+    }
+    if (std::exchange(entry.last, current) == current) continue;
+    call_(
+        [on_change = entry.on_change, actors = std::move(current.first)] { (*on_change)(actors); });
+  }
+}
+
+}  // namespace
+
+std::shared_ptr<actor_service> make_actor_service(caf::actor_system& system, lane_group& lanes,
+                                                  std::shared_ptr<cluster::service_channel> nodes,
+                                                  std::shared_ptr<remote_actors> names,
+                                                  actor_service::caller call, duration end_time) {
+  return std::make_shared<actor_service_driver>(system, lanes, std::move(nodes), std::move(names),
+                                                std::move(call), end_time);
+}
+
+}  // namespace gossamer::detail
