@@ -1,12 +1,14 @@
-// The words of the example: what is said in the lobby, and the two actors that are in it.
+// The words of the example: what is said in the lobby, and its actors.
 #pragma once
 
 #include <boost/describe.hpp>
 #include <caf/event_based_actor.hpp>
+#include <caf/typed_event_based_actor.hpp>
 
 #include <gossamer/actors.hpp>
 #include <gossamer/server.hpp>
 #include <string>
+#include <vector>
 
 namespace lobby {
 
@@ -17,17 +19,22 @@ struct line {
 };
 BOOST_DESCRIBE_STRUCT(line, (), (from, text))
 
-/// To the recorder: answer this ack with the lines so far.
-struct history_wanted {
-  gossamer::ack answer;
-};
+auto inspect(auto& inspector, line& message) -> decltype(inspector(message.from)) {
+  return inspector(message.from, message.text);
+}
+
+/// Both programs register the types that travel between their actors.
+inline void add_message_types(caf::actor_system_config& config) {
+  config.add_message_type<std::vector<line>>("lines");
+}
+
+/// Answers a text with a polite version of it.
+using censor = caf::typed_actor<caf::replies_to<std::string>::with<std::string>>;
 
 /// Answers lines that begin with "bot,".
 caf::behavior bot(caf::event_based_actor* self, const caf::group& room);
 
-/// Keeps the last lines, those of the bot too.
+/// Keeps the last lines, those of the bot too, and answers `caf::get_atom` with them.
 caf::behavior recorder(caf::event_based_actor* self, const caf::group& room);
 
 }  // namespace lobby
-
-CAF_ALLOW_UNSAFE_MESSAGE_TYPE(lobby::history_wanted)

@@ -20,9 +20,7 @@ caf::behavior recorder(caf::event_based_actor* self, const caf::group& room) {
         lines->push_back(std::move(*said));
         if (lines->size() > lines_max) lines->pop_front();
       },
-      [lines](const history_wanted& wanted) {
-        wanted.answer(std::vector<line>(lines->begin(), lines->end()));
-      },
+      [lines](caf::get_atom) { return std::vector<line>(lines->begin(), lines->end()); },
   };
 }
 

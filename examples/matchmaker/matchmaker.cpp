@@ -17,7 +17,7 @@ caf::behavior games::matchmaker(caf::event_based_actor* self, const gossamer::ns
   return {[self, space, waiting](const std::string& name) {
     const auto socket = caf::actor_cast<caf::actor>(self->current_sender());
     if (!waiting->socket || waiting->socket == socket) {
-      if (!waiting->socket) self->monitor(socket);  // A waiting player asks repeatedly.
+      if (!waiting->socket) self->monitor(socket);  // A waiting player may ask again.
       *waiting = {name, socket, self->make_response_promise()};
       return;
     }

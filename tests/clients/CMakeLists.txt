@@ -44,7 +44,9 @@ gossamer_suite(clients_python COMMAND ${python_client} ENVIRONMENT ${server} LAB
 gossamer_long(python_of_nodes PART clients COMMAND ${python_client}
   ENVIRONMENT ${server} "SERVER_CMD=node ${CMAKE_CURRENT_SOURCE_DIR}/lib/fleet_program.mjs")
 
-foreach(name minimal private_messaging trading game_loop custom_actor http_app)
+gossamer_client_test(custom_actor custom_actor CUSTOM_ACTOR_BIN=$<TARGET_FILE:custom_actor_front>
+  CUSTOM_ACTOR_WORKER_BIN=$<TARGET_FILE:custom_actor_worker>)
+foreach(name minimal private_messaging trading game_loop http_app)
   string(TOUPPER ${name}_BIN variable)
   if(TARGET ${name})
     gossamer_client_test(${name} ${name} ${variable}=$<TARGET_FILE:${name}>)

@@ -1,16 +1,28 @@
-// examples/custom_actor with a real client: CUSTOM_ACTOR_BIN is the program.
+// examples/custom_actor with a real client: CUSTOM_ACTOR_BIN is the front program, and CUSTOM_ACTOR_WORKER_BIN the
+// worker. Release 0.1 has one program for both.
 import assert from 'node:assert/strict';
 import { after, before, beforeEach, it } from 'node:test';
+import { Process } from '../cluster/lib/launcher.mjs';
 import { releases } from './lib/deps.mjs';
+import { freePorts } from './lib/ports.mjs';
 import { event, patience_ms, startProgram, until, within } from './lib/server.mjs';
 
-let server;
+let server, worker;
 before(async () => {
   if (!process.env.CUSTOM_ACTOR_BIN) throw new Error('set CUSTOM_ACTOR_BIN to the custom_actor program');
-  server = await startProgram([process.env.CUSTOM_ACTOR_BIN], { PORT: '0' });
+  const seed = `127.0.0.1:${await freePorts(1)}`;
+  server = await startProgram([process.env.CUSTOM_ACTOR_BIN], { PORT: '0', GOSSAMER_CLUSTER_LISTEN: seed });
+  if (!process.env.CUSTOM_ACTOR_WORKER_BIN) return;
+  const env = { GOSSAMER_CLUSTER_LISTEN: '127.0.0.1:0', GOSSAMER_CLUSTER_JOIN: seed };
+  worker = new Process([process.env.CUSTOM_ACTOR_WORKER_BIN], { env });
+  const first = await connect();
+  await until(async () => await ask(first, 'say', 'bot, hello') && first.heard.length > 0, 'the bot');
+  await ask(first, 'say', 'bot, repeat last');
+  await until(() => first.heard.at(-1).text === 'last', 'the last answer');
 });
 after(async () => {
   for (const socket of sockets) socket.disconnect();
+  await worker?.stop();
   await server?.stop();
 });
 

@@ -8,7 +8,8 @@ endforeach()
 set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
 set(server SERVER_BIN=$<TARGET_FILE:conformance>)
 set(held GOSSAMER_HELD_NODE=$<TARGET_FILE:held_node>)
-set(examples CUSTOM_ACTOR_BIN=$<TARGET_FILE:custom_actor> MATCHMAKER_BIN=$<TARGET_FILE:matchmaker>)
+set(examples CUSTOM_ACTOR_BIN=$<TARGET_FILE:custom_actor_front> CUSTOM_ACTOR_WORKER_BIN=$<TARGET_FILE:custom_actor_worker>
+  MATCHMAKER_BIN=$<TARGET_FILE:matchmaker>)
 set(several_nodes LABEL cluster PROCESSORS 2 COST 100)
 set(traffic node traffic.mjs --seconds 3 --seed 1)
 

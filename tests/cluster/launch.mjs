@@ -160,22 +160,50 @@ const cases = {
     }
   },
 
-  /** A program of the user's own: one node has the bot of examples/custom_actor, which answers the clients of all. */
+  /** Two programs of the user's own: the workers of examples/custom_actor answer the clients of its front nodes, also in a roll. */
   async actors({ nodes }) {
-    const fleet = await Fleet.start(nodes, [], [process.env.CUSTOM_ACTOR_BIN]);
-    const crowd = new Crowd(fleet.port);
+    const env = { GOSSAMER_CLUSTER_SECRET: 'the secret of both programs' };
+    const ownPorts = await freePorts(nodes);
+    const fronts = await Fleet.start(nodes, ['--name=front', `--node-ports=${ownPorts}`], [process.env.CUSTOM_ACTOR_BIN], env);
+    const crowd = new Crowd(fronts.port);
+    let workers;
     try {
+      for (let i = 0; i < nodes; i++) assert.equal((await get(ownPorts + i, '/socket.io/?EIO=4&transport=polling')).status, 200);
       await crowd.arrive(2 * nodes, { transports: ['websocket'] });
+      const ask = (client, ...args) => client.timeout(patience_ms).emitWithAck(...args);
+      assert.equal((await ask(crowd.clients[0], 'review', 'darn')).error.code, 'actor_unavailable');
+      const flags = ['--name=worker', `--cluster-join=127.0.0.1:${fronts.cluster_port}`];
+      workers = await Fleet.launch(2, flags, [process.env.CUSTOM_ACTOR_WORKER_BIN], env);
+      workers.peers = () => fronts.nodes;
+      await workers.formed();
+
+      let isRolling = true;
+      const askAll = Promise.all(crowd.clients.map(async (client) => {
+        const answers = new Set();
+        while (isRolling) {
+          const history = await ask(client, 'history');
+          answers.add(history.error?.code ?? 'lines').add(JSON.stringify(await ask(client, 'review', 'oh darn')));
+          await sleep(5);
+        }
+        return [...answers];
+      }));
+      await workers.roll().finally(() => { isRolling = false; });
+      assert.deepEqual(new Set((await askAll).flat()), new Set(['lines', '"oh ****"']));
+
       const heard = crowd.clients.map((client) => {
         const lines = [];
-        client.on('said', ({ from, text }) => { if (from === 'bot') lines.push(text); });
+        client.on('said', ({ from, text }) => { if (from === 'bot' && text !== 'hello') lines.push(text); });
         return lines;
       });
-      for (const [i, client] of crowd.clients.entries()) await client.emitWithAck('say', `bot, repeat ${i}`);
+      let hasBot = false;
+      crowd.clients[0].once('said', () => { hasBot = true; });
+      await until(async () => await ask(crowd.clients[0], 'say', 'bot, hello') && hasBot, 'the new bot');
+      for (const [i, client] of crowd.clients.entries()) await ask(client, 'say', `bot, repeat ${i}`);
       await until(() => heard.every((lines) => lines.length === crowd.clients.length), () => `answers for all: ${JSON.stringify(heard)}`);
     } finally {
       crowd.leave();
-      await fleet.stop();
+      await workers?.stop();
+      await fronts.stop();
     }
   },
 

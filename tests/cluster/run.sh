@@ -13,7 +13,7 @@
 #   tests/cluster/run.sh roll [CASE...] [--repeat N]                  from the previous release to this version
 #   tests/cluster/run.sh [launch...] ssh [--repeat N]                 deploy/cluster, with three hosts
 #
-# GOSSAMER_PROGRAM, GOSSAMER_HELD_NODE, SERVER_BIN (examples/conformance), CUSTOM_ACTOR_BIN and MATCHMAKER_BIN are the programs; by
+# GOSSAMER_PROGRAM, GOSSAMER_HELD_NODE, SERVER_BIN (examples/conformance), CUSTOM_ACTOR_*BIN and MATCHMAKER_BIN are the programs; by
 # default those of build/dev.
 set -euo pipefail
 folder=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
@@ -21,7 +21,8 @@ build=$folder/../../build/dev
 export GOSSAMER_PROGRAM=${GOSSAMER_PROGRAM:-$build/gateway/gossamer}
 export GOSSAMER_HELD_NODE=${GOSSAMER_HELD_NODE:-$build/tests/cluster/held_node}
 export SERVER_BIN=${SERVER_BIN:-$build/examples/conformance/conformance}
-export CUSTOM_ACTOR_BIN=${CUSTOM_ACTOR_BIN:-$build/examples/custom_actor/custom_actor}
+export CUSTOM_ACTOR_BIN=${CUSTOM_ACTOR_BIN:-$build/examples/custom_actor/custom_actor_front}
+export CUSTOM_ACTOR_WORKER_BIN=${CUSTOM_ACTOR_WORKER_BIN:-$build/examples/custom_actor/custom_actor_worker}
 export MATCHMAKER_BIN=${MATCHMAKER_BIN:-$build/examples/matchmaker/matchmaker}
 if [[ ! ${1:-} =~ ^[a-z] ]]; then exec python3 -B "$folder/cases.py" "$@"; fi
 if [[ $1 == links || $1 == roll ]]; then exec node "$folder/$1.mjs" "${@:2}"; fi

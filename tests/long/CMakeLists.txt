@@ -12,6 +12,7 @@ gossamer_long(simulation_membership PART simulation LABEL slow COMMAND $<TARGET_
 gossamer_long(simulation_large PART simulation LABEL slow
   COMMAND $<TARGET_FILE:simulation> --of membership --nodes 1000 --count 1 --minutes 0.25)
 gossamer_long(simulation_handover PART simulation LABEL slow COMMAND $<TARGET_FILE:simulation> --of handover --minutes 0.25 ${seeds})
+gossamer_long(simulation_singleton PART simulation LABEL slow COMMAND $<TARGET_FILE:simulation> --of singleton --minutes 0.25 ${seeds})
 gossamer_long(simulation_history PART simulation LABEL slow COMMAND $<TARGET_FILE:simulation> --of history --minutes 0.25 ${seeds})
 gossamer_long(simulation_copies PART simulation LABEL slow COMMAND $<TARGET_FILE:simulation> --of copies --minutes 1 ${seeds})
 gossamer_long(debian_13 PART debian_13 COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/debian.sh trixie tests/run.sh)

@@ -1,7 +1,7 @@
 # Clusters of real programs under overlapping faults.
 gossamer_suite(nemesis_checker
   COMMAND ${node_test} checker.test.mjs room_logs.test.mjs copied_entities.test.mjs store.test.mjs affinity.test.mjs
-  fleet.test.mjs)
+  fleet.test.mjs jobs.test.mjs)
 
 set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
 gossamer_suite(nemesis_node COMMAND node nemesis.mjs --node mixed_faults ENVIRONMENT ${program} TIER extended LABEL cluster)
@@ -18,6 +18,14 @@ gossamer_suite(nemesis_fleet COMMAND node fleet.mjs slow_host.ip_hash frozen_wor
   --jobs 2 ENVIRONMENT ${program} TIER full LABEL cluster)
 set_tests_properties(nemesis_fleet PROPERTIES RUN_SERIAL TRUE)
 gossamer_long(nemesis_fleet PART nemesis_fleet COMMAND node fleet.mjs {filter} ENVIRONMENT ${program})
+
+add_executable(jobs_node jobs/jobs_node.cpp)
+target_link_libraries(jobs_node PRIVATE gossamer_gateway)
+gossamer_test_options(jobs_node)
+gossamer_suite(nemesis_jobs COMMAND node jobs.mjs replacement power_loss partition --jobs 1
+  ENVIRONMENT JOBS_NODE=$<TARGET_FILE:jobs_node> TIER extended LABEL cluster PROCESSORS 4)
+gossamer_threads(nemesis_jobs)
+gossamer_long(nemesis_jobs PART nemesis COMMAND node jobs.mjs {filter} --jobs 2 ENVIRONMENT JOBS_NODE=$<TARGET_FILE:jobs_node>)
 
 if(NOT TARGET documents)
   gossamer_skipped(nemesis "a library of tests/cluster/documents is missing" TIER extended)

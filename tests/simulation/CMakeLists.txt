@@ -2,7 +2,7 @@ set(simulation_sources
   cluster_node.cpp cluster_scenario.cpp figures.cpp ledger.cpp links.cpp membership_node.cpp membership_scenario.cpp
   message_load.cpp message_talk.cpp network.cpp plan.cpp room_load.cpp scenario.cpp tables.cpp wired_node.cpp
   world.cpp entity_ledger.cpp entity_load.cpp handover_node.cpp handover_scenario.cpp session_ledger.cpp session_load.cpp
-  gap_audit.cpp presence_node.cpp presence_scenario.cpp
+  gap_audit.cpp presence_node.cpp presence_scenario.cpp singleton_node.cpp singleton_scenario.cpp
   affinity_ledger.cpp affinity_node.cpp affinity_scenario.cpp affinity_worker.cpp)
 list(TRANSFORM simulation_sources PREPEND ${CMAKE_CURRENT_SOURCE_DIR}/)
 set(history_sources history_ledger.cpp history_node.cpp history_scenario.cpp copies_node.cpp copies_scenario.cpp)

@@ -19,6 +19,7 @@ struct copies_node::owner_service final : cluster::service {
   void on_lost(const node_id& who) override { of.owners_.lost(who, of.now()); }
   void on_pause() override { of.timers_held_until_ = of.now() + seconds(1); }
   [[nodiscard]] bool is_relayed() const override { return true; }
+  [[nodiscard]] bool is_listed() const override { return of.is_host(); }
 
   copies_node& of;
 };
@@ -129,7 +130,7 @@ copies_node::copies_node(environment& env, const boot_info& boot, const wired_op
 copies_node::~copies_node() = default;
 
 void copies_node::start(time_point now) {
-  hub().add("copies", std::make_shared<record_service>(*this));
+  if (is_host()) hub().add("copies", std::make_shared<record_service>(*this));
   hub().add("entities", std::make_shared<owner_service>(*this));
   wired_node::start(now);
 }
@@ -272,14 +273,14 @@ void copies_node::leave(time_point now) {
   own_core().drain(now);
   hub().set_leaving("copies");
   hub().set_leaving("entities");
-  use_records().leave();
+  if (is_host()) use_records().leave();
   owners_.leave(now);
   settle();
 }
 
 void copies_node::go_on_leaving() {
   if (!is_leaving() || is_gone_) return;
-  is_flushing_ = is_flushing_ || (owners_.has_left() && copies().has_left());
+  is_flushing_ = is_flushing_ || (owners_.has_left() && (!is_host() || copies().has_left()));
   const bool is_late = now() >= leaves_until_;
   if (is_late && !is_flushing_)
     how_.wrong(fmt::format("n{} cannot hand its entities over", boot().machine));

@@ -27,6 +27,7 @@ class copies_node final : public service_node,
   struct settings {
     std::size_t copies = 2;
     bool needs_quorum = false;
+    std::size_t host_count = SIZE_MAX;  // The machines from this number on only call the entities.
     std::function<void(const std::string&)> wrong{};
     std::function<void(const std::string& timer)> fired{};
   };
@@ -39,6 +40,7 @@ class copies_node final : public service_node,
   void start(time_point now) override;
   void leave(time_point now) override;
   void call(time_point now, const std::string& key, const std::string& request, reply_handler done);
+  [[nodiscard]] bool is_host() const { return boot().machine < how_.host_count; }
   [[nodiscard]] bool is_leaving() const { return leaves_until_ != time_point::max(); }
   [[nodiscard]] const shards::shard_replication& copies() const { return records_.copies(); }
 

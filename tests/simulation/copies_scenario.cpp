@@ -30,7 +30,7 @@ void copies_scenario::begin(world& w, const plan& p) {
   world_ = &w;
   random_ = seeded_random(p.seed ^ 0x636f7079U);
   faults_end_ = w.now() + p.faults_end;
-  how_ = {p.seed % 3 == 0 ? 3U : 2U, p.seed % 2 == 0};
+  how_ = {p.seed % 3 == 0 ? 3U : 2U, p.seed % 2 == 0, host_count_};
   how_.wrong = [this](const std::string& what) {
     world_->trace("WRONG " + what);
     violated(*world_, what);
@@ -61,9 +61,11 @@ bool copies_scenario::is_whole() const {
   for (std::size_t i = 0; i < world_->size(); ++i) {
     const auto* const who = static_cast<copies_node*>(world_->process(i));
     if (who == nullptr || who->is_leaving() || world_->is_paused(i)) return false;
+    if (!who->is_host() && who->peers().size() + 1 != copies_machine_count) return false;
+    if (!who->is_host()) continue;
     const auto& copies = who->copies();
     const auto count = std::ranges::count_if(copies.roster().peers, &cluster::roster::peer::serves);
-    if (count + 1 != copies_machine_count || !copies.start().is_over() ||
+    if (static_cast<std::size_t>(count) + 1 != host_count_ || !copies.start().is_over() ||
         copies.underreplicated_count() != 0)
       return false;
   }
@@ -102,7 +104,7 @@ void copies_scenario::begin_fault() {
       break;
     case host_fault::stops:
       for (std::size_t i = 0; i < world_->size(); ++i) {
-        if (i != one && random_.below(4) != 0)
+        if (i != one % host_count_ && random_.below(4) != 0)
           after(lasts * random_.below(100) / 100, [this, i] { world_->leave(i); });
       }
       break;

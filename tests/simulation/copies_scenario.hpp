@@ -16,6 +16,9 @@ namespace gossamer::simulation {
 
 class copies_scenario final : public scenario {
  public:
+  /// With `has_callers`, the two nodes of the third host only call the entities.
+  explicit copies_scenario(bool has_callers = false) : host_count_(has_callers ? 4 : 6) {}
+
   [[nodiscard]] std::unique_ptr<node> make(environment& env, const boot_info& boot) override;
   void begin(world& w, const plan& p) override;
   void introduce(world&) override {}
@@ -40,6 +43,7 @@ class copies_scenario final : public scenario {
   void work();
   void call(std::size_t machine, const std::string& key, const std::string& request);
 
+  const std::size_t host_count_;
   world* world_ = nullptr;
   seeded_random random_{0};
   wired_options options_;

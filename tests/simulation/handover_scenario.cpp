@@ -23,6 +23,10 @@ bool sets_a_clock(const fault& f) {
          f.kind == fault_kind::wrong_clock;
 }
 
+bool hosts_entities(const handover_node* process) {
+  return process->entities().is_host;
+}
+
 }  // namespace
 
 plan draw_handover_plan(std::uint64_t seed, std::size_t machines, double minutes) {
@@ -31,8 +35,9 @@ plan draw_handover_plan(std::uint64_t seed, std::size_t machines, double minutes
   return (seed % 5 < 2 ? draw_roll : draw_churn)(seed, machines, minutes);
 }
 
-handover_scenario::handover_scenario()
-    : clients_([this](const std::string& what) { wrong(what); }),
+handover_scenario::handover_scenario(bool has_callers)
+    : has_callers_(has_callers),
+      clients_([this](const std::string& what) { wrong(what); }),
       calls_([this](const std::string& what) { wrong(what); }) {}
 
 void handover_scenario::begin(world& w, const plan& p) {
@@ -73,6 +78,7 @@ std::unique_ptr<node> handover_scenario::make(environment& env, const boot_info&
   };
   auto made = std::make_unique<handover_node>(env, boot, options_, world_->now(), clients_, calls_,
                                               std::move(heard));
+  made->entities().is_host = !has_callers_ || boot.machine != 1;
   world_->persist_epoch(boot.machine, made->swim().self().epoch);
   return made;
 }
@@ -208,7 +214,10 @@ void handover_scenario::serves(const handover_node& who) {
 /// A plan does not wait for restarted nodes to be ready, as a real roll does. If it stops the last
 /// node that is ready, nobody can take over.
 void handover_scenario::leaves() {
-  if (!is_rolling_ || std::ranges::any_of(all(), &handover_node::takes_clients)) return;
+  const auto takes_over = [](const auto* process) {
+    return process->takes_clients() && hosts_entities(process);
+  };
+  if (!is_rolling_ || std::ranges::any_of(all(), takes_over)) return;
   world_->trace("no ready node is left, so this is no roll any more");
   is_rolling_ = false;
   clients_.allow_loss();
@@ -249,7 +258,7 @@ void handover_scenario::check_stored(const handover_node& who) {
 
 void handover_scenario::settled(world&) {
   const auto nodes = all();
-  if (nodes.empty()) return;
+  if (std::ranges::none_of(nodes, hosts_entities)) return;
   for (const auto& [pid, one] : std::map(clients_.clients())) {
     if (one.is_connected || one.claims_count != 0) continue;
     act(nodes[random_.below(nodes.size())]->boot().machine,
@@ -280,7 +289,7 @@ void handover_scenario::end(world&) {
     whole.insert(who->self());
   }
   clients_.audit_calm([&](const node_id& origin) { return !whole.contains(origin); });
-  if (!all().empty()) calls_.audit_calm(kept);
+  if (std::ranges::any_of(all(), hosts_entities)) calls_.audit_calm(kept);
   if (is_rolling_ && (sessions().fetched == 0 || entities().kept == 0)) wrong("nothing has moved");
   has_ended_ = true;
 }

@@ -37,7 +37,8 @@ namespace gossamer::simulation {
 
 class handover_scenario final : public scenario {
  public:
-  handover_scenario();
+  /// With `has_callers`, the second machine only calls the entities.
+  explicit handover_scenario(bool has_callers = false);
 
   [[nodiscard]] std::unique_ptr<node> make(environment& env, const boot_info& boot) override;
   void begin(world& w, const plan& p) override;
@@ -78,6 +79,7 @@ class handover_scenario final : public scenario {
   void check_stored(const handover_node& who);
   void wrong(const std::string& what);
 
+  const bool has_callers_;
   world* world_ = nullptr;
   seeded_random random_{0};
   handover_options options_;

@@ -9,6 +9,7 @@
 #include "tests/simulation/membership_scenario.hpp"
 #include "tests/simulation/presence_scenario.hpp"
 #include "tests/simulation/scale.hpp"
+#include "tests/simulation/singleton_scenario.hpp"
 
 #include <CLI/CLI.hpp>
 #include <algorithm>
@@ -34,6 +35,7 @@ struct options {
   unsigned budget_s = 0;
   bool trace = false;
   bool keeps_plans = false;
+  bool has_callers = false;
   std::string figures;
   bool quick = false;
   unsigned threads = 1;
@@ -41,9 +43,11 @@ struct options {
 };
 
 scenario_factory factory_of(const options& o) {
-  if (o.of == "handover") return [] { return std::make_unique<handover_scenario>(); };
+  if (o.of == "handover")
+    return [&o] { return std::make_unique<handover_scenario>(o.has_callers); };
+  if (o.of == "singleton") return [] { return std::make_unique<singleton_scenario>(); };
   if (o.of == "affinity") return [] { return std::make_unique<affinity_scenario>(); };
-  if (o.of == "copies") return [] { return std::make_unique<copies_scenario>(); };
+  if (o.of == "copies") return [&o] { return std::make_unique<copies_scenario>(o.has_callers); };
   if (o.of == "history") return [] { return std::make_unique<history_scenario>(); };
   if (o.of == "presence") return [] { return std::make_unique<presence_scenario>(); };
   if (o.of == "membership") return [] { return std::make_unique<membership_scenario>(); };
@@ -52,6 +56,7 @@ scenario_factory factory_of(const options& o) {
 
 plan plan_of(const options& o, std::uint64_t seed) {
   if (o.of == "membership") return draw_plan(seed, o.nodes, o.minutes);
+  if (o.of == "singleton") return draw_singleton_plan(seed, o.nodes, o.minutes);
   if (o.of == "copies") return draw_copies_plan(seed, o.minutes);
   if (o.of == "history") return draw_history_plan(seed, o.nodes, o.minutes);
   return (o.of == "node" ? draw_cluster_plan : draw_handover_plan)(seed, o.nodes, o.minutes);
@@ -119,9 +124,11 @@ int main(int argc, char** argv) {
   app.add_option("--of", o.of,
                  "what runs on each machine: a whole node under a load, its membership only, a "
                  "node that hands over sessions and entities, or one with presence, room history, "
-                 "copied entities or the keys of affinity")
-      ->check(CLI::IsMember(
-          {"node", "membership", "handover", "presence", "history", "copies", "affinity"}));
+                 "copied entities, the keys of affinity or a singleton")
+      ->check(CLI::IsMember({"node", "membership", "handover", "presence", "history", "copies",
+                             "affinity", "singleton"}));
+  app.add_flag("--callers", o.has_callers,
+               "with handover or copies: some nodes only call the entities");
   app.add_flag("--no-reduce", o.keeps_plans, "print failures without making them smaller");
   app.add_flag("--trace", o.trace, "print the transcript of every run");
   app.add_option("--figures", o.figures,

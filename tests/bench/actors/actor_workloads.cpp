@@ -74,6 +74,16 @@ caf::behavior round_trips(self_type* self, const trial& run) {
       [=](int done) { done == run.count ? run.finish(self) : self->send(run.partner, done + 1); }};
 }
 
+caf::behavior requests(self_type* self, const trial& run) {
+  self->send(self, 0);
+  return {[=](int done) {
+    if (done == run.count) return run.finish(self);
+    self->request(run.partner, 10s, done + 1).then([self](int number) {
+      self->send(self, number);
+    });
+  }};
+}
+
 caf::behavior stream(self_type* self, const trial& run) {
   self->send(self, 0);
   return {[=](int done) {
@@ -146,6 +156,9 @@ struct workload {
       {"pool", {pool<caf::no_spawn_options, 250>, 6000}},
       {"backlog", {wait_beside_backlog, 1}},
       {"remote-round-trip", {round_trips, 10'000}},
+      {"direct", {requests, 10'000}},
+      {"singleton", {requests, 10'000}},
+      {"any-of", {requests, 10'000}},
       {"remote-stream", {stream, 200'000}}};
   if (!workloads.contains(name)) end_with("there is no workload " + name, 2);
   const auto [first_actor, count] = workloads.at(name);
@@ -208,11 +221,17 @@ struct workload {
   if (!io.cluster().join()) end_with("cannot join", 1);
   if (name == "far") {
     io.cluster().register_actor("worker", io.system().spawn(worker));
+    const auto make_worker = [&io] { return io.system().spawn(worker); };
+    io.cluster().singleton("one", make_worker);
+    io.cluster().register_actor(
+        "pool", gossamer::supervise(io.system(), make_worker, {.count = pool_size}));
     serve_for_ever();
   }
   for (int attempt = 0; attempt < 1000; ++attempt, std::this_thread::sleep_for(10ms)) {
-    if (const caf::actor far_worker = io.cluster().find("worker"))
-      measure(io.system(), name, far_worker);
+    const caf::actor far_worker = io.cluster().find("worker");
+    if (!far_worker || !io.cluster().find("one")) continue;
+    if (name == "singleton") measure(io.system(), name, io.cluster().singleton("one"));
+    measure(io.system(), name, name == "any-of" ? io.cluster().any_of("pool") : far_worker);
   }
   end_with("the other node has no worker", 1);
 }

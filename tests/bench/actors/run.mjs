@@ -21,9 +21,11 @@ const workloads = [
   { key: 'backlog', title: 'the longest wait beside a backlog' },
   { key: 'remote-round-trip', title: 'a round trip between nodes' },
   { key: 'remote-stream', title: 'a message in a stream between nodes' },
+  { key: 'handles', title: 'a request between nodes through a stable handle' },
   { key: 'echo', title: 'a client\'s echo beside a pool' },
 ];
 const pools = { idle: 'no pool', busy: 'a pool on the lanes', detached: 'a pool of detached actors' };
+const handles = { direct: 'the actor itself', singleton: '`singleton`', 'any-of': '`any_of` and a supervisor' };
 const echo_count = 200;
 
 const settings = startBenchmark({
@@ -97,9 +99,19 @@ async function comparedRow({ key, title }) {
 
 const chosen = choose(workloads, settings.operands, 'workload');
 const rows = [];
-for (const workload of chosen.filter(({ key }) => key !== 'echo')) rows.push(await comparedRow(workload));
+for (const workload of chosen.filter(({ key }) => !['echo', 'handles'].includes(key))) rows.push(await comparedRow(workload));
 const head = ['µs, clock / CPU', 'gossamer', 'CAF', 'Erlang', 'to CAF', 'to Erlang'];
 if (rows.length > 0) console.log(`${markdownTable(head, rows)}\n`);
+if (chosen.some(({ key }) => key === 'handles')) {
+  const results = await interleave(Object.keys(handles), settings, (name) => (
+    withServer('gossamer', 'far', (port) => costsOf('gossamer', name, port))));
+  const figures = ['clock_us', 'cpu_us'].map((figure) => results.map((runs) => runs.map((run) => run[figure])));
+  console.log(`${markdownTable(['a request to another node through', 'µs, clock / CPU', 'ratio, clock / CPU'],
+    Object.values(handles).map((title, i) => [
+      title, figures.map((series) => threeDigits(median(series[i]))).join(' / '),
+      figures.map((series) => median(pairedRatios(series[i], series[0])).toFixed(2)).join(' / '),
+    ]))}\n`);
+}
 if (chosen.some(({ key }) => key === 'echo')) {
   const results = await interleave(Object.keys(pools), settings, (pool) => withServer('gossamer', pool, echoTimes));
   console.log(markdownTable(['ms for an echo beside', 'median', '99th percentile'], Object.values(pools).map((title, i) => (

@@ -53,5 +53,11 @@ gossamer_suite(simulation_history COMMAND $<TARGET_FILE:simulation> --of history
 
 gossamer_suite(simulation_copies COMMAND $<TARGET_FILE:simulation> --of copies --count 40 --minutes 1
   TIER full LABEL slow COST 15)
+gossamer_suite(simulation_singleton COMMAND $<TARGET_FILE:simulation> --of singleton --count 100 --minutes 0.25
+  TIER full LABEL slow COST 10)
+gossamer_suite(simulation_callers COMMAND $<TARGET_FILE:simulation> --of handover --callers --count 30 --minutes 0.25
+  TIER full LABEL slow COST 10)
+gossamer_suite(simulation_copies_callers COMMAND $<TARGET_FILE:simulation> --of copies --callers --count 20 --minutes 1
+  TIER full LABEL slow COST 10)
 gossamer_test(simulation_figures_test ../figures_test.cpp LIBS simulation_scale LABEL slow TIER full COST 60)
 add_subdirectory(../planted planted)
