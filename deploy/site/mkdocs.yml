@@ -67,6 +67,7 @@ nav:
       - Other clients: other-clients.md
   - C++:
       - Threads: threads.md
+      - Actors: actors.md
       - HTTP applications: http.md
       - Entities: entities.md
       - Embedding: embedding.md

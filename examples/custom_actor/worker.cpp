@@ -4,7 +4,6 @@
 
 namespace {
 
-// begin: censor
 lobby::censor::behavior_type censor() {
   return {[](std::string text) {
     for (auto at = text.find("darn"); at != std::string::npos; at = text.find("darn", at))
@@ -12,7 +11,6 @@ lobby::censor::behavior_type censor() {
     return text;
   }};
 }
-// end
 
 }  // namespace
 

@@ -8,7 +8,6 @@ struct waiting_player {
   caf::response_promise answer;
 };
 
-// begin: matchmaker
 caf::behavior games::matchmaker(caf::event_based_actor* self, const gossamer::nsp& space) {
   const auto waiting = std::make_shared<waiting_player>();
   self->set_down_handler([waiting](const caf::down_msg& down) {
@@ -30,4 +29,3 @@ caf::behavior games::matchmaker(caf::event_based_actor* self, const gossamer::ns
     *waiting = {};
   }};
 }
-// end

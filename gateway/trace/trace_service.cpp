@@ -74,9 +74,13 @@ std::optional<std::string> trace_service::poll(const trace_filter& filter) {
 bool trace_service::renew(const trace_filter& filter, const node_id& poller) {
   if (!local_.contains(filter.id) && local_.size() >= traces_max) return false;
   local_trace& trace = local_[filter.id];
-  trace.poller = poller;
+  const bool has_moved = std::exchange(trace.poller, poller) != poller;
   trace.until = service_lane().now() + lease_time;
-  if (trace.lines != nullptr) return true;
+  if (trace.lines != nullptr) {
+    // The former poller may have ended with lines that nobody has fetched.
+    if (has_moved) trace.lines->add(trace_note{"start"});
+    return true;
+  }
   trace.lines = std::make_shared<watch>(filter);
   trace.lines->add(trace_note{"start"});
   publish_watches();

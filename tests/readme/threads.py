@@ -18,7 +18,7 @@ NOT_CALLED = {
         "find_data", "on", "once", "off", "listener_count", "on_any", "prepend_any", "off_any", "listeners_any", "on_any_outgoing",
         "prepend_any_outgoing", "off_any_outgoing", "listeners_any_outgoing", "on_disconnecting", "on_disconnect", "use", "on_error",
         "charge_to")},
-    **{f"server::{name}": OUTSIDE for name in ("listen", "listen_ops", "mount_ops", "mount_engine", "run", "stop", "poll", "poll_fd",
+    **{f"server::{name}": OUTSIDE for name in ("listen", "start", "listen_ops", "mount_ops", "mount_engine", "run", "stop", "poll", "poll_fd",
                                                "serve_until", "serve_admin_ui")},
     "cluster_handle::join": OUTSIDE,
     "server::system": "a reference that is good until the server stops",

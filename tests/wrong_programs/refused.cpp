@@ -87,6 +87,13 @@ void asks_typed(gossamer::socket s, const pricer& prices) {
   (void)gossamer::request(s, prices, std::chrono::seconds(1), caf::put_atom::value, 1L);  // refused: this typed actor has no signature for the values of the request
 }
 
+caf::behavior idle_actor();
+
+void supervises(gossamer::server& io) {
+  (void)gossamer::supervise(io.system(), [&io] { return io.system().spawn(idle_actor); });
+  (void)gossamer::supervise(io.system(), idle_actor);  // refused: a factory spawns an actor and returns its handle
+}
+
 gossamer::task<> waits(gossamer::server& io, gossamer::socket s, std::string text) {
   const order named{"ACME", 1};
   (void)co_await s.ask(place, named);

@@ -3,6 +3,7 @@
 
 #include <caf/actor_system_config.hpp>
 #include <caf/event_based_actor.hpp>
+#include <caf/scoped_actor.hpp>
 #include <caf/send.hpp>
 #include <caf/typed_event_based_actor.hpp>
 
@@ -227,6 +228,88 @@ TEST(ApiCluster, TypedActors) {
       .then([&answer](gossamer::result<double> price) { answer.set_value(price.value()); });
   // end
   EXPECT_EQ(answer.get_future().get(), 2.5);
+}
+
+caf::behavior pricer() {
+  return {[](int km) { return 300 + 150 * km; }};
+}
+
+caf::behavior dispatcher(std::uint64_t fence) {
+  return {[fence](caf::get_atom) { return fence; }};
+}
+
+using ApiStableHandles = site;
+
+TEST_F(ApiStableHandles, FirstActor) {
+  // begin: first
+  const auto pricer = []() -> caf::behavior { return {[](int km) { return 300 + 150 * km; }}; };
+  const caf::actor prices = io.system().spawn(pricer);
+  io.on("quote", [prices](gossamer::socket client, int km, gossamer::ack reply) {
+    gossamer::request(client, prices, 2s, km).answer<int>(reply);
+  });
+  // end
+  caf::scoped_actor self(io.system());
+  self->request(prices, 1min, 1)
+      .receive([](int fare) { EXPECT_EQ(fare, 450); }, [](const caf::error&) { FAIL(); });
+}
+
+TEST_F(ApiStableHandles, Supervisor) {
+  // example: supervise, supervisor_options::name, supervisor_options::count
+  const auto make_pricer = [&io = io] { return io.system().spawn(pricer); };
+  const caf::actor pricers =
+      gossamer::supervise(io.system(), make_pricer, {.name = "pricer", .count = 8});
+  // end
+  // example: supervisor_options::restarts_max, supervisor_options::delay_min
+  // example: supervisor_options::delay_max, supervisor_options::reset_after
+  const caf::actor patient = gossamer::supervise(
+      io.system(), make_pricer,
+      {.restarts_max = 100, .delay_min = 1s, .delay_max = 1min, .reset_after = 1h});
+  // end
+  // example: cluster_handle::any_of
+  io.cluster().register_actor("pricer", pricers);               // on each node that calculates
+  const caf::actor any_pricer = io.cluster().any_of("pricer");  // on any node
+  // end
+  caf::scoped_actor self(io.system());
+  for (const caf::actor& target : {patient, any_pricer}) {
+    self->request(target, 1min, 2)
+        .receive([](int fare) { EXPECT_EQ(fare, 600); }, [](const caf::error&) { FAIL(); });
+  }
+}
+
+TEST_F(ApiStableHandles, Singleton) {
+  const auto started = std::make_shared<std::promise<void>>();
+  // example: cluster_handle::singleton
+  // On each node that may run the dispatcher:
+  io.cluster().singleton("dispatcher", [&io = io](std::uint64_t fence) {
+    return io.system().spawn(dispatcher, fence);
+  });
+  // On any node:
+  const caf::actor the_dispatcher = io.cluster().singleton("dispatcher");
+  // end
+  const auto tell_about_our_drivers = [started](const caf::actor&) { started->set_value(); };
+  // example: cluster_handle::on_actors_change
+  io.cluster().on_actors_change("dispatcher", [=](const std::vector<caf::actor>& instances) {
+    for (const caf::actor& instance : instances) tell_about_our_drivers(instance);
+  });
+  // end
+  started->get_future().wait();
+  caf::scoped_actor self(io.system());
+  self->request(the_dispatcher, 1min, caf::get_atom::value)
+      .receive([](std::uint64_t fence) { EXPECT_GT(fence, 0U); },
+               [](const caf::error&) { FAIL(); });
+}
+
+TEST(ApiCluster, Start) {
+  gossamer::options options = node_options("a");
+  options.ops = {.host = "127.0.0.1", .port = 0};
+  // example: server::start
+  gossamer::server io(options);
+  const auto started = io.start();  // in place of `listen`
+  // end
+  ASSERT_TRUE(started);
+  while (test::test_client(io.ops_address()->port).get("/readyz").status != 200)
+    std::this_thread::sleep_for(10ms);
+  EXPECT_EQ(io.cluster().self().name, "a");
 }
 
 TEST(ApiCluster, Owners) {

@@ -286,6 +286,12 @@ TEST(ApiOptions, ListenOptions) {
   }
   // end
   ASSERT_TRUE(tcp_bound && unix_bound);
+  // example: listen_options::further
+  const auto first =
+      io.listen({.host = "127.0.0.1", .port = 0, .further = {{"unix:" + file + "2"}}});
+  // end
+  EXPECT_TRUE(first);
+  EXPECT_EQ(::access((file + "2").c_str(), F_OK), 0);
   struct stat info {};
   ASSERT_EQ(::stat(file.c_str(), &info), 0);
   EXPECT_EQ(info.st_mode & 0777U, 0660U);

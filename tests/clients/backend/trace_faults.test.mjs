@@ -118,7 +118,8 @@ scene('a trace outlives a roll', async (stage) => {
   const folder = path.join(fleet.folder, `gossamer-${process.getuid()}`);
   const seen = await launchTrace(stage, ['--json', '--user', '42'], folder).started(3);
   await fleet.roll();
-  await seen.started(6);
+  const startsOf = (node) => seen.output.split(`"node":"${node}","kind":"start"`).length - 1;
+  await seen.waitFor(() => ['node1', 'node2', 'node3'].every((node) => startsOf(node) >= 2), 'the start of each replacement');
   await resumes(seen, fleet, 'after the roll');
 });
 
