@@ -13,8 +13,10 @@ import { freePorts } from './ports.mjs';
 import { patience_ms, until, within } from './server.mjs';
 
 export const files = {
+  bySession: 'nginx/by-session.conf',
   roundRobin: 'nginx/round-robin.conf',
   ipHash: 'nginx/ip-hash.conf',
+  haproxyBySession: 'haproxy/haproxy-by-session.cfg',
   haproxy: 'haproxy/haproxy.cfg',
   haproxyTcp: 'haproxy/haproxy-tcp.cfg',
 };
