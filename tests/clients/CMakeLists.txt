@@ -73,6 +73,7 @@ set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
 gossamer_client_test(admin_ui admin_ui ${program} ${server})
 gossamer_threads(clients_admin_ui)
 gossamer_client_test(relayed_values relayed_values ${program} ${server})
+gossamer_client_test(session_balancers session_balancers ${program} ${server})
 gossamer_suite(clients_python_backend COMMAND /usr/bin/python3 -B python_backend_test.py -k{filter}
   ENVIRONMENT ${program} LABEL conformance TIER extended COST 10)
 foreach(name admission admission_cases api bursts client_limits history hooks issuers logs module module_pages notices presence recovery tokens

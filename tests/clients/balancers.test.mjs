@@ -20,7 +20,7 @@ after(async () => { for (const node of nodes ?? []) await node.stop(); });
 const newest = releases[0];
 const oldest = oldReleases.at(-1);
 
-const shipped = [files.roundRobin, files.ipHash, files.haproxy];
+const shipped = [files.bySession, files.roundRobin, files.ipHash, files.haproxyBySession, files.haproxy];
 
 async function startBalancer(way) {
   if (shipped.includes(way)) return startShipped(way, nodes);
@@ -94,10 +94,13 @@ function defaultOf(option) {
 
 describe('the timeouts in deploy/', () => {
   const nginx = { silence: ['proxy_read_timeout'], idle: ['keepalive_timeout'] };
+  const haproxy = { silence: ['timeout client', 'timeout server', 'timeout tunnel'], idle: ['timeout http-keep-alive'] };
   const settings = {
+    [files.bySession]: nginx,
     [files.roundRobin]: nginx,
     [files.ipHash]: nginx,
-    [files.haproxy]: { silence: ['timeout client', 'timeout server', 'timeout tunnel'], idle: ['timeout http-keep-alive'] },
+    [files.haproxyBySession]: haproxy,
+    [files.haproxy]: haproxy,
     [files.haproxyTcp]: { silence: ['timeout client', 'timeout server'], idle: [] },
   };
   for (const [file, { silence, idle }] of Object.entries(settings)) {

@@ -114,7 +114,7 @@ describe('trusted_proxies', () => {
     await assertSeen({ address: client, secure: false }, nodes[0].http, client, forged);
   });
 
-  for (const file of [files.roundRobin, files.ipHash, files.haproxy]) {
+  for (const file of [files.bySession, files.roundRobin, files.ipHash, files.haproxyBySession, files.haproxy]) {
     describe(`behind ${file}`, () => {
       let balancer;
       before(async () => { balancer = await startShipped(file, nodes, { pem }); });
