@@ -14,7 +14,7 @@ set_tests_properties(nemesis_affinity PROPERTIES RUN_SERIAL TRUE)
 gossamer_long(nemesis_affinity PART affinity COMMAND node nemesis.mjs --affinity {filter} --jobs 2 --minutes 20 --first-seed {seed}
   ENVIRONMENT ${program})
 
-gossamer_suite(nemesis_fleet COMMAND node fleet.mjs slow_host.ip_hash frozen_worker.ip_hash replacement.ip_hash frozen_worker.backend
+gossamer_suite(nemesis_fleet COMMAND node fleet.mjs slow_host.nginx frozen_worker.nginx replacement.haproxy frozen_worker.backend
   --jobs 2 ENVIRONMENT ${program} TIER full LABEL cluster)
 set_tests_properties(nemesis_fleet PROPERTIES RUN_SERIAL TRUE)
 gossamer_long(nemesis_fleet PART nemesis_fleet COMMAND node fleet.mjs {filter} ENVIRONMENT ${program})

@@ -36,7 +36,7 @@ async function run(name) {
   const trial = new Trial(subjects[subject], path.resolve(values.package));
   const { history } = trial;
   const save = (figures) =>
-    fs.writeFileSync(fileOf(name), JSON.stringify({ plan, subject, figures, history, nginxLog: trial.balancer?.log() }));
+    fs.writeFileSync(fileOf(name), JSON.stringify({ plan, subject, figures, history, balancerLog: trial.balancer?.log() }));
   save();
   const failure = await plans[plan](trial).then(() => trial.finish()).catch((error) => error);
   save(failure ? undefined : figuresOf(history));

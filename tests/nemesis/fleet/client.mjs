@@ -45,7 +45,7 @@ export class Client {
 
   join(room) { return this.#ask(this.subject.joinEvent, room); }
 
-  /** A client without a session aborts its handshake, so that nginx logs it. */
+  /** A client without a session aborts its handshake, so that the balancer logs it. */
   close() {
     const hasSession = this.socket.connected;
     this.socket.off('disconnect').disconnect();

@@ -13,7 +13,7 @@ function familyOf(pid) {
 }
 
 export class Member {
-  /** `slot` is the number of its `server` line in nginx's file. */
+  /** `slot` is the number of its `server` line in the balancer's file. */
   constructor(trial, host, slot, variables) {
     const { subject, packageFolder } = trial;
     Object.assign(this, { subject, host, name: host.name, serviceAddress: `10.0.0.${slot}` });

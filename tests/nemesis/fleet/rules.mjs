@@ -66,7 +66,7 @@ function waitsOnce(history) {
   return succeeds('newJoin', atOnce)({ ...history, calls });
 }
 
-/** The `sticky` rules need `ip_hash`, because round robin also leads the requests of healthy members' clients to the victim. */
+/** The `sticky` rules do not apply to round robin, which also leads the requests of healthy members' clients to the victim. */
 export const rules = {
   no_fault: faultless,
   port_mapping: faultless,

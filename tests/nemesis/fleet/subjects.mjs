@@ -14,7 +14,6 @@ const clusterVariables = {
 };
 
 const application = {
-  balancer: files.ipHash,
   command: (packageFolder) => [process.execPath, '-r', `${packageFolder}/register.cjs`, script],
   variables: { ...clusterVariables, GOSSAMER_PROGRAM: program, GOSSAMER_HOST_OPS_LISTEN: `0.0.0.0:${ports.ops}` },
   echo: ['echo'],
@@ -26,14 +25,17 @@ export const subjects = {
   redis: {
     ...application,
     usesRedis: true,
+    balancer: files.ipHash,
     command: () => [process.execPath, script],
     variables: { REDIS_URL: `redis://${router}:${ports.redis}` },
   },
-  ip_hash: application,
+  nginx: { ...application, balancer: files.bySession },
+  haproxy: { ...application, balancer: files.haproxyBySession },
+  ip_hash: { ...application, balancer: files.ipHash },
   round_robin: { ...application, balancer: files.roundRobin },
   backend: {
     isNative: true,
-    balancer: files.ipHash,
+    balancer: files.bySession,
     command: () => [program, '--app=backend', '--host=0.0.0.0', `--port=${ports.clients}`, '--lanes=1'],
     variables: {
       ...clusterVariables, GOSSAMER_OPS_LISTEN: `0.0.0.0:${ports.ops}`, GOSSAMER_AUTH_SECRET: secret, GOSSAMER_API_KEY: secret,

@@ -1,6 +1,8 @@
 // The comparison as a Markdown table. Pure.
 
-const subjectTitles = { redis: 'Redis', ip_hash: 'sticky', round_robin: 'round robin', backend: 'backend mode' };
+const subjectTitles = {
+  redis: 'Redis', nginx: 'nginx', haproxy: 'HAProxy', ip_hash: 'sticky', round_robin: 'round robin', backend: 'backend mode',
+};
 const count = { format: String, margin: 0 };
 const wait = { format: (ms) => (ms / 1000).toFixed(1), margin: 500 };
 /** A value is worse than that of Redis if it exceeds it by over a tenth plus the `margin`. */

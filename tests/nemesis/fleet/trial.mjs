@@ -1,4 +1,4 @@
-// One subject on three hosts behind nginx. The faults hit the third host, and the fourth is for its replacement.
+// One subject on three hosts behind a balancer. The faults hit the third host, and the fourth is for its replacement.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { accepts } from '../../clients/lib/nginx.mjs';

@@ -30,7 +30,7 @@ export class Workload {
   async addResidents(kind, count, hasFeed) {
     const placed = [];
     for (let network = 1; placed.length < count * slots.length; network += slots.length) {
-      assert.ok(network < 250, 'nginx gives a member no clients');
+      assert.ok(network < 250, 'the balancer gives a member no clients');
       for (const client of slots.map((slot) => new Client(this.trial, kind, network + slot))) {
         const slot = await waitFor(() => this.trial.balancer.slotOf(client.id), 'a handshake');
         const rank = placed.filter(({ record }) => record.slot === slot).length;
@@ -127,7 +127,7 @@ export class Workload {
     // The judge counts the events that are still missing then.
     await poll(haveArrived, 'the last events', { patience_ms: deadline_ms, pause_ms: 250 }).catch(() => {});
     for (const client of this.residents) client.close();
-    // nginx logs an aborted handshake a moment later. A client for which it has tried no server counts as a healthy member's.
+    // An aborted handshake is logged a moment later. A client for which no server was tried counts as a healthy member's.
     const identifyAll = () =>
       this.history.clients.map((record, id) => record.slot ??= this.trial.balancer.slotOf(id)).every(Boolean);
     await poll(identifyAll, 'the last handshakes', { patience_ms: deadline_ms, pause_ms: 250 }).catch(() => {});
