@@ -5,6 +5,7 @@
 #
 # PREFIX has bin/gossamer, lib/gossamer and share/gossamer, with the browser client. The archive and its checksum are written to FOLDER.
 # The libraries and their licences come from this machine's Debian packages. Needs patchelf, and g++ for the launcher.
+# It warns if apt knows of an update for a bundled library.
 set -euo pipefail
 export LC_ALL=C
 umask 022
@@ -14,7 +15,7 @@ die() {
   exit 1
 }
 
-[[ $# -eq 2 ]] || { sed -n '2,7s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2; }
+[[ $# -eq 2 ]] || { sed -n '2,8s/^# \{0,1\}//p' "${BASH_SOURCE[0]}" >&2; exit 2; }
 prefix=$1
 folder=$(realpath -m "$2")
 addon=gossamer-descriptors.node
@@ -41,6 +42,7 @@ work=$(mktemp -d)
 trap 'rm -rf "$work"' EXIT
 top=$(realpath "$work")/$name
 licenses=$top/licenses
+bundled_packages=()
 
 # libraries_of COMMAND...: prints the name and the path of each library that a command like ldd lists, without the loader.
 libraries_of() {
@@ -77,6 +79,25 @@ bundle() {
   package=$(package_of "$1") || die "$1 belongs to no package, so its licence is unknown"
   cp -L "$1" "$top/$2"
   add_license "$2" "$package"
+  bundled_packages+=("$package")
+}
+
+# No update of the users' systems reaches the bundled copies. apt knows only the updates in its package lists.
+warn_of_updates() {
+  local lists pending
+  eval "$(apt-config shell lists Dir::State::lists/d)"
+  if [[ -z $(find "$lists" -maxdepth 1 -name '*Release' -mtime -7 2> /dev/null) ]]; then
+    echo "make-archive.sh: warning: apt's package lists are missing or over a week old, so updates of bundled libraries may be" \
+      "unknown. Run this as root, and build again: apt-get update" >&2
+  fi
+  pending=$(apt-cache policy "${bundled_packages[@]}" | awk '
+    /^[^ ]/ { sub(/:$/, ""); package = $0 }
+    $1 == "Installed:" { installed = $2 }
+    $1 == "Candidate:" && $2 != installed && $2 != "(none)" { print package, installed, "->", $2 }' | sort -u)
+  [[ -n $pending ]] || return 0
+  echo "make-archive.sh: warning: the archive bundles libraries that have pending updates:
+$pending
+Run this as root, and build again: apt-get install --only-upgrade $(cut -d' ' -f1 <<< "$pending" | paste -sd' ')" >&2
 }
 
 # newest PREFIX: the highest version of the system's symbols that the archive needs.
@@ -139,4 +160,5 @@ END
 tar -C "$work" --sort=name --owner=0 --group=0 --numeric-owner --mode=u+w,go-w,a+rX -czf "$work/$name.tar.gz" "$name"
 mv "$work/$name.tar.gz" "$folder/"
 (cd "$folder" && sha256sum "$name.tar.gz" > "$name.tar.gz.sha256")
+warn_of_updates
 echo "$folder/$name.tar.gz"

@@ -38,6 +38,13 @@ exec chroot --userspec={USER}:{USER} --groups= "$0" /bin/busybox env -i PATH=/us
 AUTHORITIES = ('etc/ssl/certs/ca-certificates.crt', 'etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem', 'etc/ssl/ca-bundle.pem',
                'etc/ssl/cert.pem')
 BACKEND = ('--app=backend', '--auth-anonymous')
+# It stands in for `apt-get download`, with which make-archive.sh gets a licence that this machine lacks.
+DOWNLOAD_OF_A_LICENCE = r'''#!/bin/bash -e
+package=${*: -1} && package=${package%:*}
+mkdir -p "$package/DEBIAN" "$package/usr/share/doc/$package" && touch "$package/usr/share/doc/$package/copyright"
+printf 'Package: %s\nVersion: 1\nArchitecture: all\nMaintainer: test\nDescription: test\n' "$package" > "$package/DEBIAN/control"
+dpkg-deb --build "$package" "${package}_1.deb"
+'''
 
 
 def archive():
@@ -266,6 +273,29 @@ class Contents(Case):
 
     def test_the_checksum_matches(self):
         self.assertEqual(sh('sha256sum', '-c', f'{archive().name}.sha256', cwd=archive().parent), f'{archive().name}: OK')
+
+    def test_a_pending_update_of_a_bundled_library_is_named(self):
+        sh('tar', '-xf', archive(), '-C', self.folder, '--strip-components=1')
+        for source, target in (('share', 'share'), ('libexec', 'bin'), ('bin', 'lib/gossamer'),
+                               ('LICENSE', 'share/doc/gossamer/LICENSE')):
+            os.renames(self.folder / source, self.folder / 'usr' / target)
+        openssl, architecture = sh('dpkg-query', '-S', '*/libssl.so.3').split(':')[0], sh('dpkg', '--print-architecture')
+        os.chmod(self.file('apt-get', DOWNLOAD_OF_A_LICENCE), 0o755)
+        self.file('sources', 'deb [trusted=yes] file:/updates ./\n')
+        self.file('apt.conf', f'Dir::State::lists "{self.folder}"; Dir::Etc::sourcelist "{self.folder}/sources";\n'
+                              'Dir::Etc::sourceparts "/none"; Dir::Cache::pkgcache ""; Dir::Cache::srcpkgcache "";\n')
+        variables = os.environ | {'APT_CONFIG': str(self.folder / 'apt.conf'), 'PATH': f'{self.folder}:{os.environ["PATH"]}'}
+
+        def commands_in_warnings():
+            ended = attempt(DEPLOY / 'make-archive.sh', self.folder / 'usr', self.folder, timeout=600, env=variables)
+            self.assertEqual((ended.returncode, ended.stdout), (0, f'{self.folder / archive().name}\n'), ended.stderr)
+            return re.findall('build again: (.*)', ended.stderr)
+
+        self.assertEqual(commands_in_warnings(), ['apt-get update'])
+        self.file('_updates_._Release', 'Origin: test\n')
+        self.file('_updates_._Packages', ''.join(
+            f'Package: {name}\nVersion: 9:99\nArchitecture: {architecture}\nFilename: none.deb\n\n' for name in (openssl, 'sed')))
+        self.assertEqual(commands_in_warnings(), [f'apt-get install --only-upgrade {openssl}'])
 
     def test_an_incomplete_installation_is_refused(self):
         ended = attempt(DEPLOY / 'make-archive.sh', self.folder, self.folder)
