@@ -118,6 +118,33 @@ class Chart(Deployed):
         file = self.file('gossamer.toml', config.replace(mount['mountPath'], str(self.folder)))
         self.assert_serves_the_backend({'GOSSAMER_CONFIG': str(file), 'GOSSAMER_CLUSTER_SECRET': secrets.token_hex()})
 
+    def ingress_probes(self, *arguments, values=''):
+        """Returns the paths that an ALB and GKE would probe on the clients' port, and the pods' configuration."""
+        text = output_of(self.run_helm('template', *arguments, values=values))
+        objects = {one['kind']: one for one in importlib.import_module('yaml').safe_load_all(text)}
+        probe = objects['Deployment']['spec']['template']['spec']['containers'][0]['readinessProbe']['httpGet']
+        paths = (objects['Ingress']['metadata'].get('annotations', {}).get('alb.ingress.kubernetes.io/healthcheck-path', '/'),
+                 probe['path'] if probe['port'] == objects['Service']['spec']['ports'][0]['targetPort'] else '/')
+        return paths, objects['ConfigMap']['data']['gossamer.toml']
+
+    def test_the_probes_of_an_alb_and_of_gke_pass(self):
+        for values in ('ingress: {enabled: true}', example('containers.md', 'yaml', 'Health checks of an ALB or GKE')):
+            paths, config = self.ingress_probes('--set', ANONYMOUS, values=values)
+            file = self.file('gossamer.toml', config)
+            with Running('--listen=127.0.0.1:0', '--client-dir=', GOSSAMER_CONFIG=str(file)) as node:
+                self.assertEqual([node.ask(one)[0].status for one in (*paths, '/', '/metrics')], [200, 200, 404, 404])
+
+    def test_the_probes_give_way_to_the_users_choice(self):
+        for setting in ('config.app=chat,config.auth_anonymous=false', 'config.public_probes=false', 'config.proxy_protocol=true',
+                        'env[0].name=GOSSAMER_PUBLIC_PROBES,env[0].value=no'):
+            with self.subTest(setting):
+                paths, config = self.ingress_probes('--set', f'{ANONYMOUS},ingress.enabled=true', '--set', setting)
+                self.assertEqual((paths, 'public_probes = true' in config), (('/', '/'), False))
+        for values, alb_path in (('ingress: {annotations: {alb.ingress.kubernetes.io/healthcheck-path: /healthz}}', '/healthz'),
+                                 ('service: {annotations: {alb.ingress.kubernetes.io/success-codes: "404"}}', '/')):
+            self.assertEqual(self.ingress_probes('--set', f'{ANONYMOUS},ingress.enabled=true', values=values)[0][0], alb_path)
+        self.assertNotIn('public_probes', self.render('--set', ANONYMOUS)[1])
+
     def test_the_stores_url_comes_from_a_secret(self):
         values = example('containers.md', 'yaml', 'The store')
         output_of(self.run_helm('lint', '--strict', values=values))

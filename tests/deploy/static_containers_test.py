@@ -81,6 +81,10 @@ class Containers(unittest.TestCase):
         numbers = {name: int(value) for name, value in find(r'name: (\w+), value: "(\d+)"', text)}
         self.assertGreaterEqual(int(surge) * numbers["WORKERS"], numbers["GOSSAMER_CLUSTER_MEMBERS_MIN"])
 
+    def test_the_express_example_has_the_cookies_of_the_manual(self):
+        cookies = r"^ +(\S+: .*stickiness.*|\S+sticky.*)"
+        self.assertEqual(find(cookies, read("examples/express/kubernetes.yaml")), find(cookies, read("docs/containers.md")))
+
     def test_the_cluster_ports_of_the_express_example_cover_three_generations(self):
         text = read("examples/express/kubernetes.yaml")
         last_port = 7946 + 3 * int(find(r'name: WORKERS, value: "(\d+)"', text)[0])

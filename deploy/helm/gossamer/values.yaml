@@ -99,6 +99,7 @@ autoscaling:
   targetCPUUtilizationPercentage: 60  # of resources.requests.cpu
   extraMetrics: []  # as in a HorizontalPodAutoscaler
 
+# With `app: backend`, an Ingress turns on config.public_probes, and has an ALB or GKE's balancer probe /readyz.
 ingress:
   enabled: false
   className: ""

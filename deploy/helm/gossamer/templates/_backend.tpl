@@ -71,3 +71,27 @@
 {{- end -}}
 {{- end -}}
 {{- end }}
+
+{{/*
+Not empty if the clients' port answers /readyz for the Ingress. An ALB and GKE's balancer probe that port, by default at /, where
+the application `backend` answers 404. The kubelet's probe has no PROXY header, so proxy_protocol turns this off.
+*/}}
+{{- define "gossamer.hasPublicProbes" -}}
+{{- $options := .Values.config | default dict -}}
+{{- $isOn := and (include "gossamer.isBackend" .) .Values.ingress.enabled (not $options.proxy_protocol) -}}
+{{- $isOn = and $isOn (eq (toString (dig "public_probes" true $options)) "true") -}}
+{{- range .Values.env -}}
+{{- $isOn = and $isOn (not (has .name (list "GOSSAMER_PUBLIC_PROBES" "GOSSAMER_PROXY_PROTOCOL"))) -}}
+{{- end -}}
+{{- if $isOn }}true{{ end -}}
+{{- end }}
+
+{{/* The annotations of the Ingress, as YAML. If the user has set up the ALB's health check, it stays as it is. */}}
+{{- define "gossamer.ingressAnnotations" -}}
+{{- $annotations := deepCopy .Values.ingress.annotations -}}
+{{- $names := keys $annotations .Values.service.annotations | join " " -}}
+{{- if and (include "gossamer.hasPublicProbes" .) (not (regexMatch `alb\.ingress\.kubernetes\.io/(healthcheck-path|success-codes)` $names)) -}}
+{{- $_ := set $annotations "alb.ingress.kubernetes.io/healthcheck-path" "/readyz" -}}
+{{- end -}}
+{{- with $annotations }}{{ toYaml . }}{{ end -}}
+{{- end }}

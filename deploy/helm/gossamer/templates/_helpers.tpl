@@ -144,6 +144,9 @@ emptyDir: {}
 {{- range $option, $_ := include "gossamer.backendKeys" . | fromYaml }}
 {{- $_ := set $options (print $option "_file") (print "/run/backend/" $option) }}
 {{- end }}
+{{- if include "gossamer.hasPublicProbes" . }}
+{{- $_ := set $options "public_probes" true }}
+{{- end }}
 {{- if include "gossamer.storeSecret" . }}
 {{- $_ := set $options "store_file" "/run/store/url" }}
 {{- end }}

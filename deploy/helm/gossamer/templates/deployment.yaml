@@ -110,8 +110,9 @@ spec:
             periodSeconds: 1
             timeoutSeconds: 3
             failureThreshold: 60
+          # GKE's Ingress copies this probe, but only if it is on the port of the service.
           readinessProbe:
-            httpGet: {path: /readyz, port: ops}
+            httpGet: {path: /readyz, port: {{ if include "gossamer.hasPublicProbes" . }}http{{ else }}ops{{ end }}}
             periodSeconds: 2
             timeoutSeconds: 2
             failureThreshold: 2

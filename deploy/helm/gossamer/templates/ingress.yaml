@@ -4,9 +4,9 @@ apiVersion: networking.k8s.io/v1
 kind: Ingress
 metadata:
   {{- include "gossamer.metadata" $ | nindent 2 }}
-  {{- with .annotations }}
+  {{- with include "gossamer.ingressAnnotations" $ }}
   annotations:
-    {{- toYaml . | nindent 4 }}
+    {{- nindent 4 . }}
   {{- end }}
 spec:
   {{- with .className }}
