@@ -1,4 +1,4 @@
-"""The Python clients of session_balancers.test.mjs. Each makes a call, awaits a broadcast, and prints its transport and what it got.
+"""The Python clients of session_balancers.test.mjs. Each makes a call, and prints its transport and a broadcast's size.
 
 usage: balancer_client.py URL TOKEN EVENT ARGUMENT
 """

@@ -73,11 +73,16 @@ process.once('exit', () => {
   for (const folder of folders) rmSync(folder, { recursive: true, force: true, maxRetries: 3 });
 });
 
+/** HAProxy's answer to a command at its admin socket. */
+function answerTo(command, folder) {
+  const socket = net.connect(path.join(folder, 'admin.sock'));
+  socket.write(`${command}\n`);
+  return within(patience_ms, text(socket), command);
+}
+
 /** The rows of HAProxy's `show stat` for the nodes, each by column name. */
 async function serversOf(folder) {
-  const socket = net.connect(path.join(folder, 'admin.sock'));
-  socket.write('show stat -1 4 -1\n');
-  const [names, ...rows] = (await within(patience_ms, text(socket), 'show stat')).trim().split('\n').map((row) => row.split(','));
+  const [names, ...rows] = (await answerTo('show stat -1 4 -1', folder)).trim().split('\n').map((row) => row.split(','));
   return rows.map((row) => Object.fromEntries(names.map((name, i) => [name, row[i]])));
 }
 
@@ -119,8 +124,9 @@ export async function startShipped(file, nodes, { pem, changes = [] } = {}) {
     http: `http://127.0.0.1:${port}`,
     https: `https://127.0.0.1:${port + 1}`,
     log: () => log,
-    /** Only for HAProxy. */
+    /** These two are only for HAProxy. */
     servers,
+    command: (line) => answerTo(line, folder),
     async close() {
       program.kill('SIGTERM');
       await within(patience_ms, ended, `the end of ${name}`);

@@ -15,6 +15,7 @@ async function logOfNginx() {
     change: ['access_log off;', `map $arg_sid $is_handshake { "" 1; } log_format choice "$arg_client $upstream_addr";
       access_log ${file} choice if=$is_handshake;`],
     read: () => readFileSync(file, 'utf8'),
+    flush() {},
   };
 }
 
@@ -34,6 +35,8 @@ async function logOfHaproxy() {
       http-request set-log-level silent if { urlp(sid) -m found }
       log-format "%[var(txn.client)] %rc %si"\n`],
     read: () => lines,
+    // Unlike nginx, HAProxy still awaits the victim's answer to a handshake that the client has aborted.
+    flush: (balancer) => balancer.command('shutdown sessions server gossamer/c'),
   };
 }
 
@@ -45,6 +48,8 @@ export async function startBalancer(file) {
   });
   return {
     ...balancer,
+    /** Ends the requests that still wait for the victim, so that they are logged. Call it only after the observation. */
+    flushLog: () => log.flush(balancer),
     /** The slot that the balancer has tried first for a client's first handshake. It is known once that request has ended. */
     slotOf(id) {
       const [, slot] = new RegExp(`^${id} 10\\.0\\.0\\.(\\d)`, 'm').exec(log.read()) ?? [];

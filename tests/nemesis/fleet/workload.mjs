@@ -127,6 +127,7 @@ export class Workload {
     // The judge counts the events that are still missing then.
     await poll(haveArrived, 'the last events', { patience_ms: deadline_ms, pause_ms: 250 }).catch(() => {});
     for (const client of this.residents) client.close();
+    await this.trial.balancer.flushLog();
     // An aborted handshake is logged a moment later. A client for which no server was tried counts as a healthy member's.
     const identifyAll = () =>
       this.history.clients.map((record, id) => record.slot ??= this.trial.balancer.slotOf(id)).every(Boolean);
