@@ -1,4 +1,4 @@
-# An NLB or an ALB. Neither is sticky, since any node serves any session.
+# An NLB or an ALB.
 
 data "aws_subnet" "balancer" {
   count = local.alb ? length(var.balancer_subnet_ids) : 0
@@ -40,6 +40,17 @@ resource "aws_lb_target_group" "nodes" {
     timeout             = local.check_timeout
     healthy_threshold   = 2
     unhealthy_threshold = local.check_failures
+  }
+
+  # Each response renews the cookie, so it only has to outlast a poll. A client that returns later may get another node.
+  dynamic "stickiness" {
+    for_each = var.sticky == null ? [] : [1]
+
+    content {
+      enabled         = var.sticky
+      type            = local.alb ? "lb_cookie" : "source_ip"
+      cookie_duration = local.alb ? local.keep_alive : null
+    }
   }
 
   # A draining node fails /readyz. By default, an NLB would then cut all its clients at once.

@@ -19,7 +19,7 @@ locals {
   other_types   = var.spot == null ? [] : var.spot.other_types
 
   ec2_architecture  = local.architecture == "arm64" ? "arm64" : "x86_64"
-  architecture_hint = "${local.ec2_architecture}, as the package is. Only a name that ends in _arm64.deb selects Arm."
+  architecture_hint = "${local.ec2_architecture}, as the package is. Only a name that ends in _arm64.deb or -arm64.tar.gz selects Arm."
 }
 
 data "aws_ec2_instance_type" "main" {
@@ -191,7 +191,8 @@ resource "aws_autoscaling_group" "nodes" {
     default_result       = "ABANDON"
   }
 
-  # A new node is in service before an old one drains, so a package that does not boot takes nothing down.
+  # A new node is in service before an old one drains, so a package that does not boot takes nothing down. apply.py rolls back
+  # a failed refresh. auto_rollback cannot, because the provider gives the group the new template before the refresh starts.
   instance_refresh {
     strategy = "Rolling"
 

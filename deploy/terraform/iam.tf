@@ -35,7 +35,7 @@ resource "aws_iam_role_policy" "node" {
         {
           Sid      = "FetchPackage"
           Effect   = "Allow"
-          Action   = ["s3:GetObject"]
+          Action   = ["s3:GetObject", "s3:GetObjectVersion"]
           Resource = ["${aws_s3_bucket.packages.arn}/packages/*"]
         },
         {

@@ -1,4 +1,4 @@
-# The package, the secret, and what an instance is told at boot.
+# The secret, and what an instance is told at boot.
 
 data "aws_partition" "current" {}
 data "aws_region" "current" {}
@@ -7,7 +7,7 @@ data "aws_caller_identity" "current" {}
 locals {
   alb          = var.balancer == "application"
   region       = data.aws_region.current.region
-  architecture = endswith(var.package, "_arm64.deb") ? "arm64" : "amd64"
+  architecture = can(regex("(_arm64\\.deb|-arm64\\.tar\\.gz)$", var.package)) ? "arm64" : "amd64"
   tags         = merge({ Name = var.name }, var.tags)
 
   client_port  = 3000
@@ -17,8 +17,8 @@ locals {
   launch_hook    = "launch"
   terminate_hook = "drain"
 
-  # A destroy needs no package. Any other plan stops at the precondition of aws_s3_object.package.
-  package_sha256 = try(filesha256(var.package), "missing")
+  # An NLB keeps the client's address and adds no header, so it is no proxy.
+  trusted_proxies = concat(data.aws_subnet.balancer[*].cidr_block, var.trusted_proxies)
 
   # Finds one of the keys %s in TOML: bare or quoted, also after a byte order mark.
   sets_key = "(?m)^[\\s\\x{FEFF}]*[\"']?(%s)[\"']?\\s*="
@@ -46,8 +46,9 @@ locals {
     LAUNCH_HOOK         = local.launch_hook
     TERMINATE_HOOK      = local.terminate_hook
     TARGET_GROUP_ARNS   = aws_lb_target_group.nodes.arn
-    PACKAGE_BUCKET      = aws_s3_object.package.bucket
-    PACKAGE_KEY         = aws_s3_object.package.key
+    PACKAGE_BUCKET      = aws_s3_object.packages.bucket
+    PACKAGE_KEY         = aws_s3_object.packages.key
+    PACKAGE_VERSION     = terraform_data.package_version.input
     PACKAGE_SHA256      = local.package_sha256
     SECRET_PARAMETER    = aws_ssm_parameter.secret.name
     REDIS_URL_PARAMETER = var.redis_url_parameter == null ? "" : var.redis_url_parameter
@@ -74,8 +75,7 @@ locals {
       GOSSAMER_PING_TIMEOUT       = tostring(var.ping_timeout_seconds * 1000)
       GOSSAMER_KEEP_ALIVE_TIMEOUT = tostring(local.keep_alive * 1000)
     },
-    # An NLB keeps the client's address and adds no header, so nobody is trusted behind it.
-    local.alb ? { GOSSAMER_TRUSTED_PROXIES = join(",", data.aws_subnet.balancer[*].cidr_block) } : {},
+    length(local.trusted_proxies) > 0 ? { GOSSAMER_TRUSTED_PROXIES = join(",", local.trusted_proxies) } : {},
   )
 
   user_data = base64gzip(templatefile("${path.module}/user_data.sh.tftpl", {
@@ -99,35 +99,4 @@ resource "aws_ssm_parameter" "secret" {
 
   value_wo         = replace("${uuid()}${uuid()}", "-", "")
   value_wo_version = 1 # written once: nodes with another secret would form a second cluster
-}
-
-resource "aws_s3_bucket" "packages" {
-  bucket_prefix = "${var.name}-"
-  force_destroy = true
-  tags          = local.tags
-}
-
-resource "aws_s3_bucket_public_access_block" "packages" {
-  bucket                  = aws_s3_bucket.packages.id
-  block_public_acls       = true
-  block_public_policy     = true
-  ignore_public_acls      = true
-  restrict_public_buckets = true
-}
-
-# The hash is in the key, and so in the user data: another package makes another launch template, which starts a refresh.
-resource "aws_s3_object" "package" {
-  bucket                 = aws_s3_bucket_public_access_block.packages.bucket
-  key                    = "packages/${local.package_sha256}.deb"
-  source                 = var.package
-  server_side_encryption = "AES256"
-
-  lifecycle {
-    create_before_destroy = true
-
-    precondition {
-      condition     = local.package_sha256 != "missing"
-      error_message = "package must be a file that exists and can be read; deploy/package.sh builds one."
-    }
-  }
 }

@@ -23,6 +23,11 @@ output "target_group_arn" {
   value       = aws_lb_target_group.nodes.arn
 }
 
+output "region" {
+  description = "The region, for the option --region of the AWS CLI."
+  value       = local.region
+}
+
 output "group_name" {
   description = "The Auto Scaling group."
   value       = aws_autoscaling_group.nodes.name

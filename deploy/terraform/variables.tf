@@ -13,13 +13,13 @@ variable "name" {
 }
 
 variable "package" {
-  description = "Path of the .deb for Debian 12. A name that ends in _arm64.deb selects Arm instances."
+  description = "Path of the relocatable archive, or of a .deb for Debian 12. A name that ends in -arm64.tar.gz or _arm64.deb selects Arm instances."
   type        = string
   nullable    = false
 
   validation {
-    condition     = endswith(var.package, ".deb")
-    error_message = "package must be the path of a .deb file; deploy/package.sh builds one."
+    condition     = endswith(var.package, ".deb") || endswith(var.package, ".tar.gz")
+    error_message = "package must be the path of a .tar.gz or .deb file; deploy/package.sh builds one."
   }
 }
 
@@ -223,6 +223,27 @@ variable "cross_zone" {
   type        = bool
   default     = true
   nullable    = false
+}
+
+variable "sticky" {
+  description = "Whether the balancer keeps a client on one node: an ALB by a cookie, an NLB by address. Unset leaves AWS's setting, which is off at first."
+  type        = bool
+  default     = null
+}
+
+variable "trusted_proxies" {
+  description = "Addresses and ranges of proxies in front of the balancer, such as CloudFront's. Nodes believe their X-Forwarded-For."
+  type        = list(string)
+  default     = []
+  nullable    = false
+
+  validation {
+    condition = alltrue([
+      for proxy in var.trusted_proxies :
+      try(cidrhost(strcontains(proxy, "/") ? proxy : "${proxy}/32", 0) != "" && !can(regex("/0+$", proxy)), false)
+    ])
+    error_message = "trusted_proxies must be addresses or ranges, as 198.51.100.0/24, and not the whole internet."
+  }
 }
 
 variable "certificate_arn" {

@@ -1,7 +1,7 @@
 # Deployments, against local fakes. The suites install their own tools; see README.md.
 set(program GOSSAMER_PROGRAM=$<TARGET_FILE:gossamer>)
 
-foreach(name terraform boot image helm)
+foreach(name terraform apply boot image helm)
   gossamer_suite(deploy_${name} COMMAND ./with-package.sh ${python} ${name}_test.py -k{filter}
     ENVIRONMENT OWN_PROGRAM=$<TARGET_FILE:minimal> TIER deploy TIMEOUT 3600 COST 300)
 endforeach()
@@ -15,7 +15,7 @@ gossamer_suite(deploy_workflows COMMAND ${python} workflows_test.py -k{filter} T
 gossamer_suite(deploy_balancers COMMAND ${node_test} balancers.test.mjs ENVIRONMENT SERVER_BIN=$<TARGET_FILE:conformance> TIER deploy)
 
 # These need no tools, so both tiers run them.
-foreach(name terraform containers monitoring build init)
+foreach(name terraform packages containers monitoring build init)
   gossamer_suite(deploy_static_${name} COMMAND ${python} static_${name}_test.py -k{filter} ENVIRONMENT ${program}
     TIER full LABEL deploy)
   add_dependencies(tests_deploy suite_deploy_static_${name})

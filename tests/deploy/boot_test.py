@@ -31,7 +31,7 @@ sh, until = units.sh, units.until
 
 NODE, AGENT = 'gossamer-node.service', 'gossamer-agent.service'
 GATEWAY, CLIENT_PORT, DRAIN_S = '10.0.0.254', 80, 5
-KEY = 'packages/gossamer 1+2~3.deb'
+KEY, VERSION = 'packages/gossamer 1+2~3.deb', 'Ab_1.c+d/e'
 SECRET, REDIS_PASSWORD = secrets.token_urlsafe(32), secrets.token_hex(16)
 ODD = '''a "b" 'c' $HOME ${x} $(false) `false` %h %{y} \\n \\ <é> 😀'''
 CONFIG = f'\ufeffping_interval = 12345\r\n# {ODD}\ncookie_name = """\nio"""\nredis_key = """\\\nEND_OF_GOSSAMER_INPUT"""'
@@ -52,6 +52,8 @@ def prepare(folder, deb):
         (folder / name).symlink_to(subprocess.run(command, stdout=subprocess.PIPE, text=True, check=True).stdout.strip())
 
     shutil.copy(deb, folder / 'package.deb')
+    sh('dpkg-deb', '-x', deb, folder / 'installed')
+    link('archive.tar.gz', MODULE.parent / 'make-archive.sh', folder / 'installed/usr', folder)
     link('image', HERE / 'cloud-root.sh', folder / 'package.deb')
     for tool in ('terraform', 'moto'):
         link(tool, HERE / 'tools.sh', tool)
@@ -73,7 +75,8 @@ def render(command=('/usr/bin/gossamer',), config=CONFIG, variables=None, **chan
     settings = {
         'REGION': fake.REGION, 'CLUSTER': fake.CLUSTER, 'GROUP_NAME': fake.GROUP, 'LAUNCH_HOOK': 'launch',
         'TERMINATE_HOOK': 'terminate', 'TARGET_GROUP_ARNS': ' '.join(fake.TARGET_GROUPS), 'PACKAGE_BUCKET': 'bucket',
-        'PACKAGE_KEY': KEY, 'PACKAGE_SHA256': hashlib.sha256(cloud.objects[f'/bucket/{KEY}']).hexdigest(),
+        'PACKAGE_KEY': KEY, 'PACKAGE_VERSION': VERSION,
+        'PACKAGE_SHA256': hashlib.sha256((folder / 'package.deb').read_bytes()).hexdigest(),
         'SECRET_PARAMETER': '/chat/secret', 'REDIS_URL_PARAMETER': '', 'CLIENT_PORT': str(CLIENT_PORT), 'CLUSTER_PORT': '7000',
         'OPS_PORT': str(fake.OPS_PORT), 'LATE_ARRIVALS_S': '600', 'STOP_TIMEOUT_S': '47', 'PUBLISH_CONNECTIONS': 'false',
         'SERVE_CHAT': 'true', 'BACKEND_PARAMETERS': '{}', **changes}
@@ -169,7 +172,7 @@ def setUpModule():
     sh('ip', 'address', 'add', f'{GATEWAY}/24', 'dev', 'vpc')
     cloud = fake.Cloud(GATEWAY)
     unittest.addModuleCleanup(cloud.close)
-    cloud.objects[f'/bucket/{KEY}'] = (folder / 'package.deb').read_bytes()
+    cloud.objects[f'/bucket/{KEY}?versionId={VERSION}'] = (folder / 'package.deb').read_bytes()
     cloud.parameters = {'/chat/secret': SECRET, '/chat/redis': f'redis://:{REDIS_PASSWORD}@{GATEWAY}:6379'}
     for _ in range(3):
         cluster.append(Machine())
@@ -365,7 +368,7 @@ class Ends(Case):
         self.assertEqual([machine.show(name, NODE) for name in ('ActiveState', 'NRestarts')], ['failed', '0'])
 
     def test_run_and_drain_a_program_of_the_user(self):
-        cloud.objects['/bucket/game.deb'] = package = own_package()
+        cloud.objects[f'/bucket/game.deb?versionId={VERSION}'] = package = own_package()
         machine = self.machine()
         text = render(['/usr/bin/game'], '', PACKAGE_KEY='game.deb', PACKAGE_SHA256=hashlib.sha256(package).hexdigest(),
                       SERVE_CHAT='false', LATE_ARRIVALS_S='0')
@@ -377,6 +380,22 @@ class Ends(Case):
         machine.instance.lifecycle = 'Terminated'
         self.assert_drains(machine, clients)
         self.assert_completes(machine)
+
+    def test_run_and_drain_the_relocatable_archive_like_the_package(self):
+        cloud.objects[f'/bucket/archive?versionId={VERSION}'] = archive = (folder / 'archive.tar.gz').read_bytes()
+        for serves_chat in ('true', 'false'):
+            machine = self.launch(PACKAGE_KEY='archive', PACKAGE_SHA256=hashlib.sha256(archive).hexdigest(),
+                                  SERVE_CHAT=serves_chat, LATE_ARRIVALS_S='0')
+            self.assertIn('/opt/gossamer/lib/libssl', machine.process('maps'))
+            self.assertIn(f'GOSSAMER_CLUSTER_ZONE={machine.instance.zone}', machine.process('environ'))
+            for path in ('/', '/socket.io/socket.io.js'):
+                answered = machine.curl(path, '--output', '/dev/null', '--write-out', '%{http_code}', port=CLIENT_PORT)
+                self.assertEqual(answered == '200', serves_chat == 'true', path)
+            chat([machine, cluster[0]])
+            clients = self.hold(machine, 20)
+            machine.instance.lifecycle = 'Terminated'
+            self.assert_drains(machine, clients)
+            self.assert_completes(machine)
 
     def test_run_the_backend_with_its_secrets_as_credentials(self):
         given = {'auth_secret': secrets.token_hex(16), 'hook_secret': f'whsec_{secrets.token_hex(16)}',

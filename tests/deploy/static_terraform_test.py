@@ -61,7 +61,7 @@ class StaticTerraform(unittest.TestCase):
         allowed = set(re.findall(r'"(\w+:[A-Z]\w+)"', " ".join(re.findall(r"Action += \[.*\]", text(MODULE, "iam.tf")))))
         queries = re.findall(r"""query\(\s*['"](\w+)['"],\s*['"](\w+)['"]""", text(MODULE / "instance", "*.py"))
         called = {f"{service.replace('monitoring', 'cloudwatch')}:{action}" for service, action in queries}
-        self.assertEqual(allowed, called | {"s3:GetObject", "ssm:GetParameter"})
+        self.assertEqual(allowed, called | {"s3:GetObject", "s3:GetObjectVersion", "ssm:GetParameter"})
 
     def test_the_options_that_the_module_sets_exist_and_are_refused_to_users(self):
         options = set(re.findall(r"(?m)^\| `(\w+)`", (ROOT / "docs/reference/options.md").read_text()))
@@ -96,6 +96,11 @@ class StaticTerraform(unittest.TestCase):
         self.assertRegex(text(MODULE, "timing.tf"), rf"handover_time = .*max\({seconds},")
         for source in (text(MODULE / "instance", "boot.py"), text(ROOT / "gateway/server", "readiness.hpp")):
             self.assertIn("receives its copies", source)
+
+    def test_the_manuals_aws_commands_name_the_region(self):
+        commands = re.findall(r"\baws [a-z0-9]+ [a-z-]+[^`\n]*", (ROOT / "docs/aws.md").read_text())
+        self.assertGreater(len(commands), 5)
+        self.assertEqual([command for command in commands if " --region " not in command], [])
 
     def test_the_manual_lists_variables_that_exist(self):
         section = (ROOT / "docs/aws.md").read_text().split("## Settings")[1].split("\n## ")[0]

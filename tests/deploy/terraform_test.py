@@ -74,8 +74,9 @@ BAD = [
      "redis_url_parameter": "chat/redis"},
     {"name": "a", "config": "\ufeff'port' = 1", "command": ["/usr/bin/env", "gossamer", "--lanes", "2", "--port", "1"]},
     {"name": "sg", "config": "lanes = 2\r\ncluster_legacy_links = true"},
-    {"config": 'web_dir = "/srv"'},
-    {"admin_ui_password_parameter": "correct-horse", "store_url_parameter": "postgresql://me:word@db/chat"},
+    {"config": 'web_dir = "/srv"', "trusted_proxies": ["cloudfront.net"]},
+    {"admin_ui_password_parameter": "correct-horse", "store_url_parameter": "postgresql://me:word@db/chat",
+     "trusted_proxies": ["192.0.2.0/24", "::/0"]},
     {"config": 'store = "postgresql://me:word@db/chat"', "environment": {"GOSSAMER_STORE_FILE": "/etc/url"}},
     {"backend": {"api_key_parameter": "arn:aws:ssm:us-east-1:123456789012:parameter/key"}, "config": 'app = "backend"'},
 ]
@@ -84,13 +85,14 @@ jobs = {}
 tree = None
 
 
-def isolate():
+def isolate(*more_tools):
     package = os.environ.get("GOSSAMER_PACKAGE", "")
     if not os.path.isfile(package):
         sys.exit("GOSSAMER_PACKAGE must name the .deb that deploy/package.sh builds")
-    tools, moto = (subprocess.check_output([HERE / "tools.sh", name], text=True).strip() for name in ("terraform", "moto"))
+    tools, moto, *more = (subprocess.check_output([HERE / "tools.sh", name], text=True).strip()
+                          for name in ("terraform", "moto", *more_tools))
     environment = {
-        "PATH": f"{tools}/bin:{moto}/bin:/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8",
+        "PATH": "".join(f"{one}/bin:" for one in (tools, moto, *more)) + "/usr/sbin:/usr/bin:/sbin:/bin", "LANG": "C.UTF-8",
         "GOSSAMER_PACKAGE": os.path.abspath(package), "GOSSAMER_TERRAFORM_PLUGINS": f"{tools}/plugins",
         "AWS_ACCESS_KEY_ID": "test", "AWS_SECRET_ACCESS_KEY": "test", "AWS_REGION": "us-east-1", "AWS_ENDPOINT_URL": ENDPOINT,
         "AWS_EC2_METADATA_DISABLED": "true", "AWS_EC2_METADATA_SERVICE_ENDPOINT": ENDPOINT,
@@ -98,7 +100,7 @@ def isolate():
         "GOGC": "400",  # the provider's large schema otherwise keeps the collector busy
     }
     user = [] if os.geteuid() == 0 else ["--map-root-user"]
-    os.execvpe("unshare", ["unshare", "--net", *user, f"{moto}/bin/python", "-B", __file__, *sys.argv[1:]], environment)
+    os.execvpe("unshare", ["unshare", "--net", *user, f"{moto}/bin/python", "-B", *sys.argv], environment)
 
 
 def aws(service, region):
@@ -195,8 +197,8 @@ class SlowLaunches(http.server.BaseHTTPRequestHandler):
         pass
 
 
-def setUpModule():
-    global tree
+def start_cloud():
+    """Returns a copy of the module."""
     if [name for _, name in socket.if_nameindex()] != ["lo"]:
         raise AssertionError("not in a network namespace of its own; run this file as a script")
     subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
@@ -205,10 +207,16 @@ def setUpModule():
     plugins = os.environ["GOSSAMER_TERRAFORM_PLUGINS"]
     (home / ".terraformrc").write_text(f'provider_installation {{\n  filesystem_mirror {{\n    path = "{plugins}"\n  }}\n}}\n')
     os.environ["HOME"] = str(home)
-    tree = home / "module"
-    shutil.copytree(SOURCE, tree, ignore=shutil.ignore_patterns(".terraform*", "*.tfstate*", "*.tfvars*"))
-    (tree / "moto_override.tf").write_text(ignoring(MOTO_GAPS))
+    module = home / "module"
+    shutil.copytree(SOURCE, module, ignore=shutil.ignore_patterns(".terraform*", "*.tfstate*", "*.tfvars*"))
+    (module / "moto_override.tf").write_text(ignoring(MOTO_GAPS))
     start_moto(home)
+    return module
+
+
+def setUpModule():
+    global tree
+    tree = start_cloud()
     # The examples mostly wait for their balancers, so everything runs at once.
     pool = ThreadPoolExecutor()
     unittest.addModuleCleanup(pool.shutdown)
@@ -318,7 +326,8 @@ class Example:
         [cls.bucket] = cls.buckets()
         cls.public_access = s3.get_public_access_block(Bucket=cls.bucket)["PublicAccessBlockConfiguration"]
         [cls.key] = [entry["Key"] for entry in s3.list_objects_v2(Bucket=cls.bucket)["Contents"]]
-        cls.stored = s3.get_object(Bucket=cls.bucket, Key=cls.key)["Body"].read()
+        stored = s3.get_object(Bucket=cls.bucket, Key=cls.key)
+        cls.stored, cls.package_version = stored["Body"].read(), stored["VersionId"]
 
     @classmethod
     def buckets(cls):
@@ -395,21 +404,22 @@ class Example:
 
     def test_role_has_least_privilege(self):
         allowed = {action: statement for statement in self.policy["Statement"] for action in statement["Action"]}
-        self.assertEqual(set(allowed), {"s3:GetObject", "ssm:GetParameter", "autoscaling:CompleteLifecycleAction",
-                                        "autoscaling:RecordLifecycleActionHeartbeat",
+        self.assertEqual(set(allowed), {"s3:GetObject", "s3:GetObjectVersion", "ssm:GetParameter",
+                                        "autoscaling:CompleteLifecycleAction", "autoscaling:RecordLifecycleActionHeartbeat",
                                         "ec2:DescribeInstances", "elasticloadbalancing:DescribeTargetHealth", *self.more_actions})
         self.assertEqual(allowed["ssm:GetParameter"]["Resource"], [self.secret["ARN"], *self.more_parameters])
         self.assertEqual(allowed["s3:GetObject"]["Resource"], [f"arn:aws:s3:::{self.bucket}/packages/*"])
         for action, statement in allowed.items():
             self.assertTrue("*" not in statement["Resource"] or "Condition" in statement, action)
 
-    def test_package_is_private_and_named_by_its_hash(self):
+    def test_package_is_private_and_named_by_its_version(self):
         digest = hashlib.sha256(Path(os.environ["GOSSAMER_PACKAGE"]).read_bytes()).hexdigest()
         self.assertEqual(hashlib.sha256(self.stored).hexdigest(), digest)
         self.assertEqual(list(self.public_access.values()), [True] * 4)
         self.assert_told("PACKAGE_SHA256", digest)
         self.assert_told("PACKAGE_BUCKET", self.bucket)
         self.assert_told("PACKAGE_KEY", self.key)
+        self.assert_told("PACKAGE_VERSION", self.package_version)
 
     def test_secret_is_only_in_ssm(self):
         self.assertEqual(self.secret["Type"], "SecureString")
@@ -441,8 +451,11 @@ class Example:
         self.assertEqual(self.hooks["LAUNCHING"]["DefaultResult"], "ABANDON")
         self.assert_told("LAUNCH_HOOK", self.hooks["LAUNCHING"]["LifecycleHookName"])
 
-    def test_not_sticky_and_scaled_on_cpu(self):
-        self.assertEqual(self.target_attributes["stickiness.enabled"], "false")
+    def test_the_outputs_name_the_region(self):
+        self.assertEqual(self.outputs["region"], self.region)
+
+    def test_sticky_and_scaled_on_cpu(self):
+        self.assertEqual([self.target_attributes[f"stickiness.{key}"] for key in ("enabled", "type")], ["true", self.stickiness])
         metric = self.policies["cpu"]["PredefinedMetricSpecification"]
         self.assertEqual(metric["PredefinedMetricType"], "ASGAverageCPUUtilization")
 
@@ -457,6 +470,7 @@ class Example:
 class Nlb(Example, unittest.TestCase):
     region = "us-east-1"
     late_arrivals = 120
+    stickiness = "source_ip"
     more_actions = ()
     admin_parameter, admin_password = "/chat/admin-password", secrets.token_hex(16)
     module_override = f'module "gossamer" {{\n  admin_ui_password_parameter = "{admin_parameter}"\n}}\n'
@@ -511,7 +525,8 @@ class Nlb(Example, unittest.TestCase):
         self.assertGreater(int(self.target_attributes["target_health_state.unhealthy.draining_interval_seconds"]), 15 + 60)
 
     def test_a_new_package_updates_the_group_and_keeps_the_secret(self):
-        self.assertEqual(self.upgrade, {"aws_s3_object.package": "replace", "aws_launch_template.node": "update",
+        self.assertEqual(self.upgrade, {"aws_s3_object.packages": "update", "terraform_data.package_version": "replace",
+                                        "terraform_data.gossamer_deployment": "update", "aws_launch_template.node": "update",
                                         "aws_autoscaling_group.nodes": "update"})
         [group] = [entry for entry in json.loads(self.state)["resources"] if entry["type"] == "aws_autoscaling_group"]
         self.assertEqual(group["instances"][0]["attributes"]["instance_refresh"][0]["strategy"], "Rolling")
@@ -520,6 +535,7 @@ class Nlb(Example, unittest.TestCase):
 class Alb(Example, unittest.TestCase):
     region = "eu-west-1"
     late_arrivals = 10
+    stickiness = "lb_cookie"
     more_actions = ("cloudwatch:PutMetricData",)
 
     @classmethod
@@ -612,9 +628,9 @@ class Express(unittest.TestCase):
     test_valid_without_warnings = Example.test_valid_without_warnings
     test_second_plan_is_empty = Example.test_second_plan_is_empty
 
-    def test_an_alb_without_stickiness_sends_to_ready_tasks(self):
+    def test_a_sticky_alb_sends_to_ready_tasks(self):
         arn = self.targets["TargetGroupArn"]
-        self.assertEqual((self.balancer["Type"], self.target_attributes["stickiness.enabled"]), ("application", "false"))
+        self.assertEqual((self.balancer["Type"], self.target_attributes["stickiness.enabled"]), ("application", "true"))
         self.assertEqual(json.loads(self.state)["outputs"]["dns_name"]["value"], self.balancer["DNSName"])
         self.assertEqual(self.listener["Certificates"][0]["CertificateArn"], self.certificate)
         self.assertEqual(self.listener["DefaultActions"][0]["TargetGroupArn"], arn)

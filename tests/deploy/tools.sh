@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Installs a group of tools for these tests, unless it is there, and prints its folder. The programs are in FOLDER/bin.
 #
-#   tests/deploy/tools.sh terraform|moto|kubernetes|promtool|actionlint|javascript
+#   tests/deploy/tools.sh terraform|moto|awscli|kubernetes|promtool|actionlint|javascript
 #
 # They are kept in the user's cache folder. moto comes from pip, promtool from Debian, javascript from npm, the rest from conda-forge.
 set -euo pipefail
@@ -14,6 +14,7 @@ die() {
 case ${1:-} in
   terraform) packages=(terraform=1.15 terraform-provider-aws=6.46) ;;
   moto) packages=('moto[server]==5.2.7') ;;
+  awscli) packages=(awscli=2) ;;
   kubernetes) packages=(kubernetes-helm=4 kubernetes-server=1.34 kubernetes-client=1.34 etcd docker-compose) ;;
   actionlint) packages=(actionlint=1.7.12) ;;
   javascript) packages=(@yarnpkg/cli-dist@4.19.0 pnpm@10.34.11 next@16.5.3 react@19.3.1 react-dom@19.3.1 nitropack@2.14.0

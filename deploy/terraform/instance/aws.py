@@ -105,10 +105,11 @@ class Aws:
             ('data', json.dumps({'Name': name, 'WithDecryption': True}))])
         return str(json.loads(body)['Parameter']['Value'])
 
-    def download(self, bucket: str, key: str) -> bytes:
+    def download(self, bucket: str, key: str, version: str) -> bytes:
         # S3 demands the hash of the request's body, which the curl of Debian 12 does not add.
         options = [('header', f'X-Amz-Content-Sha256: {hashlib.sha256().hexdigest()}')]
-        return self.request(f'cannot download s3://{bucket}/{key}', 's3', quote(f'/{bucket}/{key}'), options, timeout_s=120)
+        path = quote(f'/{bucket}/{key}') + (f'?versionId={quote(version, safe="")}' if version else '')
+        return self.request(f'cannot download s3://{bucket}/{key}', 's3', path, options, timeout_s=120)
 
     def extend(self, hook: str) -> None:
         self.query('autoscaling', 'RecordLifecycleActionHeartbeat', {

@@ -21,6 +21,7 @@ from seeds import seeds
 
 HERE = Path(__file__).resolve().parent
 UNITS = Path('/etc/systemd/system')
+ARCHIVE = Path('/opt/gossamer')
 NODE, SOCKET, AGENT = 'gossamer-node.service', 'gossamer-node.socket', 'gossamer-agent.service'
 RETRY_S = 90
 READY_S = 120
@@ -73,6 +74,16 @@ def install(package: str) -> None:
     retried(attempt)  # the image's own updates may hold apt's locks
 
 
+def unpack(archive: str) -> None:
+    """Gives the relocatable archive the paths and the defaults of the Debian package."""
+    ARCHIVE.mkdir(parents=True, exist_ok=True)
+    run('tar', '--extract', '--gzip', '--no-same-owner', '--strip-components=1', '--file', archive, '--directory', str(ARCHIVE))
+    # With this file, the program would serve the chat's page although serve_chat is false.
+    (ARCHIVE / 'share/gossamer/relocatable').unlink()
+    for path in ('bin/gossamer', 'share/gossamer'):
+        run('ln', '--symbolic', '--force', '--no-target-directory', str(ARCHIVE / path), f'/usr/{path}')
+
+
 def install_units(settings: dict[str, str]) -> None:
     for unit in (NODE, SOCKET, AGENT):
         shutil.copyfile(HERE / unit, UNITS / unit)
@@ -91,15 +102,16 @@ def tune_kernel(settings: dict[str, str]) -> None:
 
 
 def install_package(aws: Aws) -> None:
-    bucket, key, wanted = (aws.settings[f'PACKAGE_{name}'] for name in ('BUCKET', 'KEY', 'SHA256'))
-    content = retried(lambda: aws.download(bucket, key))
+    bucket, key, version, wanted = (aws.settings[f'PACKAGE_{name}'] for name in ('BUCKET', 'KEY', 'VERSION', 'SHA256'))
+    content = retried(lambda: aws.download(bucket, key, version))
     found = hashlib.sha256(content).hexdigest()
     if found != wanted.lower():
         raise Failure(f's3://{bucket}/{key} has the SHA-256 {found}, not {wanted}')
     with tempfile.TemporaryDirectory() as folder:
-        package = Path(folder) / 'package.deb'
+        is_deb = content.startswith(b'!<arch>')
+        package = Path(folder) / ('package.deb' if is_deb else 'package.tar.gz')
         package.write_bytes(content)
-        install(str(package))
+        (install if is_deb else unpack)(str(package))
     say(f'installed s3://{bucket}/{key}')
 
 

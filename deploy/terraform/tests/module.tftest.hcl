@@ -272,8 +272,47 @@ run "spot_on_arm" {
   }
 
   assert {
-    condition     = output.package_sha256 != run.defaults.package_sha256 && strcontains(aws_s3_object.package.key, output.package_sha256)
-    error_message = "Another package must get another key."
+    condition     = output.package_sha256 != run.defaults.package_sha256 && aws_s3_object.packages.source_hash == output.package_sha256
+    error_message = "Another package must be uploaded."
+  }
+}
+
+run "proxies_in_front_of_an_nlb" {
+  command = plan
+
+  variables {
+    trusted_proxies = ["198.51.100.0/24", "192.0.2.7", "2001:db8::/32", "2001:db8::1"]
+    sticky          = false
+  }
+
+  assert {
+    condition     = local.environment.GOSSAMER_TRUSTED_PROXIES == "198.51.100.0/24,192.0.2.7,2001:db8::/32,2001:db8::1"
+    error_message = "Behind an NLB, the nodes must trust exactly the user's proxies."
+  }
+
+  assert {
+    condition     = !one(aws_lb_target_group.nodes.stickiness).enabled
+    error_message = "sticky = false must turn stickiness off."
+  }
+}
+
+run "proxies_in_front_of_an_alb" {
+  command = plan
+
+  variables {
+    balancer        = "application"
+    certificate_arn = "arn:aws:acm:eu-west-1:123456789012:certificate/1"
+    trusted_proxies = ["198.51.100.0/24"]
+  }
+
+  assert {
+    condition     = local.environment.GOSSAMER_TRUSTED_PROXIES == "10.0.0.0/24,10.0.0.0/24,198.51.100.0/24"
+    error_message = "The user's proxies must add to the balancer's subnets."
+  }
+
+  assert {
+    condition     = length(aws_lb_target_group.nodes.stickiness) == 0
+    error_message = "Without sticky, the module must leave the stickiness alone."
   }
 }
 
@@ -350,5 +389,5 @@ run "missing_package" {
     package = "missing.deb"
   }
 
-  expect_failures = [aws_s3_object.package]
+  expect_failures = [aws_s3_object.packages]
 }

@@ -8,6 +8,11 @@ output "dns_name" {
   value       = module.gossamer.dns_name
 }
 
+output "region" {
+  description = "The region, for the option --region of the AWS CLI."
+  value       = module.gossamer.region
+}
+
 output "group_name" {
   description = "The Auto Scaling group."
   value       = module.gossamer.group_name

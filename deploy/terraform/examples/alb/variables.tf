@@ -1,5 +1,5 @@
 variable "package" {
-  description = "Path of the .deb that deploy/package.sh has built."
+  description = "Path of the archive or the .deb that deploy/package.sh has built."
   type        = string
 }
 

@@ -1,4 +1,4 @@
-# The ALB and the firewall. The ALB is not sticky, since any worker serves any session.
+# The ALB and the firewall.
 
 resource "aws_lb" "this" {
   name                       = var.name
@@ -18,6 +18,12 @@ resource "aws_lb_target_group" "tasks" {
 
   # ECS sends SIGTERM after this time. It covers a waiting poll, and WebSockets would outlast any longer one.
   deregistration_delay = 30
+
+  # A cookie keeps a browser on one task. Without it, most clients would depend on two. Each response renews the cookie.
+  stickiness {
+    type            = "lb_cookie"
+    cookie_duration = 75
+  }
 
   health_check {
     port                = local.ops_port

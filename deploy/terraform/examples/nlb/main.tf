@@ -1,4 +1,4 @@
-# The chat behind a Network Load Balancer: plain TCP, without stickiness.
+# The chat behind a Network Load Balancer, which passes plain TCP.
 
 provider "aws" {
   region = var.region
@@ -25,7 +25,7 @@ module "gossamer" {
   public_ips          = true
 
   # With one vCPU each, max_nodes and the extra nodes of an instance refresh fit into a new account's quota of 5 vCPUs.
-  instance_type = coalesce(var.instance_type, endswith(var.package, "_arm64.deb") ? "c7g.medium" : "c7a.medium")
+  instance_type = coalesce(var.instance_type, can(regex("(_arm64\\.deb|-arm64\\.tar\\.gz)$", var.package)) ? "c7g.medium" : "c7a.medium")
   min_nodes     = var.min_nodes
   max_nodes     = coalesce(var.max_nodes, var.min_nodes >= 3 ? var.min_nodes : 4)
 
@@ -42,6 +42,9 @@ module "gossamer" {
 
   balancer     = "network"
   client_cidrs = var.client_cidrs
+
+  # The chat's page begins with polling. Without this, most of its clients would depend on two nodes.
+  sticky = true
 
   # The NLB keeps the clients' addresses. Across zones, two connections from one NAT could reach a node from the same port.
   cross_zone = false

@@ -52,6 +52,10 @@ mock_resource "aws_s3_bucket" {
   defaults = { id = "packages", arn = "arn:aws:s3:::packages" }
 }
 
+mock_resource "aws_s3_object" {
+  defaults = { version_id = "first" }
+}
+
 mock_resource "aws_ssm_parameter" {
   defaults = { arn = "arn:aws:ssm:eu-west-1:123456789012:parameter/secret" }
 }
