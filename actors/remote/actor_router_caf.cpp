@@ -17,6 +17,7 @@
 #include <caf/make_actor.hpp>
 
 #include <algorithm>
+#include <fmt/ranges.h>
 #include <stdexcept>
 #include <thread>
 
@@ -114,8 +115,8 @@ std::vector<caf::actor> actor_router::find(const std::string& name, std::size_t 
   std::vector<caf::actor> matches;
   std::shared_lock gate_lock(gate_);
   if (ended_) return matches;
-  const actor_interface interface =
-      wanted == nullptr ? actor_interface() : interface_with(wanted(system_));
+  const auto wanted_signatures = wanted == nullptr ? std::set<std::string>() : wanted(system_);
+  const actor_interface interface = interface_with(wanted_signatures);
   bool has_mismatch = false;
   auto holders = names_.find(name);
   if (holders.local_actor != 0)
@@ -134,7 +135,10 @@ std::vector<caf::actor> actor_router::find(const std::string& name, std::size_t 
   }
   gate_lock.unlock();
   if (has_mismatch && log_limiter_.allows(name, clock::now()))
-    service_->log().warn("an actor named '{}' is not found, because it has another type", name);
+    service_->log().warn(
+        "an actor named '{}' is not found, because it has another type, or the two programs have "
+        "not registered its message types under the same names; this one wants {:.500}",
+        name, fmt::to_string(fmt::join(wanted_signatures, ", ")));
   return matches;
 }
 
@@ -808,13 +812,13 @@ arrived_envelope::counter actor_router::unread_of(caf::actor_id actor) {
   return counter;
 }
 
-bool actor_router::has_unread_for_names() const {
-  bool has_unread = false;
+std::size_t actor_router::unread_bytes_for_names() const {
+  std::size_t sum = 0;
   names_.each([&](const named_actor& holder) {
     const auto entry = unread_.find(holder.actor);
-    has_unread |= entry != unread_.end() && entry->second->load() != 0;
+    if (entry != unread_.end()) sum += entry->second->load();
   });
-  return has_unread;
+  return sum;
 }
 
 // CAF decodes a handle to an actor of this node only if the actor is in its registry. An ended

@@ -63,7 +63,7 @@ class actor_router final : public remote_actors,
   void receive(const node_id& sender, std::string_view frame) override;
   [[nodiscard]] bool is_idle() override { return outbox_.is_idle(); }
   void flush_outbox() override;
-  [[nodiscard]] bool has_unread_for_names() const override;
+  [[nodiscard]] std::size_t unread_bytes_for_names() const override;
   void close() override;
   void release_named() override { names_.release_all(); }
 

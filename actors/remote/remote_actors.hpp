@@ -131,8 +131,8 @@ class remote_actors {
   [[nodiscard]] virtual bool is_idle() = 0;
   /// Gives the links all frames that wait for the service lane.
   virtual void flush_outbox() = 0;
-  /// Returns true if a named actor has not handled all of its messages from other nodes.
-  [[nodiscard]] virtual bool has_unread_for_names() const = 0;
+  /// Returns the size of the messages from other nodes that named actors have not handled yet.
+  [[nodiscard]] virtual std::size_t unread_bytes_for_names() const = 0;
   /// Ends all proxies. From now on, no name is found.
   /// Runs on: the service lane, or any thread if `open` was not called.
   virtual void close() = 0;

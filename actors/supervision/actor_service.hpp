@@ -35,7 +35,11 @@ class actor_service : public node::service_driver {
   /// Errors: throws std::invalid_argument for a bad name, a second offer, or too many offers.
   virtual void offer(const std::string& name, factory make_instance,
                      signature_source signatures) = 0;
-  [[nodiscard]] virtual bool is_offered_here(const std::string& name) const = 0;
+  /// These two functions change this node's actor of a name, for the handles' next messages too.
+  /// Errors: throw std::invalid_argument for the name of a singleton, for a handle from
+  /// `handle_of`, and as `remote_actors::add` does.
+  virtual void add_name(const std::string& name, const caf::actor& actor) = 0;
+  virtual void remove_name(const std::string& name) = 0;
   /// Returns the stable handle of a singleton, or of any actor with the name. It is empty after
   /// `close`. Errors: throws std::invalid_argument for a bad name, or too many handles.
   [[nodiscard]] virtual caf::actor handle_of(const std::string& name, bool is_singleton,

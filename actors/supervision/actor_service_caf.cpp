@@ -45,10 +45,8 @@ class actor_service_driver final : public actor_service {
         election_(end_time) {}
 
   void offer(const std::string& name, factory make_instance, signature_source signatures) override;
-  [[nodiscard]] bool is_offered_here(const std::string& name) const override {
-    const std::lock_guard lock(mutex_);
-    return election_.is_offered_here(name);
-  }
+  void add_name(const std::string& name, const caf::actor& actor) override;
+  void remove_name(const std::string& name) override;
   [[nodiscard]] caf::actor handle_of(const std::string& name, bool is_singleton,
                                      signature_source wanted) override;
   void watch(const std::string& name, change_handler on_change, signature_source wanted) override;
@@ -94,6 +92,10 @@ class actor_service_driver final : public actor_service {
     return source == nullptr ? std::set<std::string>() : source(system_);
   }
   void follow_names();
+  void refuse_singleton_name(const std::string& name) const;
+  /// Notes this node's actor with the name, which may be empty, after `names_` has it.
+  void on_named(const std::string& name, const caf::actor& actor);
+  void invalidate_handles(const std::string& name);
 
   // The functions below run on the service lane.
   void on_roster(const cluster::roster& members) override {
@@ -107,22 +109,26 @@ class actor_service_driver final : public actor_service {
     elect([&](auto& election) { election.lost(peer_id); });
   }
   void on_begin_leave() override {
+    is_leaving_ = true;
     elect(
         [this](auto& election) { election.set_stage(node_stage::leaving, service_lane().now()); });
   }
   void on_leave() override {
-    is_closing_ = true;
+    is_leaving_ = is_closing_ = true;
     elect(
         [this](auto& election) { election.set_stage(node_stage::closing, service_lane().now()); });
   }
   [[nodiscard]] bool has_left() const override;
   [[nodiscard]] std::optional<node::leftover> left_over() const override {
-    return has_left() ? std::nullopt
-                      : std::optional(node::leftover{"singletons and messages of named actors"});
+    if (has_left() && !has_cut_singleton_) return std::nullopt;
+    const std::lock_guard lock(mutex_);
+    return node::leftover{"unfinished messages of singletons and named actors",
+                          /*is_lost=*/election_.has_callers()};
   }
   [[nodiscard]] time_point turn(time_point now) override;
 
   void start_singleton(const std::string& name, std::uint64_t fence);
+  [[nodiscard]] std::vector<std::string> vacant_names();
   void on_singleton_ended(const std::string& name, caf::actor_id handle);
   [[nodiscard]] time_point point_handles(time_point now);
   /// Returns those of `actors` that should get messages now, or nothing if no node offers the name.
@@ -140,10 +146,11 @@ class actor_service_driver final : public actor_service {
   const std::shared_ptr<remote_actors> names_;
   const caller call_;
 
-  mutable std::mutex mutex_;  // It guards the next six members.
+  mutable std::mutex mutex_;  // It guards the next seven members.
   singleton_election election_;
   std::map<std::string, offered_singleton> offers_;
   std::map<handle_key, caf::strong_actor_ptr> handles_;
+  std::map<std::string, caf::actor_addr> supervisors_;  // The named ones of this node.
   std::list<watcher> new_watchers_;
   bool follows_names_ = false;
   bool is_closed_ = false;
@@ -154,6 +161,9 @@ class actor_service_driver final : public actor_service {
   std::set<node_id> silent_members_;  // These members are suspected, or have no link.
   std::set<node_id> leaving_members_;
   bool has_waiting_ = false;
+  std::size_t unread_bytes_ = 0;
+  bool has_cut_singleton_ = false;  // True if a singleton was killed in this stop.
+  bool is_leaving_ = false;
   bool is_closing_ = false;
 };
 
@@ -181,7 +191,53 @@ void actor_service_driver::offer(const std::string& name, factory make_instance,
     offers_[name] = {std::make_shared<const factory>(std::move(make_instance)),
                      signatures_of(signatures)};
   }
+  invalidate_handles(name);
   follow_names();
+}
+
+void actor_service_driver::refuse_singleton_name(const std::string& name) const {
+  const std::lock_guard lock(mutex_);
+  if (election_.is_offered_here(name))
+    throw std::invalid_argument("gossamer: '" + name +
+                                "' is the name of a singleton of this server");
+}
+
+void actor_service_driver::add_name(const std::string& name, const caf::actor& actor) {
+  refuse_singleton_name(name);
+  if (const stable_handle* const handle = stable_handle::in(actor);
+      handle != nullptr && handle->is_for_name())
+    throw std::invalid_argument("gossamer: a handle from any_of or singleton cannot be registered");
+  names_->add(name, actor);
+  on_named(name, actor);
+}
+
+void actor_service_driver::remove_name(const std::string& name) {
+  refuse_singleton_name(name);
+  names_->remove(name);
+  on_named(name, {});
+}
+
+void actor_service_driver::on_named(const std::string& name, const caf::actor& actor) {
+  stable_handle* const supervisor = stable_handle::in(actor);
+  if (supervisor != nullptr) supervisor->on_vacancy_change(this, turn_requester());
+  std::unique_lock lock(mutex_);
+  if (is_closed_) return;
+  const bool was_supervisor = supervisors_.erase(name) != 0;
+  if (supervisor != nullptr) supervisors_[name] = actor.address();
+  const bool needs_turn = follows_names_ || was_supervisor || supervisor != nullptr;
+  lock.unlock();
+  invalidate_handles(name);
+  if (needs_turn) request_turn();
+}
+
+void actor_service_driver::invalidate_handles(const std::string& name) {
+  std::vector<caf::strong_actor_ptr> handles;
+  std::unique_lock lock(mutex_);
+  for (auto entry = handles_.lower_bound({name, false, nullptr});
+       entry != handles_.end() && std::get<0>(entry->first) == name; ++entry)
+    handles.push_back(entry->second);
+  lock.unlock();
+  for (const auto& handle : handles) stable_handle::of(handle).invalidate();
 }
 
 caf::actor actor_service_driver::handle_of(const std::string& name, bool is_singleton,
@@ -200,8 +256,11 @@ caf::actor actor_service_driver::handle_of(const std::string& name, bool is_sing
     if (released.empty())
       throw std::invalid_argument("gossamer: a server has handles for at most 4096 names");
   }
-  const auto handle = handles_[key] = stable_handle::make(
-      system_, {.name = name, .signatures = signatures_of(wanted), .on_waiting = turn_requester()});
+  const auto handle = handles_[key] =
+      stable_handle::make(system_, {.name = name,
+                                    .signatures = signatures_of(wanted),
+                                    .is_for_name = true,
+                                    .on_waiting = turn_requester()});
   election_.set_calling();
   lock.unlock();
   follow_names();
@@ -257,8 +316,27 @@ void actor_service_driver::update(const node::cluster_view& view) {
   request_turn();
 }
 
-time_point actor_service_driver::turn(time_point now) {
+std::vector<std::string> actor_service_driver::vacant_names() {
   std::unique_lock lock(mutex_);
+  const auto supervisors = supervisors_;
+  lock.unlock();
+  std::vector<std::string> names;
+  for (const auto& [name, address] : supervisors) {
+    const auto supervisor = caf::actor_cast<caf::actor>(address);
+    if (supervisor && stable_handle::in(supervisor)->is_vacant()) names.push_back(name);
+    if (supervisor) continue;
+    const std::lock_guard erase_lock(mutex_);
+    if (const auto entry = supervisors_.find(name);
+        entry != supervisors_.end() && entry->second == address)
+      supervisors_.erase(entry);
+  }
+  return names;
+}
+
+time_point actor_service_driver::turn(time_point now) {
+  std::vector<std::string> vacant = vacant_names();
+  std::unique_lock lock(mutex_);
+  election_.set_vacant_names(std::move(vacant));
   const auto orders = election_.tick(now, wall_microseconds());
   time_point next = election_.wake();
   watchers_.splice(watchers_.end(), new_watchers_);
@@ -268,6 +346,7 @@ time_point actor_service_driver::turn(time_point now) {
         "singleton '{}' has not ended within cluster_handover_time, so the next one may overlap it",
         name);
     names_->remove(name);
+    has_cut_singleton_ |= is_leaving_;
     caf::anon_send_exit(running_.extract(name).mapped().control, caf::exit_reason::kill);
   }
   for (const auto& [name, fence] : orders.starts) start_singleton(name, fence);
@@ -278,6 +357,9 @@ time_point actor_service_driver::turn(time_point now) {
   for (const std::string& name : orders.stops)
     caf::anon_send_exit(running_.at(name).control, caf::exit_reason::user_shutdown);
   notify_watchers();
+  if (const std::size_t unread = is_closing_ ? names_->unread_bytes_for_names() : 0;
+      unread < std::exchange(unread_bytes_, unread))
+    on_progress();
   // Nothing reports that a mailbox has become empty.
   return is_closing_ && !has_left() ? std::min(next, now + milliseconds(10)) : next;
 }
@@ -287,7 +369,7 @@ bool actor_service_driver::has_left() const {
   const bool has_callers = election_.has_callers();
   if (has_waiting_ || !election_.has_left(service_lane().now())) return false;
   lock.unlock();
-  return !has_callers || !names_->has_unread_for_names();
+  return !has_callers || names_->unread_bytes_for_names() == 0;
 }
 
 void actor_service_driver::start_singleton(const std::string& name, std::uint64_t fence) {
@@ -306,6 +388,7 @@ void actor_service_driver::start_singleton(const std::string& name, std::uint64_
                                          singleton.signatures, supervision::singleton))
           .handle;
   names_->add(name, handle);
+  on_named(name, handle);
   handle->attach_functor([service = weak(), name, id = handle.id()] {
     if (const auto self = service.lock())
       (void)self->service_lane().post([self, name, id] { self->on_singleton_ended(name, id); });
@@ -336,8 +419,9 @@ std::optional<std::vector<caf::actor>> actor_service_driver::choose(
   std::erase_if(actors, is_out);
   if (actors.empty() && election_.is_informed() && !election_.is_offered(name, node_stage::leaving))
     return std::nullopt;
-  std::erase_if(
-      actors, [this](const caf::actor& actor) { return silent_members_.contains(home_of(actor)); });
+  std::erase_if(actors, [&](const caf::actor& actor) {
+    return silent_members_.contains(home_of(actor)) || election_.is_vacant(home_of(actor), name);
+  });
   if (!std::ranges::all_of(actors, is_leaving)) std::erase_if(actors, is_leaving);
   return actors;
 }
@@ -351,10 +435,14 @@ time_point actor_service_driver::point_handles(time_point now) {
   for (const auto& [key, pointer] : handles) {
     const auto& [name, is_singleton, wanted] = key;
     stable_handle& handle = stable_handle::of(pointer);
+    const std::uint64_t version = handle.version();
     const std::vector<caf::actor> named = names_->find(name, SIZE_MAX, wanted);
     const auto chosen = choose(name, is_singleton, named);
     if (!chosen) {
-      handle.refuse_all("no node offers it");
+      handle.refuse_all(is_singleton && !named.empty()
+                            ? "no node offers it as a singleton; any_of reaches registered actors"
+                            : "no node offers it",
+                        version);
       continue;
     }
     std::vector<stable_handle::target> targets;
@@ -362,9 +450,9 @@ time_point actor_service_driver::point_handles(time_point now) {
       if (remote_proxy* const proxy = proxy_in(actor)) proxy->mark_as_target();
       targets.push_back({caf::actor_cast<caf::strong_actor_ptr>(actor)});
     }
-    handle.set_targets(std::move(targets));
-    if (const auto since =
-            handle.refuse_older(now - wait_time_max, "no node has taken the message for 30 s")) {
+    handle.set_targets(std::move(targets), version);
+    if (const auto since = handle.refuse_older(now - wait_time_max,
+                                               "no node has taken the message for 30 s", version)) {
       has_waiting_ = true;
       next = std::min(next, *since + wait_time_max);
     }

@@ -10,6 +10,7 @@
 #include <caf/make_actor.hpp>
 #include <caf/system_messages.hpp>
 
+#include <algorithm>
 #include <thread>
 #include <utility>
 
@@ -39,6 +40,11 @@ caf::strong_actor_ptr stable_handle::make(caf::actor_system& system, settings op
       system.next_actor_id(), system.node(), &system, config, std::move(options));
 }
 
+stable_handle* stable_handle::in(const caf::actor& actor) {
+  return actor ? dynamic_cast<stable_handle*>(caf::actor_cast<caf::abstract_actor*>(actor))
+               : nullptr;
+}
+
 bool stable_handle::take_exit(const caf::mailbox_element& message) {
   if (!message.content().match_elements<caf::exit_msg>()) return false;
   const auto& exit = message.content().get_as<caf::exit_msg>(0);
@@ -50,11 +56,26 @@ bool stable_handle::take_exit(const caf::mailbox_element& message) {
 }
 
 const stable_handle::target* stable_handle::next_target() {
+  if (targets_version_ != version_) return nullptr;
   for (std::size_t count = targets_->size(); count != 0; --count) {
     const target& candidate = (*targets_)[next_index_++ % targets_->size()];
     if (!is_ending(candidate.actor)) return &candidate;
   }
   return nullptr;
+}
+
+// A message that cannot be encoded is refused when it is sent to another node.
+std::size_t stable_handle::size_of(const caf::mailbox_element& message) {
+  std::vector<char> envelope;
+  if (options_.is_for_name) (void)encode_envelope(home_system(), id(), {}, message, envelope);
+  return std::min(envelope.size(), remote_actors::envelope_bytes_max);
+}
+
+caf::mailbox_element_ptr stable_handle::take_oldest() {
+  caf::mailbox_element_ptr message = std::move(waiting_.front().message);
+  waiting_bytes_ -= waiting_.front().size_bytes;
+  waiting_.pop_front();
+  return message;
 }
 
 void stable_handle::enqueue(caf::mailbox_element_ptr message, caf::execution_unit* unit) {
@@ -65,8 +86,11 @@ void stable_handle::enqueue(caf::mailbox_element_ptr message, caf::execution_uni
     lock.unlock();
     return send_to(*receiver, std::move(message), unit);
   }
-  if (!is_closed_ && refusal_ == nullptr && waiting_.size() < waiting_max) {
-    waiting_.push_back({std::move(message), home_system().clock().now()});
+  const bool may_wait = !is_closed_ && refusal_ == nullptr && waiting_.size() < waiting_max;
+  if (const std::size_t size = may_wait ? size_of(*message) : 0;
+      may_wait && waiting_bytes_ + size <= waiting_bytes_max) {
+    waiting_.push_back({std::move(message), home_system().clock().now(), size});
+    waiting_bytes_ += size;
     if (waiting_.size() != 1) return;
     self_ = ctrl();
     lock.unlock();
@@ -92,39 +116,67 @@ void stable_handle::refuse(const caf::mailbox_element& message, const caf::error
   answer_with(error, message.sender, message.mid);
 }
 
-void stable_handle::replace_targets(std::vector<target> targets, const char* refusal) {
+void stable_handle::invalidate() {
+  const std::lock_guard lock(mutex_);
+  if (is_closed_) return;
+  ++version_;
+  refusal_ = nullptr;
+}
+
+std::uint64_t stable_handle::version() {
+  const std::lock_guard lock(mutex_);
+  return version_;
+}
+
+bool stable_handle::is_vacant() {
+  const std::lock_guard lock(mutex_);
+  return is_vacant_;
+}
+
+void stable_handle::on_vacancy_change(const void* key, std::function<void()> listener) {
+  const std::lock_guard lock(mutex_);
+  vacancy_listeners_[key] = std::move(listener);
+}
+
+bool stable_handle::replace_targets(std::vector<target> targets, const char* refusal,
+                                    std::uint64_t version) {
   caf::strong_actor_ptr released;
   std::unique_lock lock(mutex_);
+  if (is_closed_ || version != version_) return false;
+  targets_version_ = version;
   refusal_ = refusal;
-  if (is_closed_ || targets == *targets_) return;
-  const target_list former =
-      std::exchange(targets_, std::make_shared<const std::vector<target>>(std::move(targets)));
-  while (const target* const receiver = waiting_.empty() ? nullptr : next_target()) {
-    caf::mailbox_element_ptr message = std::move(waiting_.front().message);
-    waiting_.pop_front();
-    send_to(*receiver, std::move(message), nullptr);
-  }
+  const auto listeners = std::exchange(is_vacant_, targets.empty()) == targets.empty()
+                             ? decltype(vacancy_listeners_)()
+                             : vacancy_listeners_;
+  target_list former;
+  if (targets != *targets_)
+    former =
+        std::exchange(targets_, std::make_shared<const std::vector<target>>(std::move(targets)));
+  while (const target* const receiver = waiting_.empty() ? nullptr : next_target())
+    send_to(*receiver, take_oldest(), nullptr);
   if (waiting_.empty()) released.swap(self_);
   lock.unlock();
   // A sender holds the list only during one call of `enqueue`, which waits for no thread.
-  while (former.use_count() != 1) std::this_thread::yield();
+  while (former.use_count() > 1) std::this_thread::yield();
+  for (const auto& [key, listener] : listeners) listener();
+  return true;
 }
 
-void stable_handle::set_targets(std::vector<target> targets) {
-  replace_targets(std::move(targets), nullptr);
+void stable_handle::set_targets(std::vector<target> targets, std::uint64_t version) {
+  (void)replace_targets(std::move(targets), nullptr, version);
 }
 
-void stable_handle::refuse_all(const char* cause) {
-  replace_targets({}, cause);
-  refuse_older(time_point::max(), cause);
+void stable_handle::refuse_all(const char* cause, std::uint64_t version) {
+  if (replace_targets({}, cause, version)) refuse_older(time_point::max(), cause, version);
 }
 
-std::optional<time_point> stable_handle::refuse_older(time_point time, const char* cause) {
+std::optional<time_point> stable_handle::refuse_older(time_point time, const char* cause,
+                                                      std::uint64_t version) {
   caf::strong_actor_ptr released;
   std::vector<caf::mailbox_element_ptr> refused;
   std::unique_lock lock(mutex_);
-  for (; !waiting_.empty() && waiting_.front().since <= time; waiting_.pop_front())
-    refused.push_back(std::move(waiting_.front().message));
+  while (version == version_ && !waiting_.empty() && waiting_.front().since <= time)
+    refused.push_back(take_oldest());
   if (waiting_.empty()) released.swap(self_);
   const auto oldest = waiting_.empty() ? std::nullopt : std::optional(waiting_.front().since);
   lock.unlock();
@@ -134,11 +186,11 @@ std::optional<time_point> stable_handle::refuse_older(time_point time, const cha
 }
 
 void stable_handle::close(caf::error reason) {
-  refuse_all("it has ended");
-  {
-    const std::lock_guard lock(mutex_);
-    is_closed_ = true;
-  }
+  std::unique_lock lock(mutex_);
+  is_closed_ = true;
+  const target_list former = std::exchange(targets_, std::make_shared<const std::vector<target>>());
+  lock.unlock();
+  refuse_older(time_point::max(), "it has ended", version());
   cleanup(std::move(reason), nullptr);
 }
 

@@ -5,20 +5,24 @@
 //     a caller's handle for a name ══> a supervisor's handle ──> one of its actors
 //
 // Runs on: any thread. One owner at a time sets the targets.
-// Limits: `waiting_max` messages wait. A request that is refused gets an error, and each refused
-// message is counted and logged.
+// Limits: `waiting_max` messages wait, and for a name at most `waiting_bytes_max`. A request that
+// is refused gets an error, and each refused message is counted and logged.
 #pragma once
 
+#include "actors/remote/remote_actors.hpp"
 #include "runtime/base/time.hpp"
 
+#include <caf/actor.hpp>
 #include <caf/actor_control_block.hpp>
 #include <caf/error.hpp>
 #include <caf/mailbox_element.hpp>
 #include <caf/monitorable_actor.hpp>
 
 #include <cstddef>
+#include <cstdint>
 #include <deque>
 #include <functional>
+#include <map>
 #include <memory>
 #include <mutex>
 #include <optional>
@@ -31,10 +35,13 @@ namespace gossamer::detail {
 class stable_handle final : public caf::monitorable_actor {
  public:
   static constexpr std::size_t waiting_max = 65'536;
+  /// The waiting messages leave together, so they must fit into a link and a remote mailbox.
+  static constexpr std::size_t waiting_bytes_max = remote_actors::unread_bytes_max / 4 * 3;
 
   struct settings {
     std::string name;
     std::set<std::string> signatures;
+    bool is_for_name = false;  // If true, the targets may be on other nodes.
     /// If set, it gets the exit messages in place of the targets.
     std::function<void(const caf::error& reason)> on_exit{};
     /// Is called when the last reference to the handle has gone.
@@ -54,13 +61,25 @@ class stable_handle final : public caf::monitorable_actor {
     return static_cast<stable_handle&>(*handle->get());
   }
 
+  /// Returns null if the actor is not a stable handle.
+  [[nodiscard]] static stable_handle* in(const caf::actor& actor);
+  [[nodiscard]] bool is_for_name() const { return options_.is_for_name; }
+
+  /// Says that the targets are out of date. Messages then wait, until the owner sets targets that
+  /// it has chosen after a later call of `version`.
+  void invalidate();
+  [[nodiscard]] std::uint64_t version();
   /// Passes on the waiting messages. When it returns, no thread still sends to a former target.
-  void set_targets(std::vector<target> targets);
+  void set_targets(std::vector<target> targets, std::uint64_t version = 0);
   /// Refuses the waiting messages, and all further ones until `set_targets`.
-  void refuse_all(const char* cause);
+  void refuse_all(const char* cause, std::uint64_t version);
+  /// Returns true if the owner has last set no target, as a supervisor does during a restart.
+  [[nodiscard]] bool is_vacant();
+  /// Sets the listener with this key. It runs on the owner's thread when `is_vacant` has changed.
+  void on_vacancy_change(const void* key, std::function<void()> listener);
   /// Refuses the messages that have waited since `time` or longer. Returns since when the oldest of
   /// the others waits.
-  std::optional<time_point> refuse_older(time_point time, const char* cause);
+  std::optional<time_point> refuse_older(time_point time, const char* cause, std::uint64_t version);
   /// Refuses the waiting messages, and ends this actor.
   void close(caf::error reason);
 
@@ -75,12 +94,16 @@ class stable_handle final : public caf::monitorable_actor {
   struct waiting_message {
     caf::mailbox_element_ptr message;
     time_point since;
+    std::size_t size_bytes;
   };
 
   /// Returns true if the message was an exit message that no target should get.
   [[nodiscard]] bool take_exit(const caf::mailbox_element& message);
   [[nodiscard]] const target* next_target();
-  void replace_targets(std::vector<target> targets, const char* refusal);
+  [[nodiscard]] std::size_t size_of(const caf::mailbox_element& message);
+  [[nodiscard]] caf::mailbox_element_ptr take_oldest();
+  /// Returns false, and does nothing, if `version` is out of date.
+  bool replace_targets(std::vector<target> targets, const char* refusal, std::uint64_t version);
   void refuse(const caf::mailbox_element& message, const caf::error& error, const char* cause);
 
   const settings options_;
@@ -89,6 +112,11 @@ class stable_handle final : public caf::monitorable_actor {
   target_list targets_ = std::make_shared<const std::vector<target>>();
   std::size_t next_index_ = 0;
   std::deque<waiting_message> waiting_;
+  std::size_t waiting_bytes_ = 0;
+  std::uint64_t version_ = 0;
+  std::uint64_t targets_version_ = 0;
+  std::map<const void*, std::function<void()>> vacancy_listeners_;
+  bool is_vacant_ = false;
   caf::strong_actor_ptr self_;  // It keeps this actor alive while messages wait.
   const char* refusal_ = nullptr;
   bool is_closed_ = false;

@@ -79,6 +79,9 @@ class supervisor final : public caf::event_based_actor {
     if (const auto handle = caf::actor_cast<caf::strong_actor_ptr>(handle_))
       stable_handle::of(handle).close(reason);
     if (!stop_reason_ || reason == caf::exit_reason::kill) send_exit_to_all(reason);
+    for (const auto& [child, index] : indexes_) {
+      if (actor_faults* const log = faults()) log->forget_name(child.id());
+    }
     slots_.clear();
     factory_ = nullptr;
   }
@@ -88,6 +91,11 @@ class supervisor final : public caf::event_based_actor {
     stable_handle::target running;
     restart_rule rule;
   };
+
+  [[nodiscard]] actor_faults* faults() const {
+    lane_scheduler* const scheduler = lane_scheduler::of(system());
+    return scheduler == nullptr ? nullptr : &scheduler->lanes().faults();
+  }
 
   void start(std::size_t index) {
     if (stop_reason_) return;
@@ -99,17 +107,24 @@ class supervisor final : public caf::event_based_actor {
     } catch (...) {
       problem = "the factory threw: " + text_of(std::current_exception());
     }
+    const stable_handle* const inner = stable_handle::in(child);
+    if (inner != nullptr && (inner->is_for_name() || child.address() == handle_)) {
+      problem = "the factory must spawn an actor, but has returned a handle that leads to others";
+      child = nullptr;
+    }
     if (!child) return on_failure(index, caf::make_error(caf::sec::runtime_error, problem));
     // CAF calls the later attachment first, so the open requests fail before the `down_msg` comes.
     monitor(child);
     const auto handle = caf::actor_cast<caf::strong_actor_ptr>(child);
     slots_[index].running = {handle, request_tracker::make(handle)};
     indexes_.emplace(child.address(), index);
+    if (actor_faults* const log = faults()) log->set_name(child.id(), options_.name);
   }
 
   void on_down(const caf::down_msg& down) {
     const auto entry = indexes_.extract(down.source);
     if (entry.empty()) return;
+    if (actor_faults* const log = faults()) log->forget_name(down.source.id());
     slots_[entry.mapped()].running = {};
     if (stop_reason_) return quit_if_stopped();
     update_targets();
@@ -148,9 +163,13 @@ class supervisor final : public caf::event_based_actor {
 
   void send_exit_to_all(const caf::error& reason) {
     for (const slot& place : slots_) {
-      if (place.running.actor != nullptr)
-        caf::anon_send(caf::actor_cast<caf::actor>(place.running.actor),
-                       caf::exit_msg{address(), reason});
+      if (place.running.actor == nullptr) continue;
+      const auto child = caf::actor_cast<caf::actor>(place.running.actor);
+      if (reason == caf::exit_reason::kill) {
+        caf::anon_send<caf::message_priority::high>(child, caf::exit_msg{address(), reason});
+      } else {
+        caf::anon_send(child, caf::exit_msg{address(), reason});
+      }
     }
   }
 

@@ -10,6 +10,7 @@ int main() {
   auto address = examples::address();
   gossamer::launched(options, address);
   options.actor_system = lobby::add_message_types;
+  options.connection_state_recovery.emplace();
   gossamer::server io(options);
 
   // begin: front

@@ -2,25 +2,14 @@
 #include "gateway/cluster/cluster_side.hpp"
 #include "gossamer/actors.hpp"
 
-#include <stdexcept>
-
 namespace gossamer {
-namespace {
-
-std::string free_name(const detail::cluster_side& side, std::string_view name) {
-  std::string text(name);
-  if (!side.stable_actors().is_offered_here(text)) return text;
-  throw std::invalid_argument("gossamer: '" + text + "' is the name of a singleton of this server");
-}
-
-}  // namespace
 
 void cluster_handle::register_actor(std::string_view name, const caf::actor& actor) {
-  side_->actors().add(free_name(*side_, name), actor);
+  side_->stable_actors().add_name(std::string(name), actor);
 }
 
 void cluster_handle::unregister_actor(std::string_view name) {
-  side_->actors().remove(free_name(*side_, name));
+  side_->stable_actors().remove_name(std::string(name));
 }
 
 caf::actor cluster_handle::find(std::string_view name) const {

@@ -46,6 +46,13 @@ void singleton_election::set_calling() {
   if (!std::exchange(is_calling_, true)) changed();
 }
 
+void singleton_election::set_vacant_names(std::vector<std::string> names) {
+  names.resize(std::min(names.size(), offers_max));
+  if (names == vacant_names_) return;
+  vacant_names_ = std::move(names);
+  changed();
+}
+
 void singleton_election::set_stage(node_stage stage, time_point now) {
   if (stage <= stage_) return;
   changed();
@@ -239,6 +246,7 @@ singleton_election::orders singleton_election::tick(time_point now,
         may_run(),
         is_calling_};
     for (const auto& [name, singleton] : singletons_) status.singletons.push_back(singleton);
+    status.vacant_names = vacant_names_;
     output.messages.emplace_back(id, std::move(status));
   }
   return output;
@@ -264,6 +272,13 @@ std::optional<singleton_election::holder> singleton_election::holder_of(
 bool singleton_election::is_offered_here(const std::string& name) const {
   const auto entry = singletons_.find(name);
   return entry != singletons_.end() && entry->second.is_offered;
+}
+
+bool singleton_election::is_vacant(const node_id& id, const std::string& name) const {
+  if (id == roster_.self) return std::ranges::count(vacant_names_, name) != 0;
+  const auto entry = peers_.find(id);
+  return entry != peers_.end() && entry->second.status &&
+         std::ranges::count(entry->second.status->vacant_names, name) != 0;
 }
 
 bool singleton_election::is_offered(const std::string& name, node_stage stage_max) const {

@@ -45,6 +45,9 @@ class singleton_election {
   [[nodiscard]] bool offer(const std::string& name);
   /// Notes that this node calls actors, so that a node which stops must wait for its answer.
   void set_calling();
+  /// Sets the names whose supervisors on this node have no running actor. Callers then choose
+  /// another node, or keep their messages. Only the first `offers_max` names count.
+  void set_vacant_names(std::vector<std::string> names);
   void set_stage(node_stage stage, time_point now);
   void set_roster(const cluster::roster& members);
   void receive(const node_id& sender, const singleton_status& status);
@@ -76,6 +79,7 @@ class singleton_election {
   /// True if a node in `stage_max` or an earlier stage offers the singleton.
   [[nodiscard]] bool is_offered(const std::string& name, node_stage stage_max) const;
   [[nodiscard]] bool is_offered_here(const std::string& name) const;
+  [[nodiscard]] bool is_vacant(const node_id& id, const std::string& name) const;
   /// True if this node has joined, and all peers have answered it.
   [[nodiscard]] bool is_informed() const;
   [[nodiscard]] node_stage stage_of(const node_id& id) const;
@@ -121,6 +125,7 @@ class singleton_election {
   std::map<node_id, peer> peers_;
   std::map<std::string, own_singleton> singletons_;  // It also has the names that only peers offer.
   std::size_t offer_count_ = 0;
+  std::vector<std::string> vacant_names_;
   std::uint64_t number_ = 1;
   std::uint64_t digest_ = 0;
   std::uint64_t clock_ = 0;

@@ -40,6 +40,8 @@ struct singleton_status {
   bool may_run = false;  // True if the sender has joined, and reaches its minimum of members.
   bool is_calling = false;
   std::vector<singleton_state> singletons{};  // They are sorted by name.
+  /// The names whose supervisors on the sender have no running actor.
+  std::vector<std::string> vacant_names{};
   bool operator==(const singleton_status&) const = default;
 };
 
@@ -52,7 +54,7 @@ void fields(Io& io, singleton_state& state) {
 template <class Io>
 void fields(Io& io, singleton_status& status) {
   io(status.number, status.heard_number, status.digest, status.clock, status.wants_answer,
-     status.stage, status.may_run, status.is_calling, status.singletons);
+     status.stage, status.may_run, status.is_calling, status.singletons, status.vacant_names);
 }
 
 }  // namespace gossamer::shards

@@ -182,8 +182,9 @@ class cluster_handle {
   /// for each later instance. An instance that ends is started again, and no state moves.
   ///
   /// The instance stays on its node until that stops, or reaches fewer than `members_min` members.
-  /// It then gets an exit message after its other messages. Two instances overlap only after a
-  /// partition, a pause, or if the old one has not ended within `handover_time`.
+  /// It then gets an exit message after its other messages. Two instances overlap only between
+  /// nodes that have not met, as in a partition, after a pause, or if the old one has not ended
+  /// within `handover_time`.
   /// Runs on: any thread. The factory runs on a lane.
   /// Errors: throws std::invalid_argument for a second factory of a name, and for the 1,025th name.
   template <class Factory>

@@ -114,6 +114,11 @@ std::vector<call> calls_of_server_alone() {
       {"server::is_traced", [](view& v) { (void)v.io->is_traced(); }},
       {"server::trace", [](view& v) { v.io->trace({"note"}); }},
       {"server::cluster", [](view& v) { (void)v.io->cluster(); }},
+  };
+}
+
+std::vector<call> calls_of_cluster() {
+  return {
       {"cluster_handle::members", [](view& v) { (void)v.io->cluster().members(); }},
       {"cluster_handle::status", [](view& v) { (void)v.io->cluster().status(); }},
       {"cluster_handle::self", [](view& v) { (void)v.io->cluster().self(); }},
@@ -382,7 +387,7 @@ std::vector<call> joined(std::initializer_list<std::vector<call> (*)()> parts) {
 }  // namespace
 
 std::vector<call> calls_of_server() {
-  return joined({calls_of_main_namespace, calls_of_server_alone});
+  return joined({calls_of_main_namespace, calls_of_server_alone, calls_of_cluster});
 }
 
 std::vector<call> calls_of_handles() {

@@ -147,15 +147,110 @@ TEST_F(StableHandles, ASingletonMovesIfItsSupervisorGivesUp) {
   EXPECT_EQ(count_with(log, "supervisor of 'one': gives up"), 1U);
 }
 
+TEST_F(StableHandles, MessagesForARestartingSingletonFollowItToAnotherNode) {
+  server& front = add("front");
+  const caf::actor one = front.cluster().singleton("one");
+  for (const bool does_host_stop : {true, false}) {
+    add("broken").cluster().singleton("one", [] { return caf::actor(); });
+    all.run();
+    add_host("b");
+    const reply waiting = send_request(front, one, "who");
+    all.run();
+    if (does_host_stop) stop("broken");
+    all.advance(20s);
+    EXPECT_EQ(*waiting, "b");
+    nodes.erase("broken");
+    nodes.erase("b");
+  }
+}
+
+TEST_F(StableHandles, AnyOfAvoidsASupervisorWithoutActors) {
+  server& broken = add("broken");
+  broken.cluster().register_actor("worker",
+                                  supervise(broken.system(), [] { return caf::actor(); }));
+  add_worker("b");
+  server& front = add("front");
+  for (int i = 0; i < 4; ++i) EXPECT_EQ(ask(front, front.cluster().any_of("worker"), "who"), "b");
+}
+
+TEST_F(StableHandles, DeliverAllLargeMessagesThatTheyHaveLetWait) {
+  add("broken").cluster().singleton("one", [] { return caf::actor(); });
+  all.run();
+  server& host = add("b");
+  int count = 0;
+  host.cluster().singleton("one", [&] {
+    return host.system().spawn(
+        [&]() -> caf::behavior { return {[&](const std::string&) { ++count; }}; });
+  });
+  const caf::actor one = add("front").cluster().singleton("one");
+  all.run();
+  for (int i = 0; i < 300; ++i) caf::anon_send(one, std::string(100'000, 'x'));
+  EXPECT_EQ(count_with(log, "too many messages wait for it"), 1U);
+  stop("broken");
+  EXPECT_EQ(count, 62);  // That many fit into 6 MiB.
+  EXPECT_EQ(count_with(log, "between actors of two nodes was refused"), 0U);
+}
+
+TEST_F(StableHandles, FollowTheirOwnNodesNamesAtOnce) {
+  server& io = add("a");
+  const caf::actor any = io.cluster().any_of("worker");
+  const caf::actor one = io.cluster().singleton("one");
+  all.run();
+  for (const char* name : {"first", "second"}) {
+    io.cluster().register_actor("worker", io.system().spawn<noting_actor>(name, &notes));
+    caf::anon_send(any, 1);
+    all.run();
+    EXPECT_EQ(count_with(notes, std::string(name) + " 1"), 1U);
+  }
+  io.cluster().unregister_actor("worker");
+  caf::anon_send(any, 2);
+  io.cluster().singleton("one", [&] { return io.system().spawn<noting_actor>("one", &notes); });
+  caf::anon_send(one, 3);
+  all.run();
+  EXPECT_EQ(count_with(notes, "second 2"), 0U);
+  EXPECT_EQ(count_with(notes, "one 3"), 1U);
+}
+
+TEST_F(StableHandles, CannotLeadToThemselves) {
+  server& io = add("a");
+  EXPECT_THROW(io.cluster().register_actor("x", io.cluster().any_of("x")), std::invalid_argument);
+  caf::anon_send(io.cluster().singleton("one", [&] { return io.cluster().singleton("one"); }), 1);
+  all.run();
+  EXPECT_EQ(count_with(log, "the factory must spawn an actor"), 1U);
+}
+
+TEST_F(StableHandles, TheLogCallsAPlainSingletonByItsName) {
+  server& io = add("a");
+  const caf::actor one = io.cluster().singleton("one", [&] {
+    return io.system().spawn(
+        []() -> caf::behavior { return {[](int) { throw std::range_error("far"); }}; });
+  });
+  caf::anon_send(one, 1);
+  all.run();
+  EXPECT_EQ(count_with(log, "actor 'one' (id"), 1U);
+}
+
+TEST_F(StableHandles, AKillEndsASupervisedActorBeforeItsMailbox) {
+  server& io = add("a");
+  const caf::actor pool =
+      supervise(io.system(), [&] { return io.system().spawn<noting_actor>("a", &notes); });
+  all.run();
+  constexpr std::size_t count = 50'000;
+  for (std::size_t i = 0; i < count; ++i) caf::anon_send(pool, 1);
+  caf::anon_send_exit(pool, caf::exit_reason::kill);
+  all.run();
+  EXPECT_LT(notes.size(), count / 2);
+}
+
 TEST_F(StableHandles, ASingletonThatIgnoresItsExitDelaysTheNextOnlyForTheHandoverTime) {
   settings.cluster.handover_time = 200ms;
   add_host("a");
   const caf::actor one = add_host("b");
   EXPECT_EQ(ask(*nodes["b"], one, "trap"), "a");
-  stop("a");
+  EXPECT_EQ(nodes["a"]->stop().lost, lines{"unfinished messages of singletons and named actors"});
+  all.run();
   EXPECT_EQ(ask(*nodes["b"], one, "who"), "b");
   EXPECT_EQ(count_with(notes, "a ends"), 1U);
-  EXPECT_GE(count_with(log, "cluster_handover_time"), 1U);
 }
 
 TEST_F(StableHandles, ASingletonRunsOnlyWithTheMinimumOfMembers) {

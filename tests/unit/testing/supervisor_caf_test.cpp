@@ -44,10 +44,9 @@ TEST_F(Supervisor, KeepsMessagesInOrderUntilTheRestartAndLogsTheReason) {
   io.advance(1ms);
   EXPECT_EQ(*waiting, "w2");
   EXPECT_EQ(notes, (lines{"w1 starts", "w1 ends", "w2 starts", "w2 1", "w2 2"}));
-  EXPECT_EQ(
-      count_with(
-          log, "supervisor of 'pricer': an actor has failed, and restarts in 10 ms: runtime_error"),
-      1U);
+  EXPECT_EQ(count_with(log, "supervisor of 'pricer': an actor has failed, and restarts in 10 ms: "),
+            1U);
+  EXPECT_EQ(count_with(log, "runtime_error"), 1U) << log.back();
   EXPECT_EQ(count_with(log, "a bad price"), 1U);
 }
 
