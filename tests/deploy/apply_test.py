@@ -97,7 +97,7 @@ class Operator:
 
 
 def setUpModule():
-    global module, cloud, operator, first_output
+    global module, cloud, operator, failed_output, first_output
     module = start_cloud()
     cloud = Refreshes(PORT, lambda service: aws(service, REGION))
     unittest.addModuleCleanup(cloud.server_close)
@@ -105,6 +105,8 @@ def setUpModule():
     for name in ("first", "second"):
         cloud.clients["ssm"].put_parameter(Name=f"/chat/{name}", Value=secrets.token_hex(16), Type="SecureString")
     operator = Operator("first")
+    cloud.refusals = {"CreateAutoScalingGroup": 1}
+    failed_output = operator.apply(2)
     first_output = operator.finish(operator.start(), 0, answer="yes\r\n")
 
 
@@ -134,6 +136,7 @@ class Apply(unittest.TestCase):
         cloud.may_step = may_step
 
     def test_the_first_apply_says_what_runs(self):
+        self.assertRegex(failed_output, f"(?s)Terraform has failed.*There is no group gossamer in {REGION}")
         self.assertIn(f"in {REGION} launches version 1 of its template. Instances in service: 2 with version 1.", first_output)
 
     def test_an_update_waits_through_errors_and_the_same_file_at_another_path_replaces_no_node(self):
