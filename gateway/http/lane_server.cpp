@@ -71,6 +71,13 @@ void lane_server::count(refusal reason) {
     options_.log.warn("connections are used up: refusing new ones capacity={}",
                       options_.connections_max);
   }
+  const bool is_large = reason == refusal::head_too_large || reason == refusal::too_many_fields;
+  if (is_large && log_limiter_.allows("head", home().read_clock())) {
+    options_.log.warn(
+        "a request is refused with 431: its header has more than {} bytes or {} fields, often "
+        "because of large cookies",
+        options_.head_bytes_max, limits::http_header_fields_max);
+  }
 }
 
 void lane_server::stop(milliseconds timeout, std::function<void()> done) {

@@ -5,6 +5,7 @@
 
 #include "gateway/store/sql_connection.hpp"
 
+#include <atomic>
 #include <functional>
 #include <memory>
 #include <string>
@@ -23,6 +24,9 @@ class sql_connector {
   virtual void check_server() = 0;
   [[nodiscard]] virtual std::vector<std::string> warnings() const = 0;
   [[nodiscard]] virtual bool has_local_clock() const { return false; }
+
+  /// `connect` sets it when it has added tables or functions to the store of an earlier release.
+  std::atomic<bool> has_migrated{false};
 };
 
 using url_reader = std::function<std::string()>;

@@ -58,8 +58,11 @@ class postgresql_connector final : public sql_connector {
   std::unique_ptr<sql_connection> connect(bool may_create) override {
     auto connection = reach_primary();
     postgresql_link& link = connection->link;
-    if (const std::string migration = plan_migration(link, may_create); !migration.empty())
+    if (const std::string migration = plan_migration(link, may_create); !migration.empty()) {
       link.execute(migration);
+      // Only a new store lacks the table `meta`.
+      if (migration.find("INSERT INTO gossamer.meta") == std::string::npos) has_migrated = true;
+    }
     repair_sequence(link);
     if (may_create && connection->facts.samples_payloads) {
       hide_payloads(link);

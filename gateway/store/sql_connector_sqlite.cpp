@@ -222,6 +222,7 @@ class sqlite_connector final : public sql_connector {
     await_matching_files();
     if (may_create) sqlite_paths(path_).create_database();
     auto connection = std::make_unique<sqlite_connection>(path_, may_create);
+    if (connection->missing_tables(may_create) == create_added_tables()) has_migrated = true;
     const sqlite_files opened_files = connection->prepare_file(may_create);
     auto shared_files = open_files_.lock();
     if (shared_files == nullptr)

@@ -33,7 +33,11 @@ class sql_database final : public detail::database {
   }
 
   [[nodiscard]] std::vector<std::string> warnings() const override {
-    return connector_->warnings();
+    std::vector<std::string> texts = connector_->warnings();
+    // deploy/cluster/agent.sh looks for these words.
+    if (connector_->has_migrated)
+      texts.emplace_back("this node has migrated the store of an earlier release");
+    return texts;
   }
 
   [[nodiscard]] bool has_local_clock() const override { return connector_->has_local_clock(); }
