@@ -269,7 +269,8 @@ void control_socket::listen(const std::string& folder, const std::string& name,
     return log.write(level, "cluster: no control socket: {}; set cluster_control_dir", *problem);
   }
   http::listen_options options;
-  options.address = fmt::format("unix:{}/{}.{}", folder, name, is_single_ ? "single" : "sock");
+  path_.emplace(fmt::format("{}/{}.{}", folder, name, is_single_ ? "single" : "sock"));
+  options.address = "unix:" + path_->text();
   options.unix_mode = only_owner;
   options.waits_if_in_use = is_replacement;
   if (const auto bound = server_.listen(options); !bound) {

@@ -25,6 +25,7 @@
 #pragma once
 
 #include "gateway/control/inventory.hpp"
+#include "gateway/control/socket_path.hpp"
 #include "gateway/http/server.hpp"
 #include "gossamer/http/router.hpp"
 #include "runtime/node/socket_network.hpp"
@@ -72,6 +73,7 @@ class control_socket {
 
   lane_group& lanes_;
   bool is_single_ = true;
+  std::optional<socket_path> path_;
   http::router routes_;
   http::server server_;
 };

@@ -22,7 +22,7 @@ add_library(gossamer_config STATIC
   config/config.cpp config/config_backend.cpp config/config_names.cpp config/config_options.cpp
   config/option_topics.cpp config/program_log.cpp config/secret_files.cpp
   supervisor/fleet.cpp supervisor/launch_plan.cpp supervisor/launch_settings.cpp
-  supervisor/screen.cpp supervisor/supervisor.cpp
+  supervisor/program_check.cpp supervisor/screen.cpp supervisor/supervisor.cpp
   cli/bench_command.cpp cli/bench_options.cpp cli/cluster_command.cpp cli/command_line.cpp cli/emit_command.cpp)
 target_link_libraries(gossamer_config PUBLIC gossamer_backend gossamer_store
   PRIVATE gossamer_bench gossamer_redis_emitter CLI11::CLI11 tomlplusplus::tomlplusplus)

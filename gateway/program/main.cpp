@@ -21,6 +21,7 @@
 #include "gateway/program/cli/command_line.hpp"
 #include "gateway/program/cli/compat_check.hpp"
 #include "gateway/program/cli/doctor.hpp"
+#include "gateway/program/cli/doctor_config.hpp"
 #include "gateway/program/cli/emit_command.hpp"
 #include "gateway/program/cli/init_command.hpp"
 #include "gateway/program/cli/key_command.hpp"
@@ -31,6 +32,7 @@
 #include "gateway/program/config/program_log.hpp"
 #include "gateway/program/config/secret_files.hpp"
 #include "gateway/program/npm_child/child.hpp"
+#include "gateway/program/supervisor/program_check.hpp"
 #include "gateway/server/environment.hpp"
 #include "gateway/server/launched.hpp"
 #include "gateway/server/program_server.hpp"
@@ -291,6 +293,10 @@ int run(int argc, char** argv) {
   if (line.exit_code) return *line.exit_code;
   if (line.print_config) {
     fmt::print("{}", line.config.print());
+    if (!gossamer::detail::environment_value(gossamer::supervisor::check_variable)) return 0;
+    for (const cli::finding& result : cli::examine_files(line.config.values())) {
+      if (result.prevents_start) return fail(bad_configuration, result.text + ": " + result.cure);
+    }
     return 0;
   }
   const auto& settings = line.config.values();

@@ -16,6 +16,7 @@
 #include "gateway/program/supervisor/supervisor.hpp"
 #include "gateway/server/environment.hpp"
 #include "gateway/server/launched.hpp"
+#include "gossamer/http/peer_address.hpp"
 #include "runtime/discovery/seed_source.hpp"
 #include "runtime/net/ip_socket.hpp"
 #include "runtime/sync/line_output.hpp"
@@ -192,6 +193,45 @@ void print_warnings(const launch_options& options) {
   }
 }
 
+/// Replaces a host's name by its address. A name such as the machine's own may also lead to a
+/// loopback address, which counts only if there is no other.
+std::string address_of_host(const std::string& host, const char* flag) {
+  if (http::parse_address(host, 0)) return host;
+  const auto addresses = http::addresses_of(host, 0);
+  if (!addresses || addresses->front().family() == AF_UNIX)
+    throw std::runtime_error(
+        fmt::format("{} {}: this is not an IP address or a known name", flag, host));
+  std::vector<std::string> texts;
+  for (const auto& address : *addresses)
+    texts.push_back(http::peer_address::from(address.get(), address.size).ip());
+  return std::ranges::min(texts, {}, [](const std::string& text) {
+    return std::pair(text.starts_with("127.") || text == "::1",
+                     text.find(':') != std::string::npos);
+  });
+}
+
+void choose_secret(launch_options& options, const std::string& folder) {
+  if (!options.secret_file.empty()) {
+    if (const auto problem = supervisor::check_secret_file(options.secret_file)) {
+      throw std::runtime_error(problem->text);
+    }
+  } else if (!options.has_secret) {
+    options.secret_file = value_of(supervisor::own_secret_file(folder));
+  }
+}
+
+// The ports may be those of running nodes, so they are not tried.
+int check(launch_options options) {
+  const auto folder = options.control_dir.empty() ? control_folder() : options.control_dir;
+  make_folders(options, folder);
+  choose_secret(options, folder);
+  if (options.name.empty()) options.name = "node";
+  const supervisor::node_ports ports{{options.cluster_port}, {options.ops_port}};
+  if (const auto problem = supervisor::check_program(options, ports, folder))
+    throw std::runtime_error("the program cannot start: " + *problem);
+  return 0;
+}
+
 int launch(launch_options options, bool has_tls) {
   const auto folder = options.control_dir.empty() ? control_folder() : options.control_dir;
   make_folders(options, folder);
@@ -230,13 +270,7 @@ int launch(launch_options options, bool has_tls) {
                     options.label));
   }
   print_warnings(options);
-  if (!options.secret_file.empty()) {
-    if (const auto problem = supervisor::check_secret_file(options.secret_file)) {
-      throw std::runtime_error(problem->text);
-    }
-  } else if (!options.has_secret) {
-    options.secret_file = value_of(supervisor::own_secret_file(folder));
-  }
+  choose_secret(options, folder);
   // The nodes save token revocations in this folder, to keep them while no node runs.
   if (is_gossamer(options.program.front())) {
     // NOLINTNEXTLINE(concurrency-mt-unsafe): The supervisor has one thread.
@@ -266,6 +300,8 @@ void add_flags(CLI::App& app, launch_options& options) {
                  "replacements (any on loopback; otherwise a roll is in place)");
   app.add_flag("--roll-in-place", options.rolls_in_place,
                "a roll ends each node before it starts the replacement");
+  app.add_flag("--check", options.only_checks,
+               "start nothing, and exit with 0 if the program and its configuration could start");
   app.add_option("--cluster-join", options.join, "nodes on other hosts")
       ->multi_option_policy(CLI::MultiOptionPolicy::TakeAll)
       ->delimiter(',');
@@ -339,7 +375,12 @@ std::optional<int> run_cluster_command(int argc, char** argv) {
   if (const auto problem = supervisor::adopt_settings(options, node_line.config, has_flag)) {
     throw std::runtime_error(problem->text);
   }
+  options.cluster_host = address_of_host(options.cluster_host, "--cluster-host");
+  options.ops_host = address_of_host(options.ops_host, "--ops-host");
+  const std::filesystem::path program = options.program.front();
+  options.is_gossamer = is_gossamer(program) || program.filename() == "gossamer";
   try {
+    if (options.only_checks) return check(std::move(options));
     return launch(std::move(options), !node_line.config.values().tls_cert.empty());
   } catch (const std::invalid_argument& error) {  // Every failure to start gives exit code 1.
     throw std::runtime_error(error.what());

@@ -2,6 +2,7 @@
 // that server's Unix socket. A native server is a server that no Node application has started.
 #include "gateway/program/cli/control_client.hpp"
 
+#include "gateway/control/socket_path.hpp"
 #include "gateway/server/environment.hpp"
 #include "runtime/base/plain_text.hpp"
 
@@ -48,8 +49,9 @@ bool is_trusted(uid_t peer, const fs::path& socket) {
 std::optional<node_answer> ask_at(const fs::path& socket, const node_request& request) {
   sockaddr_un address{};
   address.sun_family = AF_UNIX;
-  if (socket.native().size() >= sizeof address.sun_path) return std::nullopt;
-  socket.native().copy(address.sun_path, sizeof address.sun_path - 1);
+  const control::socket_path path(socket);
+  if (path.text().size() >= sizeof address.sun_path) return std::nullopt;
+  path.text().copy(address.sun_path, sizeof address.sun_path - 1);
   const int fd = ::socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
   if (fd < 0) return std::nullopt;
   const timeval timeout{request.timeout_seconds, 0};

@@ -49,6 +49,7 @@ struct finding {
   bool good = true;
   std::string text;
   std::string cure;  // What the operator should change. Empty if the finding is good.
+  bool prevents_start = false;
 };
 
 /// Judges each fact that is known. Pure.

@@ -44,7 +44,10 @@ struct file_checks {
     } catch (const std::exception& error) {
       std::string_view problem = error.what();
       if (problem.starts_with(name + ": ")) problem.remove_prefix(name.size() + 2);
-      findings.push_back({/*good=*/false, name + " is not usable", std::string(problem)});
+      // A node starts without its seeds, and without a folder to write to.
+      const bool prevents_start = option != "cluster_join" && option != "cluster_state_dir";
+      findings.push_back(
+          {/*good=*/false, name + " is not usable", std::string(problem), prevents_start});
     }
   }
 };
@@ -119,7 +122,8 @@ void examine_postgresql(const std::string& url, std::vector<finding>& findings) 
                       {}});
   add_store_warnings(*connector, findings);
 } catch (const std::exception& error) {
-  findings.push_back({/*good=*/false, "store is not usable", error.what()});
+  findings.push_back(
+      {/*good=*/false, "store is not usable", error.what(), /*prevents_start=*/true});
 }
 
 void load_store_files(const config::settings& config, file_checks& files) {

@@ -1,7 +1,6 @@
 // Suggests options for misspelt names.
 #include "gateway/program/config/config.hpp"
 #include "gossamer/ascii.hpp"
-#include "runtime/base/timeouts.hpp"
 
 #include <algorithm>
 #include <fmt/format.h>
@@ -38,7 +37,7 @@ std::size_t distance(std::string_view from, std::string_view to) {
 
 bool is_known(std::string_view variable) {
   const auto options = known_options();
-  return variable == "GOSSAMER_CONFIG" || variable == timeouts::factor_variable ||
+  return variable == "GOSSAMER_CONFIG" || variable.starts_with("GOSSAMER_INTERNAL_") ||
          std::any_of(options.begin(), options.end(), [&](const option& entry) {
            const auto alias = alias_of(entry.name);
            return variable_of(entry.name) == variable ||

@@ -20,7 +20,7 @@ constexpr duration same_signal = milliseconds(200);
 // The most frequent reason for a node that does not become ready.
 constexpr std::string_view hint =
     "If it is your own program: does it call gossamer::launched(how, where), then make "
-    "server(how), then listen(where)? Otherwise its log says what it waits for";
+    "server(how), then listen(where) or start()? Otherwise its log says what it waits for";
 
 std::string why_unready(const std::string& obstacle) {
   return obstacle.empty() ? std::string(hint) : "It says: " + obstacle;
@@ -162,6 +162,18 @@ command_list supervision::roll(time_point now) {
     log(log_level::warn, "no roll: the nodes are still starting");
   } else if (is_rolling()) {
     roll_again_ = true;
+  } else {
+    begin_checks(now);
+  }
+  return finish(now);
+}
+
+command_list supervision::on_checked(const std::optional<std::string>& problem, time_point now) {
+  if (!std::exchange(checks_program_, false)) return finish(now);
+  if (std::exchange(roll_again_, false)) {
+    begin_checks(now);  // The program may have changed since this check.
+  } else if (problem) {
+    stop_roll("no node is replaced, because the program cannot start: " + *problem);
   } else {
     begin_health_check(now);
   }
@@ -312,7 +324,7 @@ void supervision::fail(std::string reason, time_point now) {
 
 void supervision::end_all(time_point now) {
   is_stopping_ = true;
-  checks_health_ = false;
+  checks_program_ = checks_health_ = false;
   rolling_index_.reset();
   surge_ = surge::none;
   for (std::size_t i = 0; i < 2 * nodes_.size(); ++i) {
@@ -358,6 +370,12 @@ duration supervision::watchdog() const {
   return checks_health_ ? std::min(settings_.watchdog, watchdog_before_roll) : settings_.watchdog;
 }
 
+void supervision::begin_checks(time_point now) {
+  if (!settings_.checks_program) return begin_health_check(now);
+  checks_program_ = true;
+  output_.commands.push_back({command::kind::check, 0});
+}
+
 void supervision::begin_health_check(time_point now) {
   checks_health_ = true;
   roll_began_ = last_tick_ = now;
@@ -399,7 +417,7 @@ void supervision::begin_roll(time_point now) {
 void supervision::end_roll(time_point now) {
   rolling_index_.reset();
   surge_ = surge::none;
-  if (std::exchange(roll_again_, false)) return begin_health_check(now);
+  if (std::exchange(roll_again_, false)) return begin_checks(now);
   log(log_level::info, fmt::format("all nodes were replaced in {}", rough_text(now - roll_began_)));
 }
 
@@ -488,7 +506,7 @@ void supervision::continue_surge(time_point now) {
   const surge finished_step = std::exchange(surge_, surge::none);
   if (finished_step == surge::draining) return end_roll(now);
   if (finished_step == surge::before_in_place) return begin_in_place(now);
-  if (std::exchange(roll_again_, false)) begin_health_check(now);
+  if (std::exchange(roll_again_, false)) begin_checks(now);
 }
 
 // -- in place -------------------------------------------------------------------------------------

@@ -9,8 +9,9 @@
 // The first start is all or nothing: if a node ends before all nodes were ready once, all nodes
 // end.
 //
-// A roll begins when each node that is up has sent a heartbeat since the request. A node that hangs
-// is killed and started again first, because it can neither give nor take sessions.
+// A roll begins when the program has passed its check, and each node that is up has sent a
+// heartbeat since then. A node that hangs is killed and started again first, because it can neither
+// give nor take sessions.
 //
 // A roll starts a replacement beside each node (a surge). When all replacements are ready and see
 // equally many members, it ends the old nodes together, so that each client moves once, and to a
@@ -88,10 +89,12 @@ struct settings {
   bool has_spare_ports = false;
   /// False if the operator has said that the program cannot run beside its predecessor.
   bool may_run_beside = true;
+  /// If true, each roll begins with a command to check the program.
+  bool checks_program = false;
 };
 
 struct command {
-  enum class kind : std::uint8_t { start, terminate, kill };
+  enum class kind : std::uint8_t { start, terminate, kill, check };
   kind action;
   std::size_t process;
   bool is_beside = false;  // For `start`, true if the node's other process is running.
@@ -130,6 +133,8 @@ class supervision {
   [[nodiscard]] command_list on_notice(std::size_t number, std::string_view notice, time_point now);
   [[nodiscard]] command_list on_exit(std::size_t number, const exit_status& status, time_point now);
   [[nodiscard]] command_list roll(time_point now);
+  /// Takes the result of the command `check`: why the program cannot start, if it cannot.
+  [[nodiscard]] command_list on_checked(const std::optional<std::string>& problem, time_point now);
   /// Tells all nodes to end. A second call kills the nodes that are left, unless it comes at once.
   [[nodiscard]] command_list stop(time_point now);
   [[nodiscard]] command_list tick(time_point now);
@@ -138,7 +143,7 @@ class supervision {
   /// Returns true if all nodes have been ready at the same time at least once.
   [[nodiscard]] bool has_been_whole() const { return was_whole_; }
   [[nodiscard]] bool is_rolling() const {
-    return checks_health_ || rolling_index_.has_value() || surge_ != surge::none;
+    return checks_program_ || checks_health_ || rolling_index_.has_value() || surge_ != surge::none;
   }
   [[nodiscard]] bool is_stopping() const { return is_stopping_; }
 
@@ -198,6 +203,7 @@ class supervision {
   void continue_roll(time_point now);
   void stop_roll(const std::string& reason);
   [[nodiscard]] duration watchdog() const;
+  void begin_checks(time_point now);
   void begin_health_check(time_point now);
   void check_health(time_point now);
   void begin_roll(time_point now);
@@ -223,6 +229,7 @@ class supervision {
   bool has_failed_ = false;
   bool has_lost_copies_ = false;  // True if a node has lost last copies in the stop of all nodes.
   std::optional<std::size_t> rolling_index_;  // The current node of a roll in place.
+  bool checks_program_ = false;
   bool checks_health_ = false;  // True while a requested roll waits for the nodes' heartbeats.
   bool roll_again_ = false;     // True if another roll was requested during the present roll.
   time_point roll_began_{};

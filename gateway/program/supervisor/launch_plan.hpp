@@ -39,6 +39,8 @@ struct launch_options {
   int watchdog = 30'000;
   std::string control_dir;  // The folder of the control sockets. Empty means the usual folder.
   std::vector<std::string> program;  // The nodes' program and its arguments.
+  bool is_gossamer = false;          // True if that is the gossamer program.
+  bool only_checks = false;
 
   // The following members come from the nodes' configuration; see launch_settings.hpp.
   bool keeps_name = false;  // If true, `cluster_name_of` appends no address to a node's name.

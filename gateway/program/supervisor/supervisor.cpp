@@ -83,14 +83,6 @@ std::vector<std::string> environment_with(const std::vector<variable>& changes) 
   return environment;
 }
 
-std::vector<char*> pointers_to(std::vector<std::string>& texts) {
-  std::vector<char*> pointers;
-  pointers.reserve(texts.size() + 1);
-  for (auto& text : texts) pointers.push_back(text.data());
-  pointers.push_back(nullptr);
-  return pointers;
-}
-
 settings settings_of(const launch_options& options) {
   settings config;
   config.names = names_of(options);
@@ -99,15 +91,30 @@ settings settings_of(const launch_options& options) {
   config.watchdog = milliseconds(options.watchdog);
   config.has_spare_ports = options.has_spare_ports();
   config.may_run_beside = !options.rolls_in_place;
+  config.checks_program = true;
   return config;
 }
 
 }  // namespace
 
+std::optional<std::string> check_program(const launch_options& options, const node_ports& ports,
+                                         const std::string& folder) {
+  (void)std::signal(SIGCHLD, SIG_DFL);
+  const program_check check(options.program,
+                            environment_with(environment_of(options, ports, 0, folder)),
+                            options.is_gossamer, milliseconds(options.start_time));
+  int wait_status = 0;
+  if (::waitpid(check.pid(), &wait_status, 0) < 0)
+    throw std::system_error(errno, std::system_category(), "cannot check the program");
+  return check.problem(wait_status);
+}
+
 supervisor::supervisor(const launch_options& options, const node_ports& ports, unique_fd listener,
                        std::string url, const std::string& folder)
     : core_(settings_of(options)),
       program_(options.program),
+      is_gossamer_(options.is_gossamer),
+      check_timeout_(milliseconds(options.start_time)),
       listener_(std::move(listener)),
       url_(std::move(url)),
       has_seeds_(!options.join.empty()),
@@ -121,10 +128,10 @@ supervisor::supervisor(const launch_options& options, const node_ports& ports, u
   for (std::size_t i = 0; i < processes_.size(); ++i) {
     process& child = processes_[i];
     child.spare_address = spare_address_of(options, i);
-    child.notify_path = fmt::format("{}/{}", folder_, i + 1);
-    child.notify = notice_socket(child.notify_path);
+    child.notify_path.emplace(fmt::format("{}/{}", folder_, i + 1));
+    child.notify = notice_socket(child.notify_path->text());
     auto variables = environment_of(options, ports, i % options.nodes, folder);
-    variables.push_back({"NOTIFY_SOCKET", child.notify_path});
+    variables.push_back({"NOTIFY_SOCKET", child.notify_path->text()});
     variables.push_back({"LISTEN_FDS", "1"});
     if (options.watchdog != 0)
       variables.push_back({"WATCHDOG_USEC", fmt::format("{}000", options.watchdog)});
@@ -140,7 +147,7 @@ supervisor::supervisor(const launch_options& options, const node_ports& ports, u
 }
 
 supervisor::~supervisor() {
-  for (const process& child : processes_) (void)::unlink(child.notify_path.c_str());
+  for (const process& child : processes_) (void)::unlink(child.notify_path->text().c_str());
   (void)::rmdir(folder_.c_str());
 }
 
@@ -189,6 +196,8 @@ void supervisor::execute(const command_list& decisions) {
     if (order.action == command::kind::start) {
       processes_[order.process].is_beside = order.is_beside;
       start(order.process);
+    } else if (order.action == command::kind::check) {
+      start_check();
     } else if (pid != 0) {
       ::kill(pid, order.action == command::kind::kill ? SIGKILL : SIGTERM);
     }
@@ -214,6 +223,14 @@ void supervisor::start(std::size_t number) {
   screen_.print(log_level::error, fmt::format("cannot start a process: {}", std::strerror(errno)));
   execute(core_.on_exit(number, {exit_status::cannot_run, 0},
                         clock::now()));  // The start is tried again later.
+}
+
+void supervisor::start_check() {
+  try {
+    check_.emplace(program_, processes_.front().environment, is_gossamer_, check_timeout_);
+  } catch (const std::system_error& error) {
+    execute(core_.on_checked(error.what(), clock::now()));
+  }
 }
 
 bool supervisor::start_process(std::size_t number) {
@@ -279,6 +296,8 @@ void supervisor::exec_node(const process& child, int output, pid_t parent) const
 void supervisor::reap() {
   int wait_status = 0;
   for (pid_t pid = 0; (pid = ::waitpid(-1, &wait_status, WNOHANG)) > 0;) {
+    if (check_ && pid == check_->pid())
+      execute(core_.on_checked(check_->problem(wait_status), clock::now()));
     const auto entry = std::find_if(processes_.begin(), processes_.end(),
                                     [&](const process& child) { return child.pid == pid; });
     if (entry == processes_.end()) continue;

@@ -8,8 +8,10 @@
 // Runs on: the only thread of the process. The kernel kills the nodes if that thread ends.
 #pragma once
 
+#include "gateway/control/socket_path.hpp"
 #include "gateway/program/supervisor/fleet.hpp"
 #include "gateway/program/supervisor/launch_plan.hpp"
+#include "gateway/program/supervisor/program_check.hpp"
 #include "gateway/program/supervisor/screen.hpp"
 #include "runtime/base/unique_fd.hpp"
 
@@ -19,6 +21,11 @@
 #include <vector>
 
 namespace gossamer::supervisor {
+
+/// Returns why the first node could not start, if it could not. See program_check.hpp.
+[[nodiscard]] std::optional<std::string> check_program(const launch_options& options,
+                                                       const node_ports& ports,
+                                                       const std::string& folder);
 
 class supervisor {
  public:
@@ -38,7 +45,7 @@ class supervisor {
     std::vector<std::string> environment;
     variable spare_address;
     bool is_beside = false;
-    std::string notify_path;
+    std::optional<control::socket_path> notify_path;
     unique_fd notify;
     pid_t pid = 0;  // The pid is 0 while the process does not run.
     unique_fd output;
@@ -47,6 +54,7 @@ class supervisor {
 
   void execute(const command_list& decisions);
   void start(std::size_t number);
+  void start_check();
   /// Forks a node's process. Returns false if the fork or its pipe fails; errno then says why.
   [[nodiscard]] bool start_process(std::size_t number);
   [[noreturn]] void exec_node(const process& child, int output, pid_t parent) const;
@@ -61,6 +69,9 @@ class supervisor {
 
   supervision core_;
   std::vector<std::string> program_;
+  const bool is_gossamer_;
+  const duration check_timeout_;
+  std::optional<program_check> check_;
   unique_fd listener_;
   const std::string url_;
   const bool has_seeds_;

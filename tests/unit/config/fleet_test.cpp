@@ -28,7 +28,7 @@ class fleet_of_three : public testing::Test {
 
   void take(const command_list& what) {
     for (const command& one : what.commands) {
-      constexpr std::array<const char*, 3> words{"start ", "terminate ", "kill "};
+      constexpr std::array<const char*, 4> words{"start ", "terminate ", "kill ", "check "};
       done.push_back(words.at(static_cast<std::size_t>(one.action)) +
                      core.nodes()[one.process % 3].name + (one.process < 3 ? "" : "'") +
                      (one.is_beside ? " beside" : ""));
@@ -108,6 +108,25 @@ TEST_F(Fleet, EndsARollAtANodeThatLosesLastCopies) {
   ready(0);
   EXPECT_THAT(orders_so_far(), ElementsAre("terminate a", "start a"));
   EXPECT_THAT(said, HasSubstr("the roll stops: a has lost last copies"));
+}
+
+struct CheckingFleet : fleet_of_three {
+  CheckingFleet() : fleet_of_three({.names = {"a", "b", "c"}, .checks_program = true}) {}
+};
+
+TEST_F(CheckingFleet, StopsNoNodeBeforeTheLatestProgramHasPassedItsCheck) {
+  begin();
+  take(core.roll(now));
+  take(core.on_checked("a typo", now));
+  EXPECT_THAT(orders_so_far(), ElementsAre("check a"));
+  EXPECT_THAT(said, HasSubstr("no node is replaced, because the program cannot start: a typo"));
+  take(core.roll(now));
+  take(core.roll(now));
+  take(core.on_checked(std::nullopt, now));
+  EXPECT_THAT(orders_so_far(), ElementsAre("check a", "check a"));
+  take(core.on_checked(std::nullopt, now));
+  pass(seconds(2));
+  EXPECT_THAT(orders_so_far(), ElementsAre("terminate a"));
 }
 
 TEST_F(Fleet, EndsAllIfOneCannotStart) {
