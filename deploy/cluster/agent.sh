@@ -1,126 +1,281 @@
 #!/usr/bin/env bash
-# Runs on a host of the cluster; lib.sh sends it there.
+# Runs on a host of the cluster. remote.sh sends it there with the other agent files, and calls `main`. It works with each release of the program.
 #
-#   agent.sh up PROGRAM FLAGS...   starts `PROGRAM cluster FLAGS...` and waits until its nodes are ready
-#   agent.sh status                the process, and what its nodes say
-#   agent.sh roll                  replaces the nodes one by one
-#   agent.sh down                  ends them
-#
-# roll and down exit with 3 if a node has lost last copies in its stop.
-#
-# All is in ~/.local/state/gossamer: the log, the pid, the secret, the revoked users and the nodes' control sockets.
+# All is in ~/.local/state/gossamer: the log, the pid, the secret, the releases, the revoked users and the nodes' control sockets.
+# A command that changes the host finishes even if the operator's connection ends.
+# shellcheck disable=SC2154  # remote.sh sets `secret` and `token`
 set -euo pipefail
 
-secret=${secret:-}  # lib.sh sets it in the line before this script
 state=${XDG_STATE_HOME:-$HOME/.local/state}/gossamer
 log=$state/log
 start_time=90
 roll_time=600
 end_time=275  # This covers a drain_delay of 120 s and the longest handover.
 step_time=720  # This covers a node that receives its copies for 10 minutes.
+silence_time=30  # The lock ends when its operator has been silent for this long.
 # The supervisor logs these words at each step of a start or a roll. It gives up by itself on a node that makes no progress.
 steps='has not said yet that it is ready\| is up\|the old nodes drain'
+
+# tell KEY VALUE: prints a field for each line of the value. remote.sh shows the keys `note` and `problem` to the operator.
+tell() {
+  local line
+  while IFS= read -r line; do printf '\n@gossamer %s %s\n' "$1" "$line" 2> /dev/null || true; done <<< "$2"
+}
+
+refuse() {
+  tell problem "$1"
+  exit 1
+}
 
 pid_of() {
   local pid
   pid=$(cat "$state/pid" 2> /dev/null) || return 1
   # Another process may have the number now.
-  { tr '\0' ' ' < "/proc/$pid/cmdline"; } 2> /dev/null | grep -q ' cluster ' || return 1
+  grep -qzx cluster "/proc/$pid/cmdline" 2> /dev/null || return 1
   echo "$pid"
 }
 
-# wait_for SECONDS OFFSET GOOD BAD RUNS...: 0 if the log has GOOD after the offset, 1 if it has BAD, or the time is over, or the
+# Sets `pid`, `supervisor` and `arguments` from the running supervisor. An interpreter or a loader may precede it in its command line.
+read_supervisor() {
+  local words i
+  pid=$(pid_of) || return 1
+  mapfile -d '' words < "/proc/$pid/cmdline"
+  for ((i = 1; i < ${#words[@]}; ++i)); do [[ ${words[i]} != cluster ]] || break; done
+  supervisor=${words[i - 1]/%\/libexec\/gossamer//bin/gossamer}
+  arguments=("${words[@]:i+1}")
+}
+
+log_after() { tail -c "+$(($1 + 1))" "$log"; }
+
+# wait_for SECONDS OFFSET GOOD BAD RUNS...: 0 if the supervisor logs GOOD after the offset, 1 if it logs BAD, or the time is over, or the
 # command RUNS fails because the process has ended. Each step of the supervisor extends the time.
 wait_for() {
   local until=$((SECONDS + $1)) news count seen=0
   while [[ $SECONDS -lt $until ]]; do
-    news=$(tail -c "+$(($2 + 1))" "$log")
-    if grep -q "$3" <<< "$news"; then return 0; fi
-    if grep -q "$4" <<< "$news" || ! "${@:5}" &> /dev/null; then break; fi
-    count=$(grep -c "$steps" <<< "$news") || true
+    # The nodes' lines may quote what a client has sent.
+    news=$(log_after "$2" | grep -av '^[^ ]* | \|,"node":"[^"]*"}$') || true
+    if grep -aq "$3" <<< "$news"; then return 0; fi
+    if grep -aq "$4" <<< "$news" || ! "${@:5}" &> /dev/null; then break; fi
+    count=$(grep -ac "$steps" <<< "$news") || true
     if ((count > seen)); then seen=$count until=$((SECONDS + step_time)); fi
     sleep 0.2
   done
-  tail -n 5 "$log" >&2
-  echo "the log is $log" >&2
+  tell problem "$(log_after "$2" | grep -av '^[^ ]* | [^ ]* info ' | tail -n 6)"
+  tell problem "the log is $log"
   return 1
 }
 
 # exit_on_loss OFFSET: shows the losses that the log has after the offset, and exits with 3 if there are any. It reads the nodes' own
 # lines too, because a supervisor of 0.4 does not notice a loss.
 exit_on_loss() {
-  tail -c "+$(($1 + 1))" "$log" | grep -a 'this stop loses the last copies\|has lost last copies' >&2 || return 0
+  local losses
+  losses=$(log_after "$1" | grep -a 'this stop loses the last copies\|has lost last copies') || return 0
+  tell problem "$losses"
   exit 3
 }
 
-# start COMMAND...: runs the supervisor with an empty log, and waits until its nodes are ready.
+# -- the lock ------------------------------------------------------------------------------------------------------------------------
+
+# Holds the host's lock while lines arrive from the operator.
+do_lock() {
+  exec 8>> "$state/lock" 9>> "$state/step"
+  if ! flock -w 3 8; then
+    tell holder "$(cat "$state/lock")"
+    exit 1
+  fi
+  echo "$token" > "$state/lock"
+  # The operator's lines pile up meanwhile. If that operator has gone, their end follows them.
+  if ! flock -n 9; then
+    tell waits yes
+    flock -w "$((2 * step_time))" 9 || refuse "that step does not end"
+  fi
+  exec 9>&-
+  tell locked yes
+  while read -r -t "$silence_time" _; do :; done
+}
+
+# No other operator's command begins before this process has ended.
+begin_step() {
+  exec 9>> "$state/step"
+  flock -w "$step_time" 9
+  [[ $(< "$state/lock") == "$token" ]] || refuse "this script has lost its lock to $(< "$state/lock")"
+}
+
+# -- checks --------------------------------------------------------------------------------------------------------------------------
+
+# The nodes' program is one's own, unless it is a script or contains the supervisor.
+is_own_program() { [[ $(head -c 4 "$1" | od -An -tx1) == ' 7f 45 4c 46' ]] && ! grep -qaF 'nodes are up' "$1"; }
+
+# plan FOLDER PROGRAM FLAGS... -- WORDS...: sets `supervisor` and `arguments` for a start with the release in this folder.
+plan() {
+  local folder=$1 program=$2 file own=()
+  shift 2
+  supervisor=gossamer arguments=()
+  [[ ! -e $folder/gossamer ]] || supervisor=$folder/gossamer/bin/gossamer
+  [[ ! -e $folder/app ]] || own=("$folder/app")
+  if [[ -n $program ]]; then
+    file=$(command -v "$program") || refuse "there is no program $program here"
+    if is_own_program "$file"; then own=("$program"); else supervisor=$program; fi
+  fi
+  while [[ $1 != -- ]]; do
+    arguments+=("$1")
+    shift
+  done
+  arguments=(--secret-file "$state/secret" "${arguments[@]}" -- "${own[@]}" "${@:2}")
+}
+
+# check ENVIRONMENT...: prints why `supervisor` could not start with `arguments`, and returns 1 then.
+check() {
+  local run=(timeout "$start_time" env "$@") help words=("${arguments[@]}")
+  help=$("${run[@]}" "$supervisor" cluster --help 2>&1) || { echo "$supervisor does not run here: $help" && return 1; }
+  if [[ $help == *--check* ]]; then
+    (umask 077 && head -c 32 /dev/urandom | base64 > "$state/secret.check")
+    "${run[@]}" "$supervisor" cluster --check "${words[@]/#"$state/secret"/"$state/secret.check"}" 2>&1
+    return
+  fi
+  # Releases up to 0.7 can only read their configuration.
+  while ((${#words[@]} > 0)) && [[ ${words[0]} != -- ]]; do words=("${words[@]:1}"); done
+  if [[ ${words[1]:--} == -* ]]; then
+    { "${run[@]}" "$supervisor" "${words[@]:1}" --print-config > /dev/null; } 2>&1
+  else
+    command -v "${words[1]}" > /dev/null || { echo "there is no program ${words[1]} here" && return 1; }
+  fi
+}
+
+# Only the program knows all sources of its configuration. It refuses a second secret before it starts any node.
+has_two_secrets() { [[ $1 == *cluster_secret*'together with --secret-file'* ]]; }
+
+# check_start PROGRAM FLAGS... -- WORDS...
+do_check_start() {
+  local folder output variables
+  folder=$(next_release)
+  plan "$folder" "$@"
+  [[ $supervisor != gossamer ]] || command -v gossamer > /dev/null || refuse "there is no program gossamer here"
+  mapfile -t variables < <(variables_for "$folder")
+  output=$(check "${variables[@]}") && return 0
+  has_two_secrets "$output" || refuse "$output"
+  arguments=("${arguments[@]:2}")
+  output=$(check "${variables[@]}") || refuse "$output"
+}
+
+# The check has the folder, the variables and the arguments of the running supervisor.
+do_check_roll() {
+  local folder output variables=() part
+  read_supervisor || refuse "down: nothing to replace"
+  folder=$(next_release)
+  for part in $(parts_received); do
+    [[ "$supervisor ${arguments[*]}" == *"$release/$part"* ]] ||
+      refuse "its nodes do not run an installed $(text_of_part "$part"): run down.sh --host for it, and then up.sh --install"
+  done
+  cd "/proc/$pid/cwd" 2> /dev/null || true  # A program with capabilities hides its folder and its variables.
+  if mapfile -d '' variables 2> /dev/null < "/proc/$pid/environ"; then variables=(-i "${variables[@]/"$release/"/"$folder/"}"); fi
+  supervisor=${supervisor/#"$release/"/"$folder/"}
+  arguments=("${arguments[@]/#"$release/"/"$folder/"}")
+  output=$(check "${variables[@]}") || refuse "$output"
+}
+
+# -- the secret ----------------------------------------------------------------------------------------------------------------------
+
+# use_secret NODE: returns 0 if the node accepts the secret, with which it then sends.
+use_secret() { printf '%s\n' "$secret" | ask_node keyring use --node "$1" > /dev/null; }
+
+do_try_secret() {
+  read_supervisor || refuse "it is down now"
+  if use_secret "$1" 2> /dev/null; then tell accepted yes; fi
+}
+
+write_secret() { (umask 077 && printf '%s\n' "$secret" > "$state/secret.new" && mv "$state/secret.new" "$state/secret"); }
+
+do_store_secret() {
+  local node
+  read_supervisor || refuse "it is down now"
+  write_secret
+  for node in $(node_names); do
+    if ask_node keyring --node "$node" &> /dev/null; then use_secret "$node" || refuse "$node does not accept it"; fi
+  done
+}
+
+# -- starts and stops ----------------------------------------------------------------------------------------------------------------
+
+# Runs the supervisor with an empty log, and waits until its nodes are ready.
 start() {
+  local variables pid
+  mapfile -t variables < <(variables_for "$release")
   : > "$log"
-  RUNTIME_DIRECTORY=$state/run STATE_DIRECTORY=$state setsid "$@" > "$log" 2>&1 < /dev/null &
-  local pid=$!
+  setsid env "${variables[@]}" "$supervisor" cluster "${arguments[@]}" > "$log" 2>&1 < /dev/null 9>&- &
+  pid=$!
   # pid_of does not know the child until it has become the program.
   echo "$pid" > "$state/pid" && wait_for "$start_time" 0 ' nodes are up' '^error: ' kill -0 "$pid" && return 0
-  "$BASH" -c "kill $pid" 2> /dev/null || true
+  kill "$pid" 2> /dev/null || true
+  wait "$pid" || true
   return 1
 }
 
-case ${1:?} in
-  up)
-    program=$2
-    shift 2
-    if pid=$(pid_of); then
-      echo "was up already, pid $pid"
-      exit 0
-    fi
-    command -v "$program" > /dev/null || { echo "there is no program $program here" >&2; exit 1; }
-    umask 077
-    mkdir -p "$state/run"
-    printf '%s\n' "$secret" > "$state/secret"
-    [[ ! -e $log ]] || mv "$log" "$log.1"
-    if failure=$(start "$program" cluster --secret-file "$state/secret" "$@" 2>&1); then
-      echo "up, pid $(pid_of)"
-    elif grep -q 'cluster_secret.*together with --secret-file' "$log"; then
-      # Only the program knows all sources of its configuration. It refuses a second secret before it starts any node.
-      start "$program" cluster "$@" || exit 1
-      echo "up, pid $(pid_of), with the cluster_secret of its configuration"
-    else
-      echo "$failure" >&2
+# up PROGRAM FLAGS... -- WORDS...
+do_up() {
+  local failure detail=''
+  ! pid_of > /dev/null || refuse "it was started meanwhile"
+  write_secret
+  [[ ! -e $log ]] || mv "$log" "$log.1"
+  : > "$log"
+  activate_release
+  plan "$release" "$@"
+  if ! failure=$(start); then
+    if ! has_two_secrets "$(< "$log")"; then
+      echo "$failure"
       exit 1
     fi
-    ;;
-  status)
-    pid=$(pid_of) || { echo "down"; exit 1; }
-    echo "up, pid $pid"
-    # With the archive's own glibc, the executable is the loader, whose third argument is the program.
-    launcher=$(tr '\0' '\n' < "/proc/$pid/cmdline" | sed -n '4s|/libexec/gossamer$|/bin/gossamer|p')
-    "${launcher:-/proc/$pid/exe}" members --dir "$state/run"
-    ;;
-  roll)
-    pid=$(pid_of) || { echo "down: nothing to replace" >&2; exit 1; }
-    (umask 077 && printf '%s\n' "$secret" > "$state/secret")  # it may have changed
-    before=$(stat -c %s "$log")
-    kill -HUP "$pid"
-    code=0
-    ending=$(wait_for "$roll_time" "$before" 'all nodes were replaced' 'the roll stops\|no roll' pid_of 2>&1) || code=1
-    exit_on_loss "$before"
-    ((code == 0)) || { echo "$ending" >&2; exit 1; }
-    tail -c "+$((before + 1))" "$log" | grep 'all nodes were replaced'
-    ;;
-  down)
-    pid=$(pid_of) || { echo "was down already"; exit 0; }
-    before=$(stat -c %s "$log") || before=0  # A missing log must not prevent the stop.
-    kill -TERM "$pid"
-    for ((i = 0; i < end_time * 5; ++i)); do
-      pid_of > /dev/null || break
-      sleep 0.2
-    done
-    if pid_of > /dev/null; then
-      kill -KILL "$pid"
-      echo "killed: it had not ended after $end_time s"
-    else
-      echo "down"
-    fi
-    rm -f "$state/pid"
-    exit_on_loss "$before"
-    ;;
-esac
+    arguments=("${arguments[@]:2}") detail=', with the cluster_secret of its configuration'
+    start || exit 1
+  fi
+  tell note "up, pid $(pid_of)$detail"
+}
+
+# Replaces the nodes. A node that is missing must first return, which it can with a mended release.
+replace_nodes() {
+  local offset
+  await_nodes || { tell problem "its nodes do not start; the log is $log" && return 1; }
+  offset=$(stat -c %s "$log")
+  kill -HUP "$pid"
+  wait_for "$roll_time" "$offset" 'all nodes were replaced' 'the roll stops\|no roll' pid_of || return 1
+  tell note "$(log_after "$offset" | grep -ao 'all nodes were replaced in [^"]*' | tail -n 1)"
+}
+
+# roll MAY-RESTORE
+do_roll() {
+  local offset code=0
+  read_supervisor || refuse "down: nothing to replace"
+  offset=$(stat -c %s "$log")
+  activate_release
+  replace_nodes || code=1
+  note_migration
+  exit_on_loss "$offset"
+  ((code == 0)) || do_restore "$1"
+  exit "$code"
+}
+
+do_down() {
+  local offset deadline=$((SECONDS + end_time))
+  pid=$(pid_of) || { tell note "was down already" && exit 0; }
+  offset=$(stat -c %s "$log") || offset=0  # A missing log must not prevent the stop.
+  kill -TERM "$pid"
+  while pid_of > /dev/null && ((SECONDS < deadline)); do sleep 0.2; done
+  if pid_of > /dev/null; then
+    kill -KILL "$pid"
+    refuse "it was killed, because it had not ended after $end_time s"
+  fi
+  rm -f "$state/pid"
+  (exit_on_loss "$offset") || { tell note "down, but a node has lost last copies, which the remaining members did not take" && exit 3; }
+  tell note down
+}
+
+main() {
+  trap 'tell exit $?' EXIT
+  trap : HUP PIPE
+  if [[ $1 != survey ]]; then
+    umask 077
+    mkdir -p "$state/run"
+  fi
+  [[ $1 == survey || $1 == lock ]] || begin_step
+  "do_$1" "${@:2}"
+}

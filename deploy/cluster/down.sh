@@ -1,21 +1,32 @@
 #!/usr/bin/env bash
-# Ends a cluster, host by host. The exit code is 1 if a host does not answer, or else 3 if a node has lost last copies.
+# Ends a cluster, host by host. The exit code is 1 if a host does not answer or must be killed, or else 3 if a node has lost last copies.
 #
-#   deploy/cluster/down.sh [--inventory FILE]
+#   deploy/cluster/down.sh [--inventory FILE] [--host NAME]...
+#
+#   --host NAME   ends only this host of the inventory.
 # shellcheck source=deploy/cluster/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 options "$@"
 
-code=0
+targets=()
+for name in "${chosen_hosts[@]}"; do [[ " ${host[*]} " == *" $name "* ]] || die "--host $name: the inventory has no such host"; done
 for i in "${!host[@]}"; do
+  if ((${#chosen_hosts[@]} == 0)) || [[ " ${chosen_hosts[*]} " == *" ${host[i]} "* ]]; then targets+=("$i"); fi
+done
+
+begin
+lock_hosts "${targets[@]}"
+code=$((${#silent_hosts[@]} > 0))
+for i in "${targets[@]}"; do
+  [[ " ${silent_hosts[*]} " != *" $i "* ]] || continue
+  outcome="${host[i]} ends by itself, and the hosts after it are as before"
+  call "$i" down
   status=0
-  said=$(on "$i" down) || status=$?
+  report "$i" down || status=$?
   if ((status == lost_copies)); then
-    said+=", but a node has lost last copies, which the remaining members did not take"
     ((code != 0)) || code=$lost_copies
   elif ((status != 0)); then
     code=1
   fi
-  say "${host[i]}: ${said:-does not answer}"
 done
 exit "$code"

@@ -1,14 +1,21 @@
 #!/usr/bin/env bash
-# Says which hosts of a cluster are up, and what their nodes see. Exit code 1 if one is down.
+# Says which hosts of a cluster are up, and what their nodes see. The exit code is 0 if all listed nodes are ready and linked.
 #
 #   deploy/cluster/status.sh [--inventory FILE]
 # shellcheck source=deploy/cluster/lib.sh
 source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 options "$@"
 
-code=0
+begin
+survey
 for i in "${!host[@]}"; do
-  said=$(on "$i" status) || code=1
-  echo "${host[i]}: ${said:-does not answer}"
+  report "$i" survey || continue
+  if is_up "$i"; then echo "${host[i]}: up, pid $(field "$i" survey pid)"; else echo "${host[i]}: down"; fi
+  field "$i" survey table
 done
-exit "$code"
+problems=$(problems)
+if [[ -n $problems ]]; then
+  show_problems "$problems"
+  exit 1
+fi
+report_cluster

@@ -86,5 +86,4 @@ gossamer_long(cluster_links PART faults COMMAND node links.mjs {filter} ENVIRONM
 gossamer_long(roll PART rolls COMMAND node roll.mjs {filter} ENVIRONMENT ${server})
 gossamer_long(launch PART moves COMMAND node launch.mjs {filter} --clients 3000 --rate 500 --seconds 60
   ENVIRONMENT ${program} ${examples} BUDGET_SECONDS=900)
-gossamer_long(ssh PART faults COMMAND ${python} ssh.py ENVIRONMENT ${program} BUDGET_SECONDS=300)
 gossamer_long(cluster PART faults COMMAND ./run.sh --all --seed {seed} --only={filter} ENVIRONMENT ${program} ${held})

@@ -11,7 +11,6 @@
 #                                                                     `gossamer cluster`, with all or some cases of launch.mjs
 #   tests/cluster/run.sh links [CASE...] [--repeat N] [--jobs N]      faults of links, in network namespaces
 #   tests/cluster/run.sh roll [CASE...] [--repeat N]                  from the previous release to this version
-#   tests/cluster/run.sh [launch...] ssh [--repeat N]                 deploy/cluster, with three hosts
 #
 # GOSSAMER_PROGRAM, GOSSAMER_HELD_NODE, SERVER_BIN (examples/conformance), CUSTOM_ACTOR_*BIN and MATCHMAKER_BIN are the programs; by
 # default those of build/dev.
@@ -39,7 +38,6 @@ for name in "${names[@]}"; do
   case $name in
     forward) node "$folder/traffic.mjs" --balanced --upgrades no "$@" ;;
     relay) node "$folder/traffic.mjs" --balanced --upgrades yes "$@" ;;
-    ssh) with_ssh=yes ;;
     launch) launches=yes ;;
     *) cases+=("$name") ;;
   esac
@@ -49,4 +47,3 @@ if [[ $launches == yes ]]; then
 elif [[ ${#cases[@]} -gt 0 ]]; then
   node "$folder/traffic.mjs" "${cases[@]}" "$@"
 fi
-if [[ ${with_ssh:-} == yes ]]; then python3 -B "$folder/ssh.py" "$@"; fi

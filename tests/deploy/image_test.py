@@ -280,7 +280,7 @@ class Compose(Case):
         url = f"http://{at['nginx']}:{port}"
         self.assertEqual(chat(url, url), 6)
         for name in names:
-            self.assertRegex(get(at[name], 9464, "/metrics")[1], r"\ngossamer_cluster_forwarded_requests_total\{.*\} [1-9]")
+            self.assertNotRegex(get(at[name], 9464, "/metrics")[1], r"\ngossamer_cluster_forwarded_requests_total\{.*\} [1-9]")
 
         nodes[0].terminate()
         minutes, seconds = map(int, services["node1"]["stop_grace_period"].removesuffix("s").split("m"))

@@ -1,153 +1,268 @@
-"""deploy/cluster over ssh: three hosts, each with an sshd and an address of its own in a network namespace.
+"""Two operators take a cluster from bare hosts through rolls and changes with deploy/cluster, over real ssh, while clients listen.
 
-    ssh.py [--repeat N]     needs root, and installs sshd if there is none
-
-All runs in new network, mount and process namespaces, which end with it.
+GOSSAMER_ARCHIVE names the archive; without it, the archive is made from GOSSAMER_PACKAGE. FRONT_PROGRAM and WORKER_PROGRAM are those of
+examples/custom_actor. Needs root, and installs sshd if there is none. Each test has its own network, mount and process namespaces.
 """
-import argparse
+import json
 import os
 import pathlib
+import shutil
+import signal
 import subprocess
 import sys
 import tempfile
-import time
+import unittest
 
-sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), 'lib'))
-from nodes import until  # noqa: E402
-from program import PATIENCE_S, environment  # noqa: E402
-from program import path as program  # noqa: E402
+HERE = pathlib.Path(__file__).resolve().parent
+sys.path += [str(HERE.parent / 'program'), str(HERE.parent / 'runner')]
+from archive_test import make_archive  # noqa: E402
+from commands import sh, until  # noqa: E402
+from program import environment  # noqa: E402
+from revoked import API_KEY  # noqa: E402
+from ssh_hosts import Hosts  # noqa: E402
 
-SCRIPTS = pathlib.Path(__file__).resolve().parents[2] / 'deploy' / 'cluster'
-HOSTS = {'web1': '10.99.0.1', 'web2': '10.99.0.2', 'web3': '10.99.0.3'}
-# Each host has its own home, though all have the same files.
-SSHD = '''ListenAddress {address}
-HostKey {folder}/key
-AuthorizedKeysFile {folder}/key.pub
-SetEnv XDG_STATE_HOME={folder}/{host}
-PidFile none
-StrictModes no
-PermitRootLogin yes
-'''
-SSH = '''Host *
-  IdentityFile {folder}/key
-  StrictHostKeyChecking no
-  UserKnownHostsFile /dev/null
-  LogLevel ERROR
-'''
+LONG_NAME = 'web4-' + 'with-a-very-long-name-' * 3 + 'example'
+ADDRESSES = {'web1': '10.99.0.1', 'web2': '10.99.0.2', 'web3': '10.99.0.3', LONG_NAME: '10.99.0.4'}
+CONFIG = f'app = "backend"\nauth_anonymous = true\napi_key = "{API_KEY}"\nconnection_state_recovery = true\nlanes = 1\n'
+SCRIPT_TIME_S = 600
 
 
-def sh(*command):
-    subprocess.run(command, check=True)
+class Deployment(unittest.TestCase):
+    def run(self, result=None):
+        if os.getpid() == 1:
+            return super().run(result)
+        command = ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', sys.executable, '-B', __file__,
+                   self.id().removeprefix('__main__.')]
+        return unittest.FunctionTestCase(lambda: subprocess.run(command, check=True), description=self.id()).run(result)
 
+    def setUp(self):
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix='gossamer-ssh-', ignore_cleanup_errors=True)))
+        self.hosts = Hosts(self.folder, ADDRESSES)
+        self.scripts = shutil.copytree(HERE.parents[1] / 'deploy/cluster', self.folder / 'clone/deploy/cluster')
+        self.executable('clone/deploy/package.sh', f'echo {os.environ["GOSSAMER_ARCHIVE"]}')  # The real one needs the network.
+        self.configure(CONFIG)
 
-def start_hosts(folder):
-    sh('ip', 'link', 'set', 'lo', 'up')
-    sh('ip', 'link', 'add', 'bridge', 'type', 'bridge')
-    sh('ip', 'address', 'add', '10.99.0.254/24', 'dev', 'bridge')
-    sh('ip', 'link', 'set', 'bridge', 'up')
-    sh('ssh-keygen', '-q', '-t', 'ed25519', '-N', '', '-f', folder / 'key')
-    pathlib.Path('/run/sshd').mkdir(exist_ok=True)
-    sh('mount', '-t', 'tmpfs', 'tmpfs', '/run/netns') if pathlib.Path('/run/netns').exists() else None
-    names = []
-    for host, address in HOSTS.items():
-        sh('ip', 'netns', 'add', host)
-        sh('ip', 'link', 'add', f'to-{host}', 'type', 'veth', 'peer', 'name', 'eth0', 'netns', host)
-        sh('ip', 'link', 'set', f'to-{host}', 'master', 'bridge', 'up')
-        sh('ip', '-n', host, 'address', 'add', f'{address}/24', 'dev', 'eth0')
-        for device in ('lo', 'eth0'):
-            sh('ip', '-n', host, 'link', 'set', device, 'up')
-        config = folder / f'{host}.sshd'
-        config.write_text(SSHD.format(address=address, folder=folder, host=host))
-        subprocess.Popen(['ip', 'netns', 'exec', host, '/usr/sbin/sshd', '-D', '-e', '-f', config], stderr=subprocess.DEVNULL)
-        names.append(f'Host {host}\n  HostName {address}\n')
-    (folder / 'ssh_config').write_text(''.join(names) + SSH.format(folder=folder))
-    wrapper = folder / 'bin' / 'ssh'
-    wrapper.parent.mkdir()
-    wrapper.write_text(f'#!/bin/sh\nexec /usr/bin/ssh -F {folder}/ssh_config "$@"\n')
-    wrapper.chmod(0o755)
+    def executable(self, name, text):
+        path = self.folder / name
+        path.unlink(missing_ok=True)
+        path.write_text(f'#!/bin/bash\n{text}\n')
+        path.chmod(0o755)
+        return path
 
+    def configure(self, text, names=ADDRESSES):
+        for name in names:
+            (self.folder / name / 'gossamer.toml').write_text(text)
 
-class Fleet:
-    def __init__(self, folder):
-        self.folder = folder
-        # What `gossamer cluster` starts for each node. It can be replaced, as by a new version.
-        self.server = folder / 'server'
-        self.replace_server(f'exec {program()} "$@"')
-        self.inventory = folder / 'hosts'
-        self.write_inventory()
+    def list_hosts(self, keys):
+        (self.folder / 'hosts').write_text(''.join(f'host={name} {text}\n' for name, text in keys.items()))
 
-    def replace_server(self, line):
-        new = self.folder / 'new'
-        new.write_text(f'#!/bin/sh\n{line}\n')
-        new.chmod(0o755)
-        new.rename(self.server)
+    def begin(self, operator, script, *arguments):
+        (self.folder / operator).mkdir(exist_ok=True)
+        return subprocess.Popen(
+            [self.scripts / f'{script}.sh', '--inventory', self.folder / 'hosts', *arguments], stdout=subprocess.PIPE,
+            stderr=subprocess.STDOUT, text=True, start_new_session=True,
+            env=environment(HOME=str(self.folder / operator), XDG_CONFIG_HOME='', PATH=f'{self.folder}/bin:/usr/bin:/bin'))
 
-    def write_inventory(self, **more):
-        self.inventory.write_text(''.join(
-            f'host={host} address={address} nodes=2 flags="{self.server} --lanes=1 --log-level=warn {more.get(host, "")}"\n'
-            for host, address in HOSTS.items()))
+    def finish(self, process, code):
+        output = process.communicate(timeout=SCRIPT_TIME_S)[0]
+        print(output, end='', flush=True)
+        self.assertEqual(process.returncode, code, output)
+        self.assertNotIn('Welcome', output)
+        return output
 
-    def call(self, name, code=0):
-        ended = subprocess.run(
-            [SCRIPTS / f'{name}.sh', '--inventory', self.inventory, '--program', program()], capture_output=True, text=True,
-            timeout=10 * PATIENCE_S, check=False,
-            env=environment(HOME=str(self.folder), PATH=f'{self.folder}/bin:{os.environ["PATH"]}'))
-        said = ended.stdout + ended.stderr
-        assert ended.returncode == code, f'{name} gave {ended.returncode}:\n{said}'
-        return said
+    def call(self, operator, script, *arguments, code=0):
+        return self.finish(self.begin(operator, script, *arguments), code)
 
+    def pids(self, names):
+        return {name: self.hosts.node_pids(name) for name in names}
 
-def check(folder):
-    fleet = Fleet(folder)
-    for host in HOSTS:
-        assert f'{host}: up, pid' in (said := fleet.call('up')) or 'was up already' in said, said
+    def listen(self, kind, names):
+        audience = subprocess.Popen(['node', HERE / 'ssh_audience.mjs', kind, API_KEY, *(ADDRESSES[name] for name in names)],
+                                    stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True)
+        self.assertEqual(audience.stdout.readline(), 'ready\n')
+        return audience
 
-    def members():
-        return fleet.call('status').count(' up ')
+    def assert_missed_nothing(self, audience):
+        result = json.loads(audience.communicate(timeout=SCRIPT_TIME_S)[0])
+        print(result)
+        self.assertEqual((result['missed'], result['problems']), (0, []))
+        self.assertGreater(result['confirmed'], 100)
+        self.assertGreater(result['recoveries'], 12)
 
-    until(lambda: members() == 3 * 6, lambda: fleet.call('status'))
-    said = fleet.call('roll')
-    assert said.count('all nodes were replaced') == 3, said
-    until(lambda: members() == 3 * 6, lambda: fleet.call('status'))
+    def assert_rolls(self, operator, names, *arguments):
+        before = self.pids(names)
+        self.assertIn('all listed nodes are ready and linked', self.call(operator, 'roll', *arguments))
+        for name, pids in self.pids(names).items():
+            self.assertFalse(pids & before[name], name)
 
-    fleet.replace_server('exit 3')  # a new version that does not start
-    said = fleet.call('roll', code=1)
-    assert 'web1: the roll has stopped there' in said and 'web1/gossamer/log' in said, said
-    fleet.replace_server(f'exec {program()} "$@"')
-    until(lambda: members() == 3 * 6, lambda: fleet.call('status'))  # it is tried again and again
+    def begin_roll_at(self, name, operator):
+        """Returns a roll.sh that has begun to replace the nodes of this host."""
+        before = self.hosts.node_pids(name)
+        roll = self.begin(operator, 'roll')
+        until(lambda: self.hosts.node_pids(name) != before or roll.poll() is not None, lambda: f'a new node on {name}')
+        return roll
 
-    assert fleet.call('down').count(': down') == 3
-    fleet.write_inventory(web3='--ping-interval=never')
-    said = fleet.call('up', code=1)
-    assert 'must be 1 to' in said and 'web3 cannot start' in said and said.count(': down') == 2, said
-    assert fleet.call('status', code=1).count(': down') == 3
+    def interrupt_two_rolls(self, names):
+        roll = self.begin_roll_at(names[0], 'ann')
+        self.assertRegex(self.call('ben', 'roll', code=1), r'is locked by .* roll.sh has pid \d+.*nothing was changed')
+        os.killpg(roll.pid, signal.SIGINT)
+        self.assertRegex(self.finish(roll, 1), r'interrupted: \S+ finishes its step by itself')
+        # The next script waits for that step. Then all its connections end.
+        (self.folder / 'ssh_pids').unlink()
+        roll = self.begin_roll_at(names[-1], 'ben')
+        for pid in (self.folder / 'ssh_pids').read_text().split():
+            if pathlib.Path(f'/proc/{pid}').exists():
+                os.kill(int(pid), signal.SIGKILL)
+        self.assertIn('because the connection was lost', self.finish(roll, 1))
+        self.assert_rolls('ann', names)
 
+    def variant_of_archive(self, name, is_broken=False):
+        """A broken release passes all checks, but its nodes end at once."""
+        top = self.folder / name / 'gossamer'
+        top.mkdir(parents=True)
+        sh('tar', '-xzf', os.environ['GOSSAMER_ARCHIVE'], '-C', top, '--strip-components=1')
+        (top / 'README').write_text(name)
+        if is_broken:
+            self.executable(top / 'bin/gossamer', '[[ $1 != -* || $* == *--print-config* ]] && exec "${0%/*}/../libexec/gossamer" "$@"')
+        sh('tar', '-czf', self.folder / f'{name}.tar.gz', '-C', top.parent, 'gossamer')
+        return self.folder / f'{name}.tar.gz'
 
-def inside(repeat):
-    for _ in range(repeat):
-        with tempfile.TemporaryDirectory(prefix='gossamer-ssh-') as name:
-            folder = pathlib.Path(name)
-            start = time.monotonic()
-            start_hosts(folder)
-            check(folder)
-            print(f'ok   ssh with 3 hosts ({time.monotonic() - start:.1f} s)', flush=True)
+    def release_of(self, name, folder='release'):
+        return (self.hosts.state(name) / folder / 'gossamer/README').read_text()
+
+    def test_the_program(self):
+        flags = 'flags="--config gossamer.toml"'
+        keys = {'web1': f'address=10.99.0.1 {flags}', 'web2': f'address=web2.test spare-port=7950 {flags}',
+                'web3': f'address=10.99.0.3 nodes=1 {flags}'}
+        self.list_hosts(keys)
+        self.assertRegex(self.call('ann', 'up'), r'(?s)made the secret.*ready and linked: 5\n.*do not survive a reboot.*#systemd')
+        audience = self.listen('backend', ADDRESSES)
+
+        secret = (self.hosts.state('web1') / 'secret').read_text()
+        self.assert_rolls('ben', keys, '--install', self.variant_of_archive('second'))
+        self.assertEqual({(self.hosts.state(name) / 'secret').read_text() for name in keys}, {secret})
+        self.assertEqual({self.release_of(name) for name in keys}, {'second'})
+        self.assertIn('a Socket.IO server', self.release_of('web3', 'release.previous'))
+
+        before = self.pids(keys)
+        self.configure(CONFIG + 'ping_intervall = 5000\n', ['web3'])
+        self.assertRegex(self.call('ben', 'roll', code=1), r'(?s)ping_intervall.*web3 could not start its nodes again; nothing was changed')
+        self.assertEqual(self.pids(keys), before)
+        self.configure(CONFIG)
+
+        output = self.call('ann', 'roll', '--install', self.variant_of_archive('third', is_broken=True), code=1)
+        self.assertRegex(output, r'(?s)web1: restored the previous release.*ready and linked: 5.*As before: web2, web3')
+        self.assertEqual({self.release_of(name) for name in keys}, {'second'})
+
+        keys[LONG_NAME] = f'address={LONG_NAME[:4]}.test nodes=1 {flags}'
+        self.list_hosts(keys)
+        self.assertIn('no host knows an address for web4.test', self.call('ben', 'up', code=1))
+        keys[LONG_NAME] = f'address=10.99.0.4 nodes=1 {flags}'
+        self.list_hosts(keys)
+        self.assertRegex(self.call('ben', 'up'), r"(?s)using the hosts' secret.*ready and linked: 6\n")
+
+        self.list_hosts({'web1': keys['web1']})
+        self.assertRegex(self.call('ben', 'status'), r'linked: 2\. Further members: web2-1\S+ web2-2\S+ web3-1\S+ web4-\S+\n')
+        self.list_hosts(keys)
+        self.call('ann', 'down', '--host', 'web3')
+        self.assertIn('web3 is down', self.call('ann', 'status', code=1))
+        del keys['web3']
+        self.list_hosts(keys)
+        self.interrupt_two_rolls(list(keys))
+        self.assert_missed_nothing(audience)
+        self.assertEqual(self.call('ben', 'down').count(': down'), 3)
+
+    def test_front_nodes_and_workers(self):
+        front, worker = (shutil.copy(os.environ[f'{job}_PROGRAM'], self.folder / job.lower()) for job in ('FRONT', 'WORKER'))
+        sh('strip', front, worker)
+        keys = {'web1': f'address=10.99.0.1 install={front}', 'web2': f'address=10.99.0.2 nodes=1 install={worker}',
+                'web3': f'address=10.99.0.3 nodes=1 install={worker}'}
+        self.list_hosts(keys)
+        self.call('ann', 'up')
+        audience = self.listen('lobby', ['web1', LONG_NAME])
+        with open(worker, 'ab') as file:
+            file.write(b'the second release')
+        self.assert_rolls('ben', keys)
+        self.assertTrue((self.hosts.state('web3') / 'release/app').read_bytes().endswith(b'the second release'))
+
+        self.list_hosts(keys | {'web2': f'address=10.99.0.2 nodes=1 install={self.executable("broken", "exit 1")}'})
+        self.assertRegex(self.call('ben', 'roll', code=1), r'(?s)web2: restored the previous release.*Rolled: web1. As before: web3')
+
+        keys[LONG_NAME] = f'address=10.99.0.4 nodes=1 install={front}'
+        self.list_hosts(keys)
+        self.assertIn('ready and linked: 5', self.call('ben', 'up'))
+        self.call('ann', 'down', '--host', 'web3')
+        del keys['web3']
+        self.list_hosts(keys)
+        self.interrupt_two_rolls(list(keys))
+        self.assert_missed_nothing(audience)
+
+    def test_hosts_that_do_not_reach_each_other(self):
+        self.list_hosts({'web1': 'address=10.99.0.1', 'web2': ''})
+        self.assertIn('web2: the other hosts cannot reach a loopback address', self.call('ann', 'up', code=1))
+        self.list_hosts({'web1': 'address=10.99.0.1 nodes=1', 'web2': 'address=10.99.0.2 nodes=1 cluster-port=8000'})
+        self.hosts.ip('web2', 'route', 'add', 'blackhole', '10.99.0.1')
+        self.assertRegex(self.call('ann', 'up', code=1), r'(?s)web1 does not reach web2 at 10.99.0.2:8000.*are down again')
+        self.assertEqual(self.call('ann', 'status', code=1).count(': down'), 2)
+        self.hosts.ip('web2', 'route', 'del', 'blackhole', '10.99.0.1')
+        self.call('ann', 'up')
+        self.hosts.ip('web2', 'route', 'add', 'blackhole', '10.99.0.1')
+        until(lambda: self.begin('ann', 'status').wait() == 1, lambda: 'a failing status')
+        before = self.pids(['web1', 'web2'])
+        self.assertRegex(self.call('ann', 'roll', code=1), r'(?s)web2 does not reach web1 at 10.99.0.1:7946.*nothing was changed')
+        self.assertEqual(self.pids(['web1', 'web2']), before)
+
+    def test_secrets(self):
+        keys = {name: f'address={ADDRESSES[name]} nodes=1 flags=--lanes=1' for name in ('web1', 'web2')}
+        self.list_hosts(keys | {'gone': 'address=10.99.0.9'})
+        self.assertIn('gone cannot be used; nothing was changed', self.call('ann', 'up', code=1))
+        own = self.folder / 'ann/.config/gossamer/secret'
+        self.assertFalse(own.exists())
+        self.list_hosts(keys)
+        self.call('ann', 'up')
+        first = own.read_text()
+
+        def stored():
+            return {(self.hosts.state(name) / 'secret').read_text() for name in keys}
+
+        def keyring(name, action):
+            state = self.hosts.state(name)
+            sh(state / 'release/gossamer/bin/gossamer', 'keyring', action, '--dir', state / 'run', '--file', own)
+
+        own.write_text(os.urandom(32).hex() + '\n')
+        keyring('web1', 'install')
+        self.assertIn("using the hosts' secret, which differs", self.call('ann', 'roll'))
+        self.assertEqual(stored(), {first})
+        for name in keys:
+            keyring(name, 'install')
+        self.assert_rolls('ann', keys)
+        self.assertEqual(stored(), {own.read_text()})
+
+        # A colleague with another secret restarts one host by an inventory of only that host.
+        second = own.read_text()
+        own.write_text(first)
+        self.list_hosts({'web2': keys['web2']})
+        self.call('ann', 'down')
+        self.call('ann', 'up')
+        self.assertEqual(stored(), {second})
+        self.list_hosts(keys)
+        self.call('ann', 'up')
+        for name in keys:
+            (self.hosts.state(name) / 'secret').write_text(first)
+        self.assertRegex(self.call('ann', 'roll', code=1), r'(?s)web1: \S+ has the keys.*web2: .*accept neither.*nothing was changed')
+        self.call('ann', 'down')
+        own.write_text(second)
+        self.call('ann', 'up')
+        self.assertEqual(stored(), {second})
 
 
 def main():
-    options = argparse.ArgumentParser()
-    options.add_argument('--repeat', type=int, default=1)
-    options.add_argument('--inside', action='store_true', help='used by the program itself')
-    given = options.parse_args()
-    if given.inside:
-        return inside(given.repeat)
-    if os.geteuid() != 0:
-        sys.exit('ssh.py: needs root, for network namespaces')
-    if not os.path.exists('/usr/sbin/sshd'):
-        sh('apt-get', '-qq', 'install', '-y', '--no-install-recommends', 'openssh-server', 'iproute2')
-    for _ in range(given.repeat):
-        subprocess.run(['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', sys.executable, '-B', __file__,
-                        '--inside'], check=True)
-    return None
+    if os.getpid() != 1 and not os.path.exists('/usr/sbin/sshd'):
+        sh('apt-get', '-qq', 'install', '-y', '--no-install-recommends', 'openssh-server', 'openssh-client', 'iproute2', timeout=SCRIPT_TIME_S)
+    with tempfile.TemporaryDirectory() as folder:
+        if 'GOSSAMER_ARCHIVE' not in os.environ:
+            os.environ['GOSSAMER_ARCHIVE'] = make_archive(folder)
+        unittest.main(verbosity=2, warnings='ignore')
 
 
 if __name__ == '__main__':

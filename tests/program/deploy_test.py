@@ -1,6 +1,6 @@
 """deploy/cluster, deploy/systemd and `gossamer doctor`, with the real program.
 
-Their files are in a temporary folder. tests/long starts hosts and uses ssh.
+Their files are in a temporary folder. tests/deploy/ssh_test.py starts hosts and uses ssh.
 """
 import contextlib
 import json
@@ -60,7 +60,7 @@ class Scripts(Case):
         hosts = self.file('hosts', f'host=local port={port} cluster-port={port + 1} ops-port={port + 3} '
                                    f'flags="--config {config} --drain-delay 0 --lanes 1"\n')
         self.addCleanup(self.call, 'down')
-        self.assertRegex(self.call('up', '--inventory', hosts), r'local: up, pid \d+, with the cluster_secret of its configuration\n$')
+        self.assertRegex(self.call('up', '--inventory', hosts), r'local: up, pid \d+, with the cluster_secret of its configuration\n')
         self.assertIn('all nodes were replaced', self.call('roll', '--inventory', hosts))
         self.assertRegex(self.call('status', '--inventory', hosts), r'(?m)^node2\S* .* up ')
 
@@ -72,7 +72,8 @@ class Scripts(Case):
         self.assertRegex(self.call('up', '--nodes', '1', '--port', str(free_ports()), GOSSAMER_PROGRAM=late), r'local: up, pid \d+')
 
     def test_notice_a_program_that_ends_without_a_word(self):
-        self.assertIn('local cannot start', self.call('up', '--port', str(free_ports()), code=1, GOSSAMER_PROGRAM=shutil.which('false')))
+        self.assertIn('local cannot start', self.call('up', '--port', str(free_ports()), code=1, GOSSAMER_PROGRAM=shutil.which('false'),
+                                                      PATH=f'{pathlib.Path(path()).parent}:{os.environ["PATH"]}'))
 
     def test_keep_revoked_users_while_all_nodes_are_down(self):
         self.addCleanup(self.call, 'down')
@@ -90,30 +91,78 @@ class Scripts(Case):
                 self.call('down')
                 self.assertTrue((folder / 'revocations').exists())
 
-    def supervisor(self, on_start, on_roll):
-        """Returns a stand-in for the program, which runs these commands."""
-        made = self.file('supervisor', f'#!/bin/bash\nroll() {{ {on_roll}; }}\ntrap roll HUP\n{on_start}\n'
-                                       f'while ((SECONDS < {PATIENCE_S})); do sleep 0.1; done\n')
-        os.chmod(made, 0o700)
+    def agent(self, command, on_start, on_roll=':'):
+        """Runs a command of agent.sh with short deadlines, and with a stand-in for the supervisor, which runs the given commands."""
+        supervisor = self.file('supervisor', f'#!/bin/bash\nroll() {{ {on_roll}; }}\ntrap roll HUP\n{on_start}\n'
+                                             f'while ((SECONDS < {PATIENCE_S})); do sleep 0.1; done\n')
+        os.chmod(supervisor, 0o700)
         self.addCleanup(self.call, 'down')
-        return made
+        script = ''.join((self.scripts / f'{name}.sh').read_text() for name in ('agent_survey', 'agent_release', 'agent'))
+        script += f'secret=none token=test start_time=3 roll_time=3; mkdir -p "$state"; up() {{ do_up {supervisor} --nodes=0 --; }}; {command}'
+        return subprocess.run(['bash'], input=script, capture_output=True, text=True, timeout=PATIENCE_S, check=False,
+                              env=environment(HOME=str(self.folder), XDG_STATE_HOME=''))
 
     def test_wait_beyond_their_deadlines_only_for_a_supervisor_that_waits_for_a_node(self):
-        self.scripts = shutil.copytree(self.scripts, self.folder / 'scripts')
-        agent = self.scripts / 'agent.sh'
-        agent.write_text(re.sub(r'(?m)^(start|roll)_time=\d+', r'\1_time=3', agent.read_text()))
         words = 'has not said yet that it is ready'
         self.assertTrue(words.encode() in pathlib.Path(path()).read_bytes(), 'the program logs other words')
         slow = f'echo node1 {words}; sleep 4'
-        self.call('up', GOSSAMER_PROGRAM=self.supervisor(f'{slow}; echo all 3 nodes are up',
-                                                         f'{slow}; trap : HUP; echo all nodes were replaced'))
-        self.assertIn('all nodes were replaced', self.call('roll'))
-        self.assertIn('the roll has stopped there', self.call('roll', code=1))
+        ended = self.agent('up; (do_roll yes); do_roll yes', f'{slow}; echo all 3 nodes are up',
+                           f'{slow}; trap : HUP; echo all nodes were replaced in 4 s')
+        self.assertEqual((ended.returncode, ended.stdout.count('note all nodes were replaced')), (1, 1))
+
+    def test_believe_only_the_supervisor(self):
+        ended = self.agent('up; do_roll yes', 'echo all 3 nodes are up', 'echo "node1 | a client says: all nodes were replaced"')
+        self.assertEqual(ended.returncode, 1)
 
     def test_end_a_roll_at_a_loss_that_an_old_supervisor_overlooks(self):
         loss = 'this stop loses the last copies of 87 rooms'
-        self.call('up', GOSSAMER_PROGRAM=self.supervisor('echo all 3 nodes are up', f'echo {loss}; echo all nodes were replaced'))
-        self.assertIn(loss, self.call('roll', code=3))
+        ended = self.agent('up; do_roll yes', 'echo all 3 nodes are up', f'echo {loss}; echo all nodes were replaced')
+        self.assertEqual(ended.returncode, 3)
+        self.assertIn(loss, ended.stdout)
+
+    def test_restore_no_release_after_a_migration_or_a_loss(self):
+        migration = 'this node has migrated the store'
+        self.assertTrue(migration.encode() in pathlib.Path(path()).read_bytes(), 'the program logs other words')
+        install = 'install() { token=$1; echo $1 | do_receive app "$(echo $1 | sha256sum | cut -c -64)" app; }'
+        for line, may_restore, code, release in (('nothing', 'yes', 1, 'old'), ('nothing', 'no', 1, 'new'), (migration, 'yes', 1, 'new'),
+                                                 ('this stop loses the last copies', 'yes', 3, 'new')):
+            with self.subTest(line, may_restore=may_restore):
+                ended = self.agent(f'{install}; install old; up; install new; do_roll {may_restore}', 'echo all 3 nodes are up',
+                                   f'echo "node1 | {line}"; echo the roll stops')
+                self.assertEqual(ended.returncode, code, ended.stdout + ended.stderr)
+                self.assertEqual((self.folder / '.local/state/gossamer/release/app').read_text(), f'{release}\n')
+                self.call('down')
+
+    def test_refuse_files_that_are_no_release(self):
+        damaged = self.file('app', '#!/bin/sh\n')
+        self.file('app.sha256', '0' * 64 + '  app\n')
+        for file, words in ((damaged, 'is damaged'), (self.file('notes', 'text'), 'is neither a program nor the archive'),
+                            (path(), 'is gossamer without its libraries'), (self.folder, 'cannot be read')):
+            self.assertIn(words, self.call('up', '--install', file, code=1))
+
+    def test_stop_no_node_for_a_bad_configuration(self):
+        self.addCleanup(self.call, 'down')
+        port = free_ports(8)
+        config = self.file('gossamer.toml', 'lanes = 1\n')
+        hosts = self.file('hosts', f'host=local address=localhost nodes=1 port={port} cluster-port={port + 1} ops-port={port + 3} '
+                                   f'flags="--config {config}"\n')
+        self.call('up', '--inventory', hosts)
+        state = self.folder / '.local/state/gossamer'
+        for count, (text, words) in enumerate((('ping_intervall = 1', 'ping_intervall'), ('web_dir = "/none"', 'web_dir /none')), 1):
+            self.file('gossamer.toml', text + '\n')
+            self.assertRegex(self.call('roll', '--inventory', hosts, code=1), f'(?s){words}.*nothing was changed')
+            os.kill(int((state / 'pid').read_text()), signal.SIGHUP)
+            wait_until(lambda count=count: (state / 'log').read_text().count('no node is replaced, because the program cannot') == count)
+            self.assertIn(words, (state / 'log').read_text())
+        self.assertEqual((state / 'log').read_text().count('node1 is up'), 1)
+        self.call('status', '--inventory', hosts)
+
+    def test_work_in_a_home_with_a_long_path(self):
+        self.folder /= 'a long name ' * 10
+        self.folder.mkdir()
+        self.addCleanup(self.call, 'down')
+        self.call('up', '--nodes', '2', '--port', str(free_ports()))
+        self.call('roll')
 
     def hold_last_copies(self):
         """Starts a node that has the only copies of some rooms, and pauses the only other member."""
@@ -147,14 +196,15 @@ class Scripts(Case):
         self.assertRegex(self.call('down', code=3), r'(?s)local: down, but a node has lost last copies.*last copies of \d+ rooms')
         self.assertIn('local: down', self.call('status', code=1))
 
-    def test_end_what_they_started_if_a_host_cannot_start(self):
-        port = free_ports(8)
-        hosts = self.file('hosts', f'host=local port={port} cluster-port={port + 1} ops-port={port + 3}\n'
-                                   'host=nobody@gossamer.invalid address=10.0.0.2\n')
-        said = self.call('up', '--inventory', hosts, code=1)
-        self.assertIn('local: up', said)
-        self.assertIn('nobody@gossamer.invalid cannot start', said)
+    def test_start_nothing_if_a_host_does_not_answer(self):
+        hosts = self.file('hosts', 'host=local address=10.0.0.1\nhost=nobody@gossamer.invalid address=10.0.0.2\n')
+        self.assertIn('nobody@gossamer.invalid cannot be used; nothing was changed', self.call('up', '--inventory', hosts, code=1))
         self.assertIn('down', self.call('status', code=1))
+
+    def test_end_what_they_started_if_a_host_cannot_start(self):
+        with socket.create_server(('::', 0), family=socket.AF_INET6) as taken:
+            output = self.call('up', '--port', str(taken.getsockname()[1]), code=1)
+        self.assertRegex(output, r'(?s)Address already in use.*local cannot start; the hosts that were down are down again')
 
     def test_name_the_line_of_a_bad_inventory(self):
         for text, words in (

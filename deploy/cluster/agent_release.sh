@@ -1,0 +1,93 @@
+#!/usr/bin/env bash
+# The part of agent.sh that keeps the host's releases. The nodes run the folder `release`. A new one is prepared in `release.next`,
+# and the one before stays in `release.previous`. These are no symbolic links, because a supervisor follows those only once.
+# shellcheck disable=SC2154,SC2034  # the agent files share their variables
+
+release=${XDG_STATE_HOME:-$HOME/.local/state}/gossamer/release
+
+# Returns 0 if this call of a script has prepared the release in this folder.
+is_ours() { [[ $(cat "$1/token" 2> /dev/null) == "$token" ]]; }
+next_release() { if is_ours "$release.next"; then echo "$release.next"; else echo "$release"; fi; }
+parts_received() { ! is_ours "$release.next" || cat "$release.next/received"; }
+text_of_part() { if [[ $1 == app ]]; then echo program; else echo archive; fi; }
+
+# Prints the variables of a supervisor that runs the release in this folder.
+variables_for() {
+  printf '%s\n' "RUNTIME_DIRECTORY=$state/run" "STATE_DIRECTORY=$state"
+  [[ ! -e $1/app ]] || echo "LD_LIBRARY_PATH=$1/libraries${LD_LIBRARY_PATH:+:$LD_LIBRARY_PATH}"
+}
+
+# Gives a program of one's own those libraries of the archive that the host lacks. Each library may need further ones.
+link_libraries() {
+  local folder=$release.next library _
+  rm -rf "$folder/libraries" && mkdir "$folder/libraries"
+  [[ -e $folder/app ]] || return 0
+  for _ in {1..8}; do
+    for library in $(LD_LIBRARY_PATH=$folder/libraries ldd "$folder/app" 2> /dev/null | sed -n 's/^\t\([^ /]*\) => not found$/\1/p'); do
+      [[ ! -e $folder/gossamer/lib/$library ]] || ln -sf "../gossamer/lib/$library" "$folder/libraries/"
+    done
+  done
+}
+
+# receive PART SUM NAME: reads the file from the standard input.
+do_receive() {
+  local next=$release.next file=$state/upload
+  cat > "$file" || refuse "cannot write $file"
+  [[ $(sha256sum < "$file") == "$2 "* ]] || refuse "the copy of $3 has another sum"
+  if ! is_ours "$next"; then
+    rm -rf "$next"
+    if [[ -d $release ]]; then cp -al "$release" "$next"; else mkdir "$next"; fi
+    rm -f "$next"/{token,received,offset,pids}
+    echo "$token" > "$next/token"
+  fi
+  rm -rf "${next:?}/$1" "$next/$1.sum"
+  if [[ $1 == app ]]; then
+    chmod 700 "$file" && mv "$file" "$next/app"
+  else
+    mkdir "$next/gossamer"
+    tar -xzf "$file" -C "$next/gossamer" --strip-components=1 --no-same-owner || refuse "$3 cannot be unpacked"
+    rm "$file"
+    [[ -x $next/gossamer/bin/gossamer ]] || refuse "$3 has no bin/gossamer"
+  fi
+  echo "$2" > "$next/$1.sum"
+  echo "$1" >> "$next/received"
+  link_libraries
+}
+
+activate_release() {
+  is_ours "$release.next" || return 0
+  stat -c %s "$log" > "$release.next/offset"
+  if pid=$(pid_of); then node_pids; fi > "$release.next/pids"
+  rm -rf "$release.previous" "$release.failed"
+  [[ ! -d $release ]] || mv "$release" "$release.previous"
+  mv "$release.next" "$release"
+  tell note "installed the new release"
+}
+
+# The file `migrated` has the sums of the last release whose nodes have changed the tables of the store.
+note_migration() {
+  local part
+  is_ours "$release" && [[ $(log_after "$(< "$release/offset")" | grep -ac 'this node has migrated the store') != 0 ]] || return 0
+  for part in $(< "$release/received"); do cat "$release/$part.sum"; done > "$state/migrated"
+  has_migrated=yes
+}
+
+# restore MAY-RESTORE: puts back the release that this call of a script has replaced, and lets the nodes run it.
+do_restore() {
+  local offset has_migrated=no
+  is_ours "$release" && [[ -d $release.previous ]] || return 0
+  note_migration
+  if [[ $1 != yes || $has_migrated == yes ]]; then
+    tell note "the new release stays, because it has migrated the store: install a mended one"
+    return 0
+  fi
+  offset=$(< "$release/offset")
+  exit_on_loss "$offset"
+  mv "$release" "$release.failed"
+  mv "$release.previous" "$release"
+  tell note "restored the previous release"
+  read_supervisor || return 0
+  await_nodes || refuse "its nodes do not return; the log is $log"
+  [[ $(node_pids) == "$(< "$release.failed/pids")" ]] || replace_nodes || { exit_on_loss "$offset" && exit 1; }
+  exit_on_loss "$offset"
+}

@@ -1,0 +1,98 @@
+#!/usr/bin/env bash
+# Chooses the secret for the nodes that a script starts, so that the running nodes accept them. lib.sh includes this file.
+# shellcheck disable=SC2154  # lib.sh sets the variables
+
+secret_file=${XDG_CONFIG_HOME:-$HOME/.config}/gossamer/secret
+own_secret=
+
+# It is not read by text_of: a byte order mark may be part of the key of running nodes.
+read_own_secret() {
+  local mode
+  [[ -e $secret_file ]] || return 0
+  mode=$(stat -L -c %a "$secret_file")
+  ((!(8#$mode & 8#004))) || die "$secret_file: others may read it: chmod 600 $secret_file"
+  ((!(8#$mode & 8#023))) || die "$secret_file: its group may change it, or others may use it: chmod 600 $secret_file"
+  own_secret=$(< "$secret_file")
+  ((${#own_secret} >= 16)) || die "$secret_file: a secret must have at least 16 bytes"
+}
+
+stored_secret_of() { field "$1" facts secret | base64 -d; }
+
+# Prints a host and one of its nodes which has only keys that all nodes accept. That node can safely be asked to use a secret.
+node_with_common_keys() {
+  local i
+  for i in "${!host[@]}"; do field "$i" survey keys | sed "s/^/$i /"; done | tr -d , | awk '
+    { line[NR] = $0; for (k = 3; k <= NF; ++k) ++holders[$k] }
+    END {
+      for (n = 1; n <= NR; ++n) {
+        for (k = split(line[n], words); k >= 3 && holders[words[k]] == NR; --k) continue
+        if (k < 3) { print words[1], words[2]; exit }
+      }
+    }'
+}
+
+choose_secret_of_running_nodes() {
+  local i probed_host probed_node candidates=("$own_secret")
+  read -r probed_host probed_node <<< "$(node_with_common_keys)"
+  for i in "${!host[@]}"; do candidates+=("$(stored_secret_of "$i")"); done
+  for secret in "${candidates[@]}"; do
+    [[ -n $secret && -n $probed_node ]] || continue
+    call "$probed_host" try_secret "$probed_node"
+    require try_secret "cannot be used" "$probed_host"
+    [[ -z $(field "$probed_host" try_secret accepted) ]] || return 0
+  done
+  for i in "${!host[@]}"; do field "$i" survey keys | while read -r node keys; do say "${host[i]}: $node has the keys $keys" >&2; done; done
+  [[ -n $probed_node ]] || fail "the nodes have different keys. Finish the change of the secret, or run down.sh --host and up.sh for the hosts that differ"
+  fail "the nodes accept neither $secret_file nor a secret that their hosts have stored. Put theirs into that file"
+}
+
+# Returns 0 if the hosts' cluster had no host that the inventory lacks. Such a host may still run, with the stored secret.
+is_whole_cluster() {
+  local i peers peer
+  for i; do
+    peers=$(field "$i" facts peers)
+    [[ -n $peers || ${address[i]} == 127.0.0.1 ]] || return 1
+    for peer in $peers; do [[ " ${address[*]} " == *" $peer "* ]] || return 1; done
+  done
+}
+
+choose_secret_of_stopped_hosts() {
+  local i holders=()
+  for i in "${!host[@]}"; do [[ -z $(field "$i" facts secret) ]] || holders+=("$i"); done
+  if ((${#holders[@]} == 0)) && [[ -z $own_secret ]]; then
+    own_secret=$(head -c 32 /dev/urandom | base64)
+    (umask 077 && mkdir -p "$(dirname "$secret_file")" && echo "$own_secret" > "$secret_file")
+    say "made the secret $secret_file"
+  fi
+  secret=$own_secret
+  if [[ -n $secret ]] && is_whole_cluster "${holders[@]}"; then return 0; fi
+  secret=$(stored_secret_of "${holders[0]}")
+  for i in "${holders[@]}"; do
+    [[ $(stored_secret_of "$i") == "$secret" ]] ||
+      fail "$(names_of "${holders[0]}" "$i") have different secrets. Delete the wrong one, which is ~/.local/state/gossamer/secret on its host"
+  done
+}
+
+# Sets `secret` by the last survey. It stays empty if each running host has the cluster_secret of its configuration, and none is to start.
+choose_secret() {
+  local i has_keys=no needs_secret=no
+  for i in "${!host[@]}"; do
+    [[ -z $(field "$i" survey keys) ]] || has_keys=yes
+    [[ -n $(field "$i" survey has_own_secret) ]] || needs_secret=yes
+  done
+  [[ $needs_secret == yes ]] || return 0
+  if [[ $has_keys == yes ]]; then choose_secret_of_running_nodes; else choose_secret_of_stopped_hosts; fi
+  [[ $secret == "$own_secret" ]] || say "using the hosts' secret${own_secret:+, which differs from $secret_file}"
+}
+
+# Stores the secret on the running hosts, and lets their nodes send with it, because new nodes know no other.
+begin_storing_secret() { begin_call "$1" store_secret; }
+share_secret() {
+  local i running=()
+  for i in "${!host[@]}"; do if is_up "$i" && [[ -z $(field "$i" survey has_own_secret) ]]; then running+=("$i"); fi; done
+  call_each begin_storing_secret "${running[@]}"
+  require store_secret "cannot take the secret" "${running[@]}"
+}
+
+# Tells each host the addresses of all members, for `is_whole_cluster`.
+begin_storing_peers() { begin_call "$1" store_peers "${address[@]}"; }

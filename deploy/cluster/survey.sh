@@ -1,0 +1,81 @@
+#!/usr/bin/env bash
+# Asks all nodes whom they see, and decides whether they form one cluster. lib.sh includes this file.
+# shellcheck disable=SC2154  # lib.sh sets the variables
+
+link_time=20  # Nodes have this many seconds to become ready and linked.
+
+begin_survey() { begin_call "$1" survey; }
+survey() { call_each begin_survey "${!host[@]}"; }
+is_up() { [[ -n $(field "$1" survey pid) ]]; }
+
+# problems_of HOST-NUMBER: prints what is wrong with the host itself, by the last survey.
+problems_of() {
+  local count expected
+  if (($(code_of "$1" survey) != 0)); then
+    echo "${host[$1]} does not answer"
+  elif ! is_up "$1"; then
+    echo "${host[$1]} is down"
+  else
+    count=$(field "$1" survey node | wc -l)
+    expected=$(field "$1" survey count)
+    [[ -z $inventory ]] || ((expected >= nodes[$1])) || echo "${host[$1]} was started with nodes=$expected, but the inventory has nodes=${nodes[$1]}"
+    ((count >= expected)) || echo "${host[$1]}: only $count of $expected nodes answer"
+    field "$1" survey unready | while IFS= read -r line; do echo "${host[$1]}: $line"; done
+  fi
+}
+
+# judge_links missing|further: prints the hosts that lack links, or the members that the inventory does not list.
+judge_links() {
+  local i
+  for i in "${!host[@]}"; do
+    echo "host ${host[i]}"
+    field "$i" survey node | sed 's/^/node /'
+    field "$i" survey sees | sed 's/^/sees /'
+  done | awk -v wanted="$1" '
+    $1 == "host" { host = $2 }
+    $1 == "node" { ids[++count] = $2; host_of[$2] = host; address_of[$2] = $3 }
+    $1 == "sees" { is_linked[$2, $3] = $4 == "true"; seen[$3] = $6 }
+    END {
+      if (wanted == "further") for (id in seen) if (!(id in host_of)) print seen[id]
+      if (wanted == "further") exit
+      for (i = 1; i <= count; ++i) for (j = 1; j <= count; ++j) {
+        pair = host_of[ids[i]] " does not reach " host_of[ids[j]]
+        if (is_linked[ids[i], ids[j]] || is_named[pair, j]++) continue
+        addresses[pair] = addresses[pair] " " address_of[ids[j]]
+      }
+      for (pair in addresses) print pair " at" addresses[pair] ", over TCP and UDP"
+    }' | sort
+}
+
+# problems [HOST-NUMBER...]: prints why the last survey does not show one whole cluster. These hosts may lack nodes.
+problems() {
+  local i
+  for i in "${!host[@]}"; do [[ " $* " == *" $i "* ]] || problems_of "$i"; done
+  judge_links missing
+}
+
+# await_cluster [HOST-NUMBER...]: repeats the survey until `problems` has none. Otherwise it shows them, and returns 1.
+await_cluster() {
+  local deadline=$((SECONDS + link_time)) text
+  while survey && text=$(problems "$@") && [[ -n $text ]]; do
+    if ((SECONDS >= deadline)); then
+      show_problems "$text"
+      return 1
+    fi
+    sleep 0.3
+  done
+}
+
+show_problems() {
+  local line
+  while IFS= read -r line; do say "$line" >&2; done <<< "$1"
+  [[ $1 != *' does not reach '* ]] ||
+    say "check address= in the inventory, the firewall (docs/cluster.md#firewall), and that the hosts have the same secret" >&2
+}
+
+report_cluster() {
+  local i count=0 further
+  for i in "${!host[@]}"; do count=$((count + $(field "$i" survey node | wc -l))); done
+  further=$(judge_links further | paste -sd' ')
+  say "all listed nodes are ready and linked: $count${further:+. Further members: $further}"
+}
