@@ -115,7 +115,7 @@ services:
       node3: {condition: service_healthy}
     networks: {default: {ipv4_address: "${NETWORK:-172.29.87}.10"}}
     ports: ["${PUBLISH:-127.0.0.1:3000}:80"]
-    volumes: ["./nginx/round-robin.conf:/etc/nginx/shipped.conf:ro"]
+    volumes: ["./nginx/by-session.conf:/etc/nginx/shipped.conf:ro"]
     ulimits: {nofile: 65536}
     stop_signal: SIGTERM  # the image's SIGQUIT would wait for every WebSocket
     # The shipped file, with the addresses of these nodes.
