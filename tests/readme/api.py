@@ -13,7 +13,8 @@ import threads
 
 FOLDER = "docs/api"
 # Pages that are also the API page of their topic.
-GUIDES = ("docs/entities.md", "docs/reference/entities.md", "docs/fairness.md", "docs/presence.md")
+GUIDES = ("docs/entities.md", "docs/reference/entities.md", "docs/reference/fairness.md", "docs/presence.md",
+          "docs/reference/presence.md")
 FRONT_PAGE = "README.md"  # It repeats examples without explaining their names.
 PIECE = re.compile(r"((?:^[ \t]*// example: [^\n]*\n)+)(.*?)^[ \t]*// end\n", re.MULTILINE | re.DOTALL)
 NAMES = re.compile(r"// example: (.*)")

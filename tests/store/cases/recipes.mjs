@@ -1,4 +1,4 @@
-// Runs the commands of docs/store-sql.md.
+// Runs the recipes in SQL of docs/reference/store.md.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import path from 'node:path';
@@ -10,8 +10,9 @@ import { createDatabase } from '../lib/databases.mjs';
 import { both, sqlite } from '../lib/runner.mjs';
 import { run, tool } from '../lib/tools.mjs';
 
-const page = fs.readFileSync(new URL('../../../docs/store-sql.md', import.meta.url), 'utf8');
-const [sqliteSearch, postgresSearch, moveScript] = [...page.matchAll(/^```\w+\n(.*?)^```/gms)].map((match) => match[1]);
+const page = fs.readFileSync(new URL('../../../docs/reference/store.md', import.meta.url), 'utf8');
+const recipes = page.split('\n## Searching entries\n')[1];
+const [sqliteSearch, postgresSearch, moveScript] = [...recipes.matchAll(/^```\w+\n(.*?)^```/gms)].map((match) => match[1]);
 
 both('extended', 'the recipe for a search finds only kept messages, whatever they contain', async (stage, database) => {
   const node = await startNode(stage, database, unlimited);
