@@ -1,4 +1,4 @@
-// The package gossamer-client in a project of Vite 5, and the React hook and Vue composable of docs/client.md in Chromium.
+// The package gossamer-client in a project of Vite 5, and the React hook and Vue composable of docs/reference/client.md in Chromium.
 //
 // GOSSAMER_PROGRAM is the server program.
 import assert from 'node:assert/strict';
@@ -32,7 +32,7 @@ function makeProject(stage) {
 }
 
 async function openPage(stage, root, framework) {
-  const section = fs.readFileSync(file('docs/client.md'), 'utf8').split(`\n### ${framework}\n`)[1];
+  const section = fs.readFileSync(file('docs/reference/client.md'), 'utf8').split(`\n### ${framework}\n`)[1];
   fs.writeFileSync(`${root}/guide.mjs`, /^```js\n(.*?)^```/ms.exec(section)[1]);
   const rollupOptions = { input: `${root}/${framework.toLowerCase()}.mjs`, treeshake: false };
   const { output } = await build({ root, logLevel: 'error', build: { write: false, minify: false, rollupOptions } });

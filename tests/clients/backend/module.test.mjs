@@ -1,4 +1,4 @@
-// The client module of deploy/client, and the programs of docs/client.md.
+// The client module of deploy/client, and the programs of docs/client.md and docs/reference/client.md.
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { describe } from 'node:test';
@@ -423,7 +423,8 @@ describe('history', () => {
 });
 
 describe('docs/client.md', () => {
-  const page = fs.readFileSync(new URL('../../../docs/client.md', import.meta.url), 'utf8');
+  const read = (name) => fs.readFileSync(new URL(`../../../docs/${name}`, import.meta.url), 'utf8');
+  const page = read('client.md') + read('reference/client.md');
   const [withModule, withHistory, , , byHand] =
     [...page.matchAll(/^```js\n(.*?)^```/gms)].map(([, code]) => code.replace(/^import .*/gm, ''));
 
