@@ -128,7 +128,7 @@ class Chart(Deployed):
         return paths, objects['ConfigMap']['data']['gossamer.toml']
 
     def test_the_probes_of_an_alb_and_of_gke_pass(self):
-        for values in ('ingress: {enabled: true}', example('containers.md', 'yaml', 'Health checks of an ALB or GKE')):
+        for values in ('ingress: {enabled: true}', example('reference/containers.md', 'yaml', 'Health checks of an ALB or GKE')):
             paths, config = self.ingress_probes('--set', ANONYMOUS, values=values)
             file = self.file('gossamer.toml', config)
             with Running('--listen=127.0.0.1:0', '--client-dir=', GOSSAMER_CONFIG=str(file)) as node:
@@ -146,7 +146,7 @@ class Chart(Deployed):
         self.assertNotIn('public_probes', self.render('--set', ANONYMOUS)[1])
 
     def test_the_stores_url_comes_from_a_secret(self):
-        values = example('containers.md', 'yaml', 'The store')
+        values = example('reference/containers.md', 'yaml', 'The store')
         output_of(self.run_helm('lint', '--strict', values=values))
         pod, config = self.render('--set', ANONYMOUS, values=values)
         (volume,) = [one for one in pod['volumes'] if one.get('secret', {}).get('secretName') == 'chat-store']
@@ -274,7 +274,7 @@ class Module(Deployed):
         home, tree = tools('terraform'), self.folder / 'module'
         shutil.copytree(MODULE, tree, ignore=shutil.ignore_patterns('.terraform*', '*.tfstate*', '*.tfvars*', '*.tftest.hcl'))
         given = example('aws.md', 'hcl').replace('backend = {', 'backend = {\nhook_static_headers_parameter = "/shop/headers"')
-        given += example('aws.md', 'hcl', 'The Admin UI') + example('aws.md', 'hcl', 'The store')
+        given += example('reference/aws.md', 'hcl', 'The Admin UI') + example('reference/aws.md', 'hcl', 'The store')
         (tree / 'tests/manual.tftest.hcl').write_text(MOCKED_PLAN % given)
         where = {'cwd': tree, 'env': {'HOME': str(self.folder), 'CHECKPOINT_DISABLE': '1', 'GOGC': '400'}, 'timeout': 900}
         sh(home / 'bin/terraform', 'init', f'-plugin-dir={home}/plugins', **where)

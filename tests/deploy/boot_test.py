@@ -60,7 +60,7 @@ def prepare(folder, deb):
 
 
 def own_package():
-    """A user's program, packed as docs/aws.md says."""
+    """A user's program, packed as docs/reference/aws.md says."""
     root = folder / 'game'
     (root / 'usr/bin').mkdir(parents=True)
     sh('strip', '-o', root / 'usr/bin/game', os.environ['OWN_PROGRAM'])
@@ -418,7 +418,7 @@ class Ends(Case):
 
     def test_serve_the_admin_ui_with_its_password_as_a_credential(self):
         password = secrets.token_hex(16)
-        cloud.parameters['/chat/admin'] = f'{password}\n'  # The command in docs/aws.md stores the line break too.
+        cloud.parameters['/chat/admin'] = f'{password}\n'  # The command in docs/reference/aws.md stores the line break too.
         variables = dict(re.findall(r'(GOSSAMER_\w+) += "(.*)"', (MODULE / 'admin_ui.tf').read_text()))
         machine = self.launch(variables=variables, SERVE_CHAT='false', LATE_ARRIVALS_S='0',
                               BACKEND_PARAMETERS=json.dumps({'admin_ui_password': '/chat/admin'}))

@@ -92,13 +92,14 @@ class Values(Case):
         self.assertIn("must begin with a letter", try_tool("helm", "template", "1chat", CHART).stderr)
 
     def test_the_manuals_values_make_an_ingress(self):
-        values, *_ = re.findall(r"(?s)```yaml\n(.*?)```", (DEPLOY.parent / "docs/containers.md").read_text())
+        values, *_ = re.findall(r"(?s)```yaml\n(.*?)```", (DEPLOY.parent / "docs/reference/containers.md").read_text())
         text = tool("helm", "template", CHART, "-f", "-", given=values)
         self.assertIn('ingressClassName: "traefik"', text)
         self.assertGreater(int(re.search(r"keep_alive_timeout = (\d+)", text)[1]), 90_000, "Traefik must close idle connections")
 
     def test_pods_below_the_manuals_minimum_of_members_find_each_other_and_keep_running(self):
-        [setting] = re.findall(r"--set (config.cluster_members_min=\d+)", (DEPLOY.parent / "docs/containers.md").read_text())
+        manual = (DEPLOY.parent / "docs/reference/containers.md").read_text()
+        [setting] = re.findall(r"--set (config.cluster_members_min=\d+)", manual)
         text = tool("helm", "template", CHART, "--set", setting)
         for line in ("cluster_members_min = 2", "publishNotReadyAddresses: true", "kind: Deployment", "maxUnavailable: 0"):
             self.assertIn(line, text)
@@ -340,7 +341,7 @@ class Releases(Case):
                 self.assertEqual(node.exit_code(), 0, node.log())
 
     def test_the_manuals_values_turn_the_admin_ui_on(self):
-        section = (DEPLOY.parent / "docs/containers.md").read_text().split("### The Admin UI")[1]
+        section = (DEPLOY.parent / "docs/reference/containers.md").read_text().split("### The Admin UI")[1]
         password = secrets.token_hex(16)
         self.kubectl("create", "secret", "generic", "chat-admin", f"--from-literal=password={password}")
         self.deploy("install", re.search(r"(?s)```yaml\n(.*?)```", section)[1] + "replicaCount: 1\n")

@@ -83,7 +83,8 @@ class Containers(unittest.TestCase):
 
     def test_the_express_example_has_the_cookies_of_the_manual(self):
         cookies = r"^ +(\S+: .*stickiness.*|\S+sticky.*)"
-        self.assertEqual(find(cookies, read("examples/express/kubernetes.yaml")), find(cookies, read("docs/containers.md")))
+        manual = read("docs/reference/containers.md")
+        self.assertEqual(find(cookies, read("examples/express/kubernetes.yaml")), find(cookies, manual))
 
     def test_the_cluster_ports_of_the_express_example_cover_three_generations(self):
         text = read("examples/express/kubernetes.yaml")
@@ -97,7 +98,7 @@ class Containers(unittest.TestCase):
         ((variable, secret),) = find(r"GOSSAMER_ADMIN_UI_PASSWORD_FILE: \$\{(\w+):\+/run/secrets/(\w+)\}", COMPOSE)
         self.assertEqual(find(r"^  secrets: \[(.*)\]", COMPOSE), [secret])
         self.assertEqual(find(rf'^  {secret}: \{{file: "\$\{{(\w+):-', COMPOSE), [variable])
-        self.assertIn(f"| `{variable}` |", read("docs/containers.md"))
+        self.assertIn(f"| `{variable}` |", read("docs/reference/containers.md"))
 
     def test_compose_outwaits_the_drain_and_the_handover(self):
         (drain,), (grace,) = find(r'GOSSAMER_DRAIN_TIME: "(\d+)"', COMPOSE), find(r"stop_grace_period: (\d+)s", COMPOSE)

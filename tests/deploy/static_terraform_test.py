@@ -98,12 +98,13 @@ class StaticTerraform(unittest.TestCase):
             self.assertIn("receives its copies", source)
 
     def test_the_manuals_aws_commands_name_the_region(self):
-        commands = re.findall(r"\baws [a-z0-9]+ [a-z-]+[^`\n]*", (ROOT / "docs/aws.md").read_text())
+        manual = (ROOT / "docs/aws.md").read_text() + (ROOT / "docs/reference/aws.md").read_text()
+        commands = re.findall(r"\baws [a-z0-9]+ [a-z-]+[^`\n]*", manual)
         self.assertGreater(len(commands), 5)
         self.assertEqual([command for command in commands if " --region " not in command], [])
 
     def test_the_manual_lists_variables_that_exist(self):
-        section = (ROOT / "docs/aws.md").read_text().split("## Settings")[1].split("\n## ")[0]
+        section = (ROOT / "docs/reference/aws.md").read_text().split("## Settings")[1].split("\n## ")[0]
         listed = set(re.findall(r"`(\w+)`", " ".join(re.findall(r"(?m)^\| (.*?) \|", section))))
         self.assertTrue(listed)
         self.assertEqual(listed - set(blocks(MODULE, "variable")), set())

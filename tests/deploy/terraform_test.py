@@ -140,7 +140,7 @@ def open_ports(ec2, names):
 
 
 def free_plan_settings():
-    (row,) = re.findall(r"(?m)^\| the free plan.*", (SOURCE.parents[1] / "docs/aws.md").read_text())
+    (row,) = re.findall(r"(?m)^\| the free plan.*", (SOURCE.parents[1] / "docs/reference/aws.md").read_text())
     return re.findall(r"-var ([\w.=-]+)", row)
 
 

@@ -17,7 +17,7 @@ run "defaults" {
 
   assert {
     condition     = output.timeouts.deregistration_delay == 220 && output.timeouts.hook_timeout == 400
-    error_message = "The times differ from those in docs/aws.md."
+    error_message = "The times differ from those in docs/reference/aws.md."
   }
 
   assert {
