@@ -1,6 +1,6 @@
 /** Messages of a living node were lost for this process. */
 export interface Gap {
-  /** `restart` says that this process's child has crashed. docs/delivery.md explains the others. */
+  /** `restart` says that this worker's gossamer process has crashed. docs/delivery.md explains the others. */
   cause: 'partition' | 'unreachable' | 'overflow' | 'blocked_lane' | 'refused' | 'redis' | 'restart';
   /** The node whose messages are missing, or an empty string. */
   node: string;
@@ -25,30 +25,48 @@ export type Key = string | number;
 /**
  * One worker, the holder, serves all sockets and requests of a key; see docs/affinity.md. A rule returns a `Key` or a promise of
  * one. Any other result, or an exception, means no key. A promise that rejects or takes 5 s refuses the request or the event.
- * Rules see input that nobody has authenticated.
+ * Rules see input that nobody has authenticated. docs/reference/affinity.md has the limits and faults.
  */
 export interface AffinityRules {
-  /** Finds the key of a handshake or an HTTP request. */
+  /**
+   * Finds the key of a handshake or an HTTP request. `url` is a `URL` object, and not a string. The rule cannot read the body, or
+   * what middleware adds, such as `request.session`.
+   */
   request?(url: URL, request: import('node:http').IncomingMessage): unknown;
+  /** Finds the key of a client that connects to a namespace. It takes precedence over the key from `request`. */
   connect?(namespace: string, auth: Record<string, any>): unknown;
-  /** Finds the key of a client's event. `this` is the socket. */
+  /**
+   * Finds the key of a client's event. `this` is the socket, unless the rule is an arrow function. A rule that uses `this` runs
+   * when the earlier events have reached their handlers.
+   */
   event?(this: any, name: string, ...args: any[]): unknown;
-  /** Finds a key that the server has made, in an event or an ack. An ack has the name of the event that it answers. */
+  /**
+   * Finds a key that the server has made, in an event or an ack. For an ack, the rule gets the name of the event that it answers,
+   * and the ack's arguments: `(name, reply) => name === 'create' && reply.id`.
+   */
   sent?(name: string, ...args: any[]): unknown;
-  /** Finds a key that the server has made, in a JSON response of up to 64 KiB. */
+  /** Finds a key that the server has made, in a JSON response of up to 64 KiB with a status below 400, also a compressed one. */
   response?(url: URL, json: any): unknown;
   /** Up to 8 names. When a socket moves, the latest event of each name runs again at the holder. */
   repeat?: readonly string[];
-  /** When a socket moves, it has a copy of its `data` before the holder's middleware runs. */
+  /**
+   * When a socket moves, it has a copy of its `data` before the holder's middleware runs. Maps, sets, dates and binary data
+   * arrive, but classes, functions and sockets do not. A method `toJSON` applies, and causes a warning if it drops a property.
+   */
   keepData?: boolean;
   /**
    * Says whether this worker has state for a key, also while that state is loading or being written. It is asked after 10 s
-   * without sockets or requests, and again at growing intervals. Only `false` frees a key.
+   * without sockets or requests, and again at growing intervals. Only `false` frees a key. An exception, or a result that is not
+   * a boolean, keeps the key and causes a warning. An async answer is ignored if a client has come meanwhile.
    */
   has?(key: string): boolean | PromiseLike<boolean>;
-  /** Returns a key's state of up to 32 MiB when its worker stops, or `undefined` if it has none. It may be async. */
+  /**
+   * Returns a key's state of up to 32 MiB when its worker stops, or `undefined` if it has none. It may be async, and must delete
+   * nothing. Maps, sets, dates and binary data arrive, but classes, functions, sockets and timers do not. A method `toJSON`
+   * applies, and the first property that it drops causes a warning.
+   */
   save?(key: string): unknown;
-  /** Takes the result of another worker's `save`. If it throws or rejects, that worker keeps the key. */
+  /** Takes the result of another worker's `save`. It may be async. If it throws or rejects, that worker keeps the key. */
   restore?(key: string, value: any): unknown;
   /** Without `save`, a worker waits this long for its clients with keys. The default is 0, or an hour in `gossamer reload`. */
   drainMs?: number;
@@ -77,8 +95,9 @@ export interface Gossamer {
   once(event: 'keyLost', listener: (key: string) => void): this;
   off(event: 'keyLost', listener: (key: string) => void): this;
   /**
-   * Takes a key for this worker. Resolves to false if another worker holds it. Rejects at the limit of keys, without a quorum,
-   * and while the worker stops. The socket is charged for the key, and is one of its clients.
+   * Takes a key for this worker. Resolves to false if another worker holds it. Once it has resolved to true, a worker that makes
+   * the same key is the one that loses it. Rejects at the limit of keys, after a signal to stop, during a handover, and when it
+   * reaches too few other workers. The socket is charged for the key, and is one of its clients.
    */
   claim(key: Key, socket?: { readonly nsp: object }): Promise<boolean>;
   /**
@@ -101,7 +120,7 @@ export interface Gossamer {
   metrics(): Promise<string>;
   /** Resolves when all nodes know the sockets and rooms that this process has now. Rejects if some do not confirm that. */
   synced(): Promise<void>;
-  /** True if this process's child runs and can take new clients. It never rejects, and takes at most 2 s. */
+  /** True if this worker's gossamer process runs and can take new clients. It never rejects, and takes at most 2 s. */
   isReady(): Promise<boolean>;
   /**
    * For a job, that is, a server without a port. Resolves when all workers have the events that it has sent since the last call.
@@ -113,16 +132,19 @@ export interface Gossamer {
 }
 
 export interface Options {
-  /** The option `key` of the Redis emitters for this server, in place of `GOSSAMER_REDIS_KEY`. Set it before the server listens. */
+  /**
+   * The option `key` of the Redis emitters for this server, in place of `GOSSAMER_REDIS_KEY`. Set it before the server listens.
+   */
   redisKey?: string;
-  /** Rules, `query:NAME` or a module's path. Its members override those of `GOSSAMER_AFFINITY`. Set it before the server listens. */
+  /**
+   * Rules, `query:NAME` or a module's path. Its members override those of `GOSSAMER_AFFINITY`. Set it before the server listens.
+   */
   affinity?: AffinityRules | string;
 }
 
 /**
- * Runs a Socket.IO server on gossamer. Call it before the first client connects. Further calls, also under the preload, return the
- * same object. Where gossamer cannot run, as on macOS and Windows, it warns, and the object works for a single process.
- *
+ * Runs a Socket.IO server on gossamer. Call it before the first client connects. Further calls, also under the preload, return
+ * the same object. Where gossamer cannot run, as on macOS and Windows, it warns, and the object works for a single process.
  * Throws if `io` is no server of socket.io 4.6 or a later 4.x, or if the gossamer program is not installed.
  */
 export function attach(io: { readonly sockets: object; of(name: string): object }, options: Options): Gossamer;

@@ -23,11 +23,11 @@ const poll = (body) => `GET: 200 | cache-control: no-store | content-type: text/
 const times = (count, line) => Array.from({ length: count }, () => line);
 const unknown = ['/none', '/dyn-', '/dyn-1x', '/Custom', '/custom/', '/ä'];
 const relayed = (ours, node) => ({ ours: [`"42[\\"message-back\\",${ours}]"`], node: [`"42[\\"message-back\\",${node}]"`] });
-const verbatim = 'values that the application only relays keep their exact text; Node parses and writes them again';
+const verbatim = 'values that the application only relays keep their exact text; Node.js parses and writes them again';
 
-/** Node's lines that may be missing in any conversation. */
+/** Node.js's lines that may be missing in any conversation. */
 export const general = [{
-  why: 'packets that cannot be decoded close the connection without a call of the `error` handlers of its sockets. On Node the app reports the error to its client',
+  why: 'packets that cannot be decoded close the connection without a call of the `error` handlers of its sockets. On Node.js the app reports the error to its client',
   shown: '`42["mw-error","invalid payload"]` and other texts of the parser, then the close',
   node: /^"42\[\\"mw-error\\",\\".*(payload|packet type|attachments|plaintext data|binary data|reading 'base64').*\\"\]"$/,
 }];
@@ -65,7 +65,7 @@ export const differences = [
     node: [`${app}: 400 | content-type: text/html | "Invalid or unacceptable Sec-WebSocket-Extensions header"`],
   },
   {
-    why: 'refusals by the HTTP server have an empty body; the text on Node comes from the package `ws`',
+    why: 'refusals by the HTTP server have an empty body; the text on Node.js comes from the package `ws`',
     where: ['an offer that breaks the grammar'],
     ours: [`${app}: 400 | ${cors} | vary: Origin | ""`],
     node: [`${app}: 400 | content-type: text/html | "Invalid or unacceptable Sec-WebSocket-Extensions header"`],
@@ -95,7 +95,7 @@ export const differences = [
     node: [`${upgrade}: 101 | ${accepted} | upgrade: websocket | ""`],
   },
   {
-    why: 'the request is refused before the WebSocket is accepted; Node accepts it and writes an HTTP refusal into it',
+    why: 'the request is refused before the WebSocket is accepted; Node.js accepts it and writes an HTTP refusal into it',
     where: ['revision 3 where it is not allowed'],
     ours: [`GET /socket.io/?EIO=3&transport=websocket: 400 | ${cors} | content-type: text/html | vary: Origin | "Unsupported protocol version"`],
     node: [`GET /socket.io/?EIO=3&transport=websocket: 101 | ${cors} | ${accepted} | upgrade: websocket | vary: Origin | ""`],
@@ -108,13 +108,13 @@ export const differences = [
     node: [ok],
   },
   {
-    why: 'base64 with invalid characters or an impossible length ends the session; Node skips invalid characters',
+    why: 'base64 with invalid characters or an impossible length ends the session; Node.js skips invalid characters',
     where: ['b!', 'bQ'].map((body) => `no payload: ${JSON.stringify(body)}`),
     ours: ['answer: 400 | ""', gone],
     node: [ok, poll('b')],
   },
   {
-    why: 'Node sends a field for a filter of Internet Explorer, which no longer exists',
+    why: 'Node.js sends a field for a filter of Internet Explorer, which no longer exists',
     where: ['polling with an old browser'],
     ours: ['open: 200 | cache-control: no-store | content-type: text/plain; charset=UTF-8 | set-cookie: io=<id1>; Path=/; HttpOnly; SameSite=Lax | "0{\\"sid\\":\\"<id1>\\",\\"upgrades\\":[\\"websocket\\"],\\"pingInterval\\":1500,\\"pingTimeout\\":5000,\\"maxPayload\\":1000000}"', ok, poll('4a')],
     node: ['open: 200 | cache-control: no-store | content-type: text/plain; charset=UTF-8 | set-cookie: io=<id1>; Path=/; HttpOnly; SameSite=Lax | x-xss-protection: 0 | "0{\\"sid\\":\\"<id1>\\",\\"upgrades\\":[\\"websocket\\"],\\"pingInterval\\":1500,\\"pingTimeout\\":5000,\\"maxPayload\\":1000000}"',
@@ -134,7 +134,7 @@ export const differences = [
   },
   // ---- packets ----
   {
-    why: 'namespaces are compared as text; Node first percent-encodes the name, so clients of revision 3 never reach such a namespace',
+    why: 'namespaces are compared as text; Node.js first percent-encodes the name, so clients of revision 3 never reach such a namespace',
     where: overAll('refusals', old),
     ours: ['"44/\\u00e4,{\\"message\\":\\"Invalid namespace\\"}"'],
     node: ['"44/%C3%A4,{\\"message\\":\\"Invalid namespace\\"}"'],
@@ -152,13 +152,13 @@ export const differences = [
     node: [['echo', 1, 'a'], ['nobody', 1], ['bytes']].map((data) => JSON.stringify({ type: 2, data, nsp: '<child>', keys: ['type', 'data', 'nsp', 'id'] })),
   },
   {
-    why: 'clients may not send reserved event names with any parser; Node checks this only in its default parser, and passes them to the app with others',
+    why: 'clients may not send reserved event names with any parser; Node.js checks this only in its default parser, and passes them to the app with others',
     where: overAll('a reserved event', msgpack),
     ours: ['closed'],
     node: [packed({ id: 99, type: 3, data: ['settled'], nsp: '/' })],
   },
   {
-    why: 'a single server has no other servers to wait for; Node without a cluster adapter warns and never answers',
+    why: 'a single server has no other servers to wait for; Node.js without a cluster adapter warns and never answers',
     where: overAll('questions to other servers', others),
     ours: ['"43<child>,7[{\\"ok\\":true,\\"responses\\":[]}]"'],
     node: [],
@@ -231,7 +231,7 @@ body (\`Content-Length\` or chunks), the lifetime of a connection, the times of 
 
 This section is generated from \`tests/clients/oracle/differences.mjs\`. To change it, edit that file and run the test with \`REWRITE=1\`.
 
-| why | conversations | gossamer | Node |
+| why | conversations | gossamer | Node.js |
 | --- | --- | --- | --- |
 ${general.map(({ why, shown }) => `| ${why} | any | - | ${shown} |`).join('\n')}
 ${rows.join('\n')}

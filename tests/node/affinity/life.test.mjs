@@ -256,7 +256,7 @@ describe('two names for one key', () => {
   }));
 
   it("the guide's recipe finds a game by both, also after a handover", alone({}, async (arena, ...workers) => {
-    const guide = readFileSync(fileAt('../../../docs/affinity.md'), 'utf8');
+    const guide = readFileSync(fileAt('../../../docs/reference/affinity.md'), 'utf8');
     const [, recipe] = /### Two names for one key[^]*?```js\n([^]*?)```/.exec(guide);
     const install = `(io, attach, games) => { ${recipe}; return addGame; }`;
     await each(workers, (worker) => worker.run((scope, install) => {

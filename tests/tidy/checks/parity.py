@@ -17,7 +17,7 @@ def check(files):
     features = page.read_text().partition("\n## Differences on the wire\n")[0]
     for number, line in enumerate(features.splitlines(), 1):
         cells = [cell.strip() for cell in line.strip().strip("|").split("|")]
-        if len(cells) != 5 or cells[0] == "Node" or set(cells[0]) <= set("- |"):
+        if len(cells) != 5 or cells[0] == "Node.js" or set(cells[0]) <= set("- |"):
             if line.startswith("| ") and not line.startswith(("| Node", "| ---")):
                 problems.append(f"docs/reference/parity.md:{number}: a row needs five cells")
             continue
