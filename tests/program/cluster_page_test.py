@@ -1,4 +1,4 @@
-"""The commands of docs/cluster.md start the nodes that the page shows.
+"""The commands of docs/reference/cluster.md start the nodes that the page shows.
 
 They run in network and process namespaces of their own, because they name ports.
 """
@@ -11,7 +11,7 @@ import unittest
 
 from program import PATIENCE_S, environment, path
 
-PAGE = pathlib.Path(__file__).resolve().parents[2] / 'docs' / 'cluster.md'
+PAGE = pathlib.Path(__file__).resolve().parents[2] / 'docs' / 'reference' / 'cluster.md'
 # Turns on the loopback interface: SIOCSIFFLAGS with IFF_UP.
 LOOPBACK = '''import fcntl, socket, struct
 fcntl.ioctl(socket.socket(), 0x8914, struct.pack('16sh14x', b'lo', 1))
