@@ -1,20 +1,25 @@
 #!/usr/bin/env node
-// The package's command. It has `run` and `reload`, and leaves all else to the program, as in `npx --no -- gossamer members`.
+// The package's command. It has `run`, `reload` and a help, and leaves all else to the program, such as `gossamer members`.
 'use strict';
 const { spawn } = require('node:child_process');
 const { constants } = require('node:os');
+const { isatty } = require('node:tty');
 const { commandEnvironment, findProgram } = require('./lib/child/program.cjs');
 const { parseReload, parseRun, usages } = require('./lib/run/arguments.cjs');
 const { reload } = require('./lib/run/control.cjs');
+const { isScript, overview, wantsOverview } = require('./lib/run/help.cjs');
 const { Primary } = require('./lib/run/primary.cjs');
+
+/** The program has this exit code for a wrong command line. */
+const usageCode = 2;
 
 /**
  * @param {string} text
  * @returns {never}
  */
-function fail(text) {
+function fail(text, code = 1) {
   process.stderr.write(`${text}\n`);
-  process.exit(1);
+  process.exit(code);
 }
 
 function programPath() {
@@ -26,8 +31,9 @@ function programPath() {
   }
 }
 
-function runProgram() {
-  const program = spawn(programPath(), process.argv.slice(2), { stdio: 'inherit', env: commandEnvironment() });
+/** @param {string[]} args */
+function runProgram(args) {
+  const program = spawn(programPath(), args, { stdio: 'inherit', env: commandEnvironment() });
   program.on('error', (failure) => fail(`socket.io-gossamer: cannot run the program: ${failure.message}`));
   process.on('SIGTERM', () => program.kill());
   program.on('exit', (code, signal) => process.exit(signal ? 128 + constants.signals[signal] : code ?? 1));
@@ -40,6 +46,14 @@ async function runCommand(name, args) {
   else process.stdout.write(`${await reload(parseReload(args))}\n`);
 }
 
-const command = process.argv[2];
-if (command !== 'run' && command !== 'reload') runProgram();
-else runCommand(command, process.argv.slice(3)).catch(({ message }) => fail(`gossamer ${command}: ${message}`));
+const commandLine = process.argv.slice(2);
+const [command = '', ...rest] = commandLine;
+if (command === 'run' || command === 'reload') {
+  runCommand(command, rest).catch(({ message }) => fail(`gossamer ${command}: ${message}`));
+} else if (wantsOverview(commandLine, commandEnvironment(), isatty(0) && isatty(1))) {
+  process.stdout.write(`${overview}\n`);
+} else if (isScript(command)) {
+  fail(`gossamer: ${command} is not a command. Did you mean \`gossamer run ${command}\`?`, usageCode);
+} else {
+  runProgram(command === '--help-all' ? ['--help', ...rest] : commandLine);
+}

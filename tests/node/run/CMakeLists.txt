@@ -1,5 +1,5 @@
-# The commands `gossamer run` and `gossamer reload`.
-foreach(name start stop reload)
+# The commands `gossamer run` and `gossamer reload`, and the help of the package's command.
+foreach(name start stop reload help)
   gossamer_node_test(run_${name} COMMAND ${node_test} ${name}.test.mjs ENVIRONMENT ${program})
 endforeach()
 gossamer_long(node_run_hangs PART node_affinity COMMAND ${node_test} hangs.test.mjs ENVIRONMENT ${program} LABEL conformance)

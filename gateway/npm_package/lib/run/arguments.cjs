@@ -4,7 +4,7 @@
 const usages = {
   run: `Usage: gossamer run [--workers N] [NODE_FLAGS] SCRIPT [ARGUMENTS]
 
-Runs a Node application in several workers that act as one server. SIGHUP and SIGUSR2 reload it.
+Runs a Node.js application in several workers that act as one server. SIGHUP and SIGUSR2 reload it.
 
   --workers N    the default is the number of cores that this process may use
   NODE_FLAGS     join each flag and its value, as in --max-old-space-size=512`,
