@@ -14,7 +14,7 @@ const { mirrorOf } = require('./lib/adapter/mirror.cjs');
 const { findProgram } = require('./lib/child/program.cjs');
 const { checkRelease } = require('./lib/base/releases.cjs');
 const { noteServer } = require('./lib/process/unserved.cjs');
-const { emitWarningsOn, warnOnce, withCode } = require('./lib/base/warnings.cjs');
+const { emitWarningsOn, refuseSetting, warnOnce, withCode } = require('./lib/base/warnings.cjs');
 
 // All copies of this package share the key, so that a server gets one child.
 const handleKey = Symbol.for('socket.io-gossamer');
@@ -31,6 +31,16 @@ function checkKey(value) {
       new TypeError('socket.io-gossamer: a key is a number, or a string of 1 to 256 characters'));
   }
   return key;
+}
+
+/** @type {typeof readRules} If the module of the rules throws, that exception is the cause, and keeps its stack trace. */
+function rulesOfSetting(source, origin) {
+  try {
+    return readRules(source, origin);
+  } catch (/** @type {any} */ failure) {
+    if (failure?.code === 'invalid_rules') refuseSetting(failure.code, failure);
+    throw failure;
+  }
 }
 
 const isolationError = () => withCode('runs_without_gossamer',
@@ -62,7 +72,7 @@ class Gossamer extends EventEmitter {
       this.#integration = new Integration(io, inspect(io), findProgram(), (gap) => this.emit('gap', gap));
     }
     const rulesText = process.env.GOSSAMER_AFFINITY?.trim();
-    if (rulesText) this.#addRules(readRules(rulesText, 'GOSSAMER_AFFINITY'));
+    if (rulesText) this.#addRules(rulesOfSetting(rulesText, 'GOSSAMER_AFFINITY'));
   }
 
   /** @param {import('./index.d.cts').AffinityRules} rules */
@@ -155,7 +165,7 @@ class Gossamer extends EventEmitter {
   [configureKey]({ redisKey, affinity, ...otherOptions }) {
     const names = Object.keys(otherOptions).join(', ');
     if (names) warnOnce('option_ignored', `attach() ignores ${names}. Its options are redisKey, and affinity with all rules`);
-    if (affinity !== undefined) this.#addRules(readRules(affinity, 'affinity'));
+    if (affinity !== undefined) this.#addRules(rulesOfSetting(affinity, 'affinity'));
     if (redisKey !== undefined) this.#integration?.lifetime.redis.setKey(redisKey);
   }
 }

@@ -1,4 +1,5 @@
 // Each option of the program either applies to a Node application, or causes a warning that says what to do instead.
+// A wrong setting causes an error that names it as the user has typed it.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { it } from 'node:test';
@@ -61,4 +62,41 @@ it('an ignored setting in the file of GOSSAMER_CONFIG warns', async (t) => {
     ['allow_eio3 in g.toml', 'Set Socket.IO\'s option allowEIO3'],
     ['ping_timeout in g.toml', 'Set Socket.IO\'s option pingTimeout'],
   ]);
+});
+
+/** Starts a server with these arguments after its HTTP server, and returns the process when it has ended. */
+async function endWith(t, env, { options = '{}', setUp = '', files } = {}) {
+  const source = `const io = new (require('socket.io').Server)(http.createServer().listen(0, '127.0.0.1'), ${options}); ${setUp}`;
+  const app = runNode(t, makeProject(files), [...preload, '-e', source], env);
+  await app.waitFor(() => app.exit, 'the exit');
+  return app;
+}
+
+for (const [env, expected, application] of [
+  [{ GOSSAMER_CLUSTER_LISTEN: 'cluster_join' }, /\): GOSSAMER_CLUSTER_LISTEN = 'cluster_join': must be an IP address/],
+  [{ GOSSAMER_CLUSTER_JOIN: '127.0.0.1:1' }, /\): GOSSAMER_CLUSTER_JOIN: needs GOSSAMER_CLUSTER_LISTEN, /],
+  [{ GOSSAMER_CLUSTER_SECRET: 'short' }, /\): GOSSAMER_CLUSTER_SECRET: must be at least/],
+  [{ GOSSAMER_CONFIG: 'g.toml' }, /cluster_join in g.toml: needs /, { files: { 'g.toml': 'cluster_join = ["127.0.0.1:1"]' } }],
+  [{}, /\): the option transports = /, { options: '{ transports: [] }' }],
+  [{}, /redisKey must be/, { setUp: 'require("socket.io-gossamer").attach(io, { redisKey: 1 })' }],
+  [{ GOSSAMER_BROADCASTS: 'all' }, /GOSSAMER_BROADCASTS = 'all'/],
+  [{ GOSSAMER_AFFINITY: 'absent' }, /GOSSAMER_AFFINITY = 'absent'/],
+  [{ GOSSAMER_PROGRAM: 'absent' }, /GOSSAMER_PROGRAM names a file that does not exist/],
+]) {
+  it(`a wrong setting ends the application without a stack trace: ${expected.source}`, async (t) => {
+    const app = await endWith(t, env, application);
+    await app.says(expected);
+    assert.equal(app.exit.code, 1);
+    assert.doesNotMatch(app.log, /^ +at |\.cjs:\d/m);
+  });
+}
+
+it('the application can catch the error about a setting, by its code', async (t) => {
+  const setUp = 'process.on("uncaughtException", ({ code }) => { console.log("caught", code); process.exit(0); })';
+  await (await endWith(t, { GOSSAMER_CLUSTER_LISTEN: 'x' }, { setUp })).says('caught child_failed');
+});
+
+it('an exception in the module of the rules keeps its stack trace', async (t) => {
+  const app = await endWith(t, { GOSSAMER_AFFINITY: 'rules.cjs' }, { files: { 'rules.cjs': '\nmissing();' } });
+  await app.says(/at .*rules\.cjs:2:/);
 });

@@ -3,7 +3,7 @@
 // All servers see the same variables, but an event must not reach the clients of two servers. So `GOSSAMER_REDIS_KEY` applies
 // only to the first server without a key of its own.
 'use strict';
-const { warnOnce, withCode } = require('../base/warnings.cjs');
+const { refuseSetting, warnOnce, withCode } = require('../base/warnings.cjs');
 
 /** @type {Set<RedisSubscription>} the subscriptions of the servers that have an engine, oldest first */
 const openSubscriptions = new Set();
@@ -17,7 +17,7 @@ class RedisSubscription {
   /** @param {unknown} key */
   setKey(key) {
     if (typeof key !== 'string' || key === '') {
-      throw withCode('invalid_argument', new TypeError('socket.io-gossamer: redisKey must be a non-empty string'));
+      refuseSetting('invalid_argument', new TypeError('socket.io-gossamer: redisKey must be a non-empty string'));
     }
     if (this.#hasStarted && key !== this.#key) {
       throw withCode('called_too_late', new Error('socket.io-gossamer: set redisKey before the server listens'));
@@ -56,7 +56,7 @@ class RedisSubscription {
   check({ hasRedis }, { hasOwnAdapter }) {
     if (!hasRedis || !hasOwnAdapter || this.#hasRefused) return;
     this.#hasRefused = true;
-    throw withCode('redis_with_adapter',
+    refuseSetting('redis_with_adapter',
       new Error('socket.io-gossamer: GOSSAMER_REDIS is refused, because the application sets an adapter of its own. '
       + 'Remove one of the two'));
   }

@@ -1,5 +1,5 @@
 // Gives warnings to the listeners of the handles, or else prints them. Each warning and error has a code, which applications
-// rely on. docs/troubleshooting.md lists the codes.
+// rely on. docs/reference/warnings.md lists the codes.
 //
 // A warning is delivered in the next tick. So a listener that follows `attach` gets the warnings of that call, and no listener
 // runs in the middle of this package's work.
@@ -27,6 +27,15 @@ let isExiting = false;
  * @param {Failure} error
  */
 const withCode = (code, error) => Object.assign(error, { code });
+
+/**
+ * Throws an error about a setting without a stack trace, which would only show the inside of this package.
+ * @type {(code: string, error: Error) => never}
+ */
+function refuseSetting(code, error) {
+  error.stack = String(error);
+  throw withCode(code, error); // With these words, Node.js does not print this line: node-do-not-add-exception-line
+}
 
 /** @param {import('node:events').EventEmitter} handle gets the warnings of the whole process */
 function emitWarningsOn(handle) {
@@ -89,4 +98,4 @@ process.once('exit', () => {
   flushWarnings();
 });
 
-module.exports = { emitWarningsOn, flushWarnings, limitWarnings, warn, warnOnce, withCode };
+module.exports = { emitWarningsOn, flushWarnings, limitWarnings, refuseSetting, warn, warnOnce, withCode };

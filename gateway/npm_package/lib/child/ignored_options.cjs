@@ -4,6 +4,7 @@
 const { readFileSync, statSync } = require('node:fs');
 const { warnOnce } = require('../base/warnings.cjs');
 
+/** @type {Record<string, string>} */
 const socketIoOptions = {
   add_trailing_slash: 'addTrailingSlash',
   allow_eio3: 'allowEIO3',
@@ -94,4 +95,4 @@ function warnOfIgnoredOptions() {
   if (file) for (const option of optionsIn(file)) report(`${option} in ${file}`, adviceForOption(option));
 }
 
-module.exports = { adviceByOption, adviceForVariable, warnOfIgnoredOptions };
+module.exports = { adviceByOption, adviceForVariable, optionsIn, socketIoOptions, warnOfIgnoredOptions };

@@ -1,11 +1,11 @@
 // Finds the gossamer program, and loads the addon beside it.
 'use strict';
-const { readFileSync, realpathSync } = require('node:fs');
+const { existsSync, readFileSync, realpathSync } = require('node:fs');
 const { createRequire } = require('node:module');
 const path = require('node:path');
 const { getSystemErrorName } = require('node:util');
 const { adviceForVariable } = require('./ignored_options.cjs');
-const { limitWarnings, withCode } = require('../base/warnings.cjs');
+const { limitWarnings, refuseSetting, withCode } = require('../base/warnings.cjs');
 
 /**
  * @typedef {object} Addon See gateway/program/npm_child/descriptors_addon.cpp.
@@ -79,6 +79,10 @@ function installedPath() {
 function findProgram() {
   if (cachedProgram) return cachedProgram;
   const program = process.env.GOSSAMER_PROGRAM || installedPath();
+  if (process.env.GOSSAMER_PROGRAM && !existsSync(program)) {
+    refuseSetting('program_unusable',
+      new Error(`socket.io-gossamer: cannot use the program ${program}: GOSSAMER_PROGRAM names a file that does not exist`));
+  }
   const addonModule = { exports: /** @type {Addon} */ ({}) };
   try {
     process.dlopen(addonModule, path.join(realpathSync(program), '../gossamer-descriptors.node'));

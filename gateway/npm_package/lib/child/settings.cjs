@@ -1,6 +1,6 @@
 // Derives the options of the child from the server's options and from the environment.
 'use strict';
-const { withCode } = require('../base/warnings.cjs');
+const { refuseSetting } = require('../base/warnings.cjs');
 
 /** @type {(value: unknown, min?: number, max?: number) => number} */
 const clamp = (value, min = 1, max = 2 ** 31 - 1) => Math.min(Math.max(Math.ceil(Number(value)) || 0, min), max);
@@ -37,7 +37,7 @@ function flagsOf(options, recoveryMs) {
 function keepsBroadcastsLocal() {
   const value = process.env.GOSSAMER_BROADCASTS?.trim().toLowerCase() || 'cluster';
   if (value !== 'cluster' && value !== 'local') {
-    throw withCode('invalid_variable', new Error(`GOSSAMER_BROADCASTS = '${value}': must be cluster or local`));
+    refuseSetting('invalid_variable', new Error(`GOSSAMER_BROADCASTS = '${value}': must be cluster or local`));
   }
   return value === 'local';
 }

@@ -7,7 +7,7 @@ const fs = require('node:fs');
 const os = require('node:os');
 const path = require('node:path');
 const { isAlive } = require('../child/program.cjs');
-const { withCode } = require('../base/warnings.cjs');
+const { refuseSetting, withCode } = require('../base/warnings.cjs');
 
 const cluster = /** @type {import('node:cluster').Cluster} */ (/** @type {unknown} */ (require('node:cluster')));
 
@@ -169,7 +169,7 @@ function groupToEmit(name) {
   if (matches.length === 0 && (!choice || groups.length === 0)) return undefined;
   const addresses = groups.map(({ address }) => address || 'no port').sort().join(', ');
   if (matches.length === 0) {
-    throw withCode('group_unclear', new Error(`GOSSAMER_GROUP is ${choice}, but the workers listen at ${addresses}`));
+    refuseSetting('group_unclear', new Error(`GOSSAMER_GROUP is ${choice}, but the workers listen at ${addresses}`));
   }
   throw withCode('group_unclear',
     new Error(`a server that does not listen cannot tell which workers of ${name.key} it belongs to (${addresses}), `

@@ -2,6 +2,7 @@
 // this class end with that process.
 'use strict';
 const { spawn } = require('node:child_process');
+const { createInterface } = require('node:readline');
 const { setImmediate } = require('node:timers');
 const { adopt } = require('../engine/accepted.cjs');
 const { Commands } = require('../adapter/commands.cjs');
@@ -15,6 +16,7 @@ const { Link } = require('../child/link.cjs');
 const { linkVersion, queryKinds, reasons } = require('../child/messages.cjs');
 const { LinkedPipes } = require('../engine/piped.cjs');
 const { isAlive, programEnvironment, socketPair } = require('../child/program.cjs');
+const { inUsersWords, messageIn } = require('../child/refusal.cjs');
 const { isEnding, updateListeners } = require('../process/shutdown.cjs');
 const { UnsentResponses } = require('../engine/unsent_responses.cjs');
 const { Upgrades } = require('../engine/upgrades.cjs');
@@ -49,6 +51,7 @@ const { warnOnce } = require('../base/warnings.cjs');
  * @property {string[]} flags
  * @property {boolean} hasRecovery
  * @property {boolean} hasAffinity
+ * @property {boolean} [expectsRefusal] True if the child will probably refuse to start, so that this process reads the reason.
  */
 
 /** Keeps a child that hangs from blocking this process's exit, or the start of the next child. */
@@ -104,6 +107,8 @@ class Child {
   hasRedis = false;
   /** True if the application has set a filter late, and has not called `synced` since. */
   hasUnsyncedFilter = false;
+  /** Why the process has refused to start, if the plan has expected that. */
+  refusal = '';
   /** @type {Map<number, (answer: any) => void>} */
   #waiting = new Map();
   #plan;
@@ -172,22 +177,41 @@ class Child {
       this.#predecessor.waitForExit();
     }
     this.#predecessor = undefined;
-    const { program, group, serverName, identity, role, flags, hasAffinity } = this.#plan;
+    const { program, group, serverName, identity, role, flags, hasAffinity, expectsRefusal } = this.#plan;
     const application = role === 'emit' ? anyApplication : applicationName();
     const hostOps = process.env.GOSSAMER_HOST_OPS_LISTEN?.trim() ?? '';
     const args = ['bridge', linkVersion, group.folder, application, serverName, group.description, identity, hostOps,
       hasAffinity ? `${role}+keys` : role, ...flags];
     const env = { GOSSAMER_LOG_LEVEL: 'warn', GOSSAMER_OPS_LISTEN: '', ...programEnvironment() };
     // pm2 collects only what passes through process.stderr. A detached child does not get the terminal's signals.
+    const stderr = expectsRefusal || applicationName() ? 'pipe' : 'inherit';
     const childProcess = (this.#process = spawn(program.path, args,
-      { env, detached: true, stdio: ['ignore', 'ignore', applicationName() ? 'pipe' : 'inherit', ...this.#descriptors] }));
+      { env, detached: true, stdio: ['ignore', 'ignore', stderr, ...this.#descriptors] }));
     this.#descriptors.forEach((fd) => program.addon.close(fd));
     this.#credentials = credentialsText();
     childProcess.unref();
-    /** @type {import('node:net').Socket | null} */ (childProcess.stderr)?.unref()
-      .on('data', (lines) => process.stderr.write(lines));
+    const output = /** @type {import('node:net').Socket | null} */ (childProcess.stderr)?.unref();
+    if (output && expectsRefusal) this.#readRefusal(output);
+    else output?.on('data', (lines) => process.stderr.write(lines));
     childProcess.on('error', (failure) => this.#onExit(failure.message));
-    childProcess.on('exit', (code, signal) => this.#onExit(signal ?? `exit code ${code}`));
+    childProcess.on('exit', (code, signal) => {
+      const finish = () => this.#onExit(signal ?? `exit code ${code}`);
+      // The reason may still be in the pipe.
+      if (expectsRefusal && !this.isReady && output && !output.closed) output.ref().once('close', finish);
+      else finish();
+    });
+  }
+
+  /**
+   * Passes the log on. The program's messages of its start stay here, because the child before this one has printed them.
+   * @param {NodeJS.ReadableStream} input
+   */
+  #readRefusal(input) {
+    createInterface({ input }).on('line', (line) => {
+      const message = this.isReady ? undefined : messageIn(line);
+      if (message === undefined) process.stderr.write(`${line}\n`);
+      else this.refusal = message.endsWith('; ignored') ? '' : inUsersWords(message, this.flags, process.env);
+    });
   }
 
   /** @param {Error} [failure] */

@@ -17,13 +17,15 @@ const { Receipts } = require('./receipts.cjs');
 const { RedisSubscription } = require('../adapter/redis_subscription.cjs');
 const { flagsOf } = require('../child/settings.cjs');
 const { addChild, isEnding, removeChild } = require('../process/shutdown.cjs');
-const { warn, warnOnce, withCode } = require('../base/warnings.cjs');
+const { refuseSetting, warn, warnOnce, withCode } = require('../base/warnings.cjs');
 
 /**
  * @typedef {import('../base/internals.cjs').Engine} Engine
  * @typedef {import('node:net').Server} HttpServer
  */
 
+/** The program ends in this way if a setting is wrong. */
+const wrongSettingStatus = 'exit code 2';
 const crashesMax = 3;
 /** Only crashes within this time count together, so that rare crashes never end the application. */
 const crashWindowMs = 60_000;
@@ -74,6 +76,7 @@ class Lifetime {
   #crashTimes = [];
   #retryAt = 0;
   #idleSeconds = 0;
+  #expectsRefusal = false;
   #hasSearched = false;
   #hasBeenUsed = false;
 
@@ -279,7 +282,9 @@ class Lifetime {
     const affinity = serves ? integration.affinity : undefined;
     const hasAffinity = affinity !== undefined;
     const serverName = `server ${this.name.text}`;
-    const plan = { program: this.#program, group, serverName, identity, role, flags, hasRecovery, hasAffinity };
+    const expectsRefusal = this.#expectsRefusal;
+    this.#expectsRefusal = false;
+    const plan = { program: this.#program, group, serverName, identity, role, flags, hasRecovery, hasAffinity, expectsRefusal };
     /** @type {Child} */
     const child = withoutContext(() => new Child(plan, {
       ready: (isFirstWorker) => {
@@ -364,9 +369,14 @@ class Lifetime {
     }
     if (hasGivenUp) {
       const fault = hasRefusedToStart ? 'cannot start' : `has crashed ${crashesMax} times in a minute`;
-      throw withCode('child_failed',
-        new Error(`socket.io-gossamer: ${this.#program.path} ${fault} (${cause}); its log on stderr has the cause`));
+      const reason = hasRefusedToStart && child.refusal;
+      const error = new Error(reason ? `socket.io-gossamer: the gossamer process ${fault} (${cause}): ${reason}`
+        : `socket.io-gossamer: ${this.#program.path} ${fault} (${cause}); its log on stderr has the cause`);
+      if (hasRefusedToStart) refuseSetting('child_failed', error);
+      throw withCode('child_failed', error);
     }
+    // A child that is likely to start writes to stderr by itself, so that its log outlives this process.
+    this.#expectsRefusal = hasRefusedToStart && (cause === wrongSettingStatus || this.#crashTimes.length === crashesMax - 1);
     // A start is tried again too, because another worker may just have taken its port.
     this.#startServing();
     if (hasRefusedToStart) return;
