@@ -32,14 +32,14 @@ BROKEN = [
     (("<!-- output: client.mjs -->\n", ""), "no output"),
     (("talks to desk.cpp", "talks to dusk.cpp"), "dusk.cpp"),
     (("`gossamer --print-config`", "`gossamer --show-config`"), "--show-config"),
-    (("delivery.md#loss", "delivery.md#losses"), "#losses"),
+    (("guarantees.md#recovery", "guarantees.md#recoveries"), "#recoveries"),
     (("operations.md#configuration", "#configuration"), "#configuration"),
     (("[cluster](cluster.md)", "cluster"), "lacks docs/cluster.md"),
     (("<!-- file: bot.cpp -->\n", ""), "a C++ block"),
     (("<!-- numbers -->", ""), "no figures"),
     (("| a delivery of ", "| an arrival of "), "0 rows"),
-    (("| WebSocket, 10,000 clients | ", "| WebSocket, 10,000 clients | 1"), "differs"),
-    (("<!-- example: room_event -->\n", ""), "a C++ block"),
+    (("adds to all processes | ", "adds to all processes | 1"), "differs"),
+    (("<!-- example: socket::to -->\n", ""), "a C++ block"),
 ]
 
 # The same for docs/api: a file, a change, and a part of the expected problem.
@@ -50,7 +50,7 @@ BROKEN_API = [
     ("docs/api/examples/socket.cpp", "s.local()", "s.broadcast()", "socket::local does not use it"),
     ("docs/api/examples/socket.cpp", "// example: socket::local", "// example: socket::global", "no public name"),
     ("docs/api/socket.md", "  s.local()", "  s.locale()", "not as in"),
-    ("README.md", "self->join(", "self->enter(", "not as in"),
+    ("README.md", "sender.in(", "sender.within(", "not as in"),
     ("docs/api/socket.md", "### `local()`", "### `near()`", "says nothing about socket::local"),
     ("docs/api/socket.md", "<!-- example: socket::local -->", "", "no page shows socket::local"),
     ("docs/api/README.md", "(socket.md)", "(server.md)", "does not link"),
