@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # Builds the manual in docs/ as a site with search, in build/site. Installs MkDocs Material into build/site-tools first.
 #
-#   deploy/build-site.sh                  builds it; fails on a broken link or anchor, or a page that the navigation lacks
+#   deploy/build-site.sh                  builds it; fails on a broken link or redirect, or a page that the navigation lacks
 #   deploy/build-site.sh --serve [PORT]   then serves it at http://127.0.0.1:8000, because the search needs a web server
 set -euo pipefail
 cd "$(dirname "${BASH_SOURCE[0]}")/.."

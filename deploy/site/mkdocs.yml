@@ -1,6 +1,6 @@
 # deploy/build-site.sh builds this. README.md beside this file says how to add a page.
 site_name: gossamer
-site_description: A Socket.IO server and cluster
+site_description: An actor-based cluster runtime that scales Socket.IO out
 docs_dir: ../../docs
 site_dir: ../../build/site
 use_directory_urls: false  # so that the pages also open without a web server
@@ -43,20 +43,20 @@ markdown_extensions:
 nav:
   - Start:
       - Overview: README.md
-      - "Tutorial: Node": tutorial-node.md
+      - "Tutorial: Node.js": tutorial-node.md
       - "Tutorial: a backend": tutorial-backend.md
       - "Tutorial: C++": tutorial.md
       - Choosing a server: choosing.md
       - Building and installing: building.md
       - Examples: repository/examples/README.md
   - Concepts:
-      - Delivery: delivery.md
-      - Recovery: recovery.md
+      - Guarantees: guarantees.md
       - Room history: history.md
       - Presence: presence.md
-      - Failures: failures.md
-  - Node:
-      - Node applications: node.md
+  - Node.js:
+      - Node.js applications: node.md
+      - Several hosts: node-hosts.md
+      - Emitting from jobs: node-emitting.md
       - Affinity: affinity.md
       - Deploying: node-deployment.md
       - Porting to C++: migrating-from-node.md
@@ -100,12 +100,10 @@ nav:
       - Configuration and monitoring: operations.md
       - Cluster: cluster.md
       - Store: store.md
-      - Store in SQL: store-sql.md
       - Load balancers: balancers.md
       - Containers: containers.md
       - AWS: aws.md
       - Security: SECURITY.md
-      - Fairness: fairness.md
       - Troubleshooting: troubleshooting.md
       - Tracing: tracing.md
       - Upgrading: upgrading.md
@@ -116,19 +114,47 @@ nav:
       - Commands: reference/commands.md
       - Metrics: reference/metrics.md
       - Log messages: reference/log-messages.md
-      - Backend mode:
+      - Concepts:
+          - Delivery: reference/delivery.md
+          - Recovery: reference/recovery.md
+          - Faults: reference/faults.md
+          - Room history: reference/history.md
+          - Presence: reference/presence.md
+          - Alternatives: reference/alternatives.md
+      - Node.js:
+          - Applications: reference/node.md
+          - Warnings and errors: reference/warnings.md
+          - Affinity: reference/affinity.md
+          - Redis: reference/redis.md
+          - Parity with Node.js: reference/parity.md
+      - Backends:
           - Routes: reference/routes.md
           - Rules: reference/backends.md
           - Identity providers: reference/issuers.md
-      - Details of applications:
-          - Node applications: reference/node.md
-          - Parity with Node: reference/parity.md
+          - The client module: reference/client.md
+      - C++:
+          - Threads: reference/threads.md
+          - HTTP: reference/http.md
           - Entities: reference/entities.md
-      - Details of operation:
+          - Embedding: reference/embedding.md
+      - Operation:
+          - Configuration and monitoring: reference/operations.md
           - Supervisor and cluster: reference/cluster.md
-          - Admin UI: reference/admin-ui.md
+          - Store: reference/store.md
+          - Security: reference/security.md
+          - Fairness: reference/fairness.md
           - Bad input: reference/bad-input.md
-      - Dependencies: reference/dependencies.md
+          - Admin UI: reference/admin-ui.md
+          - Rarer problems: reference/troubleshooting.md
+          - Tracing: reference/tracing.md
+      - Deployment:
+          - Building: reference/building.md
+          - Dependencies: reference/dependencies.md
+          - Load balancers: reference/balancers.md
+          - Containers: reference/containers.md
+          - AWS: reference/aws.md
+          - Sizing: reference/sizing.md
+          - Load tests: reference/bench.md
       - Glossary: internals/glossary.md
       - Changelog: reference/changelog.md
   - Internals:
