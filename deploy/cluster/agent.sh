@@ -8,6 +8,7 @@ set -euo pipefail
 
 state=${XDG_STATE_HOME:-$HOME/.local/state}/gossamer
 log=$state/log
+open_log=$log
 start_time=90
 roll_time=600
 end_time=275  # This covers a drain_delay of 120 s and the longest handover.
@@ -27,13 +28,18 @@ refuse() {
   exit 1
 }
 
+# Prints the supervisor's pid, which its own folder has too. Another process may have that number now.
 pid_of() {
   local pid
-  pid=$(cat "$state/pid" 2> /dev/null) || return 1
-  # Another process may have the number now.
-  grep -qzx cluster "/proc/$pid/cmdline" 2> /dev/null || return 1
-  echo "$pid"
+  for pid in "$(cat "$state/pid" 2> /dev/null)" "$state"/run/supervisor-*; do
+    pid=${pid##*-}
+    if ! grep -qzx cluster "/proc/${pid:-0}/cmdline" 2> /dev/null || ! kill -0 "$pid" 2> /dev/null; then continue; fi
+    if [[ ! -r /proc/$pid/environ ]] || grep -qzxF "RUNTIME_DIRECTORY=$state/run" "/proc/$pid/environ"; then echo "$pid" && return; fi
+  done
+  return 1
 }
+
+is_frozen() { grep -q '^State:.[Tt]' "/proc/$pid/status"; }
 
 # Sets `pid`, `supervisor` and `arguments` from the running supervisor. An interpreter or a loader may precede it in its command line.
 read_supervisor() {
@@ -45,7 +51,10 @@ read_supervisor() {
   arguments=("${words[@]:i+1}")
 }
 
-log_after() { tail -c "+$(($1 + 1))" "$log"; }
+# The supervisor goes on writing to its log after that has been renamed.
+follow_log() { if [[ -f /proc/$pid/fd/1 ]]; then exec 7< "/proc/$pid/fd/1" && open_log=/dev/fd/7; fi; }
+log_size() { stat -L -c %s "$open_log" 2> /dev/null || echo 0; }
+log_after() { tail -c "+$(($1 > $(log_size) ? 1 : $1 + 1))" "$open_log" | tr -d '\0'; }
 
 # wait_for SECONDS OFFSET GOOD BAD RUNS...: 0 if the supervisor logs GOOD after the offset, 1 if it logs BAD, or the time is over, or the
 # command RUNS fails because the process has ended. Each step of the supervisor extends the time.
@@ -103,6 +112,8 @@ begin_step() {
 
 # -- checks --------------------------------------------------------------------------------------------------------------------------
 
+any_address=GOSSAMER_CLUSTER_LISTEN=127.0.0.1:7946  # A configuration may rely on the supervisor for this option.
+
 # The nodes' program is one's own, unless it is a script or contains the supervisor.
 is_own_program() { [[ $(head -c 4 "$1" | od -An -tx1) == ' 7f 45 4c 46' ]] && ! grep -qaF 'nodes are up' "$1"; }
 
@@ -136,7 +147,7 @@ check() {
   # Releases up to 0.7 can only read their configuration.
   while ((${#words[@]} > 0)) && [[ ${words[0]} != -- ]]; do words=("${words[@]:1}"); done
   if [[ ${words[1]:--} == -* ]]; then
-    { "${run[@]}" "$supervisor" "${words[@]:1}" --print-config > /dev/null; } 2>&1
+    { "${run[@]}" "$any_address" "$supervisor" "${words[@]:1}" --print-config > /dev/null; } 2>&1
   else
     command -v "${words[1]}" > /dev/null || { echo "there is no program ${words[1]} here" && return 1; }
   fi
@@ -154,6 +165,7 @@ do_check_start() {
   mapfile -t variables < <(variables_for "$folder")
   output=$(check "${variables[@]}") && return 0
   has_two_secrets "$output" || refuse "$output"
+  tell has_own_secret yes
   arguments=("${arguments[@]:2}")
   output=$(check "${variables[@]}") || refuse "$output"
 }
@@ -162,6 +174,7 @@ do_check_start() {
 do_check_roll() {
   local folder output variables=() part
   read_supervisor || refuse "down: nothing to replace"
+  ! is_frozen || refuse "its supervisor is stopped: kill -CONT $pid"
   folder=$(next_release)
   for part in $(parts_received); do
     [[ "$supervisor ${arguments[*]}" == *"$release/$part"* ]] ||
@@ -172,6 +185,18 @@ do_check_roll() {
   supervisor=${supervisor/#"$release/"/"$folder/"}
   arguments=("${arguments[@]/#"$release/"/"$folder/"}")
   output=$(check "${variables[@]}") || refuse "$output"
+  [[ ${arguments[0]} == --secret-file ]] || tell_configured_key "${variables[@]}"
+}
+
+# Tells the fingerprint of the configuration's secret, if the nodes run the gossamer program of release 0.8 or later.
+tell_configured_key() {
+  local words=("${arguments[@]}") label key
+  while ((${#words[@]} > 0)) && [[ ${words[0]} != -- ]]; do words=("${words[@]:1}"); done
+  [[ ${words[1]:--} == -* ]] || return 0
+  label=$(variable_of_nodes GOSSAMER_CLUSTER_LABEL | tail -n 1)
+  key=$(env "$@" GOSSAMER_INTERNAL_CHECK=1 "$any_address" ${label:+"GOSSAMER_CLUSTER_LABEL=$label"} "$supervisor" "${words[@]:1}" --print-config 2> /dev/null |
+    sed -n 's/^# the key in use: //p') || true
+  [[ -z $key ]] || tell key "$key"
 }
 
 # -- the secret ----------------------------------------------------------------------------------------------------------------------
@@ -184,15 +209,21 @@ do_try_secret() {
   if use_secret "$1" 2> /dev/null; then tell accepted yes; fi
 }
 
+# change_keys install|use
+do_change_keys() {
+  local node
+  read_supervisor || refuse "it is down now"
+  for node in $(node_names); do
+    ask_node keyring --node "$node" &> /dev/null || continue
+    printf '%s\n' "$secret" | ask_node keyring "$1" --node "$node" > /dev/null || refuse "$node does not accept it"
+  done
+}
+
 write_secret() { (umask 077 && printf '%s\n' "$secret" > "$state/secret.new" && mv "$state/secret.new" "$state/secret"); }
 
 do_store_secret() {
-  local node
-  read_supervisor || refuse "it is down now"
   write_secret
-  for node in $(node_names); do
-    if ask_node keyring --node "$node" &> /dev/null; then use_secret "$node" || refuse "$node does not accept it"; fi
-  done
+  do_change_keys use
 }
 
 # -- starts and stops ----------------------------------------------------------------------------------------------------------------
@@ -202,7 +233,7 @@ start() {
   local variables pid
   mapfile -t variables < <(variables_for "$release")
   : > "$log"
-  setsid env "${variables[@]}" "$supervisor" cluster "${arguments[@]}" > "$log" 2>&1 < /dev/null 9>&- &
+  setsid env "${variables[@]}" "$supervisor" cluster "${arguments[@]}" >> "$log" 2>&1 < /dev/null 9>&- &
   pid=$!
   # pid_of does not know the child until it has become the program.
   echo "$pid" > "$state/pid" && wait_for "$start_time" 0 ' nodes are up' '^error: ' kill -0 "$pid" && return 0
@@ -215,13 +246,13 @@ start() {
 do_up() {
   local failure detail=''
   ! pid_of > /dev/null || refuse "it was started meanwhile"
-  write_secret
+  [[ -z $secret ]] || write_secret
   [[ ! -e $log ]] || mv "$log" "$log.1"
   : > "$log"
   activate_release
   plan "$release" "$@"
-  if ! failure=$(start); then
-    if ! has_two_secrets "$(< "$log")"; then
+  if [[ -z $secret ]] || ! failure=$(start); then
+    if [[ -n $secret ]] && ! has_two_secrets "$(< "$log")"; then
       echo "$failure"
       exit 1
     fi
@@ -235,7 +266,7 @@ do_up() {
 replace_nodes() {
   local offset
   await_nodes || { tell problem "its nodes do not start; the log is $log" && return 1; }
-  offset=$(stat -c %s "$log")
+  offset=$(log_size)
   kill -HUP "$pid"
   wait_for "$roll_time" "$offset" 'all nodes were replaced' 'the roll stops\|no roll' pid_of || return 1
   tell note "$(log_after "$offset" | grep -ao 'all nodes were replaced in [^"]*' | tail -n 1)"
@@ -245,7 +276,8 @@ replace_nodes() {
 do_roll() {
   local offset code=0
   read_supervisor || refuse "down: nothing to replace"
-  offset=$(stat -c %s "$log")
+  follow_log
+  offset=$(log_size)
   activate_release
   replace_nodes || code=1
   note_migration
@@ -257,8 +289,10 @@ do_roll() {
 do_down() {
   local offset deadline=$((SECONDS + end_time))
   pid=$(pid_of) || { tell note "was down already" && exit 0; }
-  offset=$(stat -c %s "$log") || offset=0  # A missing log must not prevent the stop.
+  follow_log
+  offset=$(log_size)
   kill -TERM "$pid"
+  kill -CONT "$pid" 2> /dev/null || true
   while pid_of > /dev/null && ((SECONDS < deadline)); do sleep 0.2; done
   if pid_of > /dev/null; then
     kill -KILL "$pid"
@@ -270,8 +304,10 @@ do_down() {
 }
 
 main() {
-  trap 'tell exit $?' EXIT
   trap : HUP PIPE
+  while kill -0 $$ && echo; do sleep 2 > /dev/null; done 2> /dev/null < /dev/null &
+  heartbeat=$!
+  trap 'tell exit $?; kill "$heartbeat" 2> /dev/null' EXIT
   if [[ $1 != survey ]]; then
     umask 077
     mkdir -p "$state/run"

@@ -47,7 +47,7 @@ do_receive() {
     mkdir "$next/gossamer"
     tar -xzf "$file" -C "$next/gossamer" --strip-components=1 --no-same-owner || refuse "$3 cannot be unpacked"
     rm "$file"
-    [[ -x $next/gossamer/bin/gossamer ]] || refuse "$3 has no bin/gossamer"
+    [[ -f $next/gossamer/bin/gossamer ]] || refuse "$3 has no bin/gossamer"
   fi
   echo "$2" > "$next/$1.sum"
   echo "$1" >> "$next/received"
@@ -56,7 +56,7 @@ do_receive() {
 
 activate_release() {
   is_ours "$release.next" || return 0
-  stat -c %s "$log" > "$release.next/offset"
+  log_size > "$release.next/offset"
   if pid=$(pid_of); then node_pids; fi > "$release.next/pids"
   rm -rf "$release.previous" "$release.failed"
   [[ ! -d $release ]] || mv "$release" "$release.previous"
@@ -76,6 +76,7 @@ note_migration() {
 do_restore() {
   local offset has_migrated=no
   is_ours "$release" && [[ -d $release.previous ]] || return 0
+  if read_supervisor; then follow_log; fi
   note_migration
   if [[ $1 != yes || $has_migrated == yes ]]; then
     tell note "the new release stays, because it has migrated the store: install a mended one"

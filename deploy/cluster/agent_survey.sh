@@ -49,12 +49,13 @@ members_of() {
     sed -n 's/^{"name":"\([^"]*\)".*"id":"\([^"]*\)".*"address":"\([^"]*\)".*"state":"up".*"link":\([a-z]*\).*/\2 \4 \3 \1/p'
 }
 
+# Waits until all nodes answer. It waits only a little for their readiness, because that may need the roll.
 await_nodes() {
-  local deadline=$((SECONDS + start_time)) node count
+  local deadline=$((SECONDS + start_time)) ready_deadline=$((SECONDS + 15)) node count
   while pid_of > /dev/null && ((SECONDS < deadline)); do
     count=0
     for node in $(node_names); do if members_of "$node" > /dev/null; then count=$((count + 1)); fi; done
-    if ((count >= $(node_count))) && [[ -z $(unready_nodes) ]]; then return 0; fi
+    if ((count >= $(node_count))) && [[ $SECONDS -ge $ready_deadline || -z $(unready_nodes) ]]; then return 0; fi
     sleep 0.3
   done
   return 1
@@ -67,14 +68,16 @@ do_survey() {
   read_supervisor || return 0
   tell pid "$pid"
   tell count "$(node_count)"
+  tell arguments "${arguments[*]}"
   [[ ${arguments[0]} == --secret-file ]] || tell has_own_secret yes
   for node in $(node_names); do
     if ! members=$(members_of "$node") || [[ -z $members ]]; then continue; fi
     read -r id _ endpoint _ <<< "$members"
     tell node "$id $endpoint"
     tell sees "$id ${members//$'\n'/$'\n'$id }"
-    if [[ ${arguments[0]} == --secret-file ]] && lines=$(ask_node keyring --node "$node"); then tell keys "$node $lines"; fi
+    if lines=$(ask_node keyring --node "$node"); then tell keys "$node $lines"; fi
   done
+  ! is_frozen || tell unready "its supervisor is stopped"
   lines=$(unready_nodes)
   [[ -z $lines ]] || tell unready "$lines"
   if lines=$(ask_node members 2> /dev/null); then tell table "$lines"; fi
@@ -97,12 +100,4 @@ do_facts() {
   done
 }
 
-# store_peers ADDRESS...: notes these hosts, and those of all members.
-do_store_peers() {
-  local node
-  read_supervisor || return 0
-  {
-    printf '%s\n' "$@"
-    for node in $(node_names); do members_of "$node" | sed 's/^[^ ]* [^ ]* \[\{0,1\}\([^] ]*\)]\{0,1\}:[0-9]* .*/\1/' || true; done
-  } | sort -u > "$state/peers"
-}
+do_store_peers() { printf '%s\n' "$@" > "$state/peers"; }

@@ -9,9 +9,12 @@ source "$(dirname "${BASH_SOURCE[0]}")/lib.sh"
 options "$@"
 
 targets=()
-for name in "${chosen_hosts[@]}"; do [[ " ${host[*]} " == *" $name "* ]] || die "--host $name: the inventory has no such host"; done
+for name in "${chosen_hosts[@]}"; do
+  [[ " ${host[*]} ${host[*]#*@} " == *" $name "* ]] || die "--host $name: the inventory has only $(names_of "${!host[@]}")"
+done
 for i in "${!host[@]}"; do
-  if ((${#chosen_hosts[@]} == 0)) || [[ " ${chosen_hosts[*]} " == *" ${host[i]} "* ]]; then targets+=("$i"); fi
+  names=" ${chosen_hosts[*]:-${host[i]}} "
+  if [[ $names == *" ${host[i]} "* || $names == *" ${host[i]#*@} "* ]]; then targets+=("$i"); fi
 done
 
 begin

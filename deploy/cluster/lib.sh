@@ -15,6 +15,7 @@ lost_copies=3  # The program, agent.sh and these scripts exit with this code aft
 default_program=${GOSSAMER_PROGRAM:-}
 install_files=()
 chosen_hosts=()
+changes_secret=no
 
 # shellcheck source=deploy/cluster/inventory.sh
 source "$here/inventory.sh"
@@ -31,13 +32,15 @@ source "$here/release.sh"
 options() {
   local count=3 client_port=3000
   while [[ $# -gt 0 ]]; do
+    [[ -n ${2:-} || " --inventory --nodes --port --program --install --host " != *" $1 "* ]] || die "$1 needs a value"
     case $tool:$1 in
-      *:--inventory) read_inventory "${2:?$1 needs a file}" ;;
-      *:--nodes) count=${2:?$1 needs a number} ;;
-      *:--port) client_port=${2:?$1 needs a number} ;;
-      *:--program) default_program=${2:?$1 needs a path} ;;
-      up.sh:--install | roll.sh:--install) install_files+=("${2:?$1 needs a file}") ;;
-      down.sh:--host) chosen_hosts+=("${2:?$1 needs a name}") ;;
+      *:--inventory) read_inventory "$2" ;;
+      *:--nodes) count=$2 ;;
+      *:--port) client_port=$2 ;;
+      *:--program) default_program=$2 ;;
+      up.sh:--install | roll.sh:--install) install_files+=("$2") ;;
+      down.sh:--host) chosen_hosts+=("$2") ;;
+      roll.sh:--new-secret) changes_secret=yes && shift && continue ;;
       *:-h | *:--help) sed -n '2,/^source /{/^# shellcheck/d;s/^# \{0,1\}//p}' "$0"; exit 0 ;;
       *) die "unknown option $1: see $tool --help" ;;
     esac

@@ -31,7 +31,7 @@ read_install_files() {
     archive[i]='' app[i]=''
     for file in "${install_files[@]}"; do add_file "$i" "$file"; done
     [[ -z ${program[i]} ]] || app[i]=''
-    [[ -z ${install[i]} ]] || add_file "$i" "${install[i]}"
+    [[ -z ${install[i]} ]] || add_file "$i" "${install[i]/#\~\//$HOME/}"
   done
 }
 

@@ -7,6 +7,7 @@
 
 secret=
 no_answer=255
+answer_time=40  # An agent prints a line every 2 s. The timeouts of ssh do not apply to a connection that it shares.
 # What the script says about the cluster if it fails or is interrupted now.
 outcome='nothing was changed'
 
@@ -44,9 +45,19 @@ begin_call() {
   # In a session of its own, a local command finishes even if this script is interrupted. setsid must have no other child.
   shell=(bash -c 'setsid -f -w bash -s; exit')
   [[ ${host[i]} == local ]] ||
-    shell=(ssh -o BatchMode=yes -o RequestTTY=no -o ConnectTimeout=10 -o ServerAliveInterval=5 -o ServerAliveCountMax=3 "${host[i]}" 'bash -s')
+    shell=(ssh -o BatchMode=yes -o RequestTTY=no -o RemoteCommand=none -o ClearAllForwardings=yes -o ConnectTimeout=10
+      -o ServerAliveInterval=5 -o ServerAliveCountMax=3 "${host[i]}" 'bash -s')
   : > "$answer"
-  (exec > "$answer" 2> "$answer.errors"; exec "${shell[@]}" < <(script_for "$@")) &
+  receive_answer "$@" > "$answer" 2> "$answer.errors" &
+}
+
+receive_answer() {
+  local line
+  exec 3< <(exec "${shell[@]}" < <(script_for "$@"))
+  while LC_ALL=C IFS= read -r -u 3 -t "$answer_time" line; do
+    [[ $line != '@gossamer '* ]] || echo "$line"
+  done
+  kill $! 2> /dev/null || true
 }
 
 call() {
@@ -78,10 +89,15 @@ code_of() {
 report() {
   local code line
   code=$(code_of "$1" "$2")
-  while IFS= read -r line; do say "${host[$1]}: $line"; done < <(field "$1" "$2" note)
+  while IFS= read -r line; do
+    case $line in
+      'note '*) say "${host[$1]}: ${line#* }" ;;
+      'problem '*) echo "    ${host[$1]}: ${line#* }" >&2 ;;
+    esac
+  done < <(LC_ALL=C sed -n 's/^@gossamer //p' "$work/$2.$1")
   ((code != 0)) || return 0
   ((code != no_answer)) || say "${host[$1]}: does not answer" >&2
-  { field "$1" "$2" problem; tail -n 5 "$work/$2.$1.errors"; } | sed 's/^/    /' >&2
+  tail -n 5 "$work/$2.$1.errors" | sed 's/^/    /' >&2
   return "$code"
 }
 

@@ -2,9 +2,10 @@
 # Replaces the nodes of a cluster host by host, so that clients always find one. The nodes start with the program that is now on the
 # disk, and with the flags of up.sh. No node stops before all hosts have checked their program and its configuration.
 #
-#   deploy/cluster/roll.sh [--inventory FILE] [--install FILE]...
+#   deploy/cluster/roll.sh [--inventory FILE] [--install FILE]... [--new-secret]
 #
 #   --install FILE   copies a new archive, or a new program of your own, to the hosts. A host that fails gets its previous release back.
+#   --new-secret     changes the secret to that of ~/.config/gossamer/secret. A cluster_secret in the configuration must be the same.
 #
 # The exit code is 0 if all nodes were replaced, and are ready and linked. It is 3 if a node has lost last copies, and otherwise 1.
 # shellcheck source=deploy/cluster/lib.sh
@@ -47,6 +48,8 @@ done
 copy_files "${!host[@]}"
 call_each begin_check "${!host[@]}"
 require check_roll "could not start its nodes again" "${!host[@]}"
+[[ $changes_secret == no ]] || spread_own_secret
+require_configured_keys
 choose_secret
 await_cluster "${impaired[@]}" || fail "the nodes are not one whole cluster"
 share_secret
@@ -58,6 +61,7 @@ for i in "${impaired[@]}" "${sound[@]}"; do
   call "$i" roll "$(may_restore)"
   report "$i" roll || stop_at "$i" $?
   if ! await_cluster "${impaired[@]}"; then
+    [[ $(problems) != *' does not answer'* ]] || stop_at "$i" 1  # That is no fault of the new release.
     call "$i" restore "$(may_restore)"
     report "$i" restore || stop_at "$i" $?
     stop_at "$i" 1

@@ -1,9 +1,10 @@
 #!/usr/bin/env bash
 # Chooses the secret for the nodes that a script starts, so that the running nodes accept them. lib.sh includes this file.
-# shellcheck disable=SC2154  # lib.sh sets the variables
+# shellcheck disable=SC2154,SC2034  # the files of lib.sh share their variables
 
 secret_file=${XDG_CONFIG_HOME:-$HOME/.config}/gossamer/secret
 own_secret=
+secret_note=  # A script ends with it, because an operator may believe to have changed the secret.
 
 # It is not read by text_of: a byte order mark may be part of the key of running nodes.
 read_own_secret() {
@@ -73,16 +74,22 @@ choose_secret_of_stopped_hosts() {
   done
 }
 
-# Sets `secret` by the last survey. It stays empty if each running host has the cluster_secret of its configuration, and none is to start.
+# Sets `secret` by the last survey. It stays empty if each host has the cluster_secret of its configuration.
 choose_secret() {
-  local i has_keys=no needs_secret=no
+  local i command has_keys=no needs_secret=no
   for i in "${!host[@]}"; do
     [[ -z $(field "$i" survey keys) ]] || has_keys=yes
-    [[ -n $(field "$i" survey has_own_secret) ]] || needs_secret=yes
+    if is_up "$i"; then command=survey; else command=check_start; fi
+    [[ -n $(field "$i" "$command" has_own_secret) ]] || needs_secret=yes
   done
-  [[ $needs_secret == yes ]] || return 0
+  if [[ $needs_secret == no ]]; then
+    [[ -z $own_secret || $changes_secret == yes ]] || secret_note="$secret_file is not used, because the hosts have a cluster_secret in their configuration"
+    return 0
+  fi
   if [[ $has_keys == yes ]]; then choose_secret_of_running_nodes; else choose_secret_of_stopped_hosts; fi
-  [[ $secret == "$own_secret" ]] || say "using the hosts' secret${own_secret:+, which differs from $secret_file}"
+  [[ $secret != "$own_secret" ]] || return 0
+  say "using the hosts' secret${own_secret:+, which differs from $secret_file}"
+  [[ -z $own_secret ]] || secret_note="the cluster does not use $secret_file. To change to that secret, run roll.sh --new-secret"
 }
 
 # Stores the secret on the running hosts, and lets their nodes send with it, because new nodes know no other.
@@ -94,5 +101,33 @@ share_secret() {
   require store_secret "cannot take the secret" "${running[@]}"
 }
 
-# Tells each host the addresses of all members, for `is_whole_cluster`.
-begin_storing_peers() { begin_call "$1" store_peers "${address[@]}"; }
+# Ends the script if a host's configuration has a secret that some running node does not accept.
+require_configured_keys() {
+  local i other key
+  for i in "${!host[@]}"; do
+    key=$(field "$i" check_roll key)
+    for other in "${!host[@]}"; do
+      [[ -z $key || -z $(field "$other" survey keys | grep -vw "$key" || true) ]] ||
+        fail "${host[other]} does not accept the cluster_secret in the configuration of ${host[i]}. To change to it, put it into $secret_file too, and run roll.sh --new-secret"
+    done
+  done
+}
+
+# Lets all nodes accept the operator's secret, and then send with it. They forget the old one when they are replaced.
+begin_changing_keys() { begin_call "$1" change_keys "$action"; }
+spread_own_secret() {
+  local action further
+  [[ -n $own_secret ]] || fail "--new-secret needs the file $secret_file"
+  await_cluster || fail "the secret can change only while all nodes run"
+  further=$(judge_links further | paste -sd' ')
+  [[ -z $further ]] || fail "the inventory must list all members for a new secret, but lacks $further"
+  secret=$own_secret outcome='some nodes accept both secrets: run this again'
+  for action in install use; do
+    call_each begin_changing_keys "${!host[@]}"
+    require change_keys "cannot take the secret" "${!host[@]}"
+  done
+  survey
+}
+
+# Tells each host the addresses of the listed hosts, and the names of further members, for `is_whole_cluster`.
+begin_storing_peers() { begin_call "$1" store_peers "${address[@]}" "$(judge_links further)"; }

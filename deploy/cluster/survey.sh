@@ -33,6 +33,7 @@ judge_links() {
     field "$i" survey sees | sed 's/^/sees /'
   done | awk -v wanted="$1" '
     $1 == "host" { host = $2 }
+    $1 == "node" && ($2 in host_of) && wanted == "missing" { print host " and " host_of[$2] " are the same host" }
     $1 == "node" { ids[++count] = $2; host_of[$2] = host; address_of[$2] = $3 }
     $1 == "sees" { is_linked[$2, $3] = $4 == "true"; seen[$3] = $6 }
     END {
@@ -70,7 +71,7 @@ show_problems() {
   local line
   while IFS= read -r line; do say "$line" >&2; done <<< "$1"
   [[ $1 != *' does not reach '* ]] ||
-    say "check address= in the inventory, the firewall (docs/cluster.md#firewall), and that the hosts have the same secret" >&2
+    say "check address= in the inventory, the firewall (docs/cluster.md#firewall), and that the hosts have the same secret. down.sh --host and up.sh restart a host" >&2
 }
 
 report_cluster() {
@@ -78,4 +79,5 @@ report_cluster() {
   for i in "${!host[@]}"; do count=$((count + $(field "$i" survey node | wc -l))); done
   further=$(judge_links further | paste -sd' ')
   say "all listed nodes are ready and linked: $count${further:+. Further members: $further}"
+  [[ -z $secret_note ]] || say "$secret_note"
 }

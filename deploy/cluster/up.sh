@@ -60,9 +60,10 @@ provide_gossamer() {
   done
 }
 
-# begin_with_flags HOST-NUMBER COMMAND
-begin_with_flags() {
-  local i=$1 other ip name=node seeds=() words
+# flags_for HOST-NUMBER: sets `own_flags` and `seeds` for the host's supervisor, and `words` for its nodes.
+flags_for() {
+  local i=$1 other ip name=node
+  seeds=()
   for other in "${!host[@]}"; do
     ip=${address[other]}
     [[ $ip != *:* ]] || ip="[$ip]"
@@ -71,12 +72,27 @@ begin_with_flags() {
   [[ ${host[i]} == local ]] || name=${host[i]#*@}-
   ((${#name} <= 40)) || name=${name:0:32}-$(sha256sum <<< "$name" | cut -c 1-6)-  # A node's name has at most 64 bytes.
   read -ra words <<< "${flags[i]}"
-  begin_call "$i" "$2" "${program[i]:-$default_program}" "--name=$name" "--nodes=${nodes[i]}" "--port=${port[i]}" \
-    "--cluster-host=${address[i]}" ${cluster_port[i]:+"--cluster-port=${cluster_port[i]}"} "--ops-host=${ops_host[i]}" \
-    ${ops_port[i]:+"--ops-port=${ops_port[i]}"} ${spare_port[i]:+"--spare-port=${spare_port[i]}"} "${seeds[@]}" -- "${words[@]}"
+  own_flags=("--name=$name" "--nodes=${nodes[i]}" "--port=${port[i]}" "--cluster-host=${address[i]}"
+    ${cluster_port[i]:+"--cluster-port=${cluster_port[i]}"} "--ops-host=${ops_host[i]}" ${ops_port[i]:+"--ops-port=${ops_port[i]}"}
+    ${spare_port[i]:+"--spare-port=${spare_port[i]}"})
+}
+
+# begin_with_flags HOST-NUMBER COMMAND
+begin_with_flags() {
+  flags_for "$1"
+  begin_call "$1" "$2" "${program[$1]:-$default_program}" "${own_flags[@]}" "${seeds[@]}" -- "${words[@]}"
 }
 begin_check() { begin_with_flags "$1" check_start; }
 begin_start() { begin_with_flags "$1" up; }
+
+report_running_host() {
+  local arguments
+  say "${host[$1]}: was up already, pid $(field "$1" survey pid)$([[ -z ${archive[$1]}${app[$1]} ]] || echo ". Nothing is installed on a running host")"
+  flags_for "$1"
+  arguments=$(field "$1" survey arguments)
+  [[ $arguments == *"${own_flags[*]} --"*"${words[*]}" ]] ||
+    say "${host[$1]}: runs with other settings than those given now. To apply them, run down.sh --host ${host[$1]} and up.sh"
+}
 
 # undo CAUSE: ends what this call has started, so that no part of a cluster serves alone.
 undo() {
@@ -105,11 +121,7 @@ survey
 require survey "cannot be used" "${!host[@]}"
 stopped=()
 for i in "${!host[@]}"; do
-  if is_up "$i"; then
-    say "${host[i]}: was up already, pid $(field "$i" survey pid)$([[ -z ${archive[i]}${app[i]} ]] || echo ". Only roll.sh installs a release there")"
-  else
-    stopped+=("$i")
-  fi
+  if is_up "$i"; then report_running_host "$i"; else stopped+=("$i"); fi
 done
 
 if ((${#stopped[@]} > 0)); then

@@ -13,6 +13,7 @@
 // Exit codes: 0 after SIGTERM or SIGINT, 1 if the server cannot start, 2 if its configuration is
 // wrong, 3 if its stop has lost the last copy of some state, and 70 as the option
 // cluster_exit_when_unwell says.
+#include "gateway/cluster/terms.hpp"
 #include "gateway/http/socket_address.hpp"
 #include "gateway/program/backend/application.hpp"
 #include "gateway/program/chat/chat_app.hpp"
@@ -40,6 +41,7 @@
 #include "gossamer/parser.hpp"
 #include "gossamer/server.hpp"
 #include "gossamer/store.hpp"
+#include "runtime/links/crypto/link_keys.hpp"
 #include "runtime/store/database.hpp"
 #include "runtime/sync/line_output.hpp"
 
@@ -276,6 +278,19 @@ int serve(const config::effective_settings& effective, const gossamer::logger& l
   return 0;
 }
 
+/// See program_check.hpp. deploy/cluster/agent.sh compares the key with those of running nodes.
+int check(const config::settings& settings) {
+  for (const cli::finding& result : cli::examine_files(settings)) {
+    if (result.prevents_start) return fail(bad_configuration, result.text + ": " + result.cure);
+  }
+  if (settings.server.cluster.listen.empty()) return 0;
+  const auto node = gossamer::detail::settings_of(settings.server.cluster);
+  if (!node) return fail(bad_configuration, node.error().text);
+  const auto ids = gossamer::links::link_keys(node->label, node->encryption, node->keys).ids();
+  fmt::print("# the key in use: {}\n", gossamer::links::text_of(std::span(ids).first(1)));
+  return 0;
+}
+
 int run(int argc, char** argv) {
   if (const auto exit_code = cli::run_cluster_command(argc, argv)) return *exit_code;
   if (const auto exit_code = cli::run_bench_command(argc, argv)) return *exit_code;
@@ -293,11 +308,9 @@ int run(int argc, char** argv) {
   if (line.exit_code) return *line.exit_code;
   if (line.print_config) {
     fmt::print("{}", line.config.print());
-    if (!gossamer::detail::environment_value(gossamer::supervisor::check_variable)) return 0;
-    for (const cli::finding& result : cli::examine_files(line.config.values())) {
-      if (result.prevents_start) return fail(bad_configuration, result.text + ": " + result.cure);
-    }
-    return 0;
+    const bool checks =
+        gossamer::detail::environment_value(gossamer::supervisor::check_variable).has_value();
+    return checks ? check(line.config.values()) : 0;
   }
   const auto& settings = line.config.values();
   std::optional<gossamer::stop_signals> signals;

@@ -162,7 +162,7 @@ class Deployment(unittest.TestCase):
         self.assertRegex(self.call('ben', 'up'), r"(?s)using the hosts' secret.*ready and linked: 6\n")
 
         self.list_hosts({'web1': keys['web1']})
-        self.assertRegex(self.call('ben', 'status'), r'linked: 2\. Further members: web2-1\S+ web2-2\S+ web3-1\S+ web4-\S+\n')
+        self.assertRegex(self.call('ben', 'status'), r'linked: 2\. Further members: web2-1 web2-2 web3-1 web4-\S+\n')
         self.list_hosts(keys)
         self.call('ann', 'down', '--host', 'web3')
         self.assertIn('web3 is down', self.call('ann', 'status', code=1))
@@ -175,7 +175,7 @@ class Deployment(unittest.TestCase):
     def test_front_nodes_and_workers(self):
         front, worker = (shutil.copy(os.environ[f'{job}_PROGRAM'], self.folder / job.lower()) for job in ('FRONT', 'WORKER'))
         sh('strip', front, worker)
-        keys = {'web1': f'address=10.99.0.1 install={front}', 'web2': f'address=10.99.0.2 nodes=1 install={worker}',
+        keys = {'web1': f'address=10.99.0.1 install={front}', 'web2': f'address=10.99.0.2 install={worker}',
                 'web3': f'address=10.99.0.3 nodes=1 install={worker}'}
         self.list_hosts(keys)
         self.call('ann', 'up')
@@ -185,12 +185,12 @@ class Deployment(unittest.TestCase):
         self.assert_rolls('ben', keys)
         self.assertTrue((self.hosts.state('web3') / 'release/app').read_bytes().endswith(b'the second release'))
 
-        self.list_hosts(keys | {'web2': f'address=10.99.0.2 nodes=1 install={self.executable("broken", "exit 1")}'})
+        self.list_hosts(keys | {'web2': f'address=10.99.0.2 install={self.executable("broken", "exit 1")}'})
         self.assertRegex(self.call('ben', 'roll', code=1), r'(?s)web2: restored the previous release.*Rolled: web1. As before: web3')
 
         keys[LONG_NAME] = f'address=10.99.0.4 nodes=1 install={front}'
         self.list_hosts(keys)
-        self.assertIn('ready and linked: 5', self.call('ben', 'up'))
+        self.assertIn('ready and linked: 6', self.call('ben', 'up'))
         self.call('ann', 'down', '--host', 'web3')
         del keys['web3']
         self.list_hosts(keys)
@@ -236,6 +236,10 @@ class Deployment(unittest.TestCase):
         for name in keys:
             keyring(name, 'install')
         self.assert_rolls('ann', keys)
+        self.assertEqual(stored(), {own.read_text()})
+
+        own.write_text(os.urandom(32).hex() + '\n')
+        self.assert_rolls('ann', keys, '--new-secret')
         self.assertEqual(stored(), {own.read_text()})
 
         # A colleague with another secret restarts one host by an inventory of only that host.

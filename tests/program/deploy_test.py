@@ -39,7 +39,7 @@ class Scripts(Case):
         self.addCleanup(self.call, 'down')
         started = self.call('up', '--nodes', '2', '--port', str(free_ports()))
         pid = re.search(r'local: up, pid (\d+)', started)[1]
-        self.assertIn(f'was up already, pid {pid}', self.call('up', '--nodes', '2', '--port', '3000'))
+        self.assertRegex(self.call('up', '--nodes', '2', '--port', '3000'), f'was up already, pid {pid}\n.*runs with other settings')
         shown = self.call('status')
         self.assertRegex(shown, r'(?m)^node1 .* up ')
         self.assertIn('all nodes were replaced', self.call('roll'))
@@ -63,6 +63,14 @@ class Scripts(Case):
         self.assertRegex(self.call('up', '--inventory', hosts), r'local: up, pid \d+, with the cluster_secret of its configuration\n')
         self.assertIn('all nodes were replaced', self.call('roll', '--inventory', hosts))
         self.assertRegex(self.call('status', '--inventory', hosts), r'(?m)^node2\S* .* up ')
+        self.assertFalse((self.folder / '.config/gossamer/secret').exists())
+        self.assertNotIn('other settings', self.call('up', '--inventory', hosts))
+        secret = os.urandom(32).hex()
+        self.secret(f'{secret}\n'.encode(), 0o600)
+        self.assertIn('secret is not used', self.call('roll', '--inventory', hosts))
+        config.write_text(re.sub(r'(?m)^cluster_secret = .*', f'cluster_secret = "{secret}"', config.read_text()))
+        self.assertRegex(self.call('roll', '--inventory', hosts, code=1), 'does not accept the cluster_secret.*nothing was changed')
+        self.call('roll', '--inventory', hosts, '--new-secret')
 
     def test_wait_for_a_process_that_becomes_the_program_late(self):
         self.addCleanup(self.call, 'down')
@@ -156,6 +164,27 @@ class Scripts(Case):
             self.assertIn(words, (state / 'log').read_text())
         self.assertEqual((state / 'log').read_text().count('node1 is up'), 1)
         self.call('status', '--inventory', hosts)
+
+    def test_find_a_stopped_supervisor_without_its_pid_file_and_with_a_renamed_log(self):
+        self.addCleanup(self.call, 'down')
+        pid = int(re.search(r'up, pid (\d+)', self.call('up', '--nodes', '1', '--port', str(free_ports())))[1])
+        state = self.folder / '.local/state/gossamer'
+        (state / 'pid').unlink()
+        (state / 'log').rename(state / 'rotated')
+        self.call('roll')
+        os.kill(pid, signal.SIGSTOP)
+        self.assertIn('its supervisor is stopped', self.call('roll', code=1))
+        self.assertIn('local: down', self.call('down'))
+
+    def test_roll_a_mended_configuration_onto_unready_nodes(self):
+        self.addCleanup(self.call, 'down')
+        port = free_ports(8)
+        config = self.file('gossamer.toml', 'lanes = 1\n')
+        hosts = self.file('hosts', f'host=local nodes=2 port={port} cluster-port={port + 1} ops-port={port + 3} flags="--config {config}"\n')
+        self.call('up', '--inventory', hosts)
+        for members_min, code in ((3, 1), (1, 0)):
+            self.file('gossamer.toml', f'lanes = 1\ncluster_members_min = {members_min}\n')
+            self.call('roll', '--inventory', hosts, code=code)
 
     def test_work_in_a_home_with_a_long_path(self):
         self.folder /= 'a long name ' * 10
