@@ -53,6 +53,10 @@ it('people on three nodes talk in one room, and keep their sessions through a ro
     await tabs[i].locator('#say button').click();
     for (const tab of tabs) await tab.locator('#log .line:not(.pending) .bubble', { hasText: text }).last().waitFor();
   }
+  for (const [i, tab] of tabs.entries()) {
+    const labels = [1, 2, 3].map((number) => `node${number}${number === i + 1 ? ': you' : ''}`);
+    assert.deepEqual(await tab.locator('#nodes li').allTextContents(), labels);
+  }
   if (process.env.SCREENSHOT_DIR) await page.screenshot({ path: path.join(process.env.SCREENSHOT_DIR, 'three-nodes.png'), animations: 'disabled' });
 
   const frames = page.mainFrame().childFrames();
@@ -136,6 +140,9 @@ it('a tab whose node is killed shows every message once and in order, and new no
     await Promise.all([othersTalk(), messagesOf(tab, past.length + 1).then(() => process.kill(pid, 'SIGKILL'))]);
     await othersTalk();
     await tab.waitForSelector('#offline:not([hidden])');
+    const listed = (state) => tabs[others[0]].locator(`#nodes ${state}`, { hasText: `node${node + 1}` }).first().waitFor();
+    await listed('li:not([data-state=up])');
+    await listed('[data-state=up]');
     await messagesOf(tabs[others[0]], said.flat().length);
     const returned = tab.waitForResponse(/EIO=4/);
     isAway = false;

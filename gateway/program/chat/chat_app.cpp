@@ -1,5 +1,6 @@
 #include "chat_app.hpp"
 
+#include "member_list.hpp"
 #include <algorithm>
 #include <array>
 #include <chrono>
@@ -85,6 +86,7 @@ chat_app::chat_app(gossamer::server& io)
   });
   nsp.on_disconnect([this](socket who, gossamer::disconnect_reason why) { gone(who, why); });
   listen_to_nodes();
+  serve_member_list(io);
 }
 
 chat_app::outcome<hello_answer> chat_app::hello(const socket& who, const args& given) {
