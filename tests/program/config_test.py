@@ -123,6 +123,9 @@ class Mistakes(Case):
 
     def test_flags(self):
         self.assertIn('Did you mean --port?', self.refused('--prot', '1'))
+        self.assertIn('Did you mean members?', self.refused('membrs'))
+        self.assertIn('gossamer run app.js', self.refused('app.js'))
+        self.assertIn('part of the npm package', self.refused('reload'))
         self.assertIn('gossamer: unknown: --prot 1\n', self.refused('--prot', '1'))
 
     def test_commands_name_what_they_do_not_know(self):

@@ -4,12 +4,14 @@ import fcntl
 import http.client
 import json
 import os
+import pathlib
 import re
 import signal
+import sqlite3
 import subprocess
 import unittest
 
-from program import PATIENCE_S, POLLING, Case, Process, get, path, use_own_network, wait_until
+from program import PATIENCE_S, POLLING, Case, Process, Running, get, path, use_own_network, wait_until
 
 PORT = 3000
 OPS_PORTS = (9464, 9465)
@@ -134,6 +136,23 @@ class Readers(Logging):
         self.writer.close()
         self.stop(process)
         self.assertIn(b'stopped clean=true', self.reader.readall())
+
+
+class Warnings(Case):
+    def test_name_large_cookies_once(self):
+        with Running('--listen=127.0.0.1:0', '--lanes=1') as server:
+            for _ in range(3):
+                self.assertEqual(server.ask(POLLING, Cookie='x' * 20_000)[0].status, 431)
+            server.stop()
+            self.assertEqual(server.output().count('refused with 431'), 1)
+
+    def test_name_a_migration_of_the_store_but_not_its_creation(self):
+        with contextlib.closing(sqlite3.connect(self.folder / 'old.db')) as database:
+            database.executescript((pathlib.Path(__file__).parents[1] / 'compat/store_1/sqlite.sql').read_text(encoding='utf-8'))
+        for name, count in (('new.db', 0), ('old.db', 1), ('old.db', 0)):
+            with Running('--listen=127.0.0.1:0', f'--store=sqlite:{self.folder / name}') as server:
+                server.stop()
+                self.assertEqual(server.output().count('has migrated the store'), count, name)
 
 
 class ClusterWritesJson(Logging):

@@ -1,4 +1,5 @@
-// The result of a load test. `--json` prints these structs; docs/bench.md explains the members.
+// The result of a load test. `--json` prints these structs; docs/reference/bench.md explains the
+// members.
 //
 // Pure.
 #pragma once

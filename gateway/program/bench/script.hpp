@@ -1,4 +1,5 @@
-// Reads a load test scenario that a user has written in TOML. docs/bench.md has the format.
+// Reads a load test scenario that a user has written in TOML. docs/reference/bench.md has the
+// format.
 //
 // A form is a text or JSON value that may refer to variables as `${name}`. The built-in variables
 // are `client`, `run` and `round`.

@@ -1,4 +1,4 @@
-// What a load test does, and when it has failed. docs/bench.md explains each setting.
+// What a load test does, and when it has failed. docs/reference/bench.md explains each setting.
 #pragma once
 
 #include "gateway/program/bench/script.hpp"

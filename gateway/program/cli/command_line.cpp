@@ -45,7 +45,8 @@ CLI::Option* add_table_flag(CLI::App& app, const option& entry) {
   auto names = config::flag_of(entry.name);
   if (const auto alias = config::alias_of(entry.name); !alias.empty())
     names += "," + config::flag_of(alias);
-  const auto help = fmt::format("{} ({})", entry.help, allowed_text(entry));
+  const auto help = fmt::format("{} ({}; default: {})", entry.help, allowed_text(entry),
+                                config::toml_text(entry.value));
   if (std::holds_alternative<bool*>(entry.value)) return app.add_flag(names, help);
   auto* const flag = app.add_option(
       names, [](const auto&) { return true; }, help);
@@ -84,9 +85,11 @@ std::vector<config::given_value> values_of(const CLI::App& app) {
   return values;
 }
 
-// Returns "Did you mean ...?" for the first unknown flag that resembles a known flag, or an empty
-// text.
+// Returns "Did you mean ...?" for the first unknown argument that resembles a known one, or an
+// empty text.
 std::string hint_for(const std::vector<std::string>& arguments) {
+  if (!arguments.empty() && !arguments.front().starts_with('-'))
+    return command_hint(arguments.front());
   for (const auto& argument : arguments) {
     if (!argument.starts_with("--")) continue;
     std::string name = argument.substr(2, argument.find('=') - 2);

@@ -55,7 +55,8 @@ boost::json::object read_object(const std::string& path) {
 void print_advice(const node_project& project) {
   const auto advice = advise_on_node_package(project);
   if (advice.empty()) return;
-  fmt::print(stderr, "{}\nThe table and the exit code apply only if you replace the Node server:\n",
+  fmt::print(stderr,
+             "{}\nThe table and the exit code apply only if you replace the Node.js server:\n",
              advice);
 }
 
@@ -115,14 +116,15 @@ std::optional<comparison> compare_redis_parser(const boost::json::object& option
   return comparison{
       "adapter.parser", "mismatch",
       fmt::format(
-          "set `redis_parser` to {}, or gossamer's first broadcast crashes the Node servers",
+          "set `redis_parser` to {}, or gossamer's first broadcast crashes the Node.js servers",
           needed)};
 }
 
 std::optional<int> run_compat_check(int argc, char** argv) {
   if (argc < 2 || std::string_view(argv[1]) != "compat-check") return std::nullopt;
-  CLI::App app("Says whether a Node project runs unchanged, and what differs or is missing here.",
-               "gossamer compat-check");
+  CLI::App app(
+      "Says whether a Node.js project runs unchanged, and what differs or is missing here.",
+      "gossamer compat-check");
   std::vector<std::string> files;
   app.add_option("files", files, "package.json, and the options of `new Server(...)` as JSON")
       ->required()

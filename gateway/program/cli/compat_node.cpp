@@ -49,7 +49,7 @@ constexpr std::string_view about_webtransport =
 const std::vector<package_note> package_notes{
     {{"uWebSockets.js", "uwebsockets.js", "hyper-express", "ultimate-express"},
      fit::perhaps,
-     "a server with io.attachApp() does not run on gossamer; attach it to Node's HTTP server"},
+     "a server with io.attachApp() does not run on gossamer; attach it to Node.js's HTTP server"},
     {{"engine.io"},
      fit::perhaps,
      "a server with io.bind(engine) does not run on gossamer; let Socket.IO make its engine"},
@@ -198,10 +198,12 @@ std::string advise_on_node_package(const node_project& project) {
                                                       : "needs a change to run";
   auto text = fmt::format(
       "This project {} on the npm package socket.io-gossamer (docs/node.md):\n"
-      "    node -r socket.io-gossamer/register app.js\n",
+      "    npx --no -- gossamer run app.js\n",
       verdict);
   for (const auto& entry : remarks) text += fmt::format("  - {}\n", entry.text);
-  return text;
+  return text +
+         "This check does not read your code. If that keeps games, documents or users in\n"
+         "variables, each worker has its own: see docs/affinity.md.\n";
 }
 
 }  // namespace gossamer::cli

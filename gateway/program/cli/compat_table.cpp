@@ -12,7 +12,7 @@ const std::vector<compat_row> node_packages{
     {{"@socket.io/redis-emitter", "socket.io-emitter"}, "same", "the option `redis`"},
     {{"@socket.io/redis-adapter", "socket.io-redis"},
      "same",
-     "the option `redis`, as long as there are Node servers. They need release 6.0 or later: "
+     "the option `redis`, as long as there are Node.js servers. They need release 6.0 or later: "
      "update them first. If the adapter's `parser` is JSON, set `redis_parser` to json, or the "
      "first broadcast crashes them",
      6},
@@ -21,7 +21,7 @@ const std::vector<compat_row> node_packages{
     {{"@socket.io/redis-streams-adapter", "@socket.io/mongo-adapter", "@socket.io/postgres-adapter",
       "@socket.io/gcp-pubsub-adapter", "@socket.io/azure-service-bus-adapter"},
      "missing",
-     "before you begin, change the Node servers to `@socket.io/redis-adapter`"},
+     "before you begin, change the Node.js servers to `@socket.io/redis-adapter`"},
     {{"@socket.io/redis-streams-emitter", "@socket.io/mongo-emitter",
       "@socket.io/postgres-emitter"},
      "missing",
@@ -53,7 +53,8 @@ const std::vector<compat_row> node_options{
      "`connect_timeout`: also answers with CONNECT_ERROR when a middleware never decides"},
     {{"connectionStateRecovery"},
      "differs",
-     "`connection_state_recovery`: on any node, with limits; see [recovery](../recovery.md)"},
+     "`connection_state_recovery`: on any node, with limits; see "
+     "[recovery](../guarantees.md#recovery)"},
     {{"maxDisconnectionDuration"}, "same", "`max_disconnection_duration`"},
     {{"skipMiddlewares"}, "same", "`skip_middlewares`"},
     {{"cleanupEmptyChildNamespaces"},
@@ -74,7 +75,7 @@ const std::vector<compat_row> node_options{
      "a body is one buffer, however many pieces it arrives in; `max_http_buffer_size` limits it"},
     {{"keepAliveTimeout", "headersTimeout"},
      "differs",
-     "`keep_alive_timeout`, `headers_timeout`: 75 s and 10 s; in Node 5 s and 60 s"},
+     "`keep_alive_timeout`, `headers_timeout`: 75 s and 10 s; in Node.js 5 s and 60 s"},
     {{"allowRequest"}, "same", "`allow_request`: may answer later, from any thread"},
     {{"transports"}, "differs", "`transports`: no WebTransport"},
     {{"allowUpgrades"}, "same", "`allow_upgrades`"},
@@ -96,7 +97,7 @@ const std::vector<compat_row> node_options{
     {{"destroyUpgrade", "destroyUpgradeTimeout"},
      "differs",
      "the server owns its port: other upgrades get 404"},
-    {{"maxAttachments"}, "same", "the same, fixed: a program cannot change it in Node either"},
+    {{"maxAttachments"}, "same", "the same, fixed: a program cannot change it in Node.js either"},
     {{"idleTimeout", "maxBackpressure"},
      "differs",
      "the API of another server; outgoing bytes are limited by `send_soft_bytes`, "

@@ -48,7 +48,7 @@ struct redis_settings {
     add("redis", url, "where Redis is");
     add("redis_key", key, "the option of that name of the servers");
     add("redis_ca_file", options.ca_file, "authorities that rediss:// trusts");
-    add("redis_parser", options.parser, "json for Node servers whose adapter has that parser");
+    add("redis_parser", options.parser, "json for Node.js servers whose adapter has that parser");
   }
 };
 

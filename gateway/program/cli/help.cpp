@@ -29,11 +29,11 @@ constexpr auto command_entries = std::to_array<help_entry>({
     {"keyring", "lists or changes the cluster keys of a node"},
     {"trace", "shows what happens to a user, a room, a socket or a key"},
     {"emit", "sends an event, through a node or Redis"},
-    {"key", "names the worker of a Node application that holds a key"},
+    {"key", "names the worker of a Node.js application that holds a key"},
     {"token", "makes a token for trials, or says why one is refused"},
     {"bench", "puts load on any Socket.IO server"},
     {"doctor", "looks at the limits of the machine, or at a configuration"},
-    {"compat-check", "looks at a Node project"},
+    {"compat-check", "looks at a Node.js project"},
 });
 
 constexpr auto general_flag_entries = std::to_array<help_entry>({
@@ -147,7 +147,21 @@ std::string help_introduction() {
     output += fmt::format("  gossamer {:15} {}\n", entry.term, entry.text);
   }
   return output +
-         "\nThe npm package adds the commands `run` and `reload`, for a Node application.\n";
+         "\nThe npm package adds the commands `run` and `reload`, for a Node.js application.\n";
+}
+
+std::string command_hint(std::string_view argument) {
+  for (const std::string_view suffix : {".js", ".cjs", ".mjs", ".ts", ".cts", ".mts"}) {
+    if (argument.ends_with(suffix))
+      return fmt::format("Did you mean `npx --no -- gossamer run {}`?\n", argument);
+  }
+  if (argument == "run" || argument == "reload")
+    return fmt::format("That command is part of the npm package: npx --no -- gossamer {}\n",
+                       argument);
+  std::vector<std::string_view> commands{"run", "reload"};
+  for (const auto& entry : command_entries) commands.push_back(entry.term);
+  const auto suggestions = config::near_names(argument, commands);
+  return suggestions.empty() ? "" : fmt::format("Did you mean {}?\n", suggestions.front());
 }
 
 std::string man_page(std::string_view version) {

@@ -19,6 +19,9 @@ inline constexpr std::string_view version_flag_help = "print the version, then e
 /// Returns what `gossamer --help` prints above the options: how to give them, and the commands.
 [[nodiscard]] std::string help_introduction();
 
+/// Returns a line that suggests a command for an unknown first argument, or an empty text.
+[[nodiscard]] std::string command_hint(std::string_view argument);
+
 /// Returns the roff source of gossamer(1). It has no date and nothing of this machine, so that
 /// builds are reproducible.
 [[nodiscard]] std::string man_page(std::string_view version);

@@ -11,7 +11,7 @@ namespace gossamer::cli {
 
 std::optional<int> run_key_command(int argc, char** argv) {
   if (argc < 2 || std::string_view(argv[1]) != "key") return std::nullopt;
-  CLI::App app("Names the worker of a Node application that holds a key of affinity.",
+  CLI::App app("Names the worker of a Node.js application that holds a key of affinity.",
                "gossamer key");
   node_request request{.node = "",
                        .method = "POST",

@@ -113,7 +113,7 @@ std::optional<int> run_trace_command(int argc, char** argv) {
   app.add_option("--socket", filter.socket, "the id of a socket");
   app.add_option_function<std::string>(
       "--key", [&filter](const std::string& key) { filter.key = key; },
-      "a key of a Node application's affinity");
+      "a key of a Node.js application's affinity");
   app.add_flag("--payloads", filter.shows_payloads, "show the first KiB of each event's arguments");
   app.add_flag("--json", as_json, "one JSON object on each line");
   app.add_option("--duration", duration_ms, "end after this time, as 30s; otherwise at Ctrl-C")

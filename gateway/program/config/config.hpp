@@ -105,6 +105,9 @@ using lookup = std::optional<std::string> (*)(const std::string& variable);
 /// other programs.
 [[nodiscard]] checked<std::vector<std::string>> check_unknown_variables(
     std::span<const std::string> variables);
+/// Returns those of `known_names` that differ from `name` in few letters, nearest first.
+[[nodiscard]] std::vector<std::string_view> near_names(
+    std::string_view name, std::span<const std::string_view> known_names);
 /// Returns the options whose names differ from `name` in few letters, nearest first.
 [[nodiscard]] std::vector<std::string_view> near_options(std::string_view name);
 

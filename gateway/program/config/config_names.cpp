@@ -1,4 +1,4 @@
-// Suggests options for misspelt names.
+// Suggests options and commands for misspelt names.
 #include "gateway/program/config/config.hpp"
 #include "gossamer/ascii.hpp"
 
@@ -47,13 +47,14 @@ bool is_known(std::string_view variable) {
 
 }  // namespace
 
-std::vector<std::string_view> near_options(std::string_view name) {
+std::vector<std::string_view> near_names(std::string_view name,
+                                         std::span<const std::string_view> known_names) {
   if (name.size() > name_length_max) return {};
   const std::size_t distance_max = std::clamp<std::size_t>(name.size() / 3, 1, 3);
   std::vector<std::pair<std::size_t, std::string_view>> candidates;
-  for (const auto& entry : known_options()) {
-    const auto letters = distance(name, entry.name);
-    if (letters <= distance_max) candidates.emplace_back(letters, entry.name);
+  for (const std::string_view known_name : known_names) {
+    const auto letters = distance(name, known_name);
+    if (letters <= distance_max) candidates.emplace_back(letters, known_name);
   }
   std::stable_sort(candidates.begin(), candidates.end(),
                    [](const auto& a, const auto& b) { return a.first < b.first; });
@@ -62,6 +63,12 @@ std::vector<std::string_view> near_options(std::string_view name) {
     if (names.size() < near_count_max) names.push_back(candidate.second);
   }
   return names;
+}
+
+std::vector<std::string_view> near_options(std::string_view name) {
+  std::vector<std::string_view> names;
+  for (const auto& entry : known_options()) names.push_back(entry.name);
+  return near_names(name, names);
 }
 
 checked<std::vector<std::string>> check_unknown_variables(std::span<const std::string> variables) {
