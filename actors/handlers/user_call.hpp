@@ -1,5 +1,5 @@
 // The only way in which the actors call functions of the application. An exception is logged with
-// its origin and goes no further. docs/threads.md lists these functions.
+// its origin and goes no further. docs/reference/threads.md lists these functions.
 //
 // The application may block or call back. So do not call it in an `nsp_use` that `holds_gate`
 // (table/nsp_cell.hpp), nor under any lock except the handler lock of single_lane namespaces.

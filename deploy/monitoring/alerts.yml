@@ -40,7 +40,7 @@ groups:
         labels: {severity: critical}
         annotations:
           summary: "{{ $labels.instance }} has lost messages ({{ $labels.cause }})"
-          description: "docs/delivery.md explains each cause."
+          description: "docs/reference/delivery.md explains each cause."
       - alert: GossamerEntityCallsLost
         expr: increase(gossamer_entity_calls_lost_total[5m]) > 0
         labels: {severity: warning}

@@ -80,7 +80,7 @@ tests:
           - exp_labels: {severity: critical, job: gossamer, instance: bad, cause: partition}
             exp_annotations:
               summary: "bad has lost messages (partition)"
-              description: "docs/delivery.md explains each cause."
+              description: "docs/reference/delivery.md explains each cause."
   - interval: 1m
     input_series:
       - {series: 'gossamer_entity_calls_lost_total{job="gossamer", instance="bad", type="doc"}', values: 0x12 4x8}

@@ -68,7 +68,7 @@ kind: Service
 metadata:
   name: chat
   # A cookie keeps a browser on one pod. Without it, most clients that begin with polling depend on two pods, and a failure of
-  # either reaches them. These are for Traefik, and for an ALB with the target type ip; see docs/containers.md for others.
+  # either reaches them. These are for Traefik, and for an ALB with the target type ip; see docs/reference/containers.md for others.
   annotations:
     traefik.ingress.kubernetes.io/service.sticky.cookie: "true"
     alb.ingress.kubernetes.io/target-group-attributes: stickiness.enabled=true,stickiness.lb_cookie.duration_seconds=75

@@ -1,6 +1,6 @@
 /** Messages of a living node were lost for this process. */
 export interface Gap {
-  /** `restart` says that this worker's gossamer process has crashed. docs/delivery.md explains the others. */
+  /** `restart` says that this worker's gossamer process has crashed. docs/reference/delivery.md explains the others. */
   cause: 'partition' | 'unreachable' | 'overflow' | 'blocked_lane' | 'refused' | 'redis' | 'restart';
   /** The node whose messages are missing, or an empty string. */
   node: string;
@@ -9,7 +9,7 @@ export interface Gap {
 }
 
 export interface Warning extends Error {
-  /** It stays the same in later releases, while the message may change. docs/troubleshooting.md lists the codes. */
+  /** It stays the same in later releases, while the message may change. docs/reference/warnings.md lists the codes. */
   code: string;
 }
 

@@ -5,7 +5,8 @@
 // holds no lock there.
 //
 // In the texts, `?1` is an argument, `now_us()` the time in microseconds since 1970, and
-// `gossamer.` the prefix of a table. The tables are a stored format; docs/store.md describes them.
+// `gossamer.` the prefix of a table. The tables are a stored format; docs/reference/store.md
+// describes them.
 #pragma once
 
 #include <cstddef>

@@ -1,5 +1,5 @@
 // Decides who loses when a resource that all clients share runs out: the account that holds most
-// loses first. An account is a user, or else a client address; see docs/fairness.md.
+// loses first. An account is a user, or else a client address; see docs/reference/fairness.md.
 //
 // Pure.
 #pragma once

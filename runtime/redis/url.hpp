@@ -4,7 +4,7 @@
 //     redis+unix://[[user:]password@]/path/of/socket
 //     redis+sentinel://[[user:]password@]host[:port][,host[:port]...]/name    asks sentinels
 //
-// docs/redis.md lists the other spellings and the parameters. A database number has no
+// docs/reference/redis.md lists the other spellings and the parameters. A database number has no
 // effect, because channels do not belong to databases.
 //
 // Pure.

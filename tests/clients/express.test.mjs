@@ -1,5 +1,5 @@
 // The same seeded route tables and requests go to Express and to gossamer (TABLES_BIN). They must agree on the order of the
-// functions, on what each sees, and on the status. docs/http.md lists the differences that `expected` applies.
+// functions, on what each sees, and on the status. docs/reference/http.md lists the differences that `expected` applies.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

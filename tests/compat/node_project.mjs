@@ -111,7 +111,7 @@ class Client {
     this.socket.onAny((name, ...args) => this.got(name).push(args.slice(0, -1)));
     this.socket.on('connect', () => this.connects.push(this.socket.recovered));
     this.socket.on('question', (ack) => ack(this.id));
-    // Otherwise the client itself may repeat an event; see "Special cases" in docs/recovery.md.
+    // Otherwise the client itself may repeat an event; see "Special cases" in docs/guarantees.md#recovery.
     this.socket.io.on('reconnect_attempt', () => { this.socket.receiveBuffer.length = 0; });
   }
 

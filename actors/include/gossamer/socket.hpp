@@ -111,7 +111,7 @@ class socket : public detail::emitter<socket>, public detail::broadcaster<socket
   [[nodiscard]] int revision() const { return detail::revision_of(ref_); }
   /// *Lane*. Charges what the socket's connection uses of shared resources to this user instead of
   /// its address, until the connection ends. When a resource runs out, whoever holds most loses
-  /// first. See docs/fairness.md.
+  /// first. See docs/reference/fairness.md.
   void charge_to(std::string_view user) const { detail::charge_to(ref_, user); }
 
   /// *Lane*. Returns the socket's JSON data, which `fetch_sockets` also shows. The data exists

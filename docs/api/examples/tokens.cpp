@@ -1,4 +1,4 @@
-// The examples of docs/api/tokens.md and docs/fairness.md.
+// The examples of docs/api/tokens.md and docs/reference/fairness.md.
 #include "runtime/base/base64.hpp"
 #include "tests/unit/api/site.hpp"
 

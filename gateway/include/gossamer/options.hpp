@@ -184,7 +184,7 @@ struct options {
   /// The format of all packets of this server: `msgpack_parser()` or your own parser
   /// (gossamer/parser.hpp). Null means the default format of Socket.IO.
   std::shared_ptr<const gossamer::parser> parser{};
-  /// If set, clients that return in time continue where they were; see docs/recovery.md.
+  /// If set, clients that return in time continue where they were; see docs/guarantees.md#recovery.
   std::optional<connection_state_recovery_options> connection_state_recovery{};
 
   // -- Engine.IO ----------------------------------------------------------------------------------
@@ -321,7 +321,7 @@ struct options {
   /// empty path turns the route off.
   std::string assign_path = "/assign";
 
-  // -- shared resources; see docs/fairness.md -----------------------------------------------------
+  // -- shared resources; see docs/reference/fairness.md -------------------------------------------
 
   /// The limit for the unsent output and unfinished input of all clients together. Over it, the
   /// users or addresses that hold most lose connections; over half of it, they lose only stalled

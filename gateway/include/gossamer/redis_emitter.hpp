@@ -42,7 +42,7 @@ struct redis_emitter_options {
 class redis_emitter {
  public:
   /// `key` must equal the servers' option `redis_key`.
-  /// Errors: throws std::invalid_argument for a URL of another form than docs/redis.md
+  /// Errors: throws std::invalid_argument for a URL of another form than docs/reference/redis.md
   /// has, an unknown parser, or an unusable CA file.
   explicit redis_emitter(std::string_view url, std::string key = "socket.io",
                          const redis_emitter_options& options = {});

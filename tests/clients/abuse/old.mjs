@@ -61,7 +61,7 @@ export const old = [
     ].map(([name, bytes]) => [name, dead(hex(bytes), { type: octets })]),
   },
   {
-    id: 'payload-3-odd', input: 'unusual, but accepted as by Node', ends: ['alive'], where: 'polling 3, echo',
+    id: 'payload-3-odd', input: 'unusual, but accepted as by Node.js', ends: ['alive'], where: 'polling 3, echo',
     cases: [
       ['empty packets', ...served('0:2:4a0:', '2:4a')],
       ['100,000 packets', ...served(`${'1:6'.repeat(100_000)}2:4a`, '2:4a')],

@@ -144,7 +144,7 @@ export const websocket = [
     ],
   },
   {
-    id: 'frames-odd', input: 'unusual, but accepted as by Node', ends: ['alive'], where: 'WebSocket 4',
+    id: 'frames-odd', input: 'unusual, but accepted as by Node.js', ends: ['alive'], where: 'WebSocket 4',
     cases: [
       ['a length of 2 bytes where 1 would do', [frame(1, message, { form: 2 })], [echoed]],
       ['a length of 8 bytes where 1 would do', [frame(1, message, { form: 8 })], [echoed]],

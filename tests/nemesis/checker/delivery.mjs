@@ -1,4 +1,4 @@
-// The promises of docs/delivery.md. Each rule takes a Timeline, and yields the findings that excuses.mjs describes.
+// The promises of docs/reference/delivery.md. Each rule takes a Timeline, and yields the findings that excuses.mjs describes.
 import { anyApplies, unless } from './excuses.mjs';
 import { seconds } from './history.mjs';
 import { mayBeMissed } from './losses.mjs';

@@ -76,7 +76,7 @@ class handshake_info {
 };
 
 /// Connection state recovery: a client that returns in time gets back its id, rooms and data, and
-/// the events that it missed. See docs/recovery.md.
+/// the events that it missed. See docs/guarantees.md#recovery.
 struct connection_state_recovery_options {
   /// The longest time for which a client may stay disconnected, and for which an event is stored.
   std::chrono::milliseconds max_disconnection_duration{120'000};

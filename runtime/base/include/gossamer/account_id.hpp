@@ -1,5 +1,5 @@
 // Identifies an account: the user, or else the client address, that a node charges for the
-// resources that its clients share. See docs/fairness.md.
+// resources that its clients share. See docs/reference/fairness.md.
 #pragma once
 
 #include <cstdint>

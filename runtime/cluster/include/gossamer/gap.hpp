@@ -1,5 +1,5 @@
-// A gap: messages for this node were lost although their sender lives. docs/delivery.md describes
-// when that happens.
+// A gap: messages for this node were lost although their sender lives. docs/reference/delivery.md
+// describes when that happens.
 #pragma once
 
 #include <cstddef>
