@@ -163,7 +163,7 @@ describe('chat page', () => {
     await say(ada, 'out again');
     await shows(grace, 'out again');
     assert.equal(await ada.locator('#log .bubble', { hasText: 'in the tunnel' }).count(), 1);
-    assert.deepEqual(await ada.evaluate(() => window.sent.filter((event) => event !== 'typing')), ['message']);
+    assert.deepEqual(await ada.evaluate(() => window.sent.filter((event) => !['typing', 'nodes'].includes(event))), ['message']);
     for (const page of [ada, grace]) await people(page, ['Ada', 'Grace']);
   });
 

@@ -1,4 +1,5 @@
-// The package gossamer-client in a project of Vite 5, and the React hook and Vue composable of docs/reference/client.md in Chromium.
+// The package gossamer-client in a project of Vite 5, and the React hook and Vue composable of docs/reference/client.md,
+// in Chromium.
 //
 // GOSSAMER_PROGRAM is the server program.
 import assert from 'node:assert/strict';

@@ -1,5 +1,5 @@
-// Unmodified clients with recovery, behind a round-robin balancer, for ssh_test.py. Numbered events flow until the standard input ends.
-// The program then prints how many were confirmed, and what went wrong.
+// Unmodified clients with recovery, behind a round-robin balancer, for ssh_test.py.
+// Numbered events flow until the standard input ends. The program then prints how many were confirmed, and what went wrong.
 //
 //   ssh_audience.mjs backend|lobby API-KEY ADDRESS...
 import { once } from 'node:events';
@@ -20,7 +20,8 @@ function pass(client, index, triesLeft) {
     client.pipe(host).pipe(client);
   });
 }
-const balancer = net.createServer((client) => pass(client.on('error', () => {}), turn++, addresses.length)).listen(0, '127.0.0.1');
+const balancer = net.createServer((client) => pass(client.on('error', () => {}), turn++, addresses.length));
+balancer.listen(0, '127.0.0.1');
 await once(balancer, 'listening');
 const url = `http://127.0.0.1:${balancer.address().port}`;
 
@@ -48,7 +49,8 @@ async function say(text) {
     return;
   }
   const response = await fetch(`${url}/api/v1/emit`, {
-    method: 'POST', headers: { authorization: `Bearer ${apiKey}` }, body: JSON.stringify({ all: true, event: 'said', args: [{ text }] }),
+    method: 'POST', headers: { authorization: `Bearer ${apiKey}` },
+    body: JSON.stringify({ all: true, event: 'said', args: [{ text }] }),
   });
   if (!response.ok) throw new Error(await response.text());
   await response.arrayBuffer();

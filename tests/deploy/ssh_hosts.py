@@ -1,4 +1,4 @@
-"""Bare hosts for ssh_test.py. Each has an sshd, a home and a network namespace of its own, on a bridge without an outside route."""
+"""Bare hosts for ssh_test.py. Each has an sshd, a home and a network namespace of its own, without an outside route."""
 import pathlib
 import subprocess
 
@@ -35,10 +35,12 @@ class Hosts:
         pathlib.Path('/run/sshd').mkdir()
         (folder / 'ssh_config').write_text(''.join(f'Host {name}\n  HostName {address}\n' for name, address in addresses.items())
                                            + SSH.format(folder=folder))
-        (folder / 'etc_hosts').write_text('127.0.0.1 localhost\n' + ''.join(f'{address} {name}.test\n' for name, address in addresses.items()))
+        names = ''.join(f'{address} {name}.test\n' for name, address in addresses.items())
+        (folder / 'etc_hosts').write_text(f'127.0.0.1 localhost\n{names}')
         sh('mount', '--bind', folder / 'etc_hosts', '/etc/hosts')
         (folder / 'bin').mkdir()
-        (folder / 'bin/ssh').write_text(f'#!/bin/sh\necho $$ >> {folder}/ssh_pids\nexec /usr/bin/ssh -F {folder}/ssh_config "$@"\n')
+        (folder / 'bin/ssh').write_text(f'#!/bin/sh\necho $$ >> {folder}/ssh_pids\n'
+                                        f'exec /usr/bin/ssh -F {folder}/ssh_config "$@"\n')
         (folder / 'bin/ssh').chmod(0o755)
         self.namespaces = {name: f'host{number}' for number, name in enumerate(addresses)}
         for name, address in addresses.items():
@@ -55,7 +57,8 @@ class Hosts:
         (self.folder / name).mkdir()
         config = self.folder / f'{namespace}.sshd'
         config.write_text(SSHD.format(address=address, folder=self.folder, name=name))
-        subprocess.Popen(['ip', 'netns', 'exec', namespace, '/usr/sbin/sshd', '-D', '-e', '-f', config], stderr=subprocess.DEVNULL)
+        subprocess.Popen(['ip', 'netns', 'exec', namespace, '/usr/sbin/sshd', '-D', '-e', '-f', config],
+                         stderr=subprocess.DEVNULL)
         until(lambda: attempt(self.folder / 'bin/ssh', name, 'true').returncode == 0, lambda: f'a login on {name}')
 
     def ip(self, name, *arguments):

@@ -1,7 +1,8 @@
-"""Two operators take a cluster from bare hosts through rolls and changes with deploy/cluster, over real ssh, while clients listen.
+"""Two operators take a cluster from bare hosts through rolls and changes with deploy/cluster, while clients listen.
 
-GOSSAMER_ARCHIVE names the archive; without it, the archive is made from GOSSAMER_PACKAGE. FRONT_PROGRAM and WORKER_PROGRAM are those of
-examples/custom_actor. Needs root, and installs sshd if there is none. Each test has its own network, mount and process namespaces.
+GOSSAMER_ARCHIVE names the archive; without it, the archive is made from GOSSAMER_PACKAGE. FRONT_PROGRAM and WORKER_PROGRAM
+are those of examples/custom_actor. Needs root, and installs sshd if there is none. Each test has its own network, mount and
+process namespaces.
 """
 import json
 import os
@@ -31,12 +32,12 @@ class Deployment(unittest.TestCase):
     def run(self, result=None):
         if os.getpid() == 1:
             return super().run(result)
-        command = ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', sys.executable, '-B', __file__,
-                   self.id().removeprefix('__main__.')]
+        command = ['unshare', '--net', '--mount', '--pid', '--fork', '--kill-child', '--mount-proc', sys.executable, '-B',
+                   __file__, self.id().removeprefix('__main__.')]
         return unittest.FunctionTestCase(lambda: subprocess.run(command, check=True), description=self.id()).run(result)
 
     def setUp(self):
-        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(prefix='gossamer-ssh-', ignore_cleanup_errors=True)))
+        self.folder = pathlib.Path(self.enterContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
         self.hosts = Hosts(self.folder, ADDRESSES)
         self.scripts = shutil.copytree(HERE.parents[1] / 'deploy/cluster', self.folder / 'clone/deploy/cluster')
         self.executable('clone/deploy/package.sh', f'echo {os.environ["GOSSAMER_ARCHIVE"]}')  # The real one needs the network.
@@ -123,7 +124,8 @@ class Deployment(unittest.TestCase):
         sh('tar', '-xzf', os.environ['GOSSAMER_ARCHIVE'], '-C', top, '--strip-components=1')
         (top / 'README').write_text(name)
         if is_broken:
-            self.executable(top / 'bin/gossamer', '[[ $1 != -* || $* == *--print-config* ]] && exec "${0%/*}/../libexec/gossamer" "$@"')
+            self.executable(top / 'bin/gossamer',
+                            '[[ $1 != -* || $* == *--print-config* ]] && exec "${0%/*}/../libexec/gossamer" "$@"')
         sh('tar', '-czf', self.folder / f'{name}.tar.gz', '-C', top.parent, 'gossamer')
         return self.folder / f'{name}.tar.gz'
 
@@ -146,7 +148,8 @@ class Deployment(unittest.TestCase):
 
         before = self.pids(keys)
         self.configure(CONFIG + 'ping_intervall = 5000\n', ['web3'])
-        self.assertRegex(self.call('ben', 'roll', code=1), r'(?s)ping_intervall.*web3 could not start its nodes again; nothing was changed')
+        self.assertRegex(self.call('ben', 'roll', code=1),
+                         r'(?s)ping_intervall.*web3 could not start its nodes again; nothing was changed')
         self.assertEqual(self.pids(keys), before)
         self.configure(CONFIG)
 
@@ -186,7 +189,8 @@ class Deployment(unittest.TestCase):
         self.assertTrue((self.hosts.state('web3') / 'release/app').read_bytes().endswith(b'the second release'))
 
         self.list_hosts(keys | {'web2': f'address=10.99.0.2 install={self.executable("broken", "exit 1")}'})
-        self.assertRegex(self.call('ben', 'roll', code=1), r'(?s)web2: restored the previous release.*Rolled: web1. As before: web3')
+        self.assertRegex(self.call('ben', 'roll', code=1),
+                         r'(?s)web2: restored the previous release.*Rolled: web1. As before: web3')
 
         keys[LONG_NAME] = f'address=10.99.0.4 nodes=1 install={front}'
         self.list_hosts(keys)
@@ -253,7 +257,8 @@ class Deployment(unittest.TestCase):
         self.call('ann', 'up')
         for name in keys:
             (self.hosts.state(name) / 'secret').write_text(first)
-        self.assertRegex(self.call('ann', 'roll', code=1), r'(?s)web1: \S+ has the keys.*web2: .*accept neither.*nothing was changed')
+        self.assertRegex(self.call('ann', 'roll', code=1),
+                         r'(?s)web1: \S+ has the keys.*web2: .*accept neither.*nothing was changed')
         self.call('ann', 'down')
         own.write_text(second)
         self.call('ann', 'up')
@@ -262,7 +267,8 @@ class Deployment(unittest.TestCase):
 
 def main():
     if os.getpid() != 1 and not os.path.exists('/usr/sbin/sshd'):
-        sh('apt-get', '-qq', 'install', '-y', '--no-install-recommends', 'openssh-server', 'openssh-client', 'iproute2', timeout=SCRIPT_TIME_S)
+        sh('apt-get', '-qq', 'install', '-y', '--no-install-recommends', 'openssh-server', 'openssh-client', 'iproute2',
+           timeout=SCRIPT_TIME_S)
     with tempfile.TemporaryDirectory() as folder:
         if 'GOSSAMER_ARCHIVE' not in os.environ:
             os.environ['GOSSAMER_ARCHIVE'] = make_archive(folder)

@@ -8,6 +8,7 @@ const historyMax = 500; // messages kept on the page for one room, unless the us
 const answerWithin = 20_000; // the server itself waits 15 s for a room's history
 
 const socket = io({ autoConnect: false, reconnectionDelay: 500, reconnectionDelayMax: 4000 });
+showNodes(socket, $('nodes'));
 
 let me = null; // {id, name} once hello was said
 let answerLost = false; // since the last hello; recovery repeats events, but no acks

@@ -1,14 +1,19 @@
 // Shows the nodes of the cluster, and the one that this tab is on.
 // A server without the event `nodes` is asked only once for each connection.
-/* global socket -- app.js defines it */
 'use strict';
 
-(() => {
+/** @typedef {{name: string, state: string, here: boolean}} ListedNode */
+
+/**
+ * @param {{emit: (event: string, onAnswer: (answer?: {nodes?: ListedNode[]}) => void) => void,
+ *   on: (event: string, listener: () => void) => void}} connection
+ * @param {HTMLElement} list
+ */
+function showNodes(connection, list) { // eslint-disable-line no-unused-vars -- app.js calls it
   const ASK_INTERVAL_MS = 500;
-  const list = /** @type {HTMLElement} */ (document.getElementById('nodes'));
   let timer = 0;
 
-  /** @param {{name: string, state: string, here: boolean}} node */
+  /** @param {ListedNode} node */
   function itemOf({ name, state, here }) {
     const item = document.createElement('li');
     item.dataset.state = state;
@@ -18,18 +23,18 @@
   }
 
   function ask() {
-    socket.emit('nodes', (/** @type {{nodes?: Parameters<typeof itemOf>[0][]}} */ answer) => {
+    connection.emit('nodes', (answer) => {
       if (!answer?.nodes) return;
       list.replaceChildren(...answer.nodes.map(itemOf));
       list.hidden = false;
       list.classList.remove('stale');
-      timer = setTimeout(ask, ASK_INTERVAL_MS);
+      timer = window.setTimeout(ask, ASK_INTERVAL_MS);
     });
   }
 
-  socket.on('connect', ask);
-  socket.on('disconnect', () => {
+  connection.on('connect', ask);
+  connection.on('disconnect', () => {
     clearTimeout(timer);
     list.classList.add('stale');
   });
-})();
+}

@@ -15,7 +15,7 @@ export class Listener {
 
   constructor(url, options = {}) {
     this.socket = releases[0].io(url, { forceNew: true, timeout: patience_ms, ...options });
-    // The client itself doubles an event that it has read together with a close; see docs/reference/recovery.md#recovery.
+    // The client itself doubles an event that it has read together with a close; see docs/reference/recovery.md.
     let hint = '';
     this.socket.io.on('reconnect_attempt', () => {
       if (this.socket.receiveBuffer.length !== 0) hint = ', and the client had buffered an event';

@@ -1,4 +1,4 @@
-// When docs/reference/recovery.md#recovery promises a session back. The rules of delivery.mjs judge what a recovered session gets.
+// When docs/reference/recovery.md promises a session back. The rules of delivery.mjs judge what a recovered session gets.
 import { unless } from './excuses.mjs';
 import { seconds } from './history.mjs';
 

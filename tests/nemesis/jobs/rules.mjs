@@ -1,7 +1,8 @@
 // Judges the history of a cluster with different jobs. Each rule yields a sentence for each violation. Times are in milliseconds.
 //
-// A history has `instances` of the singleton { fence, from, to }, the `calls` of the front nodes { kind, id, sender, key, from, to,
-// error }, the ids that actors have `handled` in their order, the final `ledgers` by key, and `faults` { kind, from, to }.
+// A history has `instances` of the singleton { fence, from, to }, the `calls` of the front nodes { kind, id, sender, key,
+// from, to, error }, the ids that actors have `handled` in their order, the final `ledgers` by key, and
+// `faults` { kind, from, to }.
 
 const restart_ms_max = 15_000;
 const overlaps = (one, other) => one.from < (other.to ?? Infinity) && other.from < (one.to ?? Infinity);
@@ -20,7 +21,8 @@ function* instanceFaults({ instances, faults }) {
   }
   for (const { kind, from } of faults.filter((fault) => deaths.includes(fault.kind))) {
     const deadline = { from: from + restart_ms_max, to: from + restart_ms_max + 1 };
-    const hasStarted = ordered.some((instance) => overlaps(instance, deadline) || (instance.from > from && instance.from < deadline.from));
+    const hasStarted = ordered.some((instance) =>
+      overlaps(instance, deadline) || (instance.from > from && instance.from < deadline.from));
     if (!hasStarted) yield `no instance runs 15 s after a ${kind}`;
   }
 }

@@ -26,7 +26,8 @@ export class JobsTrial extends Hosts {
   get instances() {
     const records = this.#records;
     return records.filter(({ name }) => name === 'start').map(({ subject, at, node }) => ({
-      fence: subject, node, from: at, to: records.find((end) => end.name === 'end' && end.subject === subject)?.at ?? node.killedAt,
+      fence: subject, node, from: at,
+      to: records.find((end) => end.name === 'end' && end.subject === subject)?.at ?? node.killedAt,
     }));
   }
 
@@ -50,7 +51,9 @@ export class JobsTrial extends Hosts {
     // The notes share one connection, and so one lane and one order.
     const agent = new http.Agent({ keepAlive: true, maxSockets: 1 });
     load.ended = Promise.all(['dispatch', 'price', 'note', 'append'].map(async (kindOfCall) => {
-      for (; load.isOn; await sleep(kindOfCall === 'append' ? 20 : 3)) await this.#call(front, kindOfCall, kindOfCall === 'note' && agent);
+      for (; load.isOn; await sleep(kindOfCall === 'append' ? 20 : 3)) {
+        await this.#call(front, kindOfCall, kindOfCall === 'note' && agent);
+      }
     })).finally(() => agent.destroy());
     this.#loads.set(front, load);
   }
@@ -61,8 +64,10 @@ export class JobsTrial extends Hosts {
   async #answered() {
     const from = now();
     const isAnswered = (front, kindOfCall) =>
-      this.calls.some((call) => call.from > from && call.sender === front.pid && call.kind === kindOfCall && call.to && !call.error);
-    await eventually(() => this.fronts.every((front) => ['dispatch', 'price', 'append'].every((name) => isAnswered(front, name))), 'answers');
+      this.calls.some((call) => call.from > from && call.sender === front.pid && call.kind === kindOfCall
+        && call.to && !call.error);
+    await eventually(() => this.fronts.every((front) =>
+      ['dispatch', 'price', 'append'].every((name) => isAnswered(front, name))), 'answers');
   }
 
   async begin() {
@@ -95,7 +100,8 @@ export class JobsTrial extends Hosts {
     return this.#during('roll', async () => {
       for (const node of this.living) {
         if (node.env.JOB === 'front') await this.#unload(node);
-        const spare = { GOSSAMER_CLUSTER_SPARE_LISTEN: `${node.host}:0`, GOSSAMER_CLUSTER_JOIN: this.living.map(({ address }) => address).join() };
+        const seeds = this.living.map(({ address }) => address).join();
+        const spare = { GOSSAMER_CLUSTER_SPARE_LISTEN: `${node.host}:0`, GOSSAMER_CLUSTER_JOIN: seeds };
         if (!overlaps) await node.stop();
         const successor = Object.assign(await this.add(node.name, { ...node.env, ...overlaps && spare }), { env: node.env });
         await successor.ready();
@@ -133,7 +139,9 @@ export class JobsTrial extends Hosts {
   partition(side) {
     return this.#during('partition', async () => {
       this.network.cut(side, this.#othersThan(...side));
-      for (const node of side) await eventually(async () => (await node.readiness()).status !== 200, `${node.name} to be unready`);
+      for (const node of side) {
+        await eventually(async () => (await node.readiness()).status !== 200, `${node.name} to be unready`);
+      }
       await this.#replaced(side);
       assert.ok(!side.includes(await this.holder()));
     });
@@ -155,7 +163,8 @@ export class JobsTrial extends Hosts {
     for (const key of keys) ledgers[key] = (await request(this.fronts[0].port, `/append/${key}/read`)).body.split(' ');
     await this.#checkMembers();
     for (const node of [...this.fronts, ...this.#othersThan(...this.fronts)]) await node.end();
-    const handled = this.#records.filter(({ name }) => ['dispatch', 'price', 'note'].includes(name)).map(({ subject }) => subject);
+    const handled = this.#records.filter(({ name }) => ['dispatch', 'price', 'note'].includes(name))
+      .map(({ subject }) => subject);
     const { calls, faults, instances } = this;
     assert.deepEqual(violationsIn({ calls, faults, instances, handled, ledgers }).slice(0, 20), []);
     const restarts = faults.filter((fault) => /kill|power/.test(fault.kind))

@@ -76,7 +76,7 @@ export class Client {
     this.#tried.push(boot.id);
     this.#askedAt = performance.now();
     this.socket.io.uri = urlOf(boot);
-    this.socket.receiveBuffer.length = 0; // docs/reference/recovery.md#recovery explains why the client would repeat these events.
+    this.socket.receiveBuffer.length = 0; // docs/reference/recovery.md explains why the client would repeat these events.
     if (this.startsAnew) this.socket._pid = undefined; // The client has no public way to give up its session.
     this.socket.connect();
   }

@@ -22,7 +22,7 @@ async function equip({ worker, id, socket }) {
     socketOf(id).join('feed');
   }, id, data);
   await worker.synced();
-  // Otherwise the client itself may repeat an event; see "Special cases" in docs/reference/recovery.md#recovery.
+  // Otherwise the client itself may repeat an event; see "Special cases" in docs/reference/recovery.md.
   socket.io.on('reconnect_attempt', () => { socket.receiveBuffer.length = 0; });
   return { id, data, rooms: new Set([id, 'feed']), recovered: true };
 }

@@ -116,7 +116,7 @@ TEST_F(CompatNode, ChangesNeitherTheTableNorTheExitCode) {
   EXPECT_EQ(testing::internal::GetCapturedStdout(),
             "same     socket.io as 4.8. Clients of 1.x and 2.x need `allow_eio3`\n");
   EXPECT_THAT(testing::internal::GetCapturedStderr(),
-              AllOf(needs_change, HasSubstr("node -r socket.io-gossamer/register")));
+              AllOf(needs_change, HasSubstr("gossamer run app.js")));
   EXPECT_EQ(code, 0);
 }
 
