@@ -1,6 +1,6 @@
 // One row per unusual packet: the answer, whether the connection is closed, and the server's reason for the disconnect.
 //
-// The table has the results of Socket.IO's own server (socket.io 4.8.4 with socket.io-parser 4.2.7, engine.io 6.6.12), for
+// The table has the results of Socket.IO's own server (socket.io 4.8.4 with socket.io-parser 4.2.8, engine.io 6.6.12), for
 // Engine.IO 4 over WebSocket in the namespace "/", with profile conformance.
 import assert from 'node:assert/strict';
 import { after, before, describe, it } from 'node:test';
@@ -39,6 +39,9 @@ async function reasonOf(tag, { wire } = observer) {
 
 const stays = { stays: true };
 const closes = (reason) => ({ closes: true, reason });
+// gossamer's own parser tolerates an event without a payload, as socket.io-parser did before 4.2.8.
+const hasParserOfNode = process.env.STRICTER === '0' || process.env.SOCKET_IO_RELEASE !== undefined;
+const withoutPayload = hasParserOfNode ? closes('forced close') : stays;
 const binary = (text) => Buffer.from(text);
 const hole = (num) => `{"_placeholder":true,"num":${num}}`;
 
@@ -48,7 +51,7 @@ const rows = [
   ['engine garbage', ['x'], [], closes('parse error')],
   ['ping from the client', ['2'], [], closes('transport error')],
   ['empty message', ['4'], [], closes('forced close')],
-  ['event without payload', ['42'], [], stays],
+  ['event without payload', ['42'], [], withoutPayload],
   ['event without name', ['42[]'], [], closes('forced close')],
   ['event with the empty name', ['42[""]'], [], stays],
   ['event named by a number', ['42[1]'], [], stays],
@@ -59,7 +62,7 @@ const rows = [
   ['reserved: newListener', ['42["newListener"]'], [], closes('forced close')],
   ['reserved: removeListener', ['42["removeListener"]'], [], closes('forced close')],
   ['signed ack id', ['42-1["a"]'], [], closes('forced close')],
-  ['ack id without payload', ['421'], [], stays],
+  ['ack id without payload', ['421'], [], withoutPayload],
   ['ack id past 2^64', ['42123456789012345678["a"]'], [], stays],
   ['ack without id', ['43["a"]'], [], stays],
   ['disconnect with a payload', ['41{"a":1}'], [], closes('forced close')],

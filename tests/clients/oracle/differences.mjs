@@ -134,6 +134,24 @@ export const differences = [
   },
   // ---- packets ----
   {
+    why: 'an event or an ack without a payload keeps the connection, as with socket.io-parser before 4.2.8',
+    where: ['42', '421', '437', '42/'].flatMap((packet) => [`${packet}, WebSocket`, `${packet}, WebSocket of revision 3`]),
+    ours: ['"4399[\\"alive\\"]"'],
+    node: ['closed with 1005'],
+  },
+  {
+    why: 'a CONNECT whose payload is no JSON closes the connection, as with socket.io-parser before 4.2.8',
+    where: ['40/custom,{"a":1}x, WebSocket'],
+    ours: ['closed with 1005'],
+    node: ['"40/custom,{\\"sid\\":\\"<id3>\\"}"', '"42/custom,[\\"auth\\",{}]"', '"4399[\\"alive\\"]"'],
+  },
+  {
+    why: 'the same holds for clients of revision 3',
+    where: ['40/custom,{"a":1}x, WebSocket of revision 3'],
+    ours: ['closed with 1005'],
+    node: ['"40/custom,"', '"42/custom,[\\"auth\\",{}]"', '"4399[\\"alive\\"]"'],
+  },
+  {
     why: 'namespaces are compared as text; Node.js first percent-encodes the name, so clients of revision 3 never reach such a namespace',
     where: overAll('refusals', old),
     ours: ['"44/\\u00e4,{\\"message\\":\\"Invalid namespace\\"}"'],
