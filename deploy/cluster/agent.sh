@@ -39,6 +39,7 @@ pid_of() {
   return 1
 }
 
+uses_stored_secret() { [[ "${arguments[*]} " == *"--secret-file $state/secret "* ]]; }
 is_frozen() { grep -q '^State:.[Tt]' "/proc/$pid/status"; }
 
 # Sets `pid`, `supervisor` and `arguments` from the running supervisor. An interpreter or a loader may precede it in its command line.
@@ -185,7 +186,7 @@ do_check_roll() {
   supervisor=${supervisor/#"$release/"/"$folder/"}
   arguments=("${arguments[@]/#"$release/"/"$folder/"}")
   output=$(check "${variables[@]}") || refuse "$output"
-  [[ ${arguments[0]} == --secret-file ]] || tell_configured_key "${variables[@]}"
+  uses_stored_secret || tell_configured_key "${variables[@]}"
 }
 
 # Tells the fingerprint of the configuration's secret, if the nodes run the gossamer program of release 0.8 or later.

@@ -69,7 +69,7 @@ do_survey() {
   tell pid "$pid"
   tell count "$(node_count)"
   tell arguments "${arguments[*]}"
-  [[ ${arguments[0]} == --secret-file ]] || tell has_own_secret yes
+  uses_stored_secret || tell has_own_secret yes
   for node in $(node_names); do
     if ! members=$(members_of "$node") || [[ -z $members ]]; then continue; fi
     read -r id _ endpoint _ <<< "$members"
