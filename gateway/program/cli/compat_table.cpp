@@ -54,7 +54,7 @@ const std::vector<compat_row> node_options{
     {{"connectionStateRecovery"},
      "differs",
      "`connection_state_recovery`: on any node, with limits; see "
-     "[recovery](../guarantees.md#recovery)"},
+     "[recovery](recovery.md#limits-and-cost)"},
     {{"maxDisconnectionDuration"}, "same", "`max_disconnection_duration`"},
     {{"skipMiddlewares"}, "same", "`skip_middlewares`"},
     {{"cleanupEmptyChildNamespaces"},
