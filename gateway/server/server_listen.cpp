@@ -57,14 +57,13 @@ result<void> server::start() {
 result<bound_address> server::listen(listen_options address) {
   refuse_on_lane("server::listen", "call it on another thread");
   const std::vector<bound_address> further = std::move(address.further);
-  const auto first = listen_at(address, /*is_last=*/further.empty());
+  auto first = listen_at(address, /*is_last=*/further.empty());
   address.fd.reset();
   if (!first) return first;
   for (const bound_address& own : further) {
     address.host = own.host;
     address.port = own.port;
-    if (const auto bound = listen_at(address, /*is_last=*/&own == &further.back()); !bound)
-      return bound;
+    if (auto bound = listen_at(address, /*is_last=*/&own == &further.back()); !bound) return bound;
   }
   return first;
 }

@@ -177,13 +177,13 @@ namespace detail {
 /// Errors: throws std::invalid_argument for a bad option.
 template <class Factory>
 [[nodiscard]] auto supervise(caf::actor_system& system, Factory factory,
-                             supervisor_options options = {}) {
+                             const supervisor_options& options = {}) {
   static_assert(std::invocable<Factory&>,
                 "gossamer: the factory of a supervisor takes no arguments");
   using typed = detail::typed_handle<typename detail::actor_factory<Factory>::handle>;
   return typed::from(detail::supervise(
       system, std::bind_front(detail::actor_factory<Factory>::erased(std::move(factory)), 0),
-      std::move(options), typed::signatures));
+      options, typed::signatures));
 }
 
 namespace detail {

@@ -8,10 +8,6 @@
 #include <vector>
 
 namespace chat {
-namespace {
-
-/// A supervisor restarts a node so fast that a visitor would otherwise miss its end.
-constexpr std::chrono::seconds ended_member_time{10};
 
 struct listed_member {
   std::string name;
@@ -25,6 +21,11 @@ struct member_list {
   std::vector<listed_member> nodes;
 };
 BOOST_DESCRIBE_STRUCT(member_list, (), (ok, nodes))
+
+namespace {
+
+/// A supervisor restarts a node so fast that a visitor would otherwise miss its end.
+constexpr std::chrono::seconds ended_member_time{10};
 
 /// `members` begins with this node.
 member_list list_of(const std::vector<gossamer::member>& members,

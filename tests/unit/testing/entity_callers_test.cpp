@@ -46,12 +46,13 @@ struct wallet_node {
 };
 
 using results = std::map<std::string, int>;
-struct EntityCallers : ::testing::TestWithParam<std::size_t> {
+struct calling_nodes : ::testing::TestWithParam<std::size_t> {
   world all;
   wallet_node front{all, GetParam()};
   wallet_node first{all, GetParam()};
   wallet_node second{all, GetParam()};
 };
+using EntityCallers = calling_nodes;
 
 TEST_P(EntityCallers, ReachTheHostsWhileTheseComeAndGo) {
   first.host();

@@ -11,7 +11,7 @@ namespace gossamer::testing::supervision {
 
 using namespace std::chrono_literals;
 
-struct StableHandles : ::testing::Test {
+struct mixed_nodes : ::testing::Test {
   server& add(const std::string& name) {
     settings.cluster.listen = "memory";
     settings.cluster.name = name;
@@ -20,7 +20,7 @@ struct StableHandles : ::testing::Test {
   /// Adds a node that offers the singleton.
   caf::actor add_host(const std::string& name) {
     server& io = add(name);
-    const caf::actor handle = io.cluster().singleton("one", [this, &io, name](std::uint64_t fence) {
+    caf::actor handle = io.cluster().singleton("one", [this, &io, name](std::uint64_t fence) {
       fences.push_back(fence);
       return io.system().spawn<noting_actor>(name, &notes);
     });
@@ -47,6 +47,7 @@ struct StableHandles : ::testing::Test {
   world all;
   std::map<std::string, std::unique_ptr<server>> nodes;
 };
+using StableHandles = mixed_nodes;
 
 TEST_F(StableHandles, ASingletonRunsWithoutACluster) {
   server io(logging_to(log));

@@ -10,12 +10,12 @@ namespace gossamer::testing::supervision {
 
 using namespace std::chrono_literals;
 
-struct Supervisor : ::testing::Test {
+struct supervising_server : ::testing::Test {
   caf::actor start(const supervisor_options& settings = {}) {
     const auto factory = [this] {
       return io.system().spawn<noting_actor>("w" + std::to_string(++count), &notes);
     };
-    const caf::actor handle = supervise(io.system(), factory, settings);
+    caf::actor handle = supervise(io.system(), factory, settings);
     handle->attach_functor([this](const caf::error& reason) { end_reason = reason; });
     io.run();
     return handle;
@@ -26,6 +26,7 @@ struct Supervisor : ::testing::Test {
   std::optional<caf::error> end_reason;
   server io{logging_to(log)};
 };
+using Supervisor = supervising_server;
 
 TEST_F(Supervisor, SpreadsMessagesOverItsActors) {
   const caf::actor workers = start({.count = 3});
