@@ -29,6 +29,7 @@ RUN --mount=type=bind,from=package,source=/package,target=/package \
  && { apt-get -qq update || echo "apt-get update failed; installing anyway" >&2; } \
  && DEBIAN_FRONTEND=noninteractive apt-get -qq install -y --no-install-recommends ca-certificates "$1" \
  && rm -rf /var/lib/apt/lists/* /var/cache/apt/*.bin /var/cache/apt/archives/*.deb \
+      /var/cache/debconf/*-old /var/lib/dpkg/*-old /var/log/apt/*.log /var/log/dpkg.log \
  && groupadd --gid 65532 gossamer \
  && useradd --uid 65532 --gid 65532 --no-log-init --home-dir /nonexistent --shell /usr/sbin/nologin gossamer \
  && install -d -o 65532 -g 65532 /var/lib/gossamer \
