@@ -2,7 +2,7 @@
 'use strict';
 const { EventEmitter } = require('node:events');
 const { setTimeout: delay } = require('node:timers/promises');
-const { asKey, readRules } = require('./lib/affinity/rules.cjs');
+const { asKey, readRules } = require('./lib/affinity/keys/rules.cjs');
 const { completeAdapter } = require('./lib/adapter/local_adapter.cjs');
 const { warnOfIgnoredOptions } = require('./lib/child/ignored_options.cjs');
 const { expectsPeers, hasDefaultAdapter, obstacleFor, onNamespace, reportObstacle } = require('./lib/process/fallback.cjs');

@@ -1,8 +1,8 @@
 // A key's life and its deadlines, in virtual time.
 import assert from 'node:assert/strict';
 import { describe, it } from 'node:test';
-import { KeyLife } from '../lib/affinity/key_life.cjs';
-import { TimerWheel } from '../lib/affinity/timer_wheel.cjs';
+import { KeyLife } from '../lib/affinity/keys/key_life.cjs';
+import { TimerWheel } from '../lib/affinity/keys/timer_wheel.cjs';
 import { flag, property } from './property.mjs';
 
 const answers = { yes: true, no: false, fails: undefined };

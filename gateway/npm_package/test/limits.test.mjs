@@ -124,7 +124,7 @@ it('a queued event waits 45 s for the middleware of its connect', async () => {
 });
 
 it('the search for a key ends after 20 s if its holder always declines', async () => {
-  const { KeySearch } = load('affinity/key_search.cjs');
+  const { KeySearch } = load('affinity/keys/key_search.cjs');
   const location = { result: lookupResults.held, worker: 'other' };
   const child = { expect: (resolve) => resolve(location), link: { toChild: { locateKey: nothing } } };
   const search = new KeySearch({ held: new Map() }, { handlers: new Map(), ownId: 'own', child, hasStopped: () => false });
@@ -157,8 +157,8 @@ describe('a handover', () => {
   /** Hands one key over to a worker that takes keys. The result of `restore` is its answer to the saved value. */
   function handOver(save, restore = () => '') {
     const { Handover } = load('affinity/handover.cjs');
-    const { Keys } = load('affinity/keys.cjs');
-    const { Condition, within } = load('affinity/waits.cjs');
+    const { Keys } = load('affinity/keys/keys.cjs');
+    const { Condition, within } = load('affinity/keys/waits.cjs');
     const answers = { takesKeys: () => ({ keyCount: 0 }), restore, commit: () => true };
     const workers = Object.assign(new EventEmitter(), {
       handlers: new Map(), changes: new Condition(), peers: [], stayingIds: ['other'], tell: nothing, hasStopped: () => false,

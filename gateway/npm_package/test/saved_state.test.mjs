@@ -1,7 +1,7 @@
 // The search for a property that a method toJSON keeps out of a saved state.
 import assert from 'node:assert/strict';
 import { it } from 'node:test';
-import { findLostProperty } from '../lib/affinity/saved_state.cjs';
+import { findLostProperty } from '../lib/affinity/keys/saved_state.cjs';
 import { Copier } from '../lib/base/values.cjs';
 
 const showing = (view, state) => ({ ...state, toJSON: () => view });

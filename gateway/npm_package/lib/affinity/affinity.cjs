@@ -18,14 +18,14 @@ const { DelayedClose } = require('./delayed_close.cjs');
 const { Dependents } = require('./dependents.cjs');
 const { Entrance, hasRules } = require('./entrance.cjs');
 const { Handover } = require('./handover.cjs');
-const { Keys, callApplication, claimantOf } = require('./keys.cjs');
+const { Keys, callApplication, claimantOf } = require('./keys/keys.cjs');
 const { watchOtherPorts } = require('./other_ports.cjs');
 const { onKick, onKicked } = require('./kicks.cjs');
 const { Questions } = require('./questions.cjs');
-const { keyOf, readsSocket } = require('./rules.cjs');
+const { keyOf, readsSocket } = require('./keys/rules.cjs');
 const { SessionRouter } = require('./session_router.cjs');
 const { Tunnels } = require('./tunnels.cjs');
-const { Workers } = require('./workers.cjs');
+const { Workers } = require('./keys/workers.cjs');
 const { withCode } = require('../base/warnings.cjs');
 
 /**
@@ -55,7 +55,7 @@ const classHooks = {
 };
 
 class Affinity {
-  /** @type {import('./rules.cjs').Rules} */
+  /** @type {import('./keys/rules.cjs').Rules} */
   rules = {};
   eventRuleReadsSocket = false;
   /** True for the rest of a tick in which this worker has given a command. */
@@ -71,7 +71,7 @@ class Affinity {
   assumeIdentity = assumeIdentity;
   /** @type {Entrance[]} one for each port of the server */
   #entrances = [];
-  /** @type {WeakSet<import('./keys.cjs').HeldKey>} the keys of whose use the child is known to have heard */
+  /** @type {WeakSet<import('./keys/keys.cjs').HeldKey>} the keys of whose use the child is known to have heard */
   #confirmedEntries = new WeakSet();
   #delayedClose = new DelayedClose();
   #integration;
@@ -104,7 +104,7 @@ class Affinity {
     delayStops();
   }
 
-  /** @param {import('./rules.cjs').Rules} rules */
+  /** @param {import('./keys/rules.cjs').Rules} rules */
   addRules(rules) {
     Object.assign(this.rules, rules);
     this.eventRuleReadsSocket = readsSocket(this.rules.event);

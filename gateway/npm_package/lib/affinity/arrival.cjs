@@ -10,11 +10,11 @@ const { commandKinds } = require('../child/messages.cjs');
 const { roomOfName, unpack } = require('../base/values.cjs');
 const { Cause } = require('./causes.cjs');
 const { openGuest, tieToRequest } = require('./guests.cjs');
-const { callApplication } = require('./keys.cjs');
+const { callApplication } = require('./keys/keys.cjs');
 const { whenHandled } = require('./moves.cjs');
 const { inputOf, packetTypes } = require('./packets.cjs');
 const { handlerWaitMs } = require('./route_state.cjs');
-const { within } = require('./waits.cjs');
+const { within } = require('./keys/waits.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
 
 /**

@@ -6,9 +6,9 @@
 'use strict';
 const { setImmediate: nextTurn } = require('node:timers/promises');
 const { namespacesOf } = require('../base/internals.cjs');
-const { callApplication } = require('./keys.cjs');
+const { callApplication } = require('./keys/keys.cjs');
 const { whenHandled } = require('./moves.cjs');
-const { within } = require('./waits.cjs');
+const { within } = require('./keys/waits.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
 
 /** Keeps a handler that hangs from cutting this worker off from the winner's room for ever. */
@@ -56,7 +56,7 @@ class Collisions {
   /**
    * Closes the clients of a used key that is lost, and tells the application. The sockets in its room are closed even if they
    * have never named the key, because they would get the winner's events.
-   * @param {import('./keys.cjs').HeldKey} entry
+   * @param {import('./keys/keys.cjs').HeldKey} entry
    * @returns {Promise<boolean>} resolves when the handlers have ended; to false if those of another loss of the key still run
    */
   async evict({ key, members }) {

@@ -7,11 +7,11 @@
 const { performance } = require('node:perf_hooks');
 const { sessionOf } = require('../base/internals.cjs');
 const { isWorker } = require('../process/groups.cjs');
-const { within } = require('./waits.cjs');
+const { within } = require('./keys/waits.cjs');
 
 /**
  * @typedef {import('../engine/connection.cjs').Connection} Connection
- * @typedef {import('./keys.cjs').HeldKey} HeldKey
+ * @typedef {import('./keys/keys.cjs').HeldKey} HeldKey
  * @typedef {object} Answer
  * @property {string[]} keyedIds those of the question's sessions that have a key here
  * @property {number} carriedCount the sessions whose WebSocket the asker carries, and must wait for

@@ -11,16 +11,16 @@ const { endKeepAlive } = require('../process/listeners.cjs');
 const { CloseLimits } = require('./close_limits.cjs');
 const { forwardRequest, forwardUpgrade, forwardWebSocket } = require('./forwarding.cjs');
 const { openGuest, tieToRequest } = require('./guests.cjs');
-const { callApplication, claimantOf } = require('./keys.cjs');
+const { callApplication, claimantOf } = require('./keys/keys.cjs');
 const { RemoteSocket, copyRequest, requestWithoutBody, urlOf } = require('./request_copy.cjs');
 const { delayInputEnd, onRequestOver } = require('./request_ends.cjs');
 const { refuseRequest, statusOf, watchResponse } = require('./responses.cjs');
-const { Refusal, keyOf } = require('./rules.cjs');
+const { Refusal, keyOf } = require('./keys/rules.cjs');
 const { TunnelReader } = require('./tunnel_reader.cjs');
 const { Tunnel } = require('./tunnels.cjs');
 
 /**
- * @typedef {import('./keys.cjs').HeldKey} HeldKey
+ * @typedef {import('./keys/keys.cjs').HeldKey} HeldKey
  * @typedef {import('./request_copy.cjs').RequestCopy} RequestCopy
  */
 

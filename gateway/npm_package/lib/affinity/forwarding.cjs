@@ -11,8 +11,8 @@ const { setImmediate } = require('node:timers');
 const { guard } = require('../base/faults.cjs');
 const { hasBody } = require('./request_copy.cjs');
 const { onSocketClose } = require('./request_ends.cjs');
-const { Refusal } = require('./rules.cjs');
-const { within } = require('./waits.cjs');
+const { Refusal } = require('./keys/rules.cjs');
+const { within } = require('./keys/waits.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
 
 /** @typedef {import('./tunnels.cjs').Tunnel} Tunnel */

@@ -3,7 +3,7 @@
 'use strict';
 const { clearTimeout, setTimeout } = require('node:timers');
 const { uncount } = require('../engine/accepted.cjs');
-const { claimantOf } = require('./keys.cjs');
+const { claimantOf } = require('./keys/keys.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
 
 /**
@@ -64,7 +64,7 @@ function closeGuestLater(conn, delayMs) {
 
 /**
  * Only the front knows the cause of a transport error. Returns nothing unless the handshake is that of a guest.
- * @type {(workers: import('./workers.cjs').Workers, request: object) => Promise<string> | undefined}
+ * @type {(workers: import('./keys/workers.cjs').Workers, request: object) => Promise<string> | undefined}
  */
 function askForFault(workers, request) {
   const front = fronts.get(request);

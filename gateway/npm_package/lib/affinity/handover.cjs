@@ -14,12 +14,12 @@
 const { performance } = require('node:perf_hooks');
 const { setImmediate: nextTurn, setTimeout: delay } = require('node:timers/promises');
 const { unpack } = require('../base/values.cjs');
-const { packState } = require('./saved_state.cjs');
-const { Condition, within } = require('./waits.cjs');
+const { packState } = require('./keys/saved_state.cjs');
+const { Condition, within } = require('./keys/waits.cjs');
 const { warn } = require('../base/warnings.cjs');
 
 /**
- * @typedef {import('./keys.cjs').HeldKey} HeldKey
+ * @typedef {import('./keys/keys.cjs').HeldKey} HeldKey
  * @typedef {object} Copy A key's saved value with the worker that has restored it. It is empty if the key has no state.
  * @property {Buffer} [value]
  * @property {string} [worker]
@@ -139,7 +139,7 @@ class Handover {
 
   // -- at the old holder --
 
-  /** @type {(entry: HeldKey, member: import('./keys.cjs').Member) => void} */
+  /** @type {(entry: HeldKey, member: import('./keys/keys.cjs').Member) => void} */
   noteMember(entry, { router }) {
     if (router) this.#entriesByRouter?.set(router, (this.#entriesByRouter.get(router) ?? new Set()).add(entry));
   }
@@ -399,7 +399,7 @@ class Handover {
     return restored;
   }
 
-  /** @type {(key: string, tenure: import('./keys.cjs').Tenure) => boolean} */
+  /** @type {(key: string, tenure: import('./keys/keys.cjs').Tenure) => boolean} */
   #commit(key, tenure) {
     const isRestored = this.#incoming.delete(key);
     if (isRestored) this.#keys.adopt(key, tenure);

@@ -7,7 +7,7 @@ const { closeSocket, namespacesOf, sendPacket } = require('../base/internals.cjs
 const { commandKinds } = require('../child/messages.cjs');
 const { nameOfRoom } = require('../base/values.cjs');
 const { frontWaitMs } = require('./guests.cjs');
-const { callApplication } = require('./keys.cjs');
+const { callApplication } = require('./keys/keys.cjs');
 const { packetTypes } = require('./packets.cjs');
 
 /**

@@ -8,13 +8,13 @@ const { wrap } = require('../base/internals.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
 const { onEngine, onNamespace } = require('../process/fallback.cjs');
 const { urlOf } = require('./request_copy.cjs');
-const { Keys, usualKeysMax } = require('./keys.cjs');
+const { Keys, usualKeysMax } = require('./keys/keys.cjs');
 const { watchResponse } = require('./responses.cjs');
-const { Refusal, keyOf } = require('./rules.cjs');
-const { Workers } = require('./workers.cjs');
+const { Refusal, keyOf } = require('./keys/rules.cjs');
+const { Workers } = require('./keys/workers.cjs');
 
 /** @typedef {import('../base/internals.cjs').Socket} Socket */
-/** @import { HeldKey, Member } from './keys.cjs' */
+/** @import { HeldKey, Member } from './keys/keys.cjs' */
 
 /** @type {(result: string | Promise<string>, use: (key: string) => void) => void} */
 function withKey(result, use) {
@@ -23,7 +23,7 @@ function withKey(result, use) {
 }
 
 class LocalKeys {
-  /** @type {import('./rules.cjs').Rules} */
+  /** @type {import('./keys/rules.cjs').Rules} */
   rules = {};
   #keys = new Keys(/** @type {any} */ ({ rules: this.rules, workers: new Workers(), closing: { check() {} } }));
   /** @type {WeakMap<Socket, Member & { entries: Set<HeldKey> }>} */
@@ -60,7 +60,7 @@ class LocalKeys {
     this.#keys.release(key);
   }
 
-  /** @param {import('./rules.cjs').Rules} rules */
+  /** @param {import('./keys/rules.cjs').Rules} rules */
   addRules(rules) {
     Object.assign(this.rules, rules);
     this.#keys.onNewRules();

@@ -11,11 +11,11 @@ const { mirrorOf } = require('../adapter/mirror.cjs');
 const { namesOfRooms } = require('../base/values.cjs');
 const { Cause } = require('./causes.cjs');
 const { withCookies } = require('./cookies.cjs');
-const { callApplication } = require('./keys.cjs');
+const { callApplication } = require('./keys/keys.cjs');
 const { handlerWaitMs } = require('./route_state.cjs');
-const { Refusal } = require('./rules.cjs');
-const { packState } = require('./saved_state.cjs');
-const { within } = require('./waits.cjs');
+const { Refusal } = require('./keys/rules.cjs');
+const { packState } = require('./keys/saved_state.cjs');
+const { within } = require('./keys/waits.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
 
 /**

@@ -6,7 +6,7 @@
 const { guard } = require('../base/faults.cjs');
 const { awaitedAckIdsOf, decodePacket, deliverAck } = require('../base/internals.cjs');
 const { mirrorOf } = require('../adapter/mirror.cjs');
-const { callApplication } = require('./keys.cjs');
+const { callApplication } = require('./keys/keys.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
 
 /**
@@ -25,7 +25,7 @@ class Questions {
   #askers = new Map();
   #workers;
 
-  /** @param {import('./workers.cjs').Workers} workers */
+  /** @param {import('./keys/workers.cjs').Workers} workers */
   constructor(workers) {
     this.#workers = workers;
     workers.handlers.set('ack', ({ number, frames }) => this.#onAck(number, frames));

@@ -7,18 +7,18 @@ const zlib = require('node:zlib');
 const { onFault } = require('../base/faults.cjs');
 const { wrap } = require('../base/internals.cjs');
 const { holdOutput } = require('./held_output.cjs');
-const { claimantOf } = require('./keys.cjs');
-const { keyOf } = require('./rules.cjs');
+const { claimantOf } = require('./keys/keys.cjs');
+const { keyOf } = require('./keys/rules.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
 
 /** @typedef {import('node:http').ServerResponse} Response */
 
 const bodyBytesMax = 64 << 10;
 
-/** @type {(refusal: import('./rules.cjs').Refusal) => number} */
+/** @type {(refusal: import('./keys/rules.cjs').Refusal) => number} */
 const statusOf = ({ reason }) => (reason === 'limit' ? 429 : 503);
 
-/** @type {(response: Response, refusal: import('./rules.cjs').Refusal) => void} */
+/** @type {(response: Response, refusal: import('./keys/rules.cjs').Refusal) => void} */
 function refuseRequest(response, refusal) {
   if (response.headersSent) return void response.destroy();
   response.writeHead(statusOf(refusal), { 'Content-Type': 'text/plain', 'Content-Length': refusal.message.length });

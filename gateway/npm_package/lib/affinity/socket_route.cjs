@@ -8,16 +8,16 @@ const { guard } = require('../base/faults.cjs');
 const { deliverPacket, reportError, sendPacket } = require('../base/internals.cjs');
 const { routeActions } = require('../child/messages.cjs');
 const { closeGuestLater } = require('./guests.cjs');
-const { callApplication, claimantOf } = require('./keys.cjs');
+const { callApplication, claimantOf } = require('./keys/keys.cjs');
 const { moveAway } = require('./moves.cjs');
 const { kindOf, packetTypes } = require('./packets.cjs');
 const { RouteState, admissionWaitMs } = require('./route_state.cjs');
-const { keyOf } = require('./rules.cjs');
-const { within } = require('./waits.cjs');
+const { keyOf } = require('./keys/rules.cjs');
+const { within } = require('./keys/waits.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
 
 /**
- * @typedef {import('./keys.cjs').HeldKey} HeldKey
+ * @typedef {import('./keys/keys.cjs').HeldKey} HeldKey
  * @typedef {import('../base/internals.cjs').Socket} Socket
  * @typedef {import('../child/fields.cjs').Frame} Frame
  * @typedef {import('./packets.cjs').Packet} Packet

@@ -152,7 +152,7 @@ class Tunnels {
   #onEnd;
 
   /**
-   * @param {import('./workers.cjs').Workers} workers
+   * @param {import('./keys/workers.cjs').Workers} workers
    * @param {(tunnel: Tunnel, copy: import('./request_copy.cjs').RequestCopy, front: string) => Promise<void>} serve
    * @param {() => void} onEnd runs when `count` has fallen
    */

@@ -29,7 +29,7 @@ const { warnOnce } = require('../base/warnings.cjs');
  * @typedef {{ isComplete: boolean, items: Buffer[], missing: string[] }} Outcome
  * @typedef {{ id: string, rooms: string[], data: Buffer }} Claim
  * @typedef {{ status: number, headers: string[], body: Buffer }} Response
- * @typedef {Outcome | Claim | Response | import('../affinity/keys.cjs').Location | string} Answer
+ * @typedef {Outcome | Claim | Response | import('../affinity/keys/keys.cjs').Location | string} Answer
  * @typedef {import('../base/filters.cjs').Discovery} Discovery
  * @typedef {object} Listener
  * @property {(isFirstWorker: boolean) => void} ready

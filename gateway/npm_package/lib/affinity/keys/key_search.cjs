@@ -2,10 +2,10 @@
 'use strict';
 const { performance } = require('node:perf_hooks');
 const { setTimeout: delay } = require('node:timers/promises');
-const { lookupModes, lookupResults } = require('../child/messages.cjs');
+const { lookupModes, lookupResults } = require('../../child/messages.cjs');
 const { Refusal } = require('./rules.cjs');
 const { within } = require('./waits.cjs');
-const { warnOnce } = require('../base/warnings.cjs');
+const { warnOnce } = require('../../base/warnings.cjs');
 
 /** @import { Claimant, HeldKey, Keys, Location } from './keys.cjs' */
 

@@ -3,9 +3,9 @@
 const { createRequire } = require('node:module');
 const path = require('node:path');
 const { within } = require('./waits.cjs');
-const { warnOnce, withCode } = require('../base/warnings.cjs');
+const { warnOnce, withCode } = require('../../base/warnings.cjs');
 
-/** @typedef {import('../../index.d.cts').AffinityRules} Rules */
+/** @typedef {import('../../../index.d.cts').AffinityRules} Rules */
 
 const keyLengthMax = 256;
 /** Keeps a rule that hangs from holding a client's packets for ever. */

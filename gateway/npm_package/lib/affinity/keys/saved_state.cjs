@@ -3,8 +3,8 @@
 'use strict';
 const { types } = require('node:util');
 const v8 = require('node:v8');
-const { Copier, isResource } = require('../base/values.cjs');
-const { warn } = require('../base/warnings.cjs');
+const { Copier, isResource } = require('../../base/values.cjs');
+const { warn } = require('../../base/warnings.cjs');
 
 const advice = {
   save: ['restore', 'the result of save. Let save return plain data'],

@@ -5,7 +5,7 @@ const { EventEmitter } = require('node:events');
 const { performance } = require('node:perf_hooks');
 const v8 = require('node:v8');
 const { Condition, within } = require('./waits.cjs');
-const { warn, warnOnce } = require('../base/warnings.cjs');
+const { warn, warnOnce } = require('../../base/warnings.cjs');
 
 /** @typedef {{ id: string, socketName: string, isStarting: boolean, isStopping: boolean }} Peer */
 
@@ -21,7 +21,7 @@ const warningIntervalSeconds = 60;
 
 /** Emits `lost` with a worker's id when notes to or from that worker may be lost, and without an id for all workers. */
 class Workers extends EventEmitter {
-  /** @type {import('../server/child.cjs').Child | undefined} */
+  /** @type {import('../../server/child.cjs').Child | undefined} */
   child;
   ownId = '';
   /** @type {Peer[]} */

@@ -3,18 +3,18 @@
 'use strict';
 const { setImmediate } = require('node:timers');
 const { inspect } = require('node:util');
-const { keyEvents, lookupModes, lookupResults } = require('../child/messages.cjs');
-const { mirrorOf } = require('../adapter/mirror.cjs');
+const { keyEvents, lookupModes, lookupResults } = require('../../child/messages.cjs');
+const { mirrorOf } = require('../../adapter/mirror.cjs');
 const { KeyLife } = require('./key_life.cjs');
 const { KeySearch } = require('./key_search.cjs');
 const { Refusal } = require('./rules.cjs');
 const { TimerWheel } = require('./timer_wheel.cjs');
 const { Condition } = require('./waits.cjs');
-const { limitWarnings, warnOnce } = require('../base/warnings.cjs');
+const { limitWarnings, warnOnce } = require('../../base/warnings.cjs');
 
 /**
- * @typedef {import('../child/to_child.cjs').Tenure} Tenure
- * @typedef {import('../base/internals.cjs').Socket} Socket
+ * @typedef {import('../../child/to_child.cjs').Tenure} Tenure
+ * @typedef {import('../../base/internals.cjs').Socket} Socket
  * @typedef {{ user: string, address: string, forwardedFor: string }} Claimant Who is charged for a new key.
  * @typedef {{ result: number, worker: string }} Location
  * @typedef {object} Member A socket or an open request that uses a key.
@@ -105,7 +105,7 @@ class Keys {
   #workers;
   #search;
 
-  /** @param {import('./affinity.cjs').Affinity} affinity */
+  /** @param {import('../affinity.cjs').Affinity} affinity */
   constructor(affinity) {
     this.#affinity = affinity;
     this.#workers = affinity.workers;
