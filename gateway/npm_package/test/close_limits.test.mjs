@@ -7,7 +7,7 @@ import timers from 'node:timers';
 
 const require = createRequire(import.meta.url);
 const { mock: intervals } = mock.method(timers, 'setInterval', () => ({ unref() {} }));
-const { CloseLimits } = require('../lib/affinity/close_limits.cjs');
+const { CloseLimits } = require('../lib/affinity/requests/close_limits.cjs');
 intervals.restore();
 const handle = new EventEmitter();
 require('../lib/base/warnings.cjs').emitWarningsOn(handle);

@@ -190,7 +190,7 @@ describe('a handover', () => {
 });
 
 describe('the rule response', () => {
-  const { watchJson, watchResponse } = load('affinity/responses.cjs');
+  const { watchJson, watchResponse } = load('affinity/requests/responses.cjs');
   const jsonOf = (sizeBytes) => JSON.stringify('x'.repeat(sizeBytes - 2));
   const newResponse = () => new ServerResponse(new IncomingMessage(undefined));
 

@@ -104,7 +104,7 @@ class Dependents {
     return end;
   }
 
-  /** @param {import('./tunnels.cjs').Tunnel} tunnel */
+  /** @param {import('./requests/tunnels.cjs').Tunnel} tunnel */
   noteTunnel(tunnel) {
     this.#tunnels.add(tunnel);
     for (const event of ['checked', 'close']) tunnel.on(event, () => this.#tunnels.delete(tunnel));

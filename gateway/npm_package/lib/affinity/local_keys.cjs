@@ -7,9 +7,9 @@ const { clearInterval, setInterval } = require('node:timers');
 const { wrap } = require('../base/internals.cjs');
 const { warnOnce } = require('../base/warnings.cjs');
 const { onEngine, onNamespace } = require('../process/fallback.cjs');
-const { urlOf } = require('./request_copy.cjs');
+const { urlOf } = require('./requests/request_copy.cjs');
 const { Keys, usualKeysMax } = require('./keys/keys.cjs');
-const { watchResponse } = require('./responses.cjs');
+const { watchResponse } = require('./requests/responses.cjs');
 const { Refusal, keyOf } = require('./keys/rules.cjs');
 const { Workers } = require('./keys/workers.cjs');
 

@@ -38,7 +38,7 @@ const { warnOnce } = require('../base/warnings.cjs');
  * @property {string} key
  * @property {string} namespace
  * @property {import('./guests.cjs').Front} front
- * @property {import('./request_copy.cjs').RequestCopy} handshake
+ * @property {import('./requests/request_copy.cjs').RequestCopy} handshake
  * @property {Identity} [identity] is missing if the first packet is a CONNECT
  * @property {Frame[][]} packets
  * @property {number} [ageMs] the time since the end of the old socket

@@ -73,7 +73,7 @@ class SessionRouter {
 
   /**
    * @param {import('./affinity.cjs').Affinity} affinity
-   * @param {import('./entrance.cjs').Entrance} entrance
+   * @param {import('./requests/entrance.cjs').Entrance} entrance
    * @param {import('../engine/connection.cjs').Connection} conn Socket.IO must not listen to it yet.
    * @param {import('./guests.cjs').Front} [front] is given for a guest
    */

@@ -67,7 +67,7 @@ function takeOver(engine, { childFor, isOfOtherEngine, closed }) {
   const describe = (request) => ({ engine, request, address: request.socket.remoteAddress ?? '', id: ownIds.get(request) });
 
   /**
-   * The connection of a handshake that affinity has brought here is at another worker; see affinity/request_copy.cjs.
+   * The connection of a handshake that affinity has brought here is at another worker; see affinity/requests/request_copy.cjs.
    * @type {(request: Request, responseLines: string[]) => boolean}
    */
   const isTakenOver = (request, responseLines) => {

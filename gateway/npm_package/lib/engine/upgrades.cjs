@@ -155,7 +155,7 @@ class Upgrades {
   }
 
   /**
-   * Passes on a new WebSocket whose handshake the holder of its key has checked; see affinity/forwarding.cjs.
+   * Passes on a new WebSocket whose handshake the holder of its key has checked; see affinity/requests/forwarding.cjs.
    * @param {ClientRequest} handshake
    * @param {Accepted} socket
    * @param {Buffer[]} earlyData

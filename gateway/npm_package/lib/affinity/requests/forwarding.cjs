@@ -8,12 +8,12 @@
 'use strict';
 const http = require('node:http');
 const { setImmediate } = require('node:timers');
-const { guard } = require('../base/faults.cjs');
+const { guard } = require('../../base/faults.cjs');
 const { hasBody } = require('./request_copy.cjs');
 const { onSocketClose } = require('./request_ends.cjs');
-const { Refusal } = require('./keys/rules.cjs');
-const { within } = require('./keys/waits.cjs');
-const { warnOnce } = require('../base/warnings.cjs');
+const { Refusal } = require('../keys/rules.cjs');
+const { within } = require('../keys/waits.cjs');
+const { warnOnce } = require('../../base/warnings.cjs');
 
 /** @typedef {import('./tunnels.cjs').Tunnel} Tunnel */
 
@@ -202,8 +202,8 @@ async function forwardUpgrade(tunnel, [request, socket, head]) {
 /**
  * Forwards the upgrade that begins a session of Engine.IO.
  * @param {Tunnel} tunnel
- * @param {[any, import('../engine/accepted.cjs').Accepted, Buffer]} upgrade the arguments of the server's event
- * @param {import('../server/child.cjs').Child} child
+ * @param {[any, import('../../engine/accepted.cjs').Accepted, Buffer]} upgrade the arguments of the server's event
+ * @param {import('../../server/child.cjs').Child} child
  * @param {string} socketName where the holder's child takes descriptors, if it is on this host
  * @returns {Promise<boolean>} false if the request must go to another worker
  */

@@ -3,24 +3,24 @@
 'use strict';
 const http = require('node:http');
 const { unescape: unescapeQuery } = require('node:querystring');
-const { adopt, announce, uncount } = require('../engine/accepted.cjs');
-const { guard, onFault } = require('../base/faults.cjs');
-const { wrap } = require('../base/internals.cjs');
-const { isWorker } = require('../process/groups.cjs');
-const { endKeepAlive } = require('../process/listeners.cjs');
+const { adopt, announce, uncount } = require('../../engine/accepted.cjs');
+const { guard, onFault } = require('../../base/faults.cjs');
+const { wrap } = require('../../base/internals.cjs');
+const { isWorker } = require('../../process/groups.cjs');
+const { endKeepAlive } = require('../../process/listeners.cjs');
 const { CloseLimits } = require('./close_limits.cjs');
 const { forwardRequest, forwardUpgrade, forwardWebSocket } = require('./forwarding.cjs');
-const { openGuest, tieToRequest } = require('./guests.cjs');
-const { callApplication, claimantOf } = require('./keys/keys.cjs');
+const { openGuest, tieToRequest } = require('../guests.cjs');
+const { callApplication, claimantOf } = require('../keys/keys.cjs');
 const { RemoteSocket, copyRequest, requestWithoutBody, urlOf } = require('./request_copy.cjs');
 const { delayInputEnd, onRequestOver } = require('./request_ends.cjs');
 const { refuseRequest, statusOf, watchResponse } = require('./responses.cjs');
-const { Refusal, keyOf } = require('./keys/rules.cjs');
+const { Refusal, keyOf } = require('../keys/rules.cjs');
 const { TunnelReader } = require('./tunnel_reader.cjs');
 const { Tunnel } = require('./tunnels.cjs');
 
 /**
- * @typedef {import('./keys/keys.cjs').HeldKey} HeldKey
+ * @typedef {import('../keys/keys.cjs').HeldKey} HeldKey
  * @typedef {import('./request_copy.cjs').RequestCopy} RequestCopy
  */
 
@@ -49,9 +49,9 @@ class Entrance {
   #closeLimits = new CloseLimits(() => !this.#server.listening && !this.#affinity.handover.running);
 
   /**
-   * @param {import('./affinity.cjs').Affinity} affinity
+   * @param {import('../affinity.cjs').Affinity} affinity
    * @param {number} index
-   * @param {import('../base/internals.cjs').Engine} engine
+   * @param {import('../../base/internals.cjs').Engine} engine
    * @param {any} [server] is missing if the application passes the requests to the engine
    */
   constructor(affinity, index, engine, server) {
@@ -333,7 +333,7 @@ class Entrance {
 
   /**
    * Asks the front to bring a checked WebSocket to this worker's child.
-   * @type {(tunnel: Tunnel, front: string, handshake: import('../engine/connection.cjs').Handshake,
+   * @type {(tunnel: Tunnel, front: string, handshake: import('../../engine/connection.cjs').Handshake,
    *   responseLines: string[]) => void}
    */
   #fetchWebSocket(tunnel, front, handshake, responseLines) {
@@ -361,7 +361,7 @@ class Entrance {
   /**
    * Runs the application's checks on the handshake of a client whose socket moves here.
    * @param {RequestCopy} copy
-   * @param {(handshake?: import('../engine/connection.cjs').Handshake) => void} done gets nothing after a refusal. It runs in the
+   * @param {(handshake?: import('../../engine/connection.cjs').Handshake) => void} done gets nothing after a refusal. It runs in the
    *   async context that the middleware has made.
    */
   repeatHandshake(copy, done) {

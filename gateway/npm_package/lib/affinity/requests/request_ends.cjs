@@ -2,7 +2,7 @@
 // that waits behind another gets no `close` before Node 24.
 'use strict';
 const { setImmediate } = require('node:timers');
-const { wrap } = require('../base/internals.cjs');
+const { wrap } = require('../../base/internals.cjs');
 
 /** @type {WeakMap<object, Set<() => void>>} by socket, whose pipelined requests share one listener */
 const closeListeners = new WeakMap();

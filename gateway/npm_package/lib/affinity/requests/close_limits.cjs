@@ -4,7 +4,7 @@
 // Limits: an upload, and a response that has declared its length, end by themselves, so the server waits for them as usual.
 'use strict';
 const { clearInterval, setInterval } = require('node:timers');
-const { warnOnce } = require('../base/warnings.cjs');
+const { warnOnce } = require('../../base/warnings.cjs');
 
 /** This lets a chunked page finish, and still lets the worker exit within the 10 s that Docker gives it. */
 const streamSeconds = 5;

@@ -81,7 +81,7 @@ class RemoteSocket extends Duplex {
   server;
   /**
    * Gets a handshake that has passed all checks, in place of this worker's child.
-   * @type {((handshake: import('../engine/connection.cjs').Handshake, responseLines: string[]) => void) | undefined}
+   * @type {((handshake: import('../../engine/connection.cjs').Handshake, responseLines: string[]) => void) | undefined}
    */
   takeHandshake;
   /** @type {NodeJS.Timeout | undefined} */

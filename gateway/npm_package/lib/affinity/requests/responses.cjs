@@ -4,21 +4,21 @@
 // Limits: the rule sees only bodies of up to `bodyBytesMax`, before and after decompression.
 'use strict';
 const zlib = require('node:zlib');
-const { onFault } = require('../base/faults.cjs');
-const { wrap } = require('../base/internals.cjs');
+const { onFault } = require('../../base/faults.cjs');
+const { wrap } = require('../../base/internals.cjs');
 const { holdOutput } = require('./held_output.cjs');
-const { claimantOf } = require('./keys/keys.cjs');
-const { keyOf } = require('./keys/rules.cjs');
-const { warnOnce } = require('../base/warnings.cjs');
+const { claimantOf } = require('../keys/keys.cjs');
+const { keyOf } = require('../keys/rules.cjs');
+const { warnOnce } = require('../../base/warnings.cjs');
 
 /** @typedef {import('node:http').ServerResponse} Response */
 
 const bodyBytesMax = 64 << 10;
 
-/** @type {(refusal: import('./keys/rules.cjs').Refusal) => number} */
+/** @type {(refusal: import('../keys/rules.cjs').Refusal) => number} */
 const statusOf = ({ reason }) => (reason === 'limit' ? 429 : 503);
 
-/** @type {(response: Response, refusal: import('./keys/rules.cjs').Refusal) => void} */
+/** @type {(response: Response, refusal: import('../keys/rules.cjs').Refusal) => void} */
 function refuseRequest(response, refusal) {
   if (response.headersSent) return void response.destroy();
   response.writeHead(statusOf(refusal), { 'Content-Type': 'text/plain', 'Content-Length': refusal.message.length });
@@ -80,7 +80,7 @@ function watchJson(response, listener, onOversize) {
   }
 }
 
-/** @type {(affinity: import('./affinity.cjs').Affinity, url: URL, response: Response) => void} */
+/** @type {(affinity: import('../affinity.cjs').Affinity, url: URL, response: Response) => void} */
 function watchResponse({ rules, keys }, url, response) {
   const { socket } = response.req;
   watchJson(response, (json) => {

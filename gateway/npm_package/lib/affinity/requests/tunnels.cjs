@@ -3,7 +3,7 @@
 // Limits: at most `windowBytes` of each direction are on their way, so a slow reader slows only its own writer.
 'use strict';
 const { setImmediate } = require('node:timers');
-const { guard } = require('../base/faults.cjs');
+const { guard } = require('../../base/faults.cjs');
 const { RemoteSocket } = require('./request_copy.cjs');
 
 const windowBytes = 256 << 10;
@@ -152,7 +152,7 @@ class Tunnels {
   #onEnd;
 
   /**
-   * @param {import('./keys/workers.cjs').Workers} workers
+   * @param {import('../keys/workers.cjs').Workers} workers
    * @param {(tunnel: Tunnel, copy: import('./request_copy.cjs').RequestCopy, front: string) => Promise<void>} serve
    * @param {() => void} onEnd runs when `count` has fallen
    */

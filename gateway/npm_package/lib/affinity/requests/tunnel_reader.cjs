@@ -2,8 +2,8 @@
 // server's classes, timeouts and list of connections.
 'use strict';
 const http = require('node:http');
-const { guard } = require('../base/faults.cjs');
-const { announce } = require('../engine/accepted.cjs');
+const { guard } = require('../../base/faults.cjs');
+const { announce } = require('../../engine/accepted.cjs');
 const { applyHead } = require('./request_copy.cjs');
 
 /** @typedef {import('./tunnels.cjs').Tunnel} Tunnel */

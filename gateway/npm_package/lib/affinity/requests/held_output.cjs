@@ -1,7 +1,7 @@
 // Holds back the last bytes of a response below its public methods. To the application, the response is sent over a slow network.
 'use strict';
 const { STATUS_CODES } = require('node:http');
-const { withCode } = require('../base/warnings.cjs');
+const { withCode } = require('../../base/warnings.cjs');
 
 /**
  * @typedef {{ status: number, text: string }} Replacement

@@ -2,15 +2,15 @@
 // says which server of the holder corresponds to theirs, and a port for metrics or health must answer for its own worker.
 'use strict';
 const { subscribe, unsubscribe } = require('node:diagnostics_channel');
-const { warnOnce } = require('../base/warnings.cjs');
+const { warnOnce } = require('../../base/warnings.cjs');
 const { RemoteSocket, urlOf } = require('./request_copy.cjs');
 const { watchJson } = require('./responses.cjs');
-const { keyOf } = require('./keys/rules.cjs');
+const { keyOf } = require('../keys/rules.cjs');
 
 const channel = 'http.server.request.start';
 
 /**
- * @param {WeakRef<import('./keys/rules.cjs').Rules>} reference lets a closed server and its rules be collected
+ * @param {WeakRef<import('../keys/rules.cjs').Rules>} reference lets a closed server and its rules be collected
  * @param {(server: object, request: any) => boolean} hasRules
  */
 function watchOtherPorts(reference, hasRules) {
