@@ -156,7 +156,7 @@ it('the room of a lost key stays local for 10 s if a disconnect handler hangs', 
 describe('a handover', () => {
   /** Hands one key over to a worker that takes keys. The result of `restore` is its answer to the saved value. */
   function handOver(save, restore = () => '') {
-    const { Handover } = load('affinity/handover.cjs');
+    const { Handover } = load('affinity/stop/handover.cjs');
     const { Keys } = load('affinity/keys/keys.cjs');
     const { Condition, within } = load('affinity/keys/waits.cjs');
     const answers = { takesKeys: () => ({ keyCount: 0 }), restore, commit: () => true };

@@ -1,5 +1,5 @@
 // Drains one Socket.IO server: its clients without a key move on, and its keys and their clients are waited for. This file drives
-// drain_state.cjs. With rules, affinity/dependents.cjs says who has a key.
+// drain_state.cjs. With rules, affinity/stop/dependents.cjs says who has a key.
 'use strict';
 const { performance } = require('node:perf_hooks');
 const { setTimeout: delay } = require('node:timers/promises');

@@ -4,7 +4,7 @@
 // none remains, so those calls are repeated when the server stops listening.
 'use strict';
 const { setImmediate } = require('node:timers');
-const { wrap } = require('../base/internals.cjs');
+const { wrap } = require('../../base/internals.cjs');
 
 const repeatedMethods = ['closeAllConnections', 'closeIdleConnections'];
 

@@ -13,13 +13,13 @@
 'use strict';
 const { performance } = require('node:perf_hooks');
 const { setImmediate: nextTurn, setTimeout: delay } = require('node:timers/promises');
-const { unpack } = require('../base/values.cjs');
-const { packState } = require('./keys/saved_state.cjs');
-const { Condition, within } = require('./keys/waits.cjs');
-const { warn } = require('../base/warnings.cjs');
+const { unpack } = require('../../base/values.cjs');
+const { packState } = require('../keys/saved_state.cjs');
+const { Condition, within } = require('../keys/waits.cjs');
+const { warn } = require('../../base/warnings.cjs');
 
 /**
- * @typedef {import('./keys/keys.cjs').HeldKey} HeldKey
+ * @typedef {import('../keys/keys.cjs').HeldKey} HeldKey
  * @typedef {object} Copy A key's saved value with the worker that has restored it. It is empty if the key has no state.
  * @property {Buffer} [value]
  * @property {string} [worker]
@@ -49,7 +49,7 @@ const overdueText = `the handover has taken ${totalTimeoutMs / 1000} s`;
 const textOf = (failure) => String(failure?.message ?? failure);
 
 class Handover {
-  /** @type {Promise<import('../../index.d.cts').HandoverResult> | undefined} */
+  /** @type {Promise<import('../../../index.d.cts').HandoverResult> | undefined} */
   running;
   /** @type {Map<string, number>} the workers that have said that they take keys, each with the number of its keys */
   #takers = new Map();
@@ -85,7 +85,7 @@ class Handover {
   #keys;
   #workers;
 
-  /** @param {import('./affinity.cjs').Affinity} affinity */
+  /** @param {import('../affinity.cjs').Affinity} affinity */
   constructor(affinity) {
     this.#affinity = affinity;
     this.#keys = affinity.keys;
@@ -139,7 +139,7 @@ class Handover {
 
   // -- at the old holder --
 
-  /** @type {(entry: HeldKey, member: import('./keys/keys.cjs').Member) => void} */
+  /** @type {(entry: HeldKey, member: import('../keys/keys.cjs').Member) => void} */
   noteMember(entry, { router }) {
     if (router) this.#entriesByRouter?.set(router, (this.#entriesByRouter.get(router) ?? new Set()).add(entry));
   }
@@ -399,7 +399,7 @@ class Handover {
     return restored;
   }
 
-  /** @type {(key: string, tenure: import('./keys/keys.cjs').Tenure) => boolean} */
+  /** @type {(key: string, tenure: import('../keys/keys.cjs').Tenure) => boolean} */
   #commit(key, tenure) {
     const isRestored = this.#incoming.delete(key);
     if (isRestored) this.#keys.adopt(key, tenure);

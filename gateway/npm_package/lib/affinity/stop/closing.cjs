@@ -4,13 +4,13 @@
 // would load stale copies. So the closed server keeps its keys, and their traffic waits at the fronts.
 'use strict';
 const { clearTimeout, setTimeout } = require('node:timers');
-const { warn } = require('../base/warnings.cjs');
+const { warn } = require('../../base/warnings.cjs');
 
 /** Frees the keys of a process that never exits, before the searches of their clients end; see key_search.cjs. */
 const exitWaitMs = 15_000;
 
 class Closing {
-  /** @type {import('../base/internals.cjs').Engine | undefined} the server's last engine, while its end is delayed */
+  /** @type {import('../../base/internals.cjs').Engine | undefined} the server's last engine, while its end is delayed */
   engine;
   /** @type {NodeJS.Timeout | undefined} runs while the keys are kept */
   #timer;
@@ -18,15 +18,15 @@ class Closing {
   #lifetime;
 
   /**
-   * @param {import('./affinity.cjs').Affinity} affinity
-   * @param {import('../server/lifetime.cjs').Lifetime} lifetime
+   * @param {import('../affinity.cjs').Affinity} affinity
+   * @param {import('../../server/lifetime.cjs').Lifetime} lifetime
    */
   constructor(affinity, lifetime) {
     this.#affinity = affinity;
     this.#lifetime = lifetime;
   }
 
-  /** @param {import('../base/internals.cjs').Engine} engine has closed */
+  /** @param {import('../../base/internals.cjs').Engine} engine has closed */
   begin(engine) {
     const { keys, workers } = this.#affinity;
     const { engines } = this.#lifetime;

@@ -5,13 +5,13 @@
 // in rounds. A session counts as having a key until all of them have denied that. Release 0.6 denies nothing.
 'use strict';
 const { performance } = require('node:perf_hooks');
-const { sessionOf } = require('../base/internals.cjs');
-const { isWorker } = require('../process/groups.cjs');
-const { within } = require('./keys/waits.cjs');
+const { sessionOf } = require('../../base/internals.cjs');
+const { isWorker } = require('../../process/groups.cjs');
+const { within } = require('../keys/waits.cjs');
 
 /**
- * @typedef {import('../engine/connection.cjs').Connection} Connection
- * @typedef {import('./keys/keys.cjs').HeldKey} HeldKey
+ * @typedef {import('../../engine/connection.cjs').Connection} Connection
+ * @typedef {import('../keys/keys.cjs').HeldKey} HeldKey
  * @typedef {object} Answer
  * @property {string[]} keyedIds those of the question's sessions that have a key here
  * @property {number} carriedCount the sessions whose WebSocket the asker carries, and must wait for
@@ -51,8 +51,8 @@ class Dependents {
   #lifetime;
 
   /**
-   * @param {import('./affinity.cjs').Affinity} affinity
-   * @param {import('../server/lifetime.cjs').Lifetime} lifetime
+   * @param {import('../affinity.cjs').Affinity} affinity
+   * @param {import('../../server/lifetime.cjs').Lifetime} lifetime
    */
   constructor(affinity, lifetime) {
     this.#affinity = affinity;
@@ -104,7 +104,7 @@ class Dependents {
     return end;
   }
 
-  /** @param {import('./requests/tunnels.cjs').Tunnel} tunnel */
+  /** @param {import('../requests/tunnels.cjs').Tunnel} tunnel */
   noteTunnel(tunnel) {
     this.#tunnels.add(tunnel);
     for (const event of ['checked', 'close']) tunnel.on(event, () => this.#tunnels.delete(tunnel));
